@@ -405,11 +405,13 @@ export class LogIndex {
     for (const { key, seq, digest } of summary.keys) this.#keys.add(key, { seq, digest });
     for (const { sender, instance, said } of summary.open) {
       this.#stream(sender).open.set(instance, InstanceStatements.of(said));
-      // Their payloads come later in the log, unless they were delivered and dropped since.
-      for (const [statement, digest] of said) {
-        if (statement !== 'ready' && this.payloads.row(digest) < 0) this.payloads.add(digest);
-      }
+      for (const [statement, digest] of said) if (statement !== 'ready') this.expect(digest);
     }
+  }
+
+  /** Lets records name a payload of a dropped part of the log. It comes again later, unless it is not needed any more. */
+  expect(digest: Digest): void {
+    if (this.payloads.row(digest) < 0) this.payloads.add(digest);
   }
 
   /** Takes the resume points from a later summary, which may be more exact. */

@@ -51,7 +51,7 @@ export class PayloadReader {
   async read(location: Location, digest: Digest): Promise<Uint8Array | undefined> {
     const { segment } = location;
     const path = this.#paths[segment];
-    if (path === undefined) return undefined;
+    if (path === undefined || location.length === 0) return undefined;
     this.#busy.set(segment, (this.#busy.get(segment) ?? 0) + 1);
     try {
       return await this.#read(path, location, digest);

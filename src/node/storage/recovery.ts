@@ -56,12 +56,15 @@ export interface Recovered extends LogEnd {
   readonly torn: boolean;
 }
 
+/** A record, and where it is in its segment. */
+interface Found {
+  readonly record: StoreRecord;
+  readonly offset: number;
+  readonly length: number;
+}
+
 interface Group {
-  readonly records: readonly {
-    readonly record: StoreRecord;
-    readonly offset: number;
-    readonly length: number;
-  }[];
+  readonly records: readonly Found[];
   readonly end: number;
   readonly chain: Uint8Array;
 }
@@ -115,7 +118,10 @@ export async function recover(
     }
     const firstMark = index === 0 ? { ...logIndex.mark, firstRow: 0 } : logIndex.mark;
     segments.push({ path, bytes: source.bytes.length, atMs: source.summary?.atMs, mark: firstMark });
-    state = walk(source, index, state, owner.committee, logIndex);
+    state = walk(source, state, owner.committee, (found) => {
+      if (firstSequence > 1) expectPayload(found.record, logIndex);
+      take(source, index, found, logIndex);
+    });
   }
   logIndex.forgetLoose();
   requirePayloads(source, logIndex);
@@ -236,7 +242,7 @@ function checkJoint(before: Source, next: Source, state: State): void {
   );
 }
 
-function walk(source: Source, index: number, from: State, committee: Committee, logIndex: LogIndex): State {
+function walk(source: Source, from: State, committee: Committee, onRecord: (found: Found) => void): State {
   let state = from;
   for (;;) {
     const group = readGroup(source, state, committee);
@@ -244,7 +250,7 @@ function walk(source: Source, index: number, from: State, committee: Committee, 
       if (group.impossible) throw corrupt(source.path, group.offset, group.what);
       return { ...state, damage: group };
     }
-    for (const found of group.records) take(source, index, found, logIndex);
+    for (const found of group.records) onRecord(found);
     state = {
       sequence: state.sequence + group.records.length,
       chain: group.chain,
@@ -255,7 +261,7 @@ function walk(source: Source, index: number, from: State, committee: Committee, 
 }
 
 function readGroup(source: Source, state: State, committee: Committee): Group | Damage {
-  const records: { record: StoreRecord; offset: number; length: number }[] = [];
+  const records: Found[] = [];
   const around = new AroundLong(source.bytes, state.end);
   let at = state.end;
   for (;;) {
@@ -305,7 +311,16 @@ class AroundLong {
   }
 }
 
-function take(source: Source, index: number, found: Group['records'][number], logIndex: LogIndex): void {
+/**
+ * A record may name a payload that was kept in a dropped file without a statement, so that no summary tells of it. If it is still
+ * needed it comes again further on, which `requirePayloads` checks.
+ */
+function expectPayload(record: StoreRecord, logIndex: LogIndex): void {
+  if (record.kind === 'delivered' || (record.kind === 'said' && record.statement !== 'ready'))
+    logIndex.expect(record.digest);
+}
+
+function take(source: Source, index: number, found: Found, logIndex: LogIndex): void {
   const { record, offset, length } = found;
   try {
     const isNew = logIndex.apply(record);

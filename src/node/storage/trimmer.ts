@@ -135,6 +135,8 @@ export class Trimmer {
     logIndex.dropBelow(mark, this.#known[0]);
     reader.dropBelow(this.#dropped);
     this.#options.onNotice({ kind: 'dropped', upTo: mark.deliveredCount, segments: 1, bytes: first.bytes });
+    // The index is ahead of the disk: the record that made a payload needless may not be durable yet.
+    await this.#options.sync();
     this.#leftovers.push(first.path);
     await this.#remove();
   }
