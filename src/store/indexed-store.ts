@@ -1,7 +1,8 @@
 import type { Gap, StoredDelivery } from '../api/index.ts';
 import { isBytes, QuorumcastError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
-import type { LogIndex } from './log-index.ts';
+import type { Digest } from '../crypto/index.ts';
+import type { LogIndex, Place } from './log-index.ts';
 import type { Loaded, Store } from './store.ts';
 
 const LIMIT_BYTES = 16_777_216;
@@ -13,6 +14,7 @@ export abstract class IndexedStore
       Store,
       | 'agreements'
       | 'entry'
+      | 'payloadBytes'
       | 'deliveries'
       | 'deliveryAt'
       | 'find'
@@ -39,6 +41,13 @@ export abstract class IndexedStore
   /** The payload of this row of the index; undefined if it was dropped. */
   protected abstract load(row: number): Loaded;
 
+  /** Bytes of that payload, without reading it; 0 if it was dropped. */
+  protected abstract lengthOf(row: number): number;
+
+  payloadBytes(digest: Digest): number | undefined {
+    return this.lengthOf(this.#logIndex.payloads.row(digest)) || undefined;
+  }
+
   agreements() {
     return this.#logIndex.topics.memory();
   }
@@ -53,28 +62,38 @@ export abstract class IndexedStore
     limitBytes = LIMIT_BYTES,
   ): Promise<StoredDelivery[]> {
     const logIndex = this.#logIndex;
-    const durable = this.deliveredCount;
-    const deliveries: StoredDelivery[] = [];
-    if (!(fromNumber >= 1 && fromNumber <= durable)) return deliveries;
+    if (!(fromNumber >= 1 && fromNumber <= this.deliveredCount)) return [];
     if (fromNumber < logIndex.firstNumber) throw retentionError(fromNumber, logIndex.firstNumber);
-    let bytes = 0;
-    for (let index = logIndex.order.orderOf(fromNumber); ; index += 1) {
-      const place = logIndex.order.place(index);
-      if (place === undefined || place.firstNumber > durable) return deliveries;
-      const { row, sender, instance, firstNumber, firstSeq, count } = place;
-      // The shards did not decode: there is no payload to read.
-      if (count === 0) continue;
-      const last = firstNumber + count - 1;
-      if (deliveries.length > 0 && last - fromNumber + 1 > limitMessages) return deliveries;
-      const loaded = this.load(row);
-      // What is in memory is not waited for: a turn of the queue for each would cost more than the copy.
-      const payload = isBytes(loaded) ? loaded : await loaded;
+    const page = this.#page(fromNumber, limitMessages, limitBytes);
+    // All at once, so that neighbours on the disk share a read.
+    const loaded = page.map(({ row }) => this.load(row));
+    const payloads = loaded.every(isBytes) ? loaded : await Promise.all(loaded);
+    const deliveries: StoredDelivery[] = [];
+    for (const { sender, instance, firstNumber, firstSeq, count } of page) {
+      const payload = payloads[deliveries.length];
       // It was dropped while it was being read: what comes after it is there, unless that was dropped too.
-      if (payload === undefined && deliveries.length > 0) return deliveries;
+      if (payload === undefined && deliveries.length > 0) break;
       if (payload === undefined) throw retentionError(fromNumber, logIndex.firstNumber);
-      bytes += payload.length;
-      if (deliveries.length > 0 && bytes > limitBytes) return deliveries;
       deliveries.push({ firstNumber, sender, instance, firstSeq, count, payload });
+    }
+    return deliveries;
+  }
+
+  /** The durable instances from this delivery on: the first one, and as many more as the limits allow. */
+  #page(fromNumber: number, limitMessages: number, limitBytes: number): Place[] {
+    const { order } = this.#logIndex;
+    const durable = this.deliveredCount;
+    const page: Place[] = [];
+    let bytes = 0;
+    for (let index = order.orderOf(fromNumber); ; index += 1) {
+      const place = order.place(index);
+      if (place === undefined || place.firstNumber > durable) return page;
+      // The shards did not decode: there is no payload to read.
+      if (place.count === 0) continue;
+      bytes += this.lengthOf(place.row);
+      const messages = place.firstNumber + place.count - fromNumber;
+      if (page.length > 0 && (messages > limitMessages || bytes > limitBytes)) return page;
+      page.push(place);
     }
   }
 

@@ -154,8 +154,8 @@ export class MemoryStore extends IndexedStore implements Store {
     return this.#payloads.get(row);
   }
 
-  payloadBytes(digest: Digest): number | undefined {
-    return this.#payloads.lengthOf(this.#logIndex.payloads.row(digest)) || undefined;
+  protected lengthOf(row: number): number {
+    return this.#payloads.lengthOf(row);
   }
 
   override async deliveries(

@@ -247,13 +247,11 @@ export class FileStore extends IndexedStore implements Store {
     return this.#inMemory(row) ?? this.#onDisk(row, this.#logIndex.payloads.digest(row));
   }
 
-  payloadBytes(digest: Digest): number | undefined {
-    const row = this.#logIndex.payloads.row(digest);
-    if (row < 0) return undefined;
+  protected lengthOf(row: number): number {
     const { length } = this.#logIndex.payloads.location(row);
     return length > 0 && row >= this.#logIndex.firstRow
       ? length - payloadOffset(this.#format)
-      : this.#inMemory(row)?.length;
+      : (this.#inMemory(row)?.length ?? 0);
   }
 
   close(): Promise<void> {

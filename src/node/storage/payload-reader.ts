@@ -1,4 +1,4 @@
-import { bytesEqual, isError } from '../../base/index.ts';
+import { bytesEqual, isError, retained } from '../../base/index.ts';
 import { DIGEST_BYTES, type Digest } from '../../crypto/index.ts';
 import type { Location } from '../../store/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
@@ -6,10 +6,23 @@ import type { Disk, ReadableFile } from './disk.ts';
 import { bodyOffset, payloadOffset, RECORD_KIND, type RecordFormat, readHead } from './record.ts';
 import { corrupt } from './segment.ts';
 
-/** Files kept open for reading; those above are opened for each read. */
+/** Files kept open for reading; those above are closed after their reads. */
 const OPEN_FILES_MAX = 64;
+/** Records that are no further apart are read in one call: copying what is between them takes less time than another call. */
+const GAP_BYTES_MAX = 16_384;
+/** Most bytes of one call, unless a single record is longer. */
+const STRETCH_BYTES_MAX = 524_288;
 
-/** Reads payloads back from the segments, checking what it reads. */
+/** Bytes of a segment that one call reads. */
+interface Stretch {
+  readonly segment: number;
+  from: number;
+  until: number;
+  /** Fewer if the file ends before `until`. */
+  readonly bytes: Promise<Buffer>;
+}
+
+/** Reads payloads back from the segments, checking what it reads. Neighbours that are asked for together share one read. */
 export class PayloadReader {
   readonly #paths: (string | undefined)[];
   readonly #format: RecordFormat;
@@ -17,6 +30,8 @@ export class PayloadReader {
   readonly #files = new Map<number, Promise<ReadableFile>>();
   /** Reads under way, by segment: a file is closed when there are none. */
   readonly #busy = new Map<number, number>();
+  /** The last stretch, as long as its read has not begun. */
+  #growing: Stretch | undefined;
   #first = 0;
   #isClosed = false;
 
@@ -63,23 +78,49 @@ export class PayloadReader {
       if (left > 0) this.#busy.set(segment, left);
       else {
         this.#busy.delete(segment);
-        if (segment < this.#first || this.#isClosed) this.#forget(segment);
+        if (segment < this.#first || this.#isClosed || this.#files.size > OPEN_FILES_MAX)
+          this.#forget(segment);
       }
     }
   }
 
-  async #read(path: string, { segment, offset, length }: Location, digest: Digest): Promise<Uint8Array> {
-    const bytes = Buffer.allocUnsafeSlow(length);
-    const got = await this.#fill(segment, path, bytes, offset);
-    const target = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, length) };
-    const head = got === length ? readHead(target, 0, this.#format) : undefined;
+  async #read(path: string, location: Location, digest: Digest): Promise<Uint8Array> {
+    const { offset, length } = location;
+    const stretch = this.#joined(location) ?? this.#begin(path, location);
+    const bytes = (await stretch.bytes).subarray(offset - stretch.from, offset - stretch.from + length);
+    const target = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
+    const head = bytes.length === length ? readHead(target, 0, this.#format) : undefined;
     const digestAt = bodyOffset(this.#format, RECORD_KIND.keep);
     const found = bytes.subarray(digestAt, digestAt + DIGEST_BYTES);
     if (head?.kind !== RECORD_KIND.keep || !bytesEqual(found, digest)) {
       throw corrupt(path, offset, 'the payload that was written here cannot be read back');
     }
     const payloadAt = payloadOffset(this.#format);
-    return new Uint8Array(bytes.buffer, bytes.byteOffset + payloadAt, length - payloadAt);
+    return retained(new Uint8Array(bytes.buffer, bytes.byteOffset + payloadAt, length - payloadAt));
+  }
+
+  /** The growing stretch with this record in it; undefined if it is too far away. */
+  #joined({ segment, offset, length }: Location): Stretch | undefined {
+    const stretch = this.#growing;
+    if (stretch?.segment !== segment) return undefined;
+    const from = Math.min(stretch.from, offset);
+    const until = Math.max(stretch.until, offset + length);
+    const gapBytes = until - from - (stretch.until - stretch.from) - length;
+    if (gapBytes > GAP_BYTES_MAX || until - from > STRETCH_BYTES_MAX) return undefined;
+    stretch.from = from;
+    stretch.until = until;
+    return stretch;
+  }
+
+  #begin(path: string, { segment, offset, length }: Location): Stretch {
+    const bytes = this.#file(segment, path)
+      .finally(() => {
+        if (this.#growing === stretch) this.#growing = undefined;
+      })
+      .then((file) => readStretch(file, path, stretch));
+    const stretch: Stretch = { segment, from: offset, until: offset + length, bytes };
+    this.#growing = stretch;
+    return stretch;
   }
 
   /** Reads may still be under way, and open files again: the last one closes them. */
@@ -97,33 +138,30 @@ export class PayloadReader {
     file?.then((handle) => handle.close()).catch(() => undefined);
   }
 
-  async #fill(segment: number, path: string, bytes: Buffer, offset: number): Promise<number> {
-    const kept = this.#files.get(segment);
-    if (kept === undefined && this.#files.size >= OPEN_FILES_MAX) {
-      const file = await this.#open(path);
-      return fill(file, path, bytes, offset).finally(() => file.close());
-    }
-    const opening = kept ?? this.#open(path);
-    if (kept === undefined) this.#files.set(segment, opening);
-    return fill(await opening, path, bytes, offset);
-  }
-
-  #open(path: string): Promise<ReadableFile> {
-    return this.#disk.openToRead(path).catch((error: unknown) => unreadable(path, error));
+  #file(segment: number, path: string): Promise<ReadableFile> {
+    const file =
+      this.#files.get(segment) ??
+      this.#disk.openToRead(path).catch((error: unknown) => {
+        // The next read tries again: descriptors may be free by then.
+        this.#files.delete(segment);
+        return unreadable(path, error);
+      });
+    this.#files.set(segment, file);
+    return file;
   }
 }
 
-/** Fills `bytes` from the file; how many there were. */
-async function fill(file: ReadableFile, path: string, bytes: Buffer, offset: number): Promise<number> {
+async function readStretch(file: ReadableFile, path: string, { from, until }: Stretch): Promise<Buffer> {
+  const bytes = Buffer.allocUnsafeSlow(until - from);
   let got = 0;
   while (got < bytes.length) {
     const read = await file
-      .read(bytes.subarray(got), offset + got)
+      .read(bytes.subarray(got), from + got)
       .catch((error: unknown) => unreadable(path, error));
     if (read === 0) break;
     got += read;
   }
-  return got;
+  return bytes.subarray(0, got);
 }
 
 function unreadable(path: string, cause: unknown): never {
