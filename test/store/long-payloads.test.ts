@@ -24,7 +24,18 @@ const OWNER = { cluster: CLUSTER, committee: COMMITTEE, self: SELF };
 const HEADER_BYTES = 96;
 /** What the member hashes payloads with, and what readers of its log do. */
 const HASHER = new PayloadHasher(nativeSha256, CLUSTER, undefined, true);
-const FORMAT = { mark: 0x4d41524b, hasher: HASHER };
+const FORMAT = { mark: 0x4d41524b, hasher: HASHER, chainsChecksums: false };
+
+function golden(version: number): Buffer {
+  return undump(readFileSync(new URL(`golden/log-v${version}.hex`, import.meta.url), 'utf8'));
+}
+
+/** A directory with an empty log of version 4. */
+function ofVersion4(): string {
+  const dir = temporaryDirectory();
+  writeFileSync(join(dir, 'log-0000000000000001.qcl'), golden(4).subarray(0, HEADER_BYTES));
+  return dir;
+}
 
 function keep(label: string, bytes: number): StoreRecord {
   const payload = payloadOf(label, bytes);
@@ -69,8 +80,19 @@ describe.each([
   ['proven by their digests', { hasher: HASHER }],
   ['with checksums', {}],
 ])('long payloads %s', (_, how) => {
-  test('the hash chain leaves out long payloads, only in groups that have some', async () => {
-    const { name, bytes, ends } = await crashImage(temporaryDirectory(), history('x'), 'crashed', how);
+  test('the hash chain goes over the checksums of records, so that no payload is read for it', async () => {
+    const { name, bytes } = await crashImage(temporaryDirectory(), history('x'), 'crashed', how);
+    // By hand, as docs/storage.md says.
+    let hashed: Uint8Array[] = [new Uint8Array(16)];
+    for (const { at, head } of records(bytes)) {
+      if (head.kind === RECORD_KIND.commit) hashed = [sha256(Buffer.concat(hashed)).slice(0, 16)];
+      else hashed.push(bytes.subarray(at + 4, at + 8));
+    }
+    expect(await found(name, bytes)).toMatchObject({ end: bytes.length, chain: hashed[0] });
+  });
+
+  test('in version 4 the hash chain leaves out long payloads, only in groups that have some', async () => {
+    const { name, bytes, ends } = await crashImage(ofVersion4(), history('x'), 'crashed', how);
     const { commit, commitOverLong } = RECORD_KIND;
     const commits = [...records(bytes)].map(({ head }) => head.kind).filter((kind) => kind >= commitOverLong);
     expect(commits).toEqual([commit, commitOverLong, commitOverLong, commit, commitOverLong, commit]);
@@ -85,7 +107,7 @@ describe.each([
   });
 
   test('a log whose hash chain covers all bytes can still be read', async () => {
-    const { name, bytes } = await crashImage(temporaryDirectory(), history('x'), 'crashed', how);
+    const { name, bytes } = await crashImage(ofVersion4(), history('x'), 'crashed', how);
     const old = Buffer.from(bytes);
     let chain: Uint8Array = new Uint8Array(16);
     let from = HEADER_BYTES;
@@ -155,10 +177,13 @@ test('a long payload that is there in part is cut off with its group', async () 
   expect((await found(name, torn)).end).toBe(ends[0]);
 });
 
-test('a log of the first version goes on without the new one', async () => {
+test.each([
+  [1, 2],
+  [4, 4],
+])('a log of version %i goes on with version %i, not with the newest', async (first, next) => {
   const dir = temporaryDirectory();
   const path = join(dir, 'log-0000000000000001.qcl');
-  writeFileSync(path, undump(readFileSync(new URL('golden/log-v1.hex', import.meta.url), 'utf8')));
+  writeFileSync(path, golden(first));
   const store = await openStore(dir, { hasher: HASHER, segmentBytes: 65_536 });
   const payload = payloadOf('long', 70_000);
   const digest = HASHER.digest(1, 9, payload);
@@ -167,7 +192,7 @@ test('a log of the first version goes on without the new one', async () => {
   const versions = readdirSync(dir).flatMap((name) =>
     name.endsWith('.qcl') ? [readFileSync(join(dir, name)).readUInt16BE(8)] : [],
   );
-  expect(versions.sort()).toEqual([1, 2]);
+  expect(versions.sort()).toEqual([first, next]);
   const again = await openStore(dir, { hasher: HASHER });
   expect(await again.payload(digest)).toEqual(payload);
 });

@@ -4,6 +4,7 @@ import { nativeSha256 } from '../platform/sha256.ts';
 import {
   bodyOffset,
   COMMIT_BYTES,
+  checksumAt,
   HEAD_BYTES,
   LONG_PAYLOAD_BYTES,
   RECORD_KIND,
@@ -50,6 +51,8 @@ export class CommitGroup {
   readonly #kept = new Map<number, Kept>();
   /** By row: what was delivered in it, from wherever it was kept. */
   readonly #delivered = new Map<number, Uint8Array>();
+  /** Of its records, in order. */
+  readonly #checksums: number[] = [];
   #count = 0;
   #bytes = 0;
   #deliveredBytes = 0;
@@ -104,6 +107,7 @@ export class CommitGroup {
     this.#done.length = 0;
     this.#borrowed.clear();
     this.#kept.clear();
+    this.#checksums.length = 0;
     return spare;
   }
 
@@ -123,6 +127,7 @@ export class CommitGroup {
     writeBody(chunk, at + bodyAt, record, borrowed.length > 0);
     const head = { length, sequence: this.nextSequence, place: this.#count, kind };
     writeHead(chunk, at, this.#format.mark, head, borrowed, isProven);
+    this.#checksums.push(checksumAt(chunk, at));
     this.#count += 1;
     if (borrowed.length > 0) this.#borrow(borrowed);
     if (record.kind === 'keep') this.#kept.set(row, { row, offset, length, payload });
@@ -141,8 +146,14 @@ export class CommitGroup {
 
   /** Adds the commit record; the chain that it carries. Nothing can be added afterwards. */
   seal(chain: Uint8Array): Uint8Array {
-    const isLong = this.#borrowed.size > 0;
-    const next = chainOn(chain, isLong ? this.parts.filter((part) => !this.#borrowed.has(part)) : this.parts);
+    const { chainsChecksums } = this.#format;
+    const isLong = !chainsChecksums && this.#borrowed.size > 0;
+    const next = chainOn(
+      chain,
+      chainsChecksums
+        ? [checksumBytes(this.#checksums)]
+        : this.parts.filter((part) => !this.#borrowed.has(part)),
+    );
     const chunk = this.#claim(COMMIT_BYTES);
     const at = chunk.used - COMMIT_BYTES;
     chunk.bytes.set(next, at + HEAD_BYTES);
@@ -184,12 +195,17 @@ export class CommitGroup {
 
 const NONE = new Uint8Array(0);
 
-/**
- * The chain after a group: the front of SHA-256 over the chain before it and the group's records. Of a long payload its
- * digest is among them: hashing a megabyte once more would find nothing else.
- */
+/** The chain after a group: the front of SHA-256 over the chain before it and what stands for the group's records. */
 export function chainOn(chain: Uint8Array, parts: readonly Uint8Array[]): Uint8Array {
   return nativeSha256(chain, ...parts).slice(0, CHAIN_BYTES);
+}
+
+/** Checksums one after another, as they stand in their records. */
+export function checksumBytes(checksums: readonly number[]): Uint8Array {
+  const bytes = Buffer.allocUnsafe(4 * checksums.length);
+  let at = 0;
+  for (const checksum of checksums) at = bytes.writeInt32BE(checksum, at);
+  return bytes;
 }
 
 function chunkOver(bytes: Buffer): Chunk {

@@ -26,7 +26,7 @@ import { RecentGroups } from './recent-groups.ts';
 import { payloadOffset, type RecordFormat } from './record.ts';
 import { KEEP_ALL, type LogState, type Retention, type RetentionNotice } from './retention.ts';
 import { newSalt } from './salt.ts';
-import { type LogIdentity, recordFormat, Segment } from './segment.ts';
+import { FORMAT_VERSIONS, type LogIdentity, recordFormat, Segment } from './segment.ts';
 import { Trimmer } from './trimmer.ts';
 
 export interface FileStoreOptions {
@@ -371,7 +371,7 @@ export class FileStore extends IndexedStore implements Store {
   /** Begins the next segment, which can be the first of what is left once others are dropped. */
   async #rotate(firstSequence: number, summary: LogSummary, mark: Watermark): Promise<void> {
     const full = this.#segment;
-    const withSkips = this.#identity.provesPayloads || hasSkips(summary);
+    const withSkips = this.#identity.version >= FORMAT_VERSIONS.proven || hasSkips(summary);
     const header = { ...this.#identity, firstSequence, chain: this.#chain, summarised: true, withSkips };
     const front = encodeSummary(summary, withSkips);
     this.#segment = await Segment.create(this.#dir, this.#disk, header, this.#segmentBytes, front);

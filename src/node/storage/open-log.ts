@@ -8,7 +8,7 @@ import type { Disk } from './disk.ts';
 import { encodeSummary } from './log-summary.ts';
 import { type LogEnd, type Owner, recover } from './recovery.ts';
 import type { RetentionNotice } from './retention.ts';
-import { CHAIN_BYTES, listSegments, removeUnfinished, Segment } from './segment.ts';
+import { CHAIN_BYTES, FORMAT_VERSION, listSegments, removeUnfinished, Segment } from './segment.ts';
 
 /** Findings that an operator should know. */
 export type StoreNotice =
@@ -80,7 +80,7 @@ async function beginLog(options: LogOptions, logIndex: LogIndex): Promise<Opened
   const logId = options.identity?.logId ?? new Uint8Array(randomBytes(LOG_ID_BYTES));
   const mark = options.identity?.mark ?? randomInt(1, 0x1_0000_0000);
   assert(logId.length === LOG_ID_BYTES, 'store: a log identity has 16 bytes');
-  const identity = { logId, cluster, self, members: committee.n, mark, provesPayloads: true };
+  const identity = { logId, cluster, self, members: committee.n, mark, version: FORMAT_VERSION };
   const chain = new Uint8Array(CHAIN_BYTES);
   const summarised = seed !== undefined;
   const header = { ...identity, firstSequence: 1, chain, summarised, withSkips: summarised };

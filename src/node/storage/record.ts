@@ -31,6 +31,8 @@ export interface RecordFormat {
    * that have no room for sender and instance.
    */
   readonly hasher: PayloadHasher | undefined;
+  /** Whether the chain goes over the checksums of records. Otherwise it hashes their bytes, short payloads included. */
+  readonly chainsChecksums: boolean;
 }
 
 /** Bytes before the body proper of a record. */
@@ -49,6 +51,11 @@ export function writePlace({ view }: RecordBuffer, at: number, place = NO_PLACE)
   setU64(view, at + 2, place.instance);
 }
 
+/** The checksum of the record at `at`, as a signed number. */
+export function checksumAt({ view }: RecordBuffer, at: number): number {
+  return view.getInt32(at + 4);
+}
+
 /** Where the checksummed part of a record starts: after mark and CRC. */
 const CHECKED_FROM = 8;
 
@@ -65,7 +72,7 @@ export const RECORD_KIND = {
   skipped: 9,
   ended: 10,
   clock: 11,
-  /** Of a group that holds long payloads: its chain passes over those. */
+  /** Before version 5, of a group that holds long payloads: its chain passes over those. */
   commitOverLong: 254,
   commit: 255,
 } as const;

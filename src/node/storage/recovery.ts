@@ -3,11 +3,12 @@ import { AssertionError, bytesEqual, toHex, UsageError } from '../../base/index.
 import type { Committee, NodeId } from '../../committee/index.ts';
 import type { LogIndex, LogSummary, StoreRecord } from '../../store/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { chainOn } from './commit-group.ts';
+import { chainOn, checksumBytes } from './commit-group.ts';
 import { DISK } from './disk.ts';
 import { decodeSummary, encodeSummary } from './log-summary.ts';
 import {
   bodyOffset,
+  checksumAt,
   decodeBody,
   LONG_PAYLOAD_BYTES,
   RECORD_KIND,
@@ -19,7 +20,7 @@ import type { SegmentInfo } from './retention.ts';
 import {
   corrupt,
   decodeHeader,
-  FORMAT_VERSIONS,
+  FORMAT_VERSION,
   HEADER_BYTES,
   type LogIdentity,
   listSegments,
@@ -101,7 +102,7 @@ export async function recover(
 ): Promise<Recovered> {
   const paths = names.map((name) => join(dir, name));
   let source = await load(paths[0] ?? '', owner, read);
-  const { logId, cluster, self, members, mark, provesPayloads, firstSequence, chain } = source.header;
+  const { logId, cluster, self, members, mark, version, firstSequence, chain } = source.header;
   if (firstSequence !== 1 && source.summary === undefined) {
     throw corrupt(source.path, 0, `the log begins at record ${firstSequence}: files are missing`);
   }
@@ -127,7 +128,7 @@ export async function recover(
   requirePayloads(source, logIndex);
   const torn = checkTail(source, state);
   return {
-    identity: { logId, cluster, self, members, mark, provesPayloads },
+    identity: { logId, cluster, self, members, mark, version },
     segments,
     nextSequence: state.sequence,
     chain: state.chain,
@@ -168,10 +169,10 @@ export async function refuseForeignLog(dir: string, owner: Pick<Owner, 'cluster'
 function requireOwn(path: string, bytes: Buffer, owner: Pick<Owner, 'cluster' | 'self'>): SegmentHeader {
   const header = decodeHeader(bytes);
   if (header === 'damaged') throw corrupt(path, 0, 'its header does not match its checksum');
-  if ('version' in header) {
+  if ('unknownVersion' in header) {
     throw new QuorumcastError(
       'ERR_DATA_DIR',
-      `${path} has format version ${header.version}; this program knows versions up to ${FORMAT_VERSIONS.proven}`,
+      `${path} has format version ${header.unknownVersion}; this program knows versions up to ${FORMAT_VERSION}`,
       { hint: 'Run the version of quorumcast that wrote it, or a later one.' },
     );
   }
@@ -262,7 +263,6 @@ function walk(source: Source, from: State, committee: Committee, onRecord: (foun
 
 function readGroup(source: Source, state: State, committee: Committee): Group | Damage {
   const records: Found[] = [];
-  const around = new AroundLong(source.bytes, state.end);
   let at = state.end;
   for (;;) {
     const head = readHead(source, at, source.format);
@@ -274,8 +274,7 @@ function readGroup(source: Source, state: State, committee: Committee): Group | 
     }
     const body = source.bytes.subarray(at + bodyOffset(source.format, kind), at + length);
     if (kind === RECORD_KIND.commit || kind === RECORD_KIND.commitOverLong) {
-      const isOver = kind === RECORD_KIND.commitOverLong;
-      const chain = chainOn(state.chain, isOver ? around.until(at) : [source.bytes.subarray(state.end, at)]);
+      const chain = chainOn(state.chain, chained(source, records, kind, at));
       if (bytesEqual(chain, body)) return { records, end: at + length, chain };
       return { offset: at, what: 'the chain is broken', impossible: true };
     }
@@ -284,31 +283,21 @@ function readGroup(source: Source, state: State, committee: Committee): Group | 
       return { offset: at, what: `no record has kind ${kind} and this body`, impossible: true };
     records.push({ record, offset: at, length });
     at += length;
-    if (record.kind === 'keep') around.skip(record.payload.length, at);
   }
 }
 
-/** The bytes of a group without its long payloads. */
-class AroundLong {
-  readonly #bytes: Buffer;
-  readonly #parts: Uint8Array[] = [];
-  #from: number;
-
-  constructor(bytes: Buffer, from: number) {
-    this.#bytes = bytes;
-    this.#from = from;
+/** What the chain covers of a group whose commit, of this kind, is at `end`. */
+function chained(source: Source, records: readonly Found[], kind: number, end: number): Uint8Array[] {
+  if (source.format.chainsChecksums)
+    return [checksumBytes(records.map(({ offset }) => checksumAt(source, offset)))];
+  const parts: Uint8Array[] = [];
+  let from = records[0]?.offset ?? end;
+  for (const { record, offset, length } of kind === RECORD_KIND.commitOverLong ? records : []) {
+    if (record.kind !== 'keep' || record.payload.length < LONG_PAYLOAD_BYTES) continue;
+    parts.push(source.bytes.subarray(from, offset + length - record.payload.length));
+    from = offset + length;
   }
-
-  /** A payload of this length ends at `at`. */
-  skip(length: number, at: number): void {
-    if (length < LONG_PAYLOAD_BYTES) return;
-    this.#parts.push(this.#bytes.subarray(this.#from, at - length));
-    this.#from = at;
-  }
-
-  until(at: number): readonly Uint8Array[] {
-    return [...this.#parts, this.#bytes.subarray(this.#from, at)];
-  }
+  return [...parts, source.bytes.subarray(from, end)];
 }
 
 /**

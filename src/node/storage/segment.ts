@@ -167,10 +167,20 @@ export function corrupt(path: string, offset: number, what: string): QuorumcastE
 
 /**
  * The versions of the file format that this code writes and reads. `docs/storage.md` is its specification. New logs have version
- * 4, and all others keep their own: 1 in their first segment, 2 where a summary of what came before follows the header, 3 where
- * it also tells which streams had something skipped.
+ * 5, and all others keep their own: 1 in their first segment, 2 where a summary of what came before follows the header, 3 where
+ * it also tells which streams had something skipped. From 4 on long payloads are proven by their digests, and from 5 on the chain
+ * goes over checksums.
  */
-export const FORMAT_VERSIONS = { plain: 1, summarised: 2, withSkips: 3, proven: 4 } as const;
+export const FORMAT_VERSIONS = {
+  plain: 1,
+  summarised: 2,
+  withSkips: 3,
+  proven: 4,
+  chainOfChecksums: 5,
+} as const;
+
+/** The version of new logs. */
+export const FORMAT_VERSION = FORMAT_VERSIONS.chainOfChecksums;
 
 /** Bytes before a segment's first record. */
 export const HEADER_BYTES = 96;
@@ -192,16 +202,18 @@ export interface LogIdentity {
   readonly members: number;
   /** Starts every record. Random, not 0, and never sent: so no payload can contain something like a record. */
   readonly mark: number;
-  /** Whether long payloads are proven by their digests, and not by checksums. */
-  readonly provesPayloads: boolean;
+  /** Of the format; 1 stands for 1 to 3, which occur in the same log. */
+  readonly version: number;
 }
 
 /** What its records are written and read with. `hasher`: of the log's cluster. */
-export function recordFormat(
-  { mark, cluster, provesPayloads }: LogIdentity,
-  hasher?: PayloadHasher,
-): RecordFormat {
-  return { mark, hasher: provesPayloads ? (hasher ?? new PayloadHasher(nativeSha256, cluster)) : undefined };
+export function recordFormat({ mark, cluster, version }: LogIdentity, hasher?: PayloadHasher): RecordFormat {
+  return {
+    mark,
+    hasher:
+      version >= FORMAT_VERSIONS.proven ? (hasher ?? new PayloadHasher(nativeSha256, cluster)) : undefined,
+    chainsChecksums: version >= FORMAT_VERSIONS.chainOfChecksums,
+  };
 }
 
 /** The first `HEADER_BYTES` of a segment. */
@@ -224,7 +236,7 @@ function encodeHeader(header: SegmentHeader): Uint8Array {
     .u16(versionOf(header))
     .u16(header.self)
     .u16(header.members)
-    .u16(header.provesPayloads && header.summarised ? 1 : 0)
+    .u16(header.version >= FORMAT_VERSIONS.proven && header.summarised ? 1 : 0)
     .raw(header.logId)
     .raw(header.cluster)
     .u64(header.firstSequence)
@@ -238,14 +250,16 @@ function encodeHeader(header: SegmentHeader): Uint8Array {
 }
 
 /** The header at the front of `bytes`: copies. Damaged, or of a version this code does not know: says which. */
-export function decodeHeader(bytes: Uint8Array): SegmentHeader | { readonly version: number } | 'damaged' {
+export function decodeHeader(
+  bytes: Uint8Array,
+): SegmentHeader | { readonly unknownVersion: number } | 'damaged' {
   if (bytes.length < HEADER_BYTES) return 'damaged';
   const reader = new ByteReader(bytes.subarray(0, HEADER_BYTES));
   const magic = reader.view(MAGIC.length);
   if (MAGIC.some((byte, index) => byte !== magic[index])) return 'damaged';
   const version = reader.u16();
-  const provesPayloads = version === FORMAT_VERSIONS.proven;
-  if (version < FORMAT_VERSIONS.plain || version > FORMAT_VERSIONS.proven) return { version };
+  const provesPayloads = version >= FORMAT_VERSIONS.proven;
+  if (version < FORMAT_VERSIONS.plain || version > FORMAT_VERSION) return { unknownVersion: version };
   const self = reader.u16();
   const members = reader.u16();
   const flags = reader.u16();
@@ -259,11 +273,19 @@ export function decodeHeader(bytes: Uint8Array): SegmentHeader | { readonly vers
   if (reader.u32() !== crc32(bytes, 0, HEADER_BYTES - 4)) return 'damaged';
   if (reader.end() !== undefined || flags > (provesPayloads ? 1 : 0) || mark === 0 || firstSequence < 1)
     return 'damaged';
-  return { logId, cluster, self, members, firstSequence, chain, mark, provesPayloads, summarised, withSkips };
+  const identity = {
+    logId,
+    cluster,
+    self,
+    members,
+    mark,
+    version: provesPayloads ? version : FORMAT_VERSIONS.plain,
+  };
+  return { ...identity, firstSequence, chain, summarised, withSkips };
 }
 
-function versionOf({ provesPayloads, summarised, withSkips }: SegmentHeader): number {
-  if (provesPayloads) return FORMAT_VERSIONS.proven;
+function versionOf({ version, summarised, withSkips }: SegmentHeader): number {
+  if (version >= FORMAT_VERSIONS.proven) return version;
   if (withSkips) return FORMAT_VERSIONS.withSkips;
   return summarised ? FORMAT_VERSIONS.summarised : FORMAT_VERSIONS.plain;
 }
