@@ -42,10 +42,10 @@ test('logs drop what is old, and members that were away skip it, with and withou
     if (e === 'drop' || e === 'skip' || e === 'word') seen[e] += 1;
   };
   for (const [seed, ordered] of [
-    [18, false],
-    [75, false],
-    [95, true],
-    [97, true],
+    [514, false],
+    [968, false],
+    [323, true],
+    [573, true],
   ] as const) {
     const scenario = nodesScenario(CAMPAIGNS.away.draw(seed), ordered);
     const { verdicts } = await runNodes({ scenario, observe });
