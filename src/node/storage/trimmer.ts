@@ -125,7 +125,6 @@ export class Trimmer {
     const { mark } = next;
     for (let rows = logIndex.stragglers(mark); rows.length > 0; rows = logIndex.stragglers(mark)) {
       for (const row of rows) await this.#options.writeAgain(row);
-      await this.#options.sync();
       // Nothing is written again any more.
       if (this.#options.stopped()) return;
     }
@@ -135,7 +134,7 @@ export class Trimmer {
     logIndex.dropBelow(mark, this.#known[0]);
     reader.dropBelow(this.#dropped);
     this.#options.onNotice({ kind: 'dropped', upTo: mark.deliveredCount, segments: 1, bytes: first.bytes });
-    // The index is ahead of the disk: the record that made a payload needless may not be durable yet.
+    // The index is ahead of the disk: what was written again, or made a payload needless, may not be durable yet.
     await this.#options.sync();
     this.#leftovers.push(first.path);
     await this.#remove();
