@@ -8,12 +8,12 @@ import {
   toHex,
   utf8Bytes,
 } from '../base/index.ts';
-import { copyForBatch } from '../codec/index.ts';
 import type { Limits, NodeId } from '../committee/index.ts';
 import { asDigest } from '../crypto/index.ts';
 import type { Consumers } from './consumers.ts';
 import type { CallerRecord, NodeLog } from './log.ts';
 import type { Platform } from './members.ts';
+import { MessageCopier } from './message-copier.ts';
 import type { Broadcast, BroadcastManyOptions, BroadcastOptions, BroadcastRange, Delivery } from './node.ts';
 import { bytesOfText } from './text.ts';
 import { abortError, Condition, ignoreUnhandledClose, withSignal } from './wait.ts';
@@ -50,6 +50,7 @@ export class Publisher {
   readonly #options: PublisherOptions;
   readonly #own = new PendingBroadcasts();
   readonly #wake = new Condition();
+  readonly #copier = new MessageCopier();
   #lastSeq = 0;
   #closed = false;
   #self: NodeId;
@@ -82,24 +83,32 @@ export class Publisher {
     const { signal, idempotencyKey: key, waitFor } = options;
     if (signal?.aborted === true) throw definite(abortError(signal, 'the broadcast'));
     this.#check(payload, options);
-    const bytes = bytesOf(payload);
+    const message = viewOf(payload);
     if (key !== undefined || signal !== undefined || (waitFor ?? 'accepted') !== 'accepted') {
-      return ignoreUnhandledClose(this.#follow(bytes, options));
+      return ignoreUnhandledClose(this.#follow(message, message === payload, options));
     }
     // The common case needs a single promise.
-    this.#checkNew([bytes]);
+    const bytes = this.#admit(message, message === payload);
     const seq = this.#options.submit(bytes);
     this.#lastSeq = seq;
     return this.#own.add(seq, 1, this.#broadcast(seq, bytes, undefined, false));
   }
 
+  /** Checks a new message, and returns bytes of it that stay as they are. `isLent`: the caller may reuse its buffer. */
+  #admit(message: Uint8Array, isLent: boolean): Uint8Array {
+    this.#checkNew([message]);
+    return isLent ? this.#copier.copy(message) : message;
+  }
+
   async #follow(
-    bytes: Uint8Array,
+    message: Uint8Array,
+    isLent: boolean,
     { signal, idempotencyKey: key, waitFor }: BroadcastOptions,
   ): Promise<Broadcast> {
-    const use = key === undefined ? undefined : { key, digest: this.#options.platform.digestOf(bytes) };
+    const use = key === undefined ? undefined : { key, digest: this.#options.platform.digestOf(message) };
     const known = use && this.#known(use);
-    if (known === undefined) this.#checkNew([bytes]);
+    // Of a repeated message only the digest is needed.
+    const bytes = known === undefined ? this.#admit(message, isLent) : message;
     const seq = known?.seq ?? this.#options.submit(bytes);
     if (known === undefined) this.#lastSeq = seq;
     const broadcast = this.#broadcast(seq, bytes, use?.digest, known !== undefined);
@@ -410,11 +419,6 @@ class AcceptedBroadcast implements Broadcast {
   get ordered(): Broadcast['ordered'] {
     return (asked) => this.#await.ordered(this.seq, asked) as ReturnType<Broadcast['ordered']>;
   }
-}
-
-/** Copies the payload: the caller may reuse its buffer. @throws QuorumcastError ERR_USAGE */
-function bytesOf(payload: Uint8Array | string): Uint8Array {
-  return typeof payload === 'string' ? viewOf(payload) : copyForBatch(viewOf(payload));
 }
 
 /**
