@@ -40,17 +40,38 @@ export function encodeBatch(messages: readonly Uint8Array[], seal: Uint8Array = 
     only &&
     claimRoom(only, BATCH_FIRST_AT, SIGNATURE_BYTES);
   const batch = ready || withHeadRoom(lengthOf(messages) + seal.length);
+  batch.set(seal, writeMessages(batch, messages, batch === ready));
+  return batch;
+}
+
+/**
+ * Encodes batches that share a signature, with zeros for their seals. They also share a buffer: allocating one takes longer than
+ * hashing a short batch.
+ */
+export function encodeGroup(group: readonly (readonly Uint8Array[])[]): Uint8Array[] {
+  const sealBytes = groupSealBytes(group.length);
+  const buffer = new ArrayBuffer(group.reduce((sum, messages) => sum + lengthOf(messages) + sealBytes, 0));
+  let at = 0;
+  return group.map((messages) => {
+    const batch = new Uint8Array(buffer, at, lengthOf(messages) + sealBytes);
+    writeMessages(batch, messages, false);
+    at += batch.length;
+    return batch;
+  });
+}
+
+/** Writes count, lengths and, unless they are `inPlace`, the messages. Returns the offset of the seal. */
+function writeMessages(batch: Uint8Array, messages: readonly Uint8Array[], inPlace: boolean): number {
   batch[0] = messages.length >>> 8;
   batch[1] = messages.length;
   let at = COUNT_BYTES;
   for (const message of messages) {
     setLength(batch, at, message.length);
     at += LENGTH_BYTES;
-    if (batch !== ready) batch.set(message, at);
+    if (!inPlace) batch.set(message, at);
     at += message.length;
   }
-  batch.set(seal, at);
-  return batch;
+  return at;
 }
 
 /** Joins several unsigned batches into one, in order. */

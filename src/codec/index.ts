@@ -29,6 +29,7 @@ export {
   countBatch,
   decodeBatch,
   encodeBatch,
+  encodeGroup,
   GROUP_MAX,
   type GroupPlace,
   groupPlaceOf,

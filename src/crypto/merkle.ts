@@ -1,4 +1,4 @@
-import { assert, bytesEqual, concatBytes } from '../base/index.ts';
+import { assert, bytesEqual } from '../base/index.ts';
 import { DIGEST_BYTES, type Digest, type Sha256 } from './digest.ts';
 
 /** Most leaves of a tree: their numbers travel as 16 bits. */
@@ -6,7 +6,7 @@ export const LEAVES_MAX = 65_535;
 
 /** Prefixes of the hashes of leaves and inner nodes, which keep the two apart. */
 const LEAF = 0;
-const NODE = 1;
+const NODE = Uint8Array.of(1);
 /** The sibling of the last node of a level with an odd number of nodes. No known hash is all zeros. */
 const NOBODY = new Uint8Array(DIGEST_BYTES);
 
@@ -18,8 +18,8 @@ export function proofHashes(count: number): number {
 /** A tree over some leaves: its root, and a proof for each leaf, `proofHashes(count)` hashes one after another. */
 export interface MerkleTree {
   readonly root: Digest;
-  /** The siblings on the path from the leaf to the root, lowest first, as a new array. */
-  readonly proof: (index: number) => Uint8Array;
+  /** The siblings on the path from the leaf to the root, lowest first: in `into`, or a new array. */
+  readonly proof: (index: number, into?: Uint8Array) => Uint8Array;
 }
 
 /**
@@ -40,7 +40,11 @@ export function merkleTree(sha256: Sha256, leaves: readonly Uint8Array[]): Merkl
   assert(root !== undefined, 'a tree has a root');
   return {
     root,
-    proof: (index) => concatBytes(...levels.map((level, height) => level[(index >> height) ^ 1] ?? NOBODY)),
+    proof(index, into = new Uint8Array(levels.length * DIGEST_BYTES)) {
+      for (let height = 0; height < levels.length; height += 1)
+        into.set(levels[height]?.[(index >> height) ^ 1] ?? NOBODY, height * DIGEST_BYTES);
+      return into;
+    },
   };
 }
 
@@ -74,5 +78,5 @@ function leafHash(sha256: Sha256, leaf: Uint8Array, index: number, count: number
 }
 
 function nodeHash(sha256: Sha256, left: Uint8Array, right: Uint8Array): Digest {
-  return sha256(Uint8Array.of(NODE), left, right) as Digest;
+  return sha256(NODE, left, right) as Digest;
 }

@@ -8,9 +8,9 @@ import {
   type EncodedMark,
   encodeBatch,
   encodeEnd,
+  encodeGroup,
   encodeMark,
   GROUP_MAX,
-  groupSealBytes,
   joinBatches,
   SEAL_BYTES_MAX,
   type StreamClaim,
@@ -360,9 +360,10 @@ export function sealed(
   const batches: Batch[] = [];
   while (batches.length < drafts.length) {
     const from = batches.length;
-    const run = signer === undefined ? 1 : runFrom(drafts, from, limits);
-    const seal = run === 1 ? undefined : new Uint8Array(groupSealBytes(run));
-    for (const draft of drafts.slice(from, from + run)) batches.push(batchOf(draft, seal));
+    const group = signer === undefined ? [] : groupFrom(drafts, from, limits);
+    const encoded = group.length > 1 ? encodeGroup(group) : [];
+    for (const draft of drafts.slice(from, from + Math.max(1, group.length)))
+      batches.push(batchOf(draft, encoded[batches.length - from]));
     const [first, ...others] = batches.slice(from);
     assert(first !== undefined, 'a run has a batch');
     if (others.length === 0) signer?.one(first.instance, first.payload);
@@ -375,19 +376,19 @@ export function sealed(
   return batches;
 }
 
-function batchOf({ instance, content, firstSeq }: Draft, seal: Uint8Array | undefined): Batch {
+function batchOf({ instance, content, firstSeq }: Draft, encoded: Uint8Array | undefined): Batch {
   if ('payload' in content) return { instance, ...content, firstSeq };
-  return { instance, payload: encodeBatch(content, seal), firstSeq, count: content.length };
+  return { instance, payload: encoded ?? encodeBatch(content), firstSeq, count: content.length };
 }
 
-/** Number of drafts from `at` on that share a signature, at least one. */
-function runFrom(drafts: readonly Draft[], at: number, limits: Limits): number {
-  let run = 0;
+/** The messages of the drafts from `at` on that can share a signature. */
+function groupFrom(drafts: readonly Draft[], at: number, limits: Limits): (readonly Uint8Array[])[] {
+  const group: (readonly Uint8Array[])[] = [];
   for (const { content } of drafts.slice(at, at + GROUP_MAX)) {
     if ('payload' in content || !isShort(bytesOf(content), limits)) break;
-    run += 1;
+    group.push(content);
   }
-  return Math.max(1, run);
+  return group;
 }
 
 /** Length of a batch with these messages, signed individually. */

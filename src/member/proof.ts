@@ -94,9 +94,11 @@ export function batchSigner({
       );
       const { root, proof } = merkleTree(hasher.sha256, statements);
       const signature = sign(hasher.groupStatement(self, root));
+      let hashes: Uint8Array | undefined;
       for (const [index, batch] of batches.entries()) {
         const seal = batch.subarray(batch.length - sealBytes);
-        writeGroupSeal(seal, { index, count, proof: proof(index) }, signature);
+        hashes = proof(index, hashes);
+        writeGroupSeal(seal, { index, count, proof: hashes }, signature);
       }
     },
   };
