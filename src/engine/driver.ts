@@ -44,11 +44,30 @@ class Group {
   bytes = 0;
 }
 
-/** The result of a turn. */
-interface Turn {
+type Send = Extract<MemberEffect, { readonly kind: 'send' }>;
+
+/** What a turn has left to do once it is durable, each list in order. */
+class Turn {
   /** Number of turns before it. */
   readonly number: number;
-  readonly effects: readonly MemberEffect[];
+  /** READYs are apart from the other messages, so that votes of a kind leave together. */
+  readonly sends: Send[] = [];
+  readonly readies: Send[] = [];
+  /** For the observer, and answers from the log. */
+  readonly reports: MemberEffect[] = [];
+  /** Its approximate memory. */
+  readonly bytes: number;
+
+  constructor(number: number, effects: readonly MemberEffect[]) {
+    this.number = number;
+    this.bytes = EFFECT_BYTES * effects.length;
+    for (const effect of effects) {
+      const { kind } = effect;
+      if (kind === 'send') (isReady(effect.message) ? this.readies : this.sends).push(effect);
+      else if (kind === 'keep') this.bytes += effect.payload.length;
+      else if (kind !== 'said' || effect.statement === 'initial') this.reports.push(effect);
+    }
+  }
 }
 
 /**
@@ -267,8 +286,9 @@ export class Driver {
       this.counters.syncedTurns += 1;
       group.binds = true;
     }
-    group.turns.push({ number: this.counters.turns, effects });
-    group.bytes += bytesOf(effects);
+    const turn = new Turn(this.counters.turns, effects);
+    group.turns.push(turn);
+    group.bytes += turn.bytes;
     if (this.#syncing === undefined) this.#commit();
     if (this.#due || this.#inbound.isReady(this.#clock.nowMs())) this.#schedule();
   }
@@ -321,10 +341,9 @@ export class Driver {
 
   /** The node closes, and nothing leaves any more. Durable messages are accepted all the same. */
   #tellAccepted({ turns }: Group): void {
-    for (const { effects } of turns)
-      for (const effect of effects)
-        if (effect.kind === 'said' && effect.statement === 'initial')
-          this.#options.observer.accepted(effect.firstSeq, effect.count);
+    for (const { reports } of turns)
+      for (const effect of reports)
+        if (effect.kind === 'said') this.#options.observer.accepted(effect.firstSeq, effect.count);
   }
 
   #collect(): readonly MemberEffect[] {
@@ -495,20 +514,14 @@ export class Driver {
       return;
     }
     const outgoing = this.#outgoing;
-    for (const { effects, number } of group.turns)
-      for (const effect of effects) {
-        if (effect.kind !== 'send' || isReady(effect.message) || this.#isForOldLink(effect.to, number))
-          continue;
-        if (!this.#pulls.holds(effect.to, effect.message)) outgoing.add(effect.to, effect.message);
-      }
-    for (const { effects, number } of group.turns)
-      for (const effect of effects) {
-        if (effect.kind === 'send' && isReady(effect.message) && !this.#isForOldLink(effect.to, number))
-          outgoing.add(effect.to, effect.message);
-      }
+    for (const { sends, number } of group.turns)
+      for (const { to, message } of sends)
+        if (!this.#isForOldLink(to, number) && !this.#pulls.holds(to, message)) outgoing.add(to, message);
+    for (const { readies, number } of group.turns)
+      for (const { to, message } of readies) if (!this.#isForOldLink(to, number)) outgoing.add(to, message);
     this.#flush();
     for (const turn of group.turns) {
-      for (const effect of turn.effects) this.#report(effect, turn);
+      for (const effect of turn.reports) this.#report(effect, turn);
       this.#releaseAgreements();
       this.#options.order?.durable();
     }
@@ -545,7 +558,7 @@ export class Driver {
         if (!this.#isForOldLink(effect.to, number)) this.#catchUpServer(effect.to).add(effect);
         break;
       case 'said':
-        if (effect.statement === 'initial') observer.accepted(effect.firstSeq, effect.count);
+        observer.accepted(effect.firstSeq, effect.count);
         break;
       case 'deliver':
         this.#pulls.delivered(effect.sender, effect.instance);
@@ -595,13 +608,6 @@ export class Driver {
     this.#catchUpServers.set(peer, catchUpServer);
     return catchUpServer;
   }
-}
-
-/** Approximate memory of a turn until it is released. */
-function bytesOf(effects: readonly MemberEffect[]): number {
-  let bytes = EFFECT_BYTES * effects.length;
-  for (const effect of effects) if (effect.kind === 'keep') bytes += effect.payload.length;
-  return bytes;
 }
 
 function isReady(message: MemberMessage): boolean {
