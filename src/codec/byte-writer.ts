@@ -54,7 +54,7 @@ export class ByteWriter {
     const { length } = bytes;
     const at = this.#claim(length);
     const into = this.#bytes;
-    if (length > SHORT_BYTES) into.set(bytes, at);
+    if (length > LOOP_BYTES_MAX) into.set(bytes, at);
     else for (let i = 0; i < length; i += 1) into[at + i] = bytes[i] as number;
     return this;
   }
@@ -135,3 +135,5 @@ export class ByteWriter {
 
 const EMPTY = new Uint8Array(0);
 const SHORT_BYTES = 128;
+/** A whole array up to this length is copied faster by a loop than by `set`. */
+const LOOP_BYTES_MAX = 12;

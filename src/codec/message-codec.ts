@@ -58,8 +58,8 @@ export class FramePacker {
   readonly #writer: ByteWriter;
   #frameAt = 0;
   #count = 0;
-  /** The last run of votes: tag (0: none), sender, next instance, number of votes, and the offset of that number. */
-  #tag = 0;
+  /** The last run of votes: kind (undefined: none), sender, next instance, number of votes, and the offset of that number. */
+  #kind: VoteKind | undefined;
   #sender = 0;
   #next = 0;
   #votes = 0;
@@ -92,7 +92,7 @@ export class FramePacker {
     this.#count += 1;
     if (vote) this.#addVote(message);
     else {
-      this.#tag = 0;
+      this.#kind = undefined;
       writeMessage(this.#writer, message);
     }
   }
@@ -103,19 +103,19 @@ export class FramePacker {
       this.#votes += 1;
       writer.raw(vote.body.digest).patchU8(this.#votesAt, this.#votes);
     } else {
-      this.#tag = TAG[vote.body.kind];
+      this.#kind = vote.body.kind;
       this.#sender = vote.sender;
       this.#votes = 1;
       this.#votesAt = writer.length + VOTES_AT;
       writeMessage(writer, vote);
     }
     this.#next = vote.instance + 1;
-    if (this.#votes === RUN_MAX) this.#tag = 0;
+    if (this.#votes === RUN_MAX) this.#kind = undefined;
   }
 
   /** Whether the vote continues the last run. */
   #continuesRun({ sender, instance, body }: Vote): boolean {
-    return sender === this.#sender && instance === this.#next && TAG[body.kind] === this.#tag;
+    return sender === this.#sender && instance === this.#next && body.kind === this.#kind;
   }
 
   /** Completes the frames in place, in the caller's writer. */
@@ -137,7 +137,7 @@ export class FramePacker {
 
   #open(): void {
     this.#frameAt = this.#writer.length;
-    this.#tag = 0;
+    this.#kind = undefined;
     openFrame(this.#writer, this.#epoch);
   }
 

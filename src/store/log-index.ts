@@ -189,8 +189,11 @@ export class LogIndex {
     this.payloads.want(row, DELIVERED);
     if (said === undefined) return;
     const echo = said.get('echo');
-    if (echo !== undefined) this.#echoed(stream, instance, echo, this.#rowOf(said, echo));
-    for (const other of said.others(digest)) this.payloads.unwant(this.payloads.row(other), OPEN);
+    const echoRow = echo === undefined ? -1 : this.#rowOf(said, echo);
+    if (echo !== undefined) this.#echoed(stream, instance, echo, echoRow);
+    // Mostly all statements share the array of the ECHO, and then no bytes need to be compared.
+    for (const other of said.others(echo !== undefined && echoRow === row ? echo : digest))
+      this.payloads.unwant(this.payloads.row(other), OPEN);
     stream.open.delete(instance);
   }
 

@@ -216,10 +216,7 @@ export class PayloadTable {
   #rebuild(capacity: number): void {
     const { firstRow, rows } = this;
     const live: number[] = [];
-    for (let row = firstRow; row < rows; row += 1) {
-      const slot = this.#slotOf(this.#digests, this.#at(row));
-      if (this.#slots[slot] === row + 1 - this.#slotBase) live.push(row);
-    }
+    for (const held of this.#slots) if (held !== 0) live.push(held - 1 + this.#slotBase);
     const digests = new Uint8Array(capacity * DIGEST_BYTES);
     digests.set(this.#rowBytes(firstRow, rows));
     this.#digests = digests;

@@ -7,8 +7,7 @@ const ONE_SHOT_BYTES_MAX = 16_384;
 /** Buffer for the concatenated parts of a one-shot hash. Reused by every call. */
 const scratch = Buffer.allocUnsafeSlow(ONE_SHOT_BYTES_MAX);
 /** Views of its first bytes, by length: creating a view takes a fifth of the time of a short hash. */
-const beginnings: Buffer[] = [];
-const BEGINNINGS = 1_024;
+const beginnings = new Array<Buffer | undefined>(2_048).fill(undefined);
 
 /** SHA-256 by Node's own crypto. */
 export const nativeSha256: Sha256 = (...parts) => {
@@ -45,7 +44,7 @@ function beginning(length: number): Buffer {
   const known = beginnings[length];
   if (known !== undefined) return known;
   const view = scratch.subarray(0, length);
-  if (length < BEGINNINGS) beginnings[length] = view;
+  if (length < beginnings.length) beginnings[length] = view;
   return view;
 }
 

@@ -41,8 +41,8 @@ function table(k: number, index: number): number {
   return TABLES[256 * k + index] as number;
 }
 
-function makeTables(): Uint32Array {
-  const tables = new Uint32Array(8 * 256);
+function makeTables(): Int32Array {
+  const tables = new Int32Array(8 * 256);
   for (let value = 0; value < 256; value += 1) {
     let crc = value;
     for (let bit = 0; bit < 8; bit += 1) crc = (crc & 1) === 1 ? (crc >>> 1) ^ 0xedb88320 : crc >>> 1;
