@@ -207,9 +207,12 @@ function checkSummary(next: Source, logIndex: LogIndex): void {
   const found = { ...logIndex.summary(), atMs: summary.atMs };
   // Gaps go with the messages around them: one of the two may still have some that the other has dropped.
   const gapCount = Math.min(found.gaps.length, summary.gaps.length);
+  // How many old keys are remembered follows from the retention, which may have been another when this was written.
+  const keyCount = Math.min(found.keys.length, summary.keys.length);
   const [here, there] = [found, summary].map((one) => {
     const gaps = one.gaps.slice(one.gaps.length - gapCount);
-    return encodeSummary({ ...one, gaps }, next.header.withSkips);
+    const keys = one.keys.slice(one.keys.length - keyCount);
+    return encodeSummary({ ...one, gaps, keys }, next.header.withSkips);
   });
   if (here !== undefined && there !== undefined && bytesEqual(here, there)) return;
   throw corrupt(path, HEADER_BYTES, 'its summary contradicts the segments before it');
