@@ -341,7 +341,8 @@ export class FileStore extends IndexedStore implements Store {
     const deliveredCount = this.#logIndex.deliveredCount;
     // All that the log holds once this group is in it, and nothing more.
     const isFull = this.#segment.end + group.bytes > this.#segmentBytes;
-    const isDue = isFull || (group.count > 0 && this.#trimmer.lastIsOld);
+    // Segments are named by their first record: the one after a segment without records would take its place.
+    const isDue = group.count > 0 && (isFull || this.#trimmer.lastIsOld);
     const summary = isDue && { ...this.#logIndex.summary(), atMs: this.#nowMs() };
     const mark = this.#logIndex.mark;
     const startedAt = performance.now();
