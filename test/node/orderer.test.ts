@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { encodeMark } from '../../src/codec/index.ts';
 import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
 import { Orderer } from '../../src/engine/index.ts';
 import type { OrderedCheckpoint } from '../../src/engine/ordering/checkpoints.ts';
@@ -40,7 +41,16 @@ async function ordererOf({ joined = false } = {}) {
     orderer.computed();
     orderer.durable();
   };
-  return { orderer, log, deliver, p0, p1, p2, p3 };
+  /** A mark is delivered in the present turn. */
+  const deliverMark = (sender: typeof self, instance: number, round: number, seen: number[]): void => {
+    const payload = encodeMark({ round, seen, decided: 0, ordered: 0 });
+    const firstSeq = store.messageCount(sender) + 1;
+    const about = { sender, instance, digest: hasher.digest(sender, instance, payload), firstSeq, count: 0 };
+    orderer.take({ kind: 'deliver', ...about, payload });
+    store.append({ kind: 'keep', digest: about.digest, payload });
+    store.append({ kind: 'delivered', ...about });
+  };
+  return { orderer, log, store, deliver, deliverMark, p0, p1, p2, p3 };
 }
 
 function frameOf(...checkpoints: readonly OrderedCheckpoint[]): Uint8Array {
@@ -88,4 +98,29 @@ test.each([
   orderer.send = (_peer, frame) => sent.push(new TextDecoder().decode(frame));
   orderer.frame(p1, new TextEncoder().encode('?'));
   expect(sent.filter((text) => text.includes('"ordered":0'))).toHaveLength(answers);
+});
+
+test.each([
+  ['a cut gives places when its turn is durable', false, [1, 2]],
+  [
+    'a cut gives no wrong places if one of its streams skips before its turn is durable',
+    true,
+    [undefined, undefined],
+  ],
+])('%s', async (_, skips, places) => {
+  const { orderer, log, store, deliver, deliverMark, p1, p2, p3 } = await ordererOf();
+  deliver(p2, 1);
+  deliver(p3, 1);
+  deliverMark(p1, 1, 1, [0, 0, 1, 1]);
+  deliverMark(p3, 2, 1, [0, 1, 1, 1]);
+  orderer.computed();
+  if (skips) {
+    orderer.skip(p2, 9);
+    store.append({ kind: 'skipped', sender: p2, instance: 9, nextSeq: 9 });
+  }
+  orderer.computed();
+  await store.sync();
+  orderer.durable();
+  orderer.durable();
+  expect([log.indexOf(1), log.indexOf(2)]).toEqual(places);
 });

@@ -504,7 +504,8 @@ export class Orderer {
   #step(): void {
     const step = this.#steps.shift();
     if (step?.claim !== undefined) this.#learn(step.claim.sender, step.claim.mark);
-    if (step?.checkpoint === undefined) return;
+    // With a skip the store forgets the earlier instances of that stream: without them, all later places would be too low.
+    if (step?.checkpoint === undefined || this.#skipped.size > 0) return;
     this.#place(step.cuts);
     this.#placed = step.checkpoint;
   }
