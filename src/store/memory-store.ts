@@ -8,7 +8,7 @@ import type { MemoryLog } from './memory-log.ts';
 import { Column, type PayloadTable } from './payload-table.ts';
 import type { Store, StoreMemory, StoreRecord, StoreStats } from './store.ts';
 
-/** Messages that are dropped from the index at once: limits the work per call. */
+/** Messages or instances that are dropped from the index at once: limits the work per call. */
 const INDEX_STEP = 4_096;
 
 const NO_HORIZON: Backlog = { messages: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY };
@@ -127,7 +127,9 @@ export class MemoryStore extends IndexedStore implements Store {
       this.#payloads.delete(this.#logIndex.order.row(gone));
     }
     this.#payloads.dropBelow(this.#horizon.first);
-    if (this.firstNumber - this.#logIndex.firstNumber >= INDEX_STEP) this.#shortenIndex();
+    const messages = this.firstNumber - this.#logIndex.firstNumber;
+    const instances = this.#horizon.first - this.#logIndex.order.first;
+    if (Math.max(messages, instances) >= INDEX_STEP) this.#shortenIndex();
   }
 
   /** At once. */
@@ -198,9 +200,8 @@ export class MemoryStore extends IndexedStore implements Store {
   #shortenIndex(): void {
     const logIndex = this.#logIndex;
     const deliveredCount = this.firstNumber - 1;
-    const first = logIndex.order.place(logIndex.order.orderOf(this.firstNumber));
-    const firstRow = first?.row ?? logIndex.payloads.rows;
-    const mark = { deliveredCount, order: logIndex.order.orderOf(deliveredCount) + 1, firstRow };
+    const order = this.#horizon.first;
+    const mark = { deliveredCount, order, firstRow: logIndex.order.row(order) };
     for (const row of logIndex.stragglers(mark)) {
       this.#payloads.moved(row, logIndex.rewritten(logIndex.payloads.digest(row)));
     }

@@ -37,3 +37,31 @@ test('records are copied, as they are for a disk', async () => {
   const again = openMemoryStore({ committee: COMMITTEE, self: SELF, log });
   expect(again.entry(SELF, 1)?.digest).toEqual(sha256(payload));
 });
+
+test('instances without messages leave the index when they are behind the backlog', async () => {
+  const store = openMemoryStore({
+    committee: COMMITTEE,
+    self: SELF,
+    backlog: { messages: 10, bytes: 1_000 },
+  });
+  const sender = COMMITTEE.member(1);
+  const last = 10_000;
+  for (let instance = 1; instance <= last; instance += 1) {
+    const payload = payloadOf(`mark ${instance}`, 100);
+    const digest = sha256(payload);
+    store.append({ kind: 'keep', digest, payload });
+    store.append({
+      kind: 'delivered',
+      sender,
+      instance,
+      digest,
+      firstSeq: 1,
+      count: Number(instance === last),
+    });
+    const oldest = store.entry(sender, store.firstInstance(sender));
+    expect(oldest && store.payloadBytes(oldest.digest)).toBe(100);
+  }
+  await store.sync();
+  expect(store.entry(sender, last / 2)).toBeUndefined();
+  expect((await store.deliveryAt(1))?.instance).toBe(last);
+});
