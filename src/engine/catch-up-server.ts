@@ -33,6 +33,8 @@ export interface CatchUpServerOptions {
   readonly store: Store;
   /** Counts messages, also in earlier epochs. */
   readonly reading: Pick<Store, 'messagesBefore'>;
+  /** By sender: where its stream resumed after the last skip. Requests from before that do not say `lacking`. */
+  readonly skippedTo?: ReadonlyMap<NodeId, number>;
   readonly links: CatchUpLinks;
   /** How delivered payloads are stored. */
   readonly stored: Stored;
@@ -123,12 +125,12 @@ export class CatchUpServer {
     const { sender, from, until, full, lacking } = effect;
     const generation = this.#generation;
     const first = this.#options.store.firstInstance(sender);
-    if (from < first) this.#missing(sender, lacking);
+    if (from < first) this.#missing(sender, from, lacking);
     for (let instance = from; instance < until && generation === this.#generation; instance += 1) {
       const entry = this.#options.store.entry(sender, instance);
       if (entry === undefined) {
         // It was dropped meanwhile.
-        if (instance >= first) this.#missing(sender, lacking);
+        if (instance >= first) this.#missing(sender, instance, lacking);
         continue;
       }
       const free = this.#options.limiter.isFreeRange(this.#options.peer, sender, instance);
@@ -154,7 +156,7 @@ export class CatchUpServer {
   ): Coroutine<readonly CodedMessage[]> {
     const payload = yield* wait(this.#reader.payload(digest, this.#delivered(sender, instance + 1, until)));
     yield* this.#room();
-    if (payload === undefined) this.#missing(sender);
+    if (payload === undefined) this.#missing(sender, instance);
     else if (this.#isUnmodified(sender, instance, payload, digest)) {
       return this.#options.stored.beginning(instance, digest, payload, this.#options.peer);
     }
@@ -164,7 +166,7 @@ export class CatchUpServer {
   *#answerPayload(effect: Extract<RecallEffect, { readonly kind: 'recall-payload' }>): Coroutine<void> {
     const { sender, instance, digest, lacking } = effect;
     const entry = this.#options.store.entry(sender, instance);
-    if (entry === undefined) this.#missing(sender, lacking);
+    if (entry === undefined) this.#missing(sender, instance, lacking);
     if (entry === undefined || !bytesEqual(entry.digest, digest)) return;
     const generation = this.#generation;
     const free = this.#options.limiter.isFreePull(this.#options.peer, sender, instance);
@@ -172,7 +174,7 @@ export class CatchUpServer {
     if (generation !== this.#generation) return;
     const payload = yield* wait(this.#reader.payload(entry.digest, this.#requested()));
     yield* this.#room();
-    if (payload === undefined) this.#missing(sender, lacking);
+    if (payload === undefined) this.#missing(sender, instance, lacking);
     else if (generation === this.#generation && this.#isUnmodified(sender, instance, payload, digest)) {
       this.#say(sender, instance, { kind: 'payload', payload }, free);
     }
@@ -238,7 +240,7 @@ export class CatchUpServer {
     const generation = this.#generation;
     yield* this.#room();
     if (generation !== this.#generation) return;
-    if (messages === undefined) this.#missing(sender, lacking);
+    if (messages === undefined) this.#missing(sender, instance, lacking);
     else
       this.#options.send(this.#options.peer, {
         kind: 'history',
@@ -277,8 +279,8 @@ export class CatchUpServer {
    * Reports the first instance that the store has. Does nothing if the peer may need an instance that this member skipped,
    * since HORIZON claims that everything before it was delivered.
    */
-  #missing(sender: NodeId, lacking = false): void {
-    if (lacking) return;
+  #missing(sender: NodeId, wanted: number, lacking = false): void {
+    if (lacking || wanted < (this.#options.skippedTo?.get(sender) ?? 0)) return;
     if (!this.#beyond) this.#options.onBeyond();
     this.#beyond = true;
     const instance = this.#options.store.firstInstance(sender);

@@ -92,6 +92,8 @@ export class Driver {
   readonly #pulls: DeferredPulls;
   readonly #late: LateInitials;
   readonly #catchUpServers = new Map<NodeId, CatchUpServer>();
+  /** By sender: where its stream resumed after the last skip since the start, durable or not. */
+  readonly #skippedTo = new Map<NodeId, number>();
   #scheduled = false;
   /** The group that is being synced. */
   #syncing: Group | undefined;
@@ -485,6 +487,7 @@ export class Driver {
         case 'skip': {
           const { sender, instance, nextSeq } = effect;
           store.append({ kind: 'skipped', sender, instance, nextSeq });
+          this.#skippedTo.set(sender, instance);
           break;
         }
         default:
@@ -594,6 +597,7 @@ export class Driver {
     const catchUpServer = new CatchUpServer({
       ...{ peer, self, store, reading, links, hasher, stored, limiter: this.requestLimiter },
       clock: this.#clock,
+      skippedTo: this.#skippedTo,
       send: (to, message) => {
         this.#outgoing.add(to, message);
         this.#flushSoon();

@@ -231,3 +231,19 @@ test('a blocked disk limits how many turns are computed, and all messages leave 
   slow.end();
   await turned(() => driver.counters.turns > turns && accepted.length > 10);
 });
+
+test('no HORIZON claims instances that were skipped while a request waited for its answer', async () => {
+  const { slow, driver, sent, say } = await start();
+  const sender = committee.member(2);
+  await say('first');
+  await turned(() => slow.waiting === 1);
+  driver.call(() => [{ kind: 'recall-count', to: peer, sender, instance: 1 }]);
+  await someTurns();
+  driver.call(() => [{ kind: 'skip', sender, instance: 9, nextSeq: 9, fromSeq: 1 }]);
+  await someTurns();
+  slow.end();
+  await turned(() => slow.waiting === 1);
+  slow.end();
+  await someTurns();
+  expect(sent).toEqual(['initial 1', 'echo 1']);
+});
