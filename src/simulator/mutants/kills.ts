@@ -1,7 +1,7 @@
 import type { CampaignName } from '../campaign/index.ts';
 import type { PropertyName } from '../checker/index.ts';
 
-/** A run that distinguishes a mutant from the correct code. */
+/** A run that tells a mutant from the correct code, and how. */
 export interface Kill {
   readonly campaign: CampaignName;
   readonly seed: number;
@@ -79,8 +79,10 @@ export const KILLS: Readonly<Record<string, Kill>> = {
   'owes-no-shard': { campaign: 'coded', seed: 1, property: 'validity' },
   'no-shard-pull': { campaign: 'coded', seed: 1, property: 'totality' },
   'restore-forgets-shard': { campaign: 'coded', seed: 6, property: 'no-false-accusation' },
+  'leaves-before-the-sync': { campaign: 'away', seed: 5, property: 'say-once' },
+  'leaves-with-the-sync-before': { campaign: 'away', seed: 31, property: 'validity' },
+  'last-turn-decides-the-sync': { campaign: 'away', seed: 2, property: 'no-assertion-fails', ordered: true },
   'drops-what-others-need': { campaign: 'away', seed: 10, property: 'totality' },
-  'drops-while-opening': { campaign: 'away', seed: 16, property: 'no-assertion-fails', ordered: true },
   'drops-open-payloads': { campaign: 'away', seed: 2, property: 'no-assertion-fails' },
   'drops-before-the-sync': { campaign: 'away', seed: 2, property: 'no-assertion-fails' },
   'dropped-gap-is-damage': { campaign: 'away', seed: 177, property: 'no-assertion-fails', ordered: true },

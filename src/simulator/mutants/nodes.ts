@@ -1,7 +1,31 @@
 import type { Mutant } from './mutant.ts';
 
-/** Bugs of what members drop and skip, as whole nodes show them. */
+/** Bugs of when turns leave, and of what members drop and skip, as whole nodes show them. */
 export const NODE_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'leaves-before-the-sync',
+    nodes: true,
+    file: 'engine/driver.js',
+    find: 'this.#syncing = group;',
+    replace: 'this.#syncing = group; this.#release(group); group.turns.length = 0;',
+    wrong: 'a turn leaves when its sync begins',
+  },
+  {
+    name: 'leaves-with-the-sync-before',
+    nodes: true,
+    file: 'engine/driver.js',
+    find: 'const { binds } = this.#written;',
+    replace: 'const { binds } = this.#written; group.turns.push(...this.#written.turns.splice(0));',
+    wrong: 'turns that were computed during a sync leave when that one ends',
+  },
+  {
+    name: 'last-turn-decides-the-sync',
+    nodes: true,
+    file: 'engine/driver.js',
+    find: 'if (this.#append(effects)) {',
+    replace: 'group.binds = false; if (this.#append(effects)) {',
+    wrong: 'a group leaves without a sync if its last turn has written nothing',
+  },
   {
     name: 'drops-what-others-need',
     nodes: true,
@@ -17,6 +41,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     find: '!this.#isOpen || ',
     replace: '',
     wrong: 'a log lets go of messages before anybody can say what others need',
+    equivalent: 'a start writes only an empty group, which begins no file, so nothing looks for what to drop',
   },
   {
     name: 'drops-open-payloads',
