@@ -45,8 +45,11 @@ const RATIOS = {
   'durable ÷ in memory': (round) => quotient(round, 'durable', 'memory'),
   'the same, of the floors': (round) => quotient(round, 'durable floor', 'floor'),
   'in memory ÷ floor': (round) => quotient(round, 'memory', 'floor'),
+  'in memory ÷ hash and vote': (round) => quotient(round, 'memory', 'hash and vote'),
+  'floor ÷ hash and vote': (round) => quotient(round, 'floor', 'hash and vote'),
   'durable ÷ durable floor': (round) => quotient(round, 'durable', 'durable floor'),
   'durable ÷ bare writer': (round, disk) => (round['durable']?.perSecond ?? Number.NaN) / disk,
+  'durable floor ÷ bare writer': (round, disk) => (round['durable floor']?.perSecond ?? Number.NaN) / disk,
   'in memory ÷ plain fan-out': (round) => quotient(round, 'memory', 'plain'),
   'floor ÷ plain fan-out': (round) => quotient(round, 'floor', 'plain'),
   'processor time of the sender, durable ÷ plain': (round) =>
@@ -64,7 +67,25 @@ function sender(round, name) {
   return round[name]?.cpuMicrosEach[0] ?? Number.NaN;
 }
 
-/** Four processes of each kind. The floors know no lists. @param {string} dir @param {{ size: number, mode: Mode }} one */
+/** To a floor a list is one long payload. @param {Runner} floor @returns {Runner} */
+function withLists(floor) {
+  return {
+    async load(run) {
+      const { atOnce, size } = run;
+      const lists = await floor.load({ ...run, size: size * atOnce });
+      const cpuMicrosEach = lists.cpuMicrosEach.map((micros) => micros / atOnce);
+      return {
+        ...lists,
+        perSecond: lists.perSecond * atOnce,
+        cpuMicros: lists.cpuMicros / atOnce,
+        cpuMicrosEach,
+      };
+    },
+    stop: () => floor.stop(),
+  };
+}
+
+/** Four processes of each kind. @param {string} dir @param {{ size: number, mode: Mode }} one */
 async function start(dir, one) {
   /** @param {boolean} durable */
   const members = (durable) =>
@@ -76,17 +97,16 @@ async function start(dir, one) {
   const floor = (name) => {
     const found = rival(name);
     if ('needs' in found) throw new Error(`${name} needs ${found.needs}`);
-    return Fanout.start(join(dir, name), 4, found);
+    return Fanout.start(join(dir, name), 4, found).then(withLists);
   };
   /** @type {Record<string, Runner>} */
   const runners = {};
   try {
     runners['durable'] = await members(true);
     runners['memory'] = await members(false);
-    if (one.mode === 'single') {
-      runners['floor'] = await floor('floor');
-      runners['durable floor'] = await floor('durable-floor');
-    }
+    runners['floor'] = await floor('floor');
+    runners['durable floor'] = await floor('durable-floor');
+    if (one.size === 1_048_576) runners['hash and vote'] = await floor('hash-and-vote');
     runners['plain'] = await Fanout.start(join(dir, 'plain'), 4);
   } catch (error) {
     await stop(runners);

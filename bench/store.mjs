@@ -17,6 +17,7 @@ import { promisify } from 'node:util';
 import { Committee } from '../dist/committee/index.js';
 import { asDigest } from '../dist/crypto/index.js';
 import { FileStore, openMemoryStore } from '../dist/node/storage/index.js';
+import { spread } from './numbers.mjs';
 
 const SECONDS = 3;
 const PER_COMMIT = [1, 10, 100, 1_000];
@@ -179,6 +180,28 @@ async function measureLists(bytes, options) {
   return `${log}, bare ${median(({ bare }) => bare.cpuMicros)} in ${median(({ bare }) => bare.micros)}`;
 }
 
+/** Instances a second that come back from 64 MiB of log, in pages as readers ask for them. @param {number} bytes of each */
+async function measureReading(bytes) {
+  const store = await FileStore.open({
+    dir: join(dir, `read-${bytes}`),
+    cluster: new Uint8Array(32),
+    committee,
+    self,
+  });
+  const turn = listTurn(store, bytes);
+  while (store.bytesOnDisk < 67_108_864)
+    await Promise.all(Array.from({ length: Math.ceil(1_048_576 / bytes) }, turn));
+  const rates = [];
+  for (let round = 0; round < ROUNDS; round += 1) {
+    const from = performance.now();
+    for (let next = 1; next <= store.deliveredCount; )
+      next += (await store.deliveries(next, 256, 262_144)).length;
+    rates.push((store.deliveredCount * 1_000) / (performance.now() - from));
+  }
+  await store.close();
+  return spread(rates).median;
+}
+
 /** @param {number} value */
 function thousands(value) {
   return `${(value / 1_000).toFixed(1)} k/s`.padStart(14);
@@ -206,4 +229,5 @@ const seconds = (performance.now() - from) / 1_000;
 const megabytes = (store.bytesOnDisk / 1_048_576).toFixed(0);
 console.log(`opened ${store.position} records, ${megabytes} MiB, in ${seconds.toFixed(2)} s`);
 await store.close();
+console.log(`a late reader gets ${(await measureReading(1_024)).toFixed(0)} instances of 1 KiB a second`);
 rmSync(dir, { recursive: true });

@@ -51,9 +51,9 @@ export class Helper {
   #nextId = 1;
   #child;
 
-  /** @param {URL} script @param {readonly string[]} [nodeFlags] */
-  constructor(script, nodeFlags = []) {
-    this.#child = fork(script, [], {
+  /** @param {URL} script @param {readonly string[]} [nodeFlags] @param {readonly string[]} [args] */
+  constructor(script, nodeFlags = [], args = []) {
+    this.#child = fork(script, args, {
       execArgv: [...nodeFlags],
       serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],

@@ -3,6 +3,7 @@
 // piece. With a log each payload and vote is also written and synced before the vote leaves; without one the last payloads are
 // kept as long as members keep them, for peers and readers that are late. Nothing else is bounded, put in order or signed, and
 // nobody is expected to lie: what a node takes beyond this is the node's own.
+// With `--only-hash` long payloads are hashed as they pass, and nobody ever has one in one piece: no reader could get it.
 import { createHash, hash } from 'node:crypto';
 import { connect, createServer } from 'node:tls';
 import { giveHeapRoom } from '../../dist/cli/heap.js';
@@ -16,6 +17,9 @@ import { Counting } from './counting.mjs';
 /** @import { FanoutCalls } from '../types.ts' */
 /** @typedef {import('node:tls').TLSSocket} TLSSocket */
 
+const ONLY_HASH = process.argv.includes('--only-hash');
+/** Stands for a payload that was only hashed. */
+const PASSED = Buffer.alloc(1);
 /** A peer that has this many bytes outstanding is waited for. */
 const OUTSTANDING_BYTES_MAX = 1_048_576;
 /** Bytes of payloads that are on their way at once, at most. */
@@ -102,7 +106,7 @@ function speak(said) {
   for (const payload of said.due) {
     // The reader looks at each.
     if (payload.length > 0) counting.got();
-    if (log === undefined) keep(payload);
+    if (log === undefined && !ONLY_HASH) keep(payload);
   }
 }
 
@@ -247,7 +251,8 @@ class Reading {
     if (this.#headFilled < LENGTH_BYTES) return 1;
     this.#headFilled = 0;
     const length = this.#head.readUInt32BE();
-    this.#payload = length === VOTE ? undefined : Buffer.allocUnsafe(length);
+    if (length === VOTE) this.#payload = undefined;
+    else this.#payload = ONLY_HASH && length >= LONG_BYTES ? PASSED : Buffer.allocUnsafe(length);
     this.#hash = length === VOTE || length < LONG_BYTES ? undefined : createHash('sha256');
     this.#missing = length === VOTE ? this.#vote.length : length;
     return 1;
@@ -258,7 +263,7 @@ class Reading {
     const taken = Math.min(this.#missing, bytes.length - at);
     const into = this.#payload ?? this.#vote;
     const piece = bytes.subarray(at, at + taken);
-    into.set(piece, into.length - this.#missing);
+    if (into !== PASSED) into.set(piece, into.length - this.#missing);
     this.#hash?.update(piece);
     this.#missing -= taken;
     if (this.#missing > 0) return taken;
@@ -308,8 +313,9 @@ class Source {
     // No two payloads are alike.
     bytes.writeUInt32BE(hashed, LENGTH_BYTES);
     sendToAll(bytes);
+    const payload = bytes.subarray(LENGTH_BYTES);
     // The next one is written over it.
-    onPayload(Buffer.from(bytes.subarray(LENGTH_BYTES)));
+    onPayload(ONLY_HASH ? payload : Buffer.from(payload));
   }
 }
 

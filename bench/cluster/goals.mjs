@@ -16,7 +16,7 @@ const GOALS = [
   },
   {
     name: 'durable ÷ in memory, 1 KiB batched',
-    least: 0.7,
+    least: 0.8,
     of: ({ rate }) => quotient(rate(1_024, 'many', true), rate(1_024, 'many', false)),
   },
   { name: 'p50 at 200/s of 1 KiB ÷ one plain hop', most: 2, of: ({ latency }) => latency(1_024) },

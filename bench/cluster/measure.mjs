@@ -209,11 +209,13 @@ export class Fanout {
   /**
    * `dir`: for the keys. `mesh`: whether there are links between any two processes. `durable`: whether each has a log in `dir`.
    * @param {string} dir @param {number} members
-   * @param {{ script?: URL, modules?: string, mesh?: boolean, durable?: boolean }} [how] default: the plain fan-out
+   * @param {{ script?: URL, args?: readonly string[], modules?: string, mesh?: boolean, durable?: boolean }} [how] default: the plain fan-out
    */
-  static async start(dir, members, { script = FANOUT, modules, mesh = false, durable = false } = {}) {
+  static async start(dir, members, { script = FANOUT, args, modules, mesh = false, durable = false } = {}) {
     const { keyFiles } = await makeCluster(dir, members, {});
-    const [source, ...sinks] = keyFiles.map(() => /** @type {Helper<FanoutCalls>} */ (new Helper(script)));
+    const [source, ...sinks] = keyFiles.map(
+      () => /** @type {Helper<FanoutCalls>} */ (new Helper(script, [], args)),
+    );
     if (source === undefined) throw new Error('no source');
     const fanout = new Fanout(source, sinks);
     try {

@@ -8,6 +8,7 @@ import { goProgram, NATS_SERVER } from './go-program.mjs';
  * What a user of Node takes today to get a message to others, without any agreement, for orientation; and the floor.
  * @typedef {object} Rival
  * @property {URL} script Answers the questions that the plain fan-out answers.
+ * @property {readonly string[]} [args] Of the script.
  * @property {string} about
  * @property {Readonly<Record<string, string>>} packages Exact versions, fetched when they are asked for.
  * @property {string | undefined} program What has to be installed on the machine.
@@ -19,6 +20,15 @@ import { goProgram, NATS_SERVER } from './go-program.mjs';
 
 /** @type {Readonly<Record<string, Rival>>} */
 const RIVALS = {
+  'hash-and-vote': {
+    script: new URL('./floor.mjs', import.meta.url),
+    args: ['--only-hash'],
+    about: 'everybody hashes payloads as they pass and says two votes to all; nobody gets to read them',
+    packages: {},
+    program: undefined,
+    bytesMax: 2 ** 30,
+    mesh: true,
+  },
   floor: {
     script: new URL('./floor.mjs', import.meta.url),
     about:
