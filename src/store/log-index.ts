@@ -342,13 +342,18 @@ export class LogIndex {
     for (const stream of this.#streams) stream.dropBelow(known.order, mark.firstRow);
     this.order.dropBelow(known.order);
     this.payloads.dropBelow(known.firstRow);
-    const own = this.#stream(this.#self);
-    const first = this.firstInstance(this.#self);
-    const keptSeq = first < own.base ? this.order.firstSeq(own.order.at(first - 1)) : own.nextSeq;
-    this.#keys.dropBelow(keptSeq);
+    this.dropKeysBelow(mark.order);
     this.#firstNumber = Math.max(this.#firstNumber, mark.deliveredCount + 1);
     this.gaps.dropBefore(this.#firstNumber);
     this.times.dropBelow(this.#firstNumber);
+  }
+
+  /** Messages before this place of the local order are kept no more: their keys may go. */
+  dropKeysBelow(order: number): void {
+    const own = this.#stream(this.#self);
+    const first = this.firstInstance(this.#self, order);
+    const keptSeq = first < own.base ? this.order.firstSeq(own.order.at(first - 1)) : own.nextSeq;
+    this.#keys.dropBelow(keptSeq);
   }
 
   /** The digests whose payloads `memory` needs. */

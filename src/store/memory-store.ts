@@ -49,6 +49,9 @@ export class MemoryStore extends IndexedStore implements Store {
   #position: number;
   #deliveredCount: number;
   #memory: StoreMemory | undefined;
+  #held: { readonly needed: (sender: NodeId) => number; readonly instancesMax: number } | undefined;
+  /** Where the backlog began when the index was last shortened: delivery number, and place in the local order. */
+  #shortened = { number: 1, order: 0 };
   #closed = false;
 
   constructor(options: MemoryStoreOptions) {
@@ -127,8 +130,8 @@ export class MemoryStore extends IndexedStore implements Store {
       this.#payloads.delete(this.#logIndex.order.row(gone));
     }
     this.#payloads.dropBelow(this.#horizon.first);
-    const messages = this.firstNumber - this.#logIndex.firstNumber;
-    const instances = this.#horizon.first - this.#logIndex.order.first;
+    const messages = this.firstNumber - this.#shortened.number;
+    const instances = this.#horizon.first - this.#shortened.order;
     if (Math.max(messages, instances) >= INDEX_STEP) this.#shortenIndex();
   }
 
@@ -187,8 +190,12 @@ export class MemoryStore extends IndexedStore implements Store {
     return this.#logIndex.firstInstance(sender, this.#horizon.first);
   }
 
-  /** It never keeps anything back: what a node in memory lets go of is its own choice. */
+  /** It never keeps payloads back: what a node in memory lets go of is its own choice. */
   holdBack(): void {}
+
+  holdIndex(needed: (sender: NodeId) => number, instancesMax: number): void {
+    this.#held = { needed, instancesMax };
+  }
 
   async trim(): Promise<void> {}
 
@@ -196,12 +203,18 @@ export class MemoryStore extends IndexedStore implements Store {
     this.#closed = true;
   }
 
-  /** Lets go of the index of what is behind the backlog. */
+  /** Lets go of the index of what is behind the backlog, and not held. */
   #shortenIndex(): void {
     const logIndex = this.#logIndex;
-    const deliveredCount = this.firstNumber - 1;
-    const order = this.#horizon.first;
-    const mark = { deliveredCount, order, firstRow: logIndex.order.row(order) };
+    const { first, firstNumber } = this.#horizon;
+    this.#shortened = { number: firstNumber, order: first };
+    logIndex.dropKeysBelow(first);
+    const held = this.#held;
+    const heldFrom = held && Math.max(logIndex.settledUntil(held.needed), first - held.instancesMax);
+    const order = Math.min(first, heldFrom ?? first);
+    const oldest = logIndex.order.place(order);
+    if (oldest === undefined || order === logIndex.order.first) return;
+    const mark = { deliveredCount: oldest.firstNumber - 1, order, firstRow: oldest.row };
     for (const row of logIndex.stragglers(mark)) {
       this.#payloads.moved(row, logIndex.rewritten(logIndex.payloads.digest(row)));
     }

@@ -167,6 +167,12 @@ export interface Store extends NodeLog {
   /** From now on nothing is dropped that `settled` does not let go of: of each sender what is below that instance. */
   holdBack(settled: (sender: NodeId) => number): void;
 
+  /**
+   * Only of a store that ignores `holdBack`: from now on `entry` and `find` know each sender's instances from `needed` on,
+   * without their payloads, until they are `instancesMax` instances behind the oldest payload.
+   */
+  holdIndex?(needed: (sender: NodeId) => number, instancesMax: number): void;
+
   /** Drops what is beyond what is to be kept, as time passes: to be called now and then. Never rejects. */
   trim(): Promise<void>;
 

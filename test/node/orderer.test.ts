@@ -6,16 +6,19 @@ import type { OrderedCheckpoint } from '../../src/engine/ordering/checkpoints.ts
 import { Member } from '../../src/member/index.ts';
 import { openMemoryStore, openOrderLog } from '../../src/node/storage/index.ts';
 import { payloadOf, sha256 } from '../store/kit.ts';
-import { TestCluster } from './kit.ts';
+import { TestCluster, turns } from './kit.ts';
 
 const ALL = [0, 1, 2, 3];
 
-/** The orderer of p0 alone. `joined`: it does not know how many messages were ordered before its first epoch. */
-async function ordererOf({ joined = false } = {}) {
+/**
+ * The orderer of p0 alone. `joined`: it does not know how many messages were ordered before its first epoch. `backlog`: how many
+ * messages its store keeps.
+ */
+async function ordererOf({ joined = false, backlog = Infinity } = {}) {
   const { cluster } = new TestCluster({ ordered: true });
   const { committee, limits, form, digest } = cluster;
   const self = committee.member(0);
-  const store = openMemoryStore({ committee, self });
+  const store = openMemoryStore({ committee, self, backlog: { messages: backlog, bytes: Infinity } });
   onTestFinished(() => store.close());
   const hasher = new PayloadHasher(portableSha256, digest);
   const log = await openOrderLog(undefined, joined);
@@ -31,15 +34,20 @@ async function ordererOf({ joined = false } = {}) {
   });
   const [p0, p1, p2, p3] = ALL.map((id) => committee.member(id));
   if (p0 === undefined || p1 === undefined || p2 === undefined || p3 === undefined) throw new Error('four');
-  /** An instance with one message is delivered in a turn of its own. */
-  const deliver = (sender: typeof self, instance: number): void => {
+  const endTurn = (): void => {
+    orderer.computed();
+    void store.sync();
+    orderer.durable();
+  };
+  /** An instance with messages is delivered in a turn of its own. */
+  const deliver = (sender: typeof self, instance: number, count = 1): void => {
     const payload = payloadOf(`${sender}#${instance}`, 40);
-    const about = { sender, instance, digest: sha256(payload), firstSeq: instance, count: 1 };
+    const firstSeq = store.messageCount(sender) + 1;
+    const about = { sender, instance, digest: sha256(payload), firstSeq, count };
     store.append({ kind: 'keep', digest: about.digest, payload });
     store.append({ kind: 'delivered', ...about });
     orderer.take({ kind: 'deliver', ...about, payload });
-    orderer.computed();
-    orderer.durable();
+    endTurn();
   };
   /** A mark is delivered in the present turn. */
   const deliverMark = (sender: typeof self, instance: number, round: number, seen: number[]): void => {
@@ -50,7 +58,7 @@ async function ordererOf({ joined = false } = {}) {
     store.append({ kind: 'keep', digest: about.digest, payload });
     store.append({ kind: 'delivered', ...about });
   };
-  return { orderer, log, store, deliver, deliverMark, p0, p1, p2, p3 };
+  return { orderer, log, store, endTurn, deliver, deliverMark, p0, p1, p2, p3 };
 }
 
 function frameOf(...checkpoints: readonly OrderedCheckpoint[]): Uint8Array {
@@ -123,4 +131,65 @@ test.each([
   orderer.durable();
   orderer.durable();
   expect([log.indexOf(1), log.indexOf(2)]).toEqual(places);
+});
+
+type Stage = Awaited<ReturnType<typeof ordererOf>>;
+
+/** p3 marks round `late` at once, which holds up its one message until then. p1 sends 100 messages in each of 200 rounds. */
+function runWithLateMessage({ deliver, deliverMark, endTurn, p0, p1, p2, p3 }: Stage, late: number): void {
+  deliverMark(p3, 1, late, [0, 0, 0, 0]);
+  deliver(p3, 2);
+  for (let round = 1; round <= 200; round += 1) {
+    const ofP3 = round > late ? 2 : 0;
+    deliver(p1, 2 * round - 1, 100);
+    deliverMark(p0, round, round, [round - 1, 2 * round - 1, round - 1, ofP3]);
+    deliverMark(p1, 2 * round, round, [round, 2 * round - 1, round - 1, ofP3]);
+    deliverMark(p2, round, round, [round, 2 * round, round - 1, ofP3]);
+    endTurn();
+  }
+}
+
+test('places do not depend on the backlog of a member in memory', async () => {
+  const [short, endless] = [await ordererOf({ backlog: 2_000 }), await ordererOf()];
+  for (const stage of [short, endless]) runWithLateMessage(stage, 150);
+  expect(endless.orderer.isOrdered(endless.p3, 1)).toBe(true);
+  expect(short.log.length).toBe(endless.log.length);
+  expect(short.store.entry(short.p3, 2)).toBeUndefined();
+});
+
+/** Its store holds the index of only ten instances behind the backlog. */
+async function forgetfulOrderer(): Promise<Stage> {
+  const stage = await ordererOf({ backlog: 2_000 });
+  stage.store.holdIndex(() => 1, 10);
+  return stage;
+}
+
+test('a cut with an instance that the store has forgotten gives no places: the others tell where to continue', async () => {
+  const stage = await forgetfulOrderer();
+  const { orderer, log, p1, p2 } = stage;
+  runWithLateMessage(stage, 150);
+  expect(log.length).toBeLessThanOrEqual(15_000);
+  expect(orderer.view().reasons.join()).toContain('messages of p3 were skipped here');
+
+  const checkpoint = { round: 200, cut: [200, 400, 200, 2], resting: [], marks: [] };
+  for (const peer of [p1, p2]) orderer.frame(peer, frameOf({ ordered: 20_001, checkpoint }));
+  expect(orderer.view()).toMatchObject({ ordered: 20_001, reasons: [] });
+});
+
+test('the end of an epoch counts the messages that the store has forgotten', async () => {
+  const stage = await forgetfulOrderer();
+  runWithLateMessage(stage, 2 ** 40);
+  await stage.orderer.finish();
+  expect(stage.log.state).toMatchObject({ over: true, ordered: 20_001 });
+});
+
+test('a mark whose payload is dropped before it is read counts as skipped', async () => {
+  const { orderer, deliver, deliverMark, p1, p2 } = await ordererOf({ backlog: 10 });
+  // More instances wait for p2 than the orderer holds: it reads the second mark from the store.
+  deliverMark(p1, 1, 1, [0, 0, 1, 0]);
+  for (let instance = 2; instance < 4_200; instance += 1) deliver(p1, instance);
+  deliverMark(p1, 4_200, 2, [0, 4_199, 1, 0]);
+  deliver(p2, 1, 20);
+  await turns();
+  expect(orderer.view().reasons.join()).toContain('messages of p1 were skipped here');
 });

@@ -21,12 +21,21 @@ const WAITING_MAX = 4_096;
 const WHILE_RESTORING = 512;
 /** Windows of own instances that may wait for a place: if the order is stalled, so does `broadcast`. */
 const UNORDERED_WINDOWS = 16;
+/** A store in memory holds its index for the order: this many windows a member, far more than may wait for a place. */
+const HELD_WINDOWS = 16 * UNORDERED_WINDOWS;
 
 /** An instance as the order takes it. */
 interface OrderInput {
   readonly instance: number;
   readonly mark: EncodedMark | undefined;
   readonly messages: boolean;
+}
+
+/** A cut as the store has it: its instances with messages, and by sender of any the number after its last message. */
+interface StoredCut {
+  readonly cut: OrderCut;
+  readonly placed: readonly OrderedInstance[];
+  readonly nextSeqs: ReadonlyMap<NodeId, number>;
 }
 
 interface JoinState {
@@ -55,7 +64,14 @@ export interface OrdererOptions {
   /** Of this epoch. */
   readonly store: Pick<
     Store,
-    'entry' | 'payload' | 'find' | 'messagesBefore' | 'messageCount' | 'deliveredCount'
+    | 'entry'
+    | 'payload'
+    | 'find'
+    | 'messagesBefore'
+    | 'messageCount'
+    | 'deliveredCount'
+    | 'firstInstance'
+    | 'holdIndex'
   >;
   /** Of the previous incarnation. */
   readonly memory: Pick<StoreMemory, 'streams' | 'open'>;
@@ -121,6 +137,8 @@ export class Orderer {
       const before = store.messagesBefore(cluster.committee.member(sender), fed + 1) ?? 0;
       return { waiting: [], fed, last: base - 1, nextSeq: before + 1 };
     });
+    const heldMax = HELD_WINDOWS * cluster.limits.window * cluster.committee.n;
+    store.holdIndex?.((sender) => (this.#placed.cut[sender] ?? 0) + 1, heldMax);
   }
 
   /** Goes on where the log says: takes in again what was delivered since. */
@@ -176,9 +194,9 @@ export class Orderer {
     while (this.#steps[0] !== undefined && this.#steps[0].turn <= this.#durableTurns) this.#step();
   }
 
-  /** Messages of this sender before `instance` are never delivered here: their places, and all after them, the others have to tell. */
+  /** Messages of this sender before `instance` are missing here for good: their places, and all after them, the others have to tell. */
   skip(sender: NodeId, instance: number): void {
-    this.#skipped.set(sender, instance);
+    this.#skipped.set(sender, Math.max(instance, this.#skipped.get(sender) ?? 0));
   }
 
   /** Where frames for peers go. */
@@ -287,11 +305,15 @@ export class Orderer {
     if (this.#over) return;
     await resultOf(this.#catchUp());
     this.#placeAll();
+    const { log } = this.#options;
     // In the next epoch it learns how far the order is, as one that joins.
-    if (this.#skipped.size > 0) this.#options.log.begin(undefined);
+    if (this.#skipped.size > 0) log.begin(undefined);
     else {
+      const total = log.begun ? log.length + this.#waiting() : undefined;
       this.#decided(this.#order.finish(this.#streams.map(({ last }) => last)));
       this.#placeAll();
+      // The others may have forgotten the same. The last cut takes all that waits, so its end is known without them.
+      if (this.#skipped.size > 0) log.begin(total);
     }
     await this.#write(true);
     this.#over = true;
@@ -457,6 +479,11 @@ export class Orderer {
         const payload = entry.count === 0 ? yield* wait(store.payload(entry.digest)) : undefined;
         // Meanwhile the order may have continued at another place.
         if (this.#streams[sender] !== stream) break;
+        if (entry.count === 0 && payload === undefined) {
+          // It may have been a mark, which the others count.
+          this.skip(sender, Math.max(instance + 1, store.firstInstance(sender)));
+          break;
+        }
         const mark = payload && markFor(cluster, payload);
         stream.waiting.push({ instance, mark, messages: entry.count > 0 });
       }
@@ -506,28 +533,43 @@ export class Orderer {
     if (step?.claim !== undefined) this.#learn(step.claim.sender, step.claim.mark);
     // With a skip the store forgets the earlier instances of that stream: without them, all later places would be too low.
     if (step?.checkpoint === undefined || this.#skipped.size > 0) return;
-    this.#place(step.cuts);
+    // All or none: the number of places has to fit the checkpoint.
+    const cuts = step.cuts.map((cut) => this.#lookUp(cut));
+    if (!cuts.every((cut) => cut !== undefined)) return;
+    this.#place(cuts);
     this.#placed = step.checkpoint;
   }
 
-  #place(cuts: readonly OrderCut[]): void {
-    const { store, log, onCut } = this.#options;
+  /** Undefined if the store has forgotten one of its instances: that counts as a skip. */
+  #lookUp(cut: OrderCut): StoredCut | undefined {
+    const { store } = this.#options;
+    const placed: OrderedInstance[] = [];
+    const nextSeqs = new Map<NodeId, number>();
+    for (const { sender, from, until } of cut.segments) {
+      for (let instance = from; instance < until; instance += 1) {
+        const entry = store.entry(sender, instance);
+        if (entry === undefined) {
+          this.skip(sender, until);
+          return undefined;
+        }
+        const { firstSeq, count } = entry;
+        if (count === 0) continue;
+        placed.push({ number: store.find(sender, firstSeq)?.number ?? 0, count });
+        nextSeqs.set(sender, firstSeq + count);
+      }
+    }
+    return { cut, placed, nextSeqs };
+  }
+
+  #place(cuts: readonly StoredCut[]): void {
+    const { log, onCut } = this.#options;
     let after = this.#placed.round;
-    for (const cut of cuts) {
+    for (const { cut, placed, nextSeqs } of cuts) {
       const { segments, round, checkpoint } = cut;
       onCut?.(after, cut);
       after = round;
-      const placed: OrderedInstance[] = [];
-      for (const { sender, from, until } of segments) {
+      for (const [sender, nextSeq] of nextSeqs) {
         const stream = this.#streams[sender];
-        const fromSeq = stream?.nextSeq ?? 1;
-        let nextSeq = fromSeq;
-        for (let instance = from; instance < until; instance += 1) {
-          const { firstSeq = 0, count = 0 } = store.entry(sender, instance) ?? {};
-          if (count === 0) continue;
-          placed.push({ number: store.find(sender, firstSeq)?.number ?? 0, count });
-          nextSeq = firstSeq + count;
-        }
         if (stream !== undefined) stream.nextSeq = nextSeq;
       }
       this.#bound();
