@@ -411,7 +411,7 @@ export interface QuorumcastNode extends AsyncDisposable, AgreeingNode {
   deliveryBatches(options?: DeliveriesOptions): AsyncIterableIterator<DeliveryBatch> & AsyncDisposable;
   /**
    * All messages in the total order, which is the same at every correct member. Takes the options of `deliveries`, but has
-   * its own cursors.
+   * its own cursors. Without a data directory, a reader that falls too far behind fails with ERR_BACKLOG_FULL or ERR_RETENTION.
    * @throws QuorumcastError as `deliveries`; ERR_USAGE if the cluster has no total order
    */
   ordered(options?: DeliveriesOptions): AsyncIterableIterator<OrderedDelivery> & AsyncDisposable;

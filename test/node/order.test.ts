@@ -198,3 +198,12 @@ test('reading the total order fails with an explanation if the cluster has none'
   const sent = await node.broadcast('x');
   expect((await errorOf(() => sent.ordered())).hint).toContain('cluster init --ordered');
 });
+
+test('a member in memory forgets the places of messages that have left its backlog', async () => {
+  const stage = new TestCluster({ members: 1, ordered: true });
+  const node = await stage.start(0, { limits: { backlogMessages: 10 } });
+  for (let i = 1; i <= 30; i += 1) await node.broadcast(`m${i}`, { waitFor: 'ordered' });
+  await until(() => node.status().order?.first === 21);
+  expect(await orderOf(node, 1, { from: 'start' })).toEqual(['21 p0#21 m21']);
+  expect(await errorOf(() => node.ordered({ from: 'o0' }).next())).toMatchObject({ code: 'ERR_RETENTION' });
+});

@@ -111,6 +111,6 @@ export class OrderedStore implements DeliveryLog {
 
 function dropped(from: number, first: number): QuorumcastError {
   return new QuorumcastError('ERR_RETENTION', `place ${from} of the order has been dropped here`, {
-    hint: `the order can be read from place ${first} on; raise retention to keep more`,
+    hint: `the order can be read from place ${first} on; raise retention to keep more, or the backlog of a node in memory`,
   });
 }

@@ -92,6 +92,8 @@ import { EventReporter } from './event-reporter.ts';
 
 /** Ticks between two checks for old messages to drop. */
 const TRIM_TICKS = 200;
+/** The same for their places in the order, without a data directory. */
+const DROP_PLACES_TICKS = 20;
 /** When a node first logs the members that it waits for, and how often after that. */
 const FIRST_WORD_TICKS = 40;
 const WAITING_TICKS = 600;
@@ -286,6 +288,7 @@ export class RunningNode implements QuorumcastNode {
       this.#watchStalls();
       this.#ticks += 1;
       if (this.#ticks % TRIM_TICKS === 0) void this.#trim();
+      if (this.#ticks % DROP_PLACES_TICKS === 0) this.#dropPlaces();
       if (this.#ticks % LAG_TICKS === 0) this.#lag.sample(this.member.streams(), monotonicMs());
       if (this.#ticks === FIRST_WORD_TICKS || this.#ticks % WAITING_TICKS === 0) this.#logWaiting();
     }, TICK_MS);
@@ -297,6 +300,12 @@ export class RunningNode implements QuorumcastNode {
     // What is ordered since then is needed to continue after a restart.
     await this.#parts.ordering?.orderer.save();
     await this.store.trim();
+  }
+
+  /** A store in memory gives no notice of what it drops. */
+  #dropPlaces(): void {
+    const { dataDir, ordering, reading } = this.#parts;
+    if (dataDir === undefined) ordering?.ordered.log.dropBelow(reading.firstNumber);
   }
 
   /** Logs the members that this node waits for: two seconds after the start, then every half minute. */
