@@ -1,10 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { encodeMark } from '../../src/codec/index.ts';
 import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { Orderer } from '../../src/engine/index.ts';
+import { Orderer, OrderLog, type OrderRecord } from '../../src/engine/index.ts';
 import type { OrderedCheckpoint } from '../../src/engine/ordering/checkpoints.ts';
 import { Member } from '../../src/member/index.ts';
-import { openMemoryStore, openOrderLog } from '../../src/node/storage/index.ts';
+import { openMemoryStore } from '../../src/node/storage/index.ts';
+import { MemoryLog } from '../../src/store/index.ts';
 import { payloadOf, sha256 } from '../store/kit.ts';
 import { TestCluster, turns } from './kit.ts';
 
@@ -12,16 +13,26 @@ const ALL = [0, 1, 2, 3];
 
 /**
  * The orderer of p0 alone. `joined`: it does not know how many messages were ordered before its first epoch. `backlog`: how many
- * messages its store keeps.
+ * messages its store keeps. `disk`, `saved`: what its store and its order had made durable before a restart.
  */
-async function ordererOf({ joined = false, backlog = Infinity } = {}) {
+async function ordererOf({
+  joined = false,
+  backlog = Infinity,
+  disk = new MemoryLog(),
+  saved = [] as OrderRecord[],
+} = {}) {
   const { cluster } = new TestCluster({ ordered: true });
   const { committee, limits, form, digest } = cluster;
   const self = committee.member(0);
-  const store = openMemoryStore({ committee, self, backlog: { messages: backlog, bytes: Infinity } });
+  const store = openMemoryStore({
+    committee,
+    self,
+    backlog: { messages: backlog, bytes: Infinity },
+    log: disk,
+  });
   onTestFinished(() => store.close());
   const hasher = new PayloadHasher(portableSha256, digest);
-  const log = await openOrderLog(undefined, joined);
+  const log = new OrderLog(saved, joined);
   const member = new Member({ committee, self, form, limits, hasher });
   const orderer = await Orderer.open({
     cluster,
@@ -192,4 +203,39 @@ test('a mark whose payload is dropped before it is read counts as skipped', asyn
   deliver(p2, 1, 20);
   await turns();
   expect(orderer.view().reasons.join()).toContain('messages of p1 were skipped here');
+});
+
+test('a checkpoint of the others is saved only when the skip before it is durable', async () => {
+  const { orderer, log, store, p1, p2, p3 } = await ordererOf();
+  orderer.skip(p1, 9);
+  store.append({ kind: 'skipped', sender: p1, instance: 9, nextSeq: 9 });
+  orderer.computed();
+  for (const peer of [p2, p3]) orderer.frame(peer, frameOf(checkpointAt(8, [0, 8, 0, 0])));
+  await turns();
+  expect(log.state).toBeUndefined();
+
+  await store.sync();
+  orderer.durable();
+  await turns();
+  expect(log.state?.ordered).toBe(8);
+});
+
+test('a member that is killed as it continues from a checkpoint knows later which messages are ordered', async () => {
+  const disk = new MemoryLog();
+  const { orderer, log, store, deliver, deliverMark, p1, p2, p3 } = await ordererOf({ disk });
+  const frame = frameOf(checkpointAt(9, [0, 8, 2, 0]));
+  orderer.skip(p1, 9);
+  store.append({ kind: 'skipped', sender: p1, instance: 9, nextSeq: 9 });
+  deliver(p2, 1);
+  // This turn never becomes durable.
+  deliverMark(p2, 2, 1, [0, 0, 1, 0]);
+  orderer.computed();
+  for (const peer of [p2, p3]) orderer.frame(peer, frame);
+
+  const again = await ordererOf({ disk, saved: [...log.records()] });
+  again.deliverMark(p2, 2, 1, [0, 0, 1, 0]);
+  again.endTurn();
+  for (const peer of [p2, p3]) again.orderer.frame(peer, frame);
+  expect(again.orderer.view()).toMatchObject({ ordered: 9, waiting: 0 });
+  expect(again.orderer.isOrdered(p2, 1)).toBe(true);
 });

@@ -106,6 +106,8 @@ export class Orderer {
   #joining: JoinState | undefined;
   /** By sender with skipped messages: the instance after them. The order resumes at a cut beyond it. */
   readonly #skipped = new Map<NodeId, number>();
+  /** Where the others say that it resumes, and the turn that has to be durable first. */
+  #agreed: { readonly turn: number; readonly at: OrderedCheckpoint } | undefined;
   #over = false;
   /** The last own instance with messages. */
   #sent = 0;
@@ -192,6 +194,7 @@ export class Orderer {
   durable(): void {
     this.#durableTurns += 1;
     while (this.#steps[0] !== undefined && this.#steps[0].turn <= this.#durableTurns) this.#step();
+    this.#continueIfDurable();
   }
 
   /** Messages of this sender before `instance` are missing here for good: their places, and all after them, the others have to tell. */
@@ -208,17 +211,28 @@ export class Orderer {
   frame(from: NodeId, body: Uint8Array): void {
     const agreed = this.#checkpoints.take(from, body, this.#ticks, () => this.#now());
     if (this.#skipped.size === 0) return;
-    const usable = agreed.filter(({ checkpoint: { round, cut } }) => {
-      const isBeyond = [...this.#skipped].every(([sender, instance]) => (cut[sender] ?? 0) >= instance - 1);
-      // Else messages would arrive later that are ordered already.
-      const isHere = this.#streams.every(({ last }, sender) => {
-        const skipped = this.#skipped.get(this.#options.cluster.committee.member(sender)) ?? 1;
-        return (cut[sender] ?? 0) <= Math.max(last, skipped - 1);
-      });
-      return isBeyond && isHere && round >= this.#order.decided.round;
+    const [first] = agreed.filter((one) => this.#isUsable(one)).sort((a, b) => a.ordered - b.ordered);
+    if (first !== undefined) this.#agreed ??= { turn: this.#turns, at: first };
+    this.#continueIfDurable();
+  }
+
+  #isUsable({ checkpoint: { round, cut } }: OrderedCheckpoint): boolean {
+    const isBeyond = [...this.#skipped].every(([sender, instance]) => (cut[sender] ?? 0) >= instance - 1);
+    // Else messages would arrive later that are ordered already.
+    const isHere = this.#streams.every(({ last }, sender) => {
+      const skipped = this.#skipped.get(this.#options.cluster.committee.member(sender)) ?? 1;
+      return (cut[sender] ?? 0) <= Math.max(last, skipped - 1);
     });
-    const [first] = usable.sort((a, b) => a.ordered - b.ordered);
-    if (first !== undefined) this.#continueAt(first);
+    return isBeyond && isHere && round >= this.#order.decided.round;
+  }
+
+  /** The order has a file of its own: after a crash it must not be ahead of the skips and deliveries in the log. */
+  #continueIfDurable(): void {
+    if (this.#agreed === undefined || this.#agreed.turn > this.#durableTurns) return;
+    const { at } = this.#agreed;
+    this.#agreed = undefined;
+    // More may have been skipped meanwhile.
+    if (this.#isUsable(at)) this.#continueAt(at);
   }
 
   /** Continues right after a cut of the others: what they ordered before it has no place here. */
