@@ -310,7 +310,7 @@ export interface OrderView {
   /** Number of delivered messages without a place, and since when there have been any. */
   readonly waiting: number;
   readonly waitingMs: number;
-  /** What it waits for, in sentences; empty if all messages are ordered. */
+  /** What it waits for, in sentences; empty if all messages are ordered and no stream is blocked. */
   readonly reasons: readonly string[];
 }
 

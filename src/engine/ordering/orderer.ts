@@ -361,11 +361,13 @@ export class Orderer {
       if (missing.length > 0) reasons.push(`round ${round} lacks the marks of ${missing.join(', ')}`);
     }
     for (const sender of cluster.committee.ids) {
-      const by = this.#order.isBlocked(sender) ? this.#order.blockedBy(sender) : undefined;
-      if (by !== undefined)
-        reasons.push(
-          `${nameOf(sender)} names instance ${by.instance} of ${nameOf(by.sender)}, which is not here`,
-        );
+      if (!this.#order.isBlocked(sender)) continue;
+      const by = this.#order.blockedBy(sender);
+      reasons.push(
+        by === undefined
+          ? `${nameOf(sender)} is blocked by its mark of a round that has not begun here`
+          : `${nameOf(sender)} names instance ${by.instance} of ${nameOf(by.sender)}, which is not here`,
+      );
     }
     const sinceMs = this.#pendingSince === undefined ? 0 : (this.#ticks - this.#pendingSince) * 50;
     return {
