@@ -59,6 +59,22 @@ test('logs drop what is old, and members that were away skip it, with and withou
   expect(seen.word).toBeGreaterThan(0);
 });
 
+// In each a member delivers what it did not echo, drops the file with that payload, and starts again.
+test.each([
+  ['coded', 58],
+  ['coded', 274],
+  ['mixed', 566],
+] as const)(
+  'logs that drop what is old open again although a sender equivocates: %s %i',
+  async (name, seed) => {
+    const drawn = CAMPAIGNS[name].draw(seed, { n: 6 });
+    const forgetful = { ...drawn, keeps: 1, broadcasts: 8, chaos: { ...drawn.chaos, crashes: true } };
+    const { verdicts, ends } = await runNodes({ scenario: nodesScenario(forgetful) });
+    expect(verdicts.filter(({ finding }) => finding !== 'holds')).toEqual([]);
+    expect(ends).toBeGreaterThan(0);
+  },
+);
+
 const POWER = { crashes: true, disks: false, cuts: false, partition: false };
 
 test('disks that say too early that something is synced are found out, and a few steps show it', async () => {
