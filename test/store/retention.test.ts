@@ -293,6 +293,35 @@ test('an instance without messages is kept for others like any other, also after
   expect(again.entry(mute, 2)).toMatchObject({ firstSeq: 2, count: 0 });
 });
 
+test('a log that others keep too long for a minute says so, once each time', async () => {
+  let now = 1_000_000;
+  let reports = 0;
+  const onNotice = ({ kind }: StoreNotice): void => {
+    if (kind === 'held-back') reports += 1;
+  };
+  const store = await openStore(temporaryDirectory(), {
+    ...keeping({ bytes: 300_000 }),
+    nowMs: () => now,
+    onNotice,
+  });
+  const reportsAfter = async (ms: number): Promise<number> => {
+    now += ms;
+    await store.trim();
+    return reports;
+  };
+  const log = new Log();
+  store.holdBack(() => 1);
+  await log.write(store, 10, DELIVER_ONE);
+  expect(await reportsAfter(100_000), 'it is not too long').toBe(0);
+  await log.write(store, 30, DELIVER_ONE);
+  expect(await reportsAfter(59_000)).toBe(0);
+  expect(await reportsAfter(1_000)).toBe(1);
+  expect(await reportsAfter(100_000)).toBe(1);
+  store.holdBack(() => 41);
+  await log.write(store, 50, DELIVER_ONE);
+  expect(await reportsAfter(60_000)).toBe(2);
+});
+
 test('retention by messages keeps at least that many, and few more', async () => {
   const store = await openStore(temporaryDirectory(), keeping({ messages: 25 }));
   await new Log().write(store, 100, DELIVER_ONE);

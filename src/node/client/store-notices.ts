@@ -113,6 +113,15 @@ function pass(notice: StoreNotice, { logger, slow, lost, warn, dropped }: Notice
           '(docs/operations.md, "A member lost its disk")',
       });
       return;
+    case 'held-back':
+      warn({
+        code: 'log-held-back',
+        message: `the log has ${Math.ceil(notice.bytes / 1_048_576)} MiB, more than retention allows, and its oldest file is still needed`,
+        hint:
+          '`quorumcast status` shows members that are missing or blocked in the order: bring back the former, and change to an ' +
+          'epoch without the latter before the disk is full',
+      });
+      return;
     case 'not-removed':
       logger?.warn('storage.not-removed', { reason: notice.reason });
       return;

@@ -43,6 +43,8 @@ export type RetentionNotice =
     }
   /** A consumer held back for too long: `lost` messages that it has not acknowledged are kept no more. */
   | { readonly kind: 'consumer-passed-over'; readonly consumer: string; readonly lost: number }
+  /** The log is too long, and for a minute its oldest segment has been needed: by other members, or for the one order. */
+  | { readonly kind: 'held-back'; readonly bytes: number }
   /** A segment could not be removed; it is tried again. */
   | { readonly kind: 'not-removed'; readonly reason: string };
 

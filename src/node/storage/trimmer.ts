@@ -5,7 +5,7 @@ import type { Disk } from './disk.ts';
 import { SlowConsumers } from './file-store.ts';
 import type { StoreNotice } from './open-log.ts';
 import type { PayloadReader } from './payload-reader.ts';
-import { planDrop, type Retention, type SegmentInfo } from './retention.ts';
+import { type LogState, planDrop, type Retention, type SegmentInfo } from './retention.ts';
 
 /** Options of `Trimmer`. */
 export interface TrimmerOptions {
@@ -37,6 +37,9 @@ export interface TrimmerOptions {
  */
 export const KNOWN_SEGMENTS = 2;
 
+/** Several times as long as the one order takes to let go of what it has placed. */
+const HELD_MS_MAX = 60_000;
+
 /** Keeps a log within what is to be kept: knows its segments, and drops the oldest. */
 export class Trimmer {
   readonly #options: TrimmerOptions;
@@ -51,6 +54,8 @@ export class Trimmer {
   #known: readonly Watermark[] = [];
   #running: Promise<void> | undefined;
   readonly #openedMs: number;
+  /** When to report that the oldest segment is still needed; undefined while it is not, infinite once that is done. */
+  #reportAtMs: number | undefined;
 
   constructor(options: TrimmerOptions) {
     this.#options = options;
@@ -111,7 +116,17 @@ export class Trimmer {
     };
     const { drop, heldBack } = planDrop(state, nowMs(), retention);
     this.#laggards.look(state, drop, heldBack, retention);
+    this.#watchHeld(state);
     for (let left = drop; left > 0 && !this.#options.stopped(); left -= 1) await this.#dropFirst();
+  }
+
+  #watchHeld({ segments, bytes, settledUntil }: LogState): void {
+    const { nowMs, retention, onNotice } = this.#options;
+    const isHeld = bytes > retention.bytes && (segments[1]?.mark.order ?? 0) > settledUntil;
+    this.#reportAtMs = isHeld ? (this.#reportAtMs ?? nowMs() + HELD_MS_MAX) : undefined;
+    if (this.#reportAtMs === undefined || nowMs() < this.#reportAtMs) return;
+    this.#reportAtMs = Number.POSITIVE_INFINITY;
+    onNotice({ kind: 'held-back', bytes });
   }
 
   /**
