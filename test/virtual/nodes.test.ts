@@ -42,8 +42,8 @@ test('logs drop what is old, and members that were away skip it, with and withou
     if (e === 'drop' || e === 'skip' || e === 'word') seen[e] += 1;
   };
   for (const [seed, ordered] of [
-    [514, false],
-    [968, false],
+    [376, false],
+    [724, false],
     [323, true],
     [573, true],
   ] as const) {
