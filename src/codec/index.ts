@@ -80,7 +80,7 @@ export {
   REJECT_REASONS,
   type RejectReason,
 } from './handshake.ts';
-export { type EncodedMark, encodeMark, markBytes, markOf } from './mark.ts';
+export { type EncodedMark, encodeMark, markBytes, markOf, markPayloadBytesMax } from './mark.ts';
 export type {
   CatchUpMessage,
   CodedMessage,

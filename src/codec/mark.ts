@@ -32,6 +32,11 @@ export function markBytes(n: number, expects = false): number {
   return NUMBER_BYTES * (FIXED_NUMBERS + (expects ? 2 : 1) * n);
 }
 
+/** The longest payload of an instance that holds a mark of one of `n` members. */
+export function markPayloadBytesMax(n: number): number {
+  return BODY_AT + markBytes(n, true) + SIGNATURE_BYTES;
+}
+
 /**
  * Encodes the payload of an instance that holds a mark and no messages. It looks like a batch of one message whose length
  * has its highest bit set. The signature comes last, as in every batch, and is still missing.

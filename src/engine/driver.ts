@@ -366,12 +366,17 @@ export class Driver {
       append(effects, member.flush());
       return effects;
     }
+    for (const { sender, instance, payload } of order.admitted())
+      append(
+        effects,
+        this.#handle(sender, { kind: 'instance', sender, instance, body: { kind: 'initial', payload } }),
+      );
     this.#order(order, effects, 0);
     order.speak();
     const before = effects.length;
     append(effects, member.flush());
     this.#order(order, effects, before);
-    if (order.isDue) this.#due = true;
+    if (order.isDue || order.hasAdmitted) this.#due = true;
     order.computed();
     return effects;
   }
@@ -448,8 +453,16 @@ export class Driver {
     const message = this.#cursor.message();
     if (message === undefined) return NONE;
     if (vote === undefined && own?.isDeniedBy(message) === true) observer.denied(from);
-    if (message.kind === 'instance' && message.body.kind === 'initial' && message.sender === from)
-      this.#options.order?.hear(from, message.instance, message.body.payload);
+    return this.#handle(from, message);
+  }
+
+  #handle(from: NodeId, message: MemberMessage): readonly MemberEffect[] {
+    const { member, order } = this.#options;
+    if (order !== undefined && message.kind === 'instance' && message.sender === from) {
+      const { instance, body } = message;
+      if (!order.admits(from, instance, body)) return NONE;
+      if (body.kind === 'initial') order.hear(from, instance, body.payload);
+    }
     const heard = member.handle(from, message);
     this.requestLimiter.heard(from, message, heard, this.#clock.nowMs());
     return heard;

@@ -82,6 +82,11 @@ export class Batcher {
     return this.#pending.length > this.#taken || this.#mark !== undefined || this.#ending !== undefined;
   }
 
+  /** Whether an END is pending or was sent. */
+  get isEnding(): boolean {
+    return this.#ends.length > 0;
+  }
+
   /**
    * Sends a mark in an instance of its own: after messages that leave in the same turn, so that it covers them, and before
    * all that wait for the window. Does nothing if an END is pending or was sent.

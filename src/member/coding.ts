@@ -1,6 +1,6 @@
 import { bytesEqual } from '../base/index.ts';
 import { codingOf, decodingIn, ownShardIn } from '../broadcast/index.ts';
-import { batchBytesMax, type CodedMessage } from '../codec/index.ts';
+import { batchBytesMax, type CodedMessage, markPayloadBytesMax } from '../codec/index.ts';
 import type { Committee, Limits, NodeId } from '../committee/index.ts';
 import { DIGEST_BYTES, type Digest, ErasureCode, type GaloisProduct, proofHashes } from '../crypto/index.ts';
 import { earlyBytesMax, type StreamCoding } from '../stream/index.ts';
@@ -40,10 +40,13 @@ export function senderBytesMax(
 }
 
 /** How the streams of a member are coded; undefined if they are not. */
-export function streamCodingOf({ committee, coding = {} }: MemberOptions): StreamCoding | undefined {
+export function streamCodingOf({ committee, limits, coding = {} }: MemberOptions): StreamCoding | undefined {
   const { n, quorums } = committee;
   const { product, membersMin = CODED_MEMBERS_MIN, bytesMin = CODED_BYTES_MIN } = coding;
-  return n < membersMin ? undefined : { code: new ErasureCode(quorums.dataShards, n, product), bytesMin };
+  if (n < membersMin) return undefined;
+  // Members read a mark before they vote for it.
+  const whole = limits.ordered === true ? markPayloadBytesMax(n) : 0;
+  return { code: new ErasureCode(quorums.dataShards, n, product), bytesMin: Math.max(bytesMin, whole + 1) };
 }
 
 /** How a member stores delivered payloads. */

@@ -83,6 +83,11 @@ export class Member {
     return this.#batcher.pending;
   }
 
+  /** Whether this member has begun to end its stream. */
+  get isEnding(): boolean {
+    return this.#batcher.isEnding;
+  }
+
   /** Signs a batch as this member's in an instance. Does nothing if this member does not sign. For adversaries. */
   signBatch(instance: number, batch: Uint8Array): void {
     batchSigner(this.#options)?.one(instance, batch);

@@ -12,6 +12,9 @@ export function falseMarks(member: OrdererOptions['member'], prng: Prng): Ordere
     get pending() {
       return member.pending;
     },
+    get isEnding() {
+      return member.isEnding;
+    },
     closeFrom: (instance) => member.closeFrom(instance),
   };
 }
@@ -22,6 +25,7 @@ function bent(mark: EncodedMark, prng: Prng): EncodedMark {
     mark.seen.map((instance, id) => (id === whom ? change(instance) : instance));
   const lies = [
     { ...mark, round: mark.round + 1 + prng.below(5) },
+    { ...mark, round: mark.round + MUCH },
     { ...mark, seen: seenOf((instance) => Math.max(0, instance - 1 - prng.below(5))) },
     { ...mark, seen: seenOf((instance) => instance + 1 + prng.below(3)) },
     { ...mark, seen: seenOf((instance) => instance + MUCH) },

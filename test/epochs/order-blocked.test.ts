@@ -3,7 +3,7 @@ import type { Member } from '../../src/member/index.ts';
 import { until } from '../node/kit.ts';
 import { EpochCluster, moved } from './kit.ts';
 
-test('a member that marks a far round is named, and its messages get their places when the epoch ends', async () => {
+test('the messages of a member that marks a far round get their places when the epoch ends', async () => {
   const stage = await EpochCluster.make(['p0', 'p1', 'p2', 'p3'], true);
   const correct = await Promise.all(['p0', 'p1', 'p2'].map((name) => stage.start(name)));
   const lies = [{ round: 1_000_000_000, seen: [0, 0, 0, 0], decided: 0, ordered: 0 }];
@@ -13,12 +13,11 @@ test('a member that marks a far round is named, and its messages get their place
   };
   const liar = await stage.start('p3', {}, { participant });
   await until(() => [...correct, liar].every(({ state }) => state === 'ready'));
-  await liar.broadcast('blocked', { waitFor: 'delivered' });
+  await liar.broadcast('blocked', { waitFor: 'accepted' });
   await correct[0]?.broadcast('passes', { waitFor: 'ordered' });
   const orders = () => correct.map((node) => node.status().order);
-  await until(() => orders().every((order) => order?.ordered === 1 && order.waiting === 1));
-  for (const order of orders())
-    expect(order?.reasons).toContain('p3 is blocked by its mark of a round that has not begun here');
+  await until(() => orders().every((order) => order?.ordered === 1));
+  for (const order of orders()) expect(order?.waiting).toBe(0);
 
   await correct[0]?.changeEpoch(moved(stage));
   await until(() => correct.every(({ cluster }) => cluster.epoch === 2), 20_000);

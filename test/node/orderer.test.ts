@@ -69,7 +69,7 @@ async function ordererOf({
     store.append({ kind: 'keep', digest: about.digest, payload });
     store.append({ kind: 'delivered', ...about });
   };
-  return { orderer, log, store, endTurn, deliver, deliverMark, p0, p1, p2, p3 };
+  return { orderer, member, log, store, endTurn, deliver, deliverMark, p0, p1, p2, p3 };
 }
 
 function frameOf(...checkpoints: readonly OrderedCheckpoint[]): Uint8Array {
@@ -238,4 +238,39 @@ test('a member that is killed as it continues from a checkpoint knows later whic
   for (const peer of [p2, p3]) again.orderer.frame(peer, frame);
   expect(again.orderer.view()).toMatchObject({ ordered: 9, waiting: 0 });
   expect(again.orderer.isOrdered(p2, 1)).toBe(true);
+});
+
+test.each(['skips messages', 'ends the epoch'])(
+  'a member that %s holds back no marks: its own round may stand still',
+  async (event) => {
+    const { orderer, member, p1, p2 } = await ordererOf();
+    const payload = encodeMark({ round: 500, seen: [0, 0, 0, 0], decided: 0, ordered: 0 });
+    expect(orderer.admits(p1, 1, { kind: 'initial', payload })).toBe(false);
+    expect(orderer.admitted()).toEqual([]);
+
+    if (event === 'skips messages') orderer.skip(p2, 9);
+    else member.end(new Uint8Array(32));
+    expect(orderer.admitted()).toMatchObject([{ sender: p1, instance: 1, payload }]);
+    expect(orderer.admits(p1, 2, { kind: 'initial', payload })).toBe(true);
+  },
+);
+
+test('a cut without messages lets the log drop its instances, and the member is silent after it', async () => {
+  const { orderer, deliverMark, endTurn, p1, p2, p3 } = await ordererOf();
+  await orderer.save();
+  for (let instance = 1; instance <= 40; instance += 1) deliverMark(p3, instance, 1, [0, 0, 0, 0]);
+  expect(orderer.isDue).toBe(true);
+  deliverMark(p1, 1, 1, [0, 0, 0, 40]);
+  deliverMark(p2, 1, 1, [0, 1, 0, 40]);
+  endTurn();
+  await orderer.save();
+  expect(orderer.settled(p3)).toBe(41);
+  expect(orderer.isDue).toBe(false);
+});
+
+test('a mark of a far round that was delivered after all is named, and starts no rounds', async () => {
+  const { orderer, deliverMark, p3 } = await ordererOf();
+  for (let instance = 1; instance <= 40; instance += 1) deliverMark(p3, instance, 1e9, [0, 0, 0, 0]);
+  expect(orderer.view().reasons).toEqual(['p3 is blocked by its mark of a round that has not begun here']);
+  expect(orderer.isDue).toBe(false);
 });

@@ -1,5 +1,5 @@
 import type { OrderView } from '../../api/index.ts';
-import { type EncodedMark, markOf } from '../../codec/index.ts';
+import { type CodedMessage, type EncodedMark, markOf, markPayloadBytesMax } from '../../codec/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import type { Sha256 } from '../../crypto/index.ts';
 import type { Member, MemberEffect } from '../../member/index.ts';
@@ -7,6 +7,7 @@ import { type Mark, type OrderCheckpoint, type OrderCut, TotalOrder } from '../.
 import type { Store, StoreMemory } from '../../store/index.ts';
 import { type Coroutine, parked, resultOf, run, wait } from '../coroutine.ts';
 import { Checkpoints, type OrderedCheckpoint, type OrderedCluster } from './checkpoints.ts';
+import { type DeferredMark, DeferredMarks } from './deferred-marks.ts';
 import type { OrderedInstance, OrderLog } from './order-log.ts';
 
 type Delivered = Extract<MemberEffect, { readonly kind: 'deliver' }>;
@@ -23,6 +24,10 @@ const WHILE_RESTORING = 512;
 const UNORDERED_WINDOWS = 16;
 /** A store in memory holds its index for the order: this many windows a member, far more than may wait for a place. */
 const HELD_WINDOWS = 16 * UNORDERED_WINDOWS;
+/** A member votes for no mark that is further ahead of its own round: so none blocks its stream for longer. */
+const AHEAD_ROUNDS = 8;
+/** So many unordered instances of a stream start a round, even without messages: logs keep all that is unordered. */
+const IDLE_INSTANCES_MAX = 32;
 
 /** An instance as the order takes it. */
 interface OrderInput {
@@ -60,7 +65,7 @@ interface Step {
 export interface OrdererOptions {
   readonly cluster: OrderedCluster;
   readonly self: NodeId;
-  readonly member: Pick<Member, 'mark' | 'pending' | 'closeFrom'>;
+  readonly member: Pick<Member, 'mark' | 'pending' | 'closeFrom' | 'isEnding'>;
   /** Of this epoch. */
   readonly store: Pick<
     Store,
@@ -93,8 +98,11 @@ export interface OrdererOptions {
 export class Orderer {
   readonly #options: OrdererOptions;
   readonly #checkpoints: Checkpoints;
+  readonly #deferred: DeferredMarks;
   #order: TotalOrder;
   readonly #streams: { waiting: OrderInput[]; fed: number; last: number; nextSeq: number }[];
+  /** By sender: the round of the last mark that was handed to the order. */
+  readonly #marked = new Map<NodeId, number>();
   readonly #up = new Set<NodeId>();
   #ticks = 0;
   /** Since when something is not ordered, and since when the leader of which round is waited for. */
@@ -128,6 +136,7 @@ export class Orderer {
     const { cluster, self, store, log, memory } = options;
     this.#options = options;
     this.#checkpoints = new Checkpoints(cluster, options.sha256);
+    this.#deferred = new DeferredMarks(cluster.limits.window);
     const state = log.state?.epoch === cluster.epoch ? log.state : undefined;
     this.#over = state?.over === true;
     if (!log.begun) this.#joining = { cuts: [], counts: new Map([[0, 0]]), claims: new Map() };
@@ -172,6 +181,37 @@ export class Orderer {
       stream.waiting.push({ instance, mark, messages: count > 0 });
     }
     this.#feed();
+  }
+
+  /**
+   * Whether the member may handle what a sender says in its own instance. A mark of a far round would block that stream, and keep
+   * all logs from dropping anything: it is held back, and `admitted` returns it in time.
+   */
+  admits(sender: NodeId, instance: number, body: CodedMessage): boolean {
+    const { cluster } = this.#options;
+    // Shards would hide a mark until it is decided. No correct member makes them of so short a payload.
+    if (body.kind === 'shard') return body.length > markPayloadBytesMax(cluster.committee.n);
+    if (body.kind !== 'initial') return true;
+    const round = markFor(cluster, body.payload)?.round;
+    if (round === undefined || round <= this.#roundMax) return true;
+    this.#deferred.add({ sender, instance, round, payload: body.payload });
+    return false;
+  }
+
+  /** The marks that were held back, and which the member has to handle now. */
+  admitted(): readonly DeferredMark[] {
+    return this.#deferred.take(this.#roundMax);
+  }
+
+  /** Whether to call `admitted`. */
+  get hasAdmitted(): boolean {
+    return this.#deferred.isDue(this.#roundMax);
+  }
+
+  /** After a skip, or with streams given up, this member may never reach the round of the others, who still need its votes. */
+  get #roundMax(): number {
+    const mayStall = this.#over || this.#skipped.size > 0 || this.#options.member.isEnding;
+    return mayStall ? Number.POSITIVE_INFINITY : this.#order.round + AHEAD_ROUNDS;
   }
 
   /** The INITIAL of an instance came from its sender, or is this member's own. */
@@ -286,10 +326,19 @@ export class Orderer {
     const { member, self } = this.#options;
     // A mark covers all that this member has sent, whether it is delivered yet or not.
     const isSpeaking = member.pending.messages > 0 || this.#sent >= this.#order.next(self);
-    const awaited = this.#order.awaits(isSpeaking);
+    const awaited = this.#order.awaits(isSpeaking || this.#hasBacklog);
     if (awaited === undefined || awaited === self || !this.#up.has(awaited)) return awaited !== undefined;
     const patience = awaited === this.#order.leader(this.#order.round) ? this.#patience : EXPECTED_TICKS;
     return this.#ticks - this.#waitsSince(awaited) >= patience;
+  }
+
+  /** Whether a stream has many unordered instances, and a few rounds would order them. */
+  get #hasBacklog(): boolean {
+    const { round, decided } = this.#order;
+    return this.#options.cluster.committee.ids.some((sender) => {
+      if ((this.#streams[sender]?.last ?? 0) - (decided.cut[sender] ?? 0) < IDLE_INSTANCES_MAX) return false;
+      return !this.#order.isBlocked(sender) || (this.#marked.get(sender) ?? 0) <= round + AHEAD_ROUNDS;
+    });
   }
 
   /** Says this member's mark, if one is due: it leaves with the turn that ends now. */
@@ -309,8 +358,10 @@ export class Orderer {
 
   /** Makes durable how far the order is. Never rejects. */
   async save(): Promise<void> {
-    const { log } = this.#options;
-    if (this.#over || !log.begun || log.state?.ordered === log.length) return;
+    const { cluster, log } = this.#options;
+    if (this.#over || !log.begun) return;
+    const round = log.state?.epoch === cluster.epoch ? log.state.checkpoint.round : 0;
+    if (log.state?.ordered === log.length && round === this.#placed.round) return;
     await this.#write(false).catch(this.onError);
   }
 
@@ -418,9 +469,7 @@ export class Orderer {
           const next = stream.waiting.shift();
           if (next === undefined) break;
           stream.fed = next.instance;
-          if (sender === this.#options.self) this.#remember(next.mark);
-          if (this.#joining !== undefined && next.mark?.ordered !== undefined)
-            this.#steps.push({ turn: this.#turns + 1, cuts: [], claim: { sender, mark: next.mark } });
+          if (next.mark !== undefined) this.#note(sender, next.mark);
           this.#decided(this.#order.deliver(sender, next.instance, next.mark, next.messages));
           moved = true;
         }
@@ -428,6 +477,14 @@ export class Orderer {
       }
     }
     this.#pendingSince = this.#order.pending ? (this.#pendingSince ?? this.#ticks) : undefined;
+  }
+
+  /** A mark is about to be handed to the order. */
+  #note(sender: NodeId, mark: EncodedMark): void {
+    this.#marked.set(sender, mark.round);
+    if (sender === this.#options.self) this.#remember(mark);
+    if (this.#joining !== undefined && mark.ordered !== undefined)
+      this.#steps.push({ turn: this.#turns + 1, cuts: [], claim: { sender, mark } });
   }
 
   /** Whether something of this stream has to be read again from the log now. */
@@ -466,7 +523,7 @@ export class Orderer {
         () => {
           ended();
           this.#feed();
-          if (this.#steps.length > 0 || this.isDue) this.onWork();
+          if (this.#steps.length > 0 || this.isDue || this.hasAdmitted) this.onWork();
         },
         (error) => {
           ended();

@@ -1,0 +1,84 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { codingOf } from '../../src/broadcast/index.ts';
+import { type CodedMessage, type EncodedMark, encodeMark } from '../../src/codec/index.ts';
+import { ErasureCode, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
+import type { RunningNode } from '../../src/node/runtime/running-node.ts';
+import { TestCluster, until } from './kit.ts';
+
+// Logs keep all that is unordered. One faulty member tries to leave instances of its stream so.
+
+const FAR_ROUND = 1_000_000_000;
+const RETENTION = { bytes: 8_388_608, laggardBytes: 0 };
+
+async function scene(members: number, durable = false) {
+  const stage = new TestCluster({ members, ordered: true });
+  const [liar, sender, ...others] = await stage.startAll((index) =>
+    durable ? { dataDir: join(stage.folder, `p${index}`), retention: RETENTION } : {},
+  );
+  if (sender === undefined) throw new Error('too few members');
+  const markOf = (round: number): EncodedMark => {
+    return { round, seen: new Array<number>(members).fill(0), decided: 0, ordered: 0 };
+  };
+  const lie = (round: number): void =>
+    liar.driver.call(() => {
+      liar.member.mark(markOf(round));
+      return liar.member.flush();
+    });
+  const deliveredOfLiar = (node: RunningNode): number => node.member.held(liar.member.self).base - 1;
+  return { stage, liar, sender, correct: [sender, ...others], markOf, lie, deliveredOfLiar };
+}
+
+async function passRounds(node: RunningNode, rounds: number, message = 'next'): Promise<void> {
+  for (let left = rounds; left > 0; left -= 1) await node.broadcast(message, { waitFor: 'ordered' });
+}
+
+test.each([4, 5, 6, 7, 10])(
+  'a mark of a far round and all behind it are delivered only when that round is near (n=%i)',
+  async (members) => {
+    const { liar, sender, correct, lie, deliveredOfLiar } = await scene(members);
+    lie(20);
+    await passRounds(sender, 1);
+    await liar.broadcast('behind the mark', { waitFor: 'accepted' });
+    await passRounds(sender, 2);
+    for (const node of correct) expect(deliveredOfLiar(node)).toBe(0);
+
+    await passRounds(sender, 22);
+    await until(() => correct.every((node) => node.status().order?.ordered === 26));
+  },
+);
+
+test('logs stay within their retention although a member marks a far round', async () => {
+  const { sender, correct, lie } = await scene(4, true);
+  lie(FAR_ROUND);
+  await passRounds(sender, 20, 'x'.repeat(1_000_000));
+  await until('logs shrink', () => correct.every(({ store }) => store.firstInstance(sender.member.self) > 1));
+}, 45_000);
+
+test('a mark of a far round is not delivered in shards either', async () => {
+  const { stage, liar, sender, correct, markOf, lie, deliveredOfLiar } = await scene(7);
+  const { committee, digest } = stage.cluster;
+  const { self } = liar.member;
+  const code = new ErasureCode(committee.quorums.dataShards, committee.n);
+  const payload = encodeMark(markOf(FAR_ROUND));
+  const word = codingOf(new PayloadHasher(portableSha256, digest), code, self, 1).encode(payload);
+  for (const { member } of correct) {
+    const body: CodedMessage = word.shardOf(member.self);
+    const message = { kind: 'instance', sender: self, instance: 1, body } as const;
+    liar.driver.call(() => [{ kind: 'send', to: member.self, message }]);
+  }
+  // So that the liar's node sends no true mark in that instance.
+  lie(FAR_ROUND);
+  await passRounds(sender, 3);
+  for (const node of correct) expect(deliveredOfLiar(node)).toBe(0);
+});
+
+test.each([
+  ['marks that count for nothing', 1],
+  ['instances behind a mark of a near round', 6],
+])('a cluster in which nobody broadcasts orders many %s', async (_, round) => {
+  const { correct, lie } = await scene(4);
+  for (let i = 0; i < 100; i += 1) lie(round);
+  await until(() => correct.every((node) => (node.status().order?.decided ?? 0) >= round));
+  for (const node of correct) expect(node.status().order?.ordered).toBe(0);
+});
