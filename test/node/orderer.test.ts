@@ -274,3 +274,36 @@ test('a mark of a far round that was delivered after all is named, and starts no
   expect(orderer.view().reasons).toEqual(['p3 is blocked by its mark of a round that has not begun here']);
   expect(orderer.isDue).toBe(false);
 });
+
+test('a member that restarts before it has a checkpoint after its skip marks no round twice', async () => {
+  const disk = new MemoryLog();
+  const before = await ordererOf({ disk });
+  const { p0, p1, p2, p3 } = before;
+  before.deliverMark(p0, 1, 7, [0, 0, 0, 0]);
+  before.store.append({ kind: 'skipped', sender: p1, instance: 9, nextSeq: 9 });
+  before.endTurn();
+  await before.store.close();
+
+  const { orderer, member, log } = await ordererOf({ disk });
+  member.submit(Uint8Array.of(1));
+  for (const peer of [p2, p3]) orderer.frame(peer, frameOf(checkpointAt(8, [0, 8, 0, 0])));
+  expect([log.length, orderer.view().round]).toEqual([8, 7]);
+  // Neither before it has read its own stream again, nor after.
+  expect(orderer.isDue).toBe(false);
+  await turns();
+  expect(orderer.isDue).toBe(false);
+});
+
+test.each([
+  ['marks the round that it was in', false],
+  ['does not mark a round again whose mark is on its way', true],
+])('a member that continues from a checkpoint %s', async (_, hasMarked) => {
+  const state = { epoch: 1, over: false, ...checkpointAt(0, [0, 0, 0, 0]) };
+  const { orderer, member, log, p1, p2, p3 } = await ordererOf({ saved: [{ kind: 'state', state }] });
+  member.submit(Uint8Array.of(1));
+  if (hasMarked) orderer.speak();
+  orderer.skip(p1, 9);
+  for (const peer of [p2, p3]) orderer.frame(peer, frameOf(checkpointAt(8, [0, 8, 0, 0])));
+  expect(log.length).toBe(8);
+  expect(orderer.isDue).toBe(!hasMarked);
+});

@@ -119,6 +119,10 @@ export class Orderer {
   #over = false;
   /** The last own instance with messages. */
   #sent = 0;
+  /** The last round that this member is known to have marked. */
+  #said = 0;
+  /** The last own instance that was delivered before the start: until it is taken in, `#said` may be too low. */
+  readonly #restoredUntil: number;
   /** Turns so far, and those of them that are durable. */
   #turns = 0;
   #durableTurns = 0;
@@ -148,6 +152,7 @@ export class Orderer {
       const before = store.messagesBefore(cluster.committee.member(sender), fed + 1) ?? 0;
       return { waiting: [], fed, last: base - 1, nextSeq: before + 1 };
     });
+    this.#restoredUntil = this.#streams[self]?.last ?? 0;
     const heldMax = HELD_WINDOWS * cluster.limits.window * cluster.committee.n;
     store.holdIndex?.((sender) => (this.#placed.cut[sender] ?? 0) + 1, heldMax);
   }
@@ -278,10 +283,9 @@ export class Orderer {
   /** Continues right after a cut of the others: what they ordered before it has no place here. */
   #continueAt({ ordered, checkpoint }: OrderedCheckpoint): void {
     const { cluster, self, log, store } = this.#options;
-    const { round } = this.#order;
     this.#order = orderOf(cluster, self, checkpoint);
     // It marked earlier rounds, and says nothing about them again.
-    this.#order.marked(round);
+    this.#order.marked(this.#said);
     for (const [sender, stream] of this.#streams.entries()) {
       const fed = checkpoint.cut[sender] ?? 0;
       const before = store.messagesBefore(cluster.committee.member(sender), fed + 1);
@@ -324,6 +328,7 @@ export class Orderer {
     // What it has seen of the others would be wrong.
     if (this.#over || this.#skipped.size > 0) return false;
     const { member, self } = this.#options;
+    if ((this.#streams[self]?.fed ?? 0) < this.#restoredUntil) return false;
     // A mark covers all that this member has sent, whether it is delivered yet or not.
     const isSpeaking = member.pending.messages > 0 || this.#sent >= this.#order.next(self);
     const awaited = this.#order.awaits(isSpeaking || this.#hasBacklog);
@@ -346,7 +351,9 @@ export class Orderer {
     if (!this.isDue) return;
     const { member, log } = this.#options;
     const ordered = log.begun ? log.length : undefined;
-    member.mark({ ...this.#order.mark(), decided: this.#placed.round, ordered });
+    const mark = this.#order.mark();
+    this.#remember(mark);
+    member.mark({ ...mark, decided: this.#placed.round, ordered });
   }
 
   /** How far the log may let go of this stream: what is ordered after the last durable state is needed to continue from there. */
@@ -571,7 +578,8 @@ export class Orderer {
   }
 
   #remember(mark: Mark | undefined): void {
-    if (mark !== undefined) this.#order.marked(mark.round);
+    this.#said = Math.max(this.#said, mark?.round ?? 0);
+    this.#order.marked(this.#said);
   }
 
   /** A member that joined learns from f+1 others, a correct one among them, how many messages were ordered before it. */
