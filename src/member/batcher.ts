@@ -177,10 +177,12 @@ export class Batcher {
   /** The next batches: as many of the pending ones as the window above `lowBase` allows. */
   next(lowBase: number): readonly Batch[] {
     this.#forgetBelow(lowBase);
+    // Judged before messages take the room, so that they cannot keep a mark waiting. One mark may exceed it.
+    const mayMark = this.#hasRoom(0);
     const drafts: Draft[] = [];
     for (let draft = this.#draft(lowBase); draft !== undefined; draft = this.#draft(lowBase))
       drafts.push(draft);
-    if (this.#mark !== undefined && this.#nextInstance < lowBase + this.#limits.window) {
+    if (this.#mark !== undefined && mayMark && this.#nextInstance < lowBase + this.#limits.window) {
       const payload = this.#mark;
       this.#mark = undefined;
       drafts.push(this.#add({ payload, count: 0 }, 0, payload.length));
