@@ -312,7 +312,7 @@ export class CatchUp {
     work.sinceTick = this.#tick;
     const failures = this.#failures[sender];
     if (failures !== undefined) failures.times = Math.min(failures.times + 1, DOUBLINGS_MAX);
-    const able = this.#holders(sender, this.#stream(sender).base);
+    const able = this.#holders(sender, Math.max(this.#stream(sender).base, range?.from ?? 0));
     if (able.some(({ id }) => this.#paces[id] !== 0)) return;
     // All were tried without success: resets them, and uses single requests for a while.
     for (const { id } of able) this.#paces[id] = UNKNOWN;

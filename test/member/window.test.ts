@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { encodeBatch } from '../../src/codec/index.ts';
+import { encodeBatch, WIRE_VERSION_RANGES } from '../../src/codec/index.ts';
 import { Committee, LIMITS_DEFAULT, type Limits, type NodeId } from '../../src/committee/index.ts';
 import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
 import { Member, type MemberEffect, type MemberOptions } from '../../src/member/index.ts';
@@ -185,3 +185,32 @@ function deliverOf(member: Member, sender: NodeId, bytes = 0): void {
   }
   expect(member.streams()[sender]?.base).toBe(instance + 1);
 }
+
+test('own marks exceed the bytes of a sender by one mark at most', () => {
+  const member = connected({ window: 8, payloadBytes: 120, bytesPerSender: 300, ordered: true });
+  for (let round = 1; round <= 8; round += 1) {
+    member.mark({ round, seen: [0, 0, 0, 0], decided: 0, ordered: 0 });
+    member.flush();
+  }
+  expect(member.held(p0)).toMatchObject({ open: 3, bytes: 3 * 126 });
+});
+
+test('a range beyond the window that no peer can send is requested once of each, although one lags too far to be asked', () => {
+  const member = connected({ window: 4 });
+  for (const peer of [p1, p2, p3]) {
+    member.linkUp(peer, WIRE_VERSION_RANGES);
+    member.handle(peer, { kind: 'status', bases: [1, peer === p3 ? 3 : 100, 1, 1], resync: false });
+  }
+  const refused: NodeId[] = [];
+  const effects = [...member.tick()];
+  for (const effect of effects) {
+    if (effect.kind !== 'send' || effect.message.kind !== 'catch-up' || refused.length > 10) continue;
+    const { to, message } = effect;
+    // The first four instances are named, and their payloads are on their way.
+    const count = message.instance === 1 ? 4 : 0;
+    if (count === 0) refused.push(to);
+    const body = { kind: 'digests', digests: new Uint8Array(32 * count), bytes: 100 * count } as const;
+    effects.push(...member.handle(to, { ...message, body }));
+  }
+  expect(refused.toSorted()).toEqual([p1, p2]);
+});
