@@ -508,7 +508,10 @@ export class Driver {
       }
       binding = true;
     }
-    if (this.#options.agreements?.append() === true) binding = true;
+    if (this.#options.agreements?.append() === true) {
+      binding = true;
+      this.#options.order?.logGrew();
+    }
     if ((binding || peerLogs.hasNewPeer) && peerLogs.write(false)) binding = true;
     return binding;
   }

@@ -82,3 +82,13 @@ test.each([
   await until(() => correct.every((node) => (node.status().order?.decided ?? 0) >= round));
   for (const node of correct) expect(node.status().order?.ordered).toBe(0);
 });
+
+test('the marks behind the last cut are ordered when only agreements make the log grow', async () => {
+  const { liar, sender, correct } = await scene(4);
+  await passRounds(sender, 1);
+  const decided = (): number => sender.status().order?.decided ?? 0;
+  const before = decided();
+  for (let topic = 0; topic < 1_000 && decided() < before + 2; topic += 1)
+    await Promise.all([liar, ...correct].map((node) => node.agree(`topic-${topic}`, 1)));
+  expect(decided()).toBeGreaterThanOrEqual(before + 2);
+});

@@ -28,6 +28,8 @@ const HELD_WINDOWS = 16 * UNORDERED_WINDOWS;
 const AHEAD_ROUNDS = 8;
 /** So many unordered instances of a stream start a round, even without messages: logs keep all that is unordered. */
 const IDLE_INSTANCES_MAX = 32;
+/** So do this many turns in which agreements wrote to the log, behind the marks that follow the last cut. */
+const IDLE_WRITES_MAX = 256;
 
 /** An instance as the order takes it. */
 interface OrderInput {
@@ -123,6 +125,8 @@ export class Orderer {
   #said = 0;
   /** The last own instance that was delivered before the start: until it is taken in, `#said` may be too low. */
   readonly #restoredUntil: number;
+  /** Turns since the last cut in which agreements wrote to the log. */
+  #idleWrites = 0;
   /** Turns so far, and those of them that are durable. */
   #turns = 0;
   #durableTurns = 0;
@@ -228,6 +232,11 @@ export class Orderer {
     this.#decided(cuts);
     // Streams may have waited for this.
     if (cuts.length > 0) this.#feed();
+  }
+
+  /** Agreements wrote to the log in this turn. */
+  logGrew(): void {
+    this.#idleWrites += 1;
   }
 
   /** A turn is computed, and will be written to the log. */
@@ -337,11 +346,12 @@ export class Orderer {
     return this.#ticks - this.#waitsSince(awaited) >= patience;
   }
 
-  /** Whether a stream has many unordered instances, and a few rounds would order them. */
+  /** Whether unordered instances hold back much of the log, and a few rounds would order them. */
   get #hasBacklog(): boolean {
     const { round, decided } = this.#order;
+    const enough = this.#idleWrites < IDLE_WRITES_MAX ? IDLE_INSTANCES_MAX : 1;
     return this.#options.cluster.committee.ids.some((sender) => {
-      if ((this.#streams[sender]?.last ?? 0) - (decided.cut[sender] ?? 0) < IDLE_INSTANCES_MAX) return false;
+      if ((this.#streams[sender]?.last ?? 0) - (decided.cut[sender] ?? 0) < enough) return false;
       return !this.#order.isBlocked(sender) || (this.#marked.get(sender) ?? 0) <= round + AHEAD_ROUNDS;
     });
   }
@@ -600,8 +610,9 @@ export class Orderer {
   }
 
   #decided(cuts: readonly OrderCut[]): void {
-    if (cuts.length > 0)
-      this.#steps.push({ turn: this.#turns + 1, cuts, checkpoint: this.#order.checkpoint() });
+    if (cuts.length === 0) return;
+    this.#idleWrites = 0;
+    this.#steps.push({ turn: this.#turns + 1, cuts, checkpoint: this.#order.checkpoint() });
   }
 
   /** All that was delivered is durable. */
