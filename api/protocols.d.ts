@@ -1012,6 +1012,7 @@ interface MemberOptions {
     readonly coding?: MemberCoding;
     readonly sign?: Sign;
     readonly givenUp?: readonly NodeId[];
+    readonly defersEnds?: boolean;
     readonly validate?: (candidate: Candidate) => boolean;
 }
 interface MemberMemory {
@@ -1093,6 +1094,7 @@ interface Cut {
 // stream/stream
 interface OpenInstance {
     readonly instance: number;
+    readonly isEnd?: boolean;
     readonly sinceTick: number;
     readonly view: BroadcastView;
     readonly messages: number | undefined;

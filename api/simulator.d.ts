@@ -777,6 +777,7 @@ interface MemberOptions {
     readonly coding?: MemberCoding;
     readonly sign?: Sign;
     readonly givenUp?: readonly NodeId[];
+    readonly defersEnds?: boolean;
     readonly validate?: (candidate: Candidate) => boolean;
 }
 interface MemberMemory {
@@ -2059,6 +2060,7 @@ interface Cut {
 // stream/stream
 interface OpenInstance {
     readonly instance: number;
+    readonly isEnd?: boolean;
     readonly sinceTick: number;
     readonly view: BroadcastView;
     readonly messages: number | undefined;

@@ -835,6 +835,7 @@ interface MemberOptions {
     readonly coding?: MemberCoding;
     readonly sign?: Sign;
     readonly givenUp?: readonly NodeId[];
+    readonly defersEnds?: boolean;
     readonly validate?: (candidate: Candidate) => boolean;
 }
 interface MemberMemory {
@@ -952,6 +953,7 @@ interface Cut {
 // stream/stream
 interface OpenInstance {
     readonly instance: number;
+    readonly isEnd?: boolean;
     readonly sinceTick: number;
     readonly view: BroadcastView;
     readonly messages: number | undefined;

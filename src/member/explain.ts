@@ -20,6 +20,8 @@ export interface ExplainContext {
 export function explainOpen(open: OpenInstance, context: ExplainContext): string {
   const { view } = open;
   const { label, sender, name } = context;
+  if (view.phase === 'delivered' && open.isEnd === true)
+    return `${name(sender)} has ended its stream. That waits until this member has the next cluster definition; if there is none, ${name(sender)} is faulty.`;
   if (view.phase === 'delivered') {
     return `${label} is decided here and waits for an earlier message of ${name(sender)}.`;
   }
@@ -112,6 +114,7 @@ export function openInstanceOf(
 ): OpenInstance | undefined {
   let next = nextSeq;
   for (const instance of open) {
+    if (instance.isEnd === true) return instance;
     if (instance.messages === undefined || seq < next + instance.messages) return instance;
     next += instance.messages;
   }

@@ -71,6 +71,7 @@ export class Member {
       sink: (sender, effects) => this.#collector.begin(sender, effects),
     });
     this.#giveUp(options.givenUp ?? []);
+    if (options.defersEnds === true && !this.isEnding) for (const stream of this.#streams) stream.deferEnd();
   }
 
   /** This member's place in the committee. */
@@ -251,6 +252,9 @@ export class Member {
     // The most frequent case is a vote that crosses no threshold. It allocates nothing.
     if (!opens && !this.#progress.much) return NOTHING;
     const effects: MemberEffect[] = [];
+    if (this.isEnding)
+      for (const id of this.#options.committee.ids)
+        this.#stream(id).releaseEnd(this.#collector.begin(id, effects));
     if (opens) this.#openOwn(effects);
     if (this.#progress.much) this.#reportProgress(NOBODY, effects);
     return effects.length === 0 ? NOTHING : effects;
@@ -872,6 +876,11 @@ export interface MemberOptions {
   readonly sign?: Sign;
   /** Members that this one has given up: their streams stall until `settle`. Default: none. */
   readonly givenUp?: readonly NodeId[];
+  /**
+   * Delivers no END before `end` is called here. A log drops nothing from a delivered END on, so otherwise a faulty member that
+   * ends its stream early fills it. Default: false.
+   */
+  readonly defersEnds?: boolean;
   /** Whether to vouch for a message. Deterministic, the same at every member. Default: all. */
   readonly validate?: (candidate: Candidate) => boolean;
 }

@@ -74,6 +74,8 @@ export class Stream {
   readonly ends: Uint8Array[];
   /** Number of ENDs that are accepted. */
   #endsMax = 1;
+  /** Whether a decided END stays open, as if an earlier instance were missing. */
+  #defersEnd = false;
   /** Something else than an END followed an END: nothing more is accepted or delivered, as at every other member. */
   broken = false;
   /** From this instance on nothing is said or delivered, until the cut is known. */
@@ -256,6 +258,18 @@ export class Stream {
     this.#run(instance, slot, slot.machine.restore(said), sink);
   }
 
+  /** Votes for an END, but does not deliver it before `releaseEnd`. */
+  deferEnd(): void {
+    this.#defersEnd = true;
+  }
+
+  /** Delivers an END as soon as it is decided. */
+  releaseEnd(sink: StreamSink): void {
+    if (!this.#defersEnd) return;
+    this.#defersEnd = false;
+    this.#deliverReady(sink);
+  }
+
   /** From now on this many ENDs are accepted; earlier messages about them may have been dropped. */
   takeEnds(max: number, sink: StreamSink): void {
     this.#endsMax = Math.max(max, this.#endsMax);
@@ -425,7 +439,8 @@ export class Stream {
   *inspect(): Iterable<OpenInstance> {
     for (const [instance, { sinceTick, machine }] of this.#open) {
       const messages = this.#countMessages(instance, machine);
-      yield { instance, sinceTick, view: machine.inspect(), messages };
+      const isEnd = this.#defersEnd && instance === this.base && this.#fifo.head() !== undefined;
+      yield { instance, sinceTick, view: machine.inspect(), messages, ...(isEnd && { isEnd }) };
     }
   }
 
@@ -527,7 +542,7 @@ export class Stream {
       const successor = count === 0 ? successorOf(payload) : undefined;
       // After an END only another END is valid. All members see the same stream, so all stop here.
       this.broken = this.ends.length > 0 && (successor === undefined || this.names(successor));
-      if (this.broken) return;
+      if (this.broken || (successor !== undefined && this.#defersEnd)) return;
       if (successor !== undefined) this.ends.push(successor);
       const { sender } = this.#options;
       const output = {
@@ -903,6 +918,8 @@ export interface Dropped {
 /** An instance that is open here. */
 export interface OpenInstance {
   readonly instance: number;
+  /** Set if it is a decided END that waits until this member ends its own stream. */
+  readonly isEnd?: boolean;
   /** The tick at which it was proved to have begun, or first mentioned. */
   readonly sinceTick: number;
   readonly view: BroadcastView;

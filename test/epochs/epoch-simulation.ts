@@ -79,6 +79,8 @@ export class EpochSimulation {
         member: {
           ...{ committee: this.committee, self, form, limits: LIMITS, hasher },
           ...(coded ? { coding: { membersMin: 2, bytesMin: 1 } } : {}),
+          // Members of earlier releases do not.
+          defersEnds: (seed + self) % 3 !== 0,
           get givenUp() {
             return lastOf(self);
           },

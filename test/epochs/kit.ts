@@ -98,9 +98,9 @@ export interface Scene {
   readonly nodes: readonly [EpochNode, EpochNode, EpochNode, EpochNode];
 }
 
-export async function scene(): Promise<Scene> {
+export async function scene(internals: NodeInternals = {}): Promise<Scene> {
   const stage = await EpochCluster.make(NAMES);
-  const [p0, p1, p2, p3] = await Promise.all(NAMES.map((name) => stage.start(name)));
+  const [p0, p1, p2, p3] = await Promise.all(NAMES.map((name) => stage.start(name, {}, internals)));
   if (p0 === undefined || p1 === undefined || p2 === undefined || p3 === undefined) throw new Error('four');
   const nodes = [p0, p1, p2, p3] as const;
   await until(() => nodes.every((node) => node.state === 'ready'));

@@ -19,7 +19,7 @@ import { generateIdentity, makeCard } from '../../src/node/membership/identity/i
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import type { EpochNode } from '../../src/node/reconfiguration/index.ts';
 import { until } from '../node/kit.ts';
-import { freePorts, moved, scene } from './kit.ts';
+import { EpochCluster, freePorts, moved, scene } from './kit.ts';
 
 // One member of four lies about the change of epochs. It is an honest one whose hands are led.
 
@@ -34,6 +34,32 @@ test('a member that ended for another definition no longer delays the change, an
   await inEpoch(nodes, 2);
   await p3.broadcast('after', { waitFor: 'delivered' });
 });
+
+test.each([
+  ['takes part in the next change', []],
+  ['is given up', ['p3']],
+])(
+  'logs shrink although a member ends its stream early, and after restarts it %s',
+  async (_, givenUp) => {
+    const stage = await EpochCluster.make(['p0', 'p1', 'p2', 'p3']);
+    const retention = { bytes: 8_388_608, laggardBytes: 0 };
+    const start = () => Promise.all(['p0', 'p1', 'p2'].map((name) => stage.start(name, { retention })));
+    const [before, p3] = await Promise.all([start(), stage.start('p3')]);
+    await until(() => [...before, p3].every(({ state }) => state === 'ready'));
+    p3.current.end(new Uint8Array(32).fill(7));
+    for (let i = 0; i < 24; i += 1)
+      await before[0]?.broadcast('x'.repeat(1_000_000), { waitFor: 'delivered' });
+    await until('logs shrink', () => before.every(({ current }) => current.store.firstNumber > 8));
+
+    await Promise.all(before.map((node) => node.close()));
+    const after = await start();
+    await after[0]?.changeEpoch(givenUp.length === 0 ? moved(stage) : stage.next({ givenUp }));
+    await inEpoch(after, 2);
+    await after[1]?.broadcast('after', { waitFor: 'delivered' });
+    expect(after[1]?.status().delivered).toBe(25);
+  },
+  60_000,
+);
 
 test('if too many members ended for another definition, none switches, and all say why', async () => {
   const { stage, nodes } = await scene();

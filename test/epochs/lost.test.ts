@@ -140,8 +140,9 @@ test('a member that disappears after its END, without confirming that it has eve
   const first = moved(stage);
   await p0.changeEpoch(first);
   await until(() =>
-    [p0, p1, p2].every((node) => node.epochs().next?.members.filter(({ ended }) => ended).length === 3),
+    [p0, p1].every((node) => node.epochs().next?.members.filter(({ ended }) => ended).length === 3),
   );
+  await until(() => p2.epochs().next !== undefined);
   await p3.close({ timeoutMs: 0 });
   end(first.digest);
   const word = 'p3 has not confirmed that it delivered all of epoch 1';
@@ -180,10 +181,26 @@ test('if a member had switched before it was given up, all others follow it', {
   await p1.broadcast('after it', { waitFor: 'delivered' });
 });
 
-test('a member that received only the later definition follows the others once it gets the earlier one', {
-  timeout: 90_000,
+test('a member that received only the later definition says why ENDs wait, and all switch to that one', {
+  timeout: 60_000,
 }, async () => {
   const { stage, nodes } = await scene();
+  const [p0, p1, p2, p3] = nodes;
+  const [first, later] = [moved(stage), stage.next({ givenUp: ['p2'] })];
+  for (const node of nodes) Object.assign(node.current, { send: nothing });
+  for (const node of [p0, p1, p2]) await node.changeEpoch(first);
+  await until('it says why', () =>
+    p3.status().reasons.some((why) => why.startsWith('p2 has ended its stream.')),
+  );
+  for (const node of [p3, p0, p1]) await node.changeEpoch(later);
+  await until('they switch', () => [p0, p1, p3].every((node) => node.cluster.digest === later.shortDigest));
+});
+
+test('a member that delivered all ENDs and has only the later definition follows the others once it gets the earlier one', {
+  timeout: 90_000,
+}, async () => {
+  // As earlier releases do.
+  const { stage, nodes } = await scene({ defersEnds: false });
   const [p0, p1, p2, p3] = nodes;
   const first = moved(stage);
   const later = stage.next({ givenUp: ['p2'] });
@@ -235,9 +252,11 @@ test('messages of a given-up member after its END, sent to some members only, bl
   const at = [p0, p1].map((node) => node.current.member);
   await until(() => at.every((member) => member.open(p3.id)[0]?.view.phase === 'delivered'));
   say(1, encodeEnd(new Uint8Array(32).fill(7)));
-  await until(() => at.every((member) => member.streams()[p3.id]?.ended !== undefined));
+  const hasDecided = ({ current }: EpochNode): boolean =>
+    current.member.open(p3.id).some(({ instance, view }) => instance === 1 && view.phase === 'delivered');
+  await until(() => [p0, p1].every(hasDecided));
   const p2Again = await stage.start('p2');
-  await until(() => p2Again.current.member.streams()[p3.id]?.ended !== undefined);
+  await until(() => hasDecided(p2Again));
   await links.close(0);
   await p0.changeEpoch(stage.next({ givenUp: ['p3'] }));
   const all = [p0, p1, p2Again];

@@ -67,6 +67,8 @@ export interface NodeInternals {
   readonly crossEpoch?: CrossEpochState;
   /** Members that this one has given up for the next epoch. */
   readonly givenUp?: readonly NodeId[];
+  /** See `MemberOptions`. Default: if it has a data directory. */
+  readonly defersEnds?: boolean;
   /** Identity and beginning of a new log. */
   readonly log?: Pick<FileStoreOptions, 'identity' | 'seed'>;
   /** Replaces the disk under the log. */
@@ -142,7 +144,8 @@ async function assemble(parts: StartParts): Promise<RunningNode> {
   const coding = committee.n < CODED_MEMBERS_MIN ? {} : { product: nativeProduct() };
   const givenUp = internals.givenUp ?? [];
   const about = { committee, self, form, limits, hasher, coding, sign, givenUp, ...check };
-  const member = new Member(about, memory);
+  const { defersEnds = options.dataDir !== false } = internals;
+  const member = new Member({ ...about, defersEnds }, memory);
   const reading = internals.crossEpoch?.reading(store, cluster) ?? store;
   const participant = internals.participant?.(member) ?? internals.recorder?.(member, cluster) ?? member;
   const ordering = await orderingOf(parts, { member, memory, reading });
