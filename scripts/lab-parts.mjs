@@ -405,9 +405,17 @@ export function partsOf(quick) {
   const faults = { chaos: { crashes: true, disks: true, cuts: false, partition: false } };
   if (!quick)
     sweepings.push({ name: 'crashes and disks', campaign: 'crashes', fixed: faults, runs: 100_000 });
+  const forgetful = { ...faults, keeps: 1, broadcasts: 8 };
   const ofNodes = campaigns.flatMap((campaign) => [
     { name: campaign, campaign, fixed: {}, runs: quick ? 50 : 10_000 },
     { name: `${campaign}, ordered`, campaign, fixed: {}, ordered: true, runs: quick ? 10 : 2_500 },
+    {
+      name: `${campaign}, ordered, short logs`,
+      campaign,
+      fixed: forgetful,
+      ordered: true,
+      runs: quick ? 5 : 500,
+    },
   ]);
   return [
     speed(quick ? [4, 7] : [4, 7, 16, 31], quick ? [4] : [4, 7], quick ? 2_000 : 10_000),
