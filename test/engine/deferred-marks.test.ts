@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
-import type { NodeId } from '../../src/committee/index.ts';
+import { Committee } from '../../src/committee/index.ts';
 import { DeferredMarks } from '../../src/engine/ordering/deferred-marks.ts';
 
+const committee = new Committee(4, 1);
 const markOf = (sender: number, instance: number, round: number) => {
-  return { sender: sender as NodeId, instance, round, payload: Uint8Array.of(instance) };
+  return { sender: committee.member(sender), instance, round, payload: Uint8Array.of(instance) };
 };
 
 test('each mark is returned once, when its round has come', () => {
