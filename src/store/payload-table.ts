@@ -215,8 +215,6 @@ export class PayloadTable {
   /** Room for `capacity` rows, and slots for as many, from the lowest row that is held. */
   #rebuild(capacity: number): void {
     const { firstRow, rows } = this;
-    const live: number[] = [];
-    for (const held of this.#slots) if (held !== 0) live.push(held - 1 + this.#slotBase);
     const digests = new Uint8Array(capacity * DIGEST_BYTES);
     digests.set(this.#rowBytes(firstRow, rows));
     this.#digests = digests;
@@ -225,7 +223,9 @@ export class PayloadTable {
     let slots = 2 * ROWS_MIN;
     while (slots < capacity * 2) slots *= 2;
     this.#slots = new Uint32Array(slots);
-    for (const row of live) this.#slots[this.#slotOf(this.#digests, this.#at(row))] = row + 1 - firstRow;
+    // In order, so that of two rows with one digest the later takes the slot.
+    for (let row = firstRow; row < rows; row += 1)
+      this.#slots[this.#slotOf(digests, this.#at(row))] = row + 1 - firstRow;
   }
 }
 

@@ -54,3 +54,12 @@ test('a payload that is written again is found under its new row', () => {
     expect(payloads.get(row)).toEqual(payloadOf(i, i === 1 ? 5_000 : 10));
   }
 });
+
+test('it is still found there when the table has grown, and its old row is dropped', () => {
+  const { table } = filled(3, 3, () => 10);
+  const row = table.readd(digestOf(1));
+  for (let i = 3; i < 200; i += 1) table.add(digestOf(i));
+  expect([0, 1, 2].map((i) => table.row(digestOf(i)))).toEqual([0, row, 2]);
+  table.dropBelow(3);
+  expect([0, 1, 2].map((i) => table.row(digestOf(i)))).toEqual([-1, row, -1]);
+});
