@@ -3,6 +3,7 @@ import { BATCH_FIRST_AT, lengthInBatch, nextInBatch } from '../codec/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { DeliveryLog, Gap, StoredDelivery } from './log.ts';
 import type { Platform } from './members.ts';
+import { ON_HEAP_BYTES_MAX } from './message-copier.ts';
 import type { Cursor, DeliveriesOptions, Delivery, DeliveryBatch, DeliveryGap } from './node.ts';
 
 /** Messages read from the store at a time. */
@@ -475,11 +476,9 @@ class BatchCursor {
   }
 }
 
-/** Shorter payloads are copied byte by byte: that is faster than a view, and does not keep the batch in memory. */
-const SHORT_BYTES = 96;
-
+/** What fits on the heap is copied byte by byte: that is faster than a view, and does not keep the batch in memory. */
 function viewOf(bytes: Uint8Array, from: number, to: number): Uint8Array {
-  if (to - from > SHORT_BYTES) return bytes.subarray(from, to);
+  if (to - from > ON_HEAP_BYTES_MAX) return bytes.subarray(from, to);
   const copy = new Uint8Array(to - from);
   for (let i = 0; i < copy.length; i += 1) copy[i] = bytes[from + i] as number;
   return copy;

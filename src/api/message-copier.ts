@@ -1,7 +1,7 @@
 import { copyForBatch } from '../codec/index.ts';
 
 /** V8 keeps arrays up to this length on its heap, where they cost little. */
-const ON_HEAP_BYTES_MAX = 64;
+export const ON_HEAP_BYTES_MAX = 64;
 const BLOCK_BYTES = 16_384;
 /** At most an eighth of a block stays empty. */
 const SHARED_BYTES_MAX = BLOCK_BYTES / 8;
