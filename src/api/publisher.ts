@@ -1,4 +1,5 @@
 import {
+  assert,
   checkCall,
   fromHex,
   isBytes,
@@ -476,8 +477,8 @@ interface Submitted {
   /** The value with which `accepted` resolves. */
   readonly value: unknown;
   readonly accepted: Promise<unknown>;
-  resolve: (value: unknown) => void;
-  reject: (error: unknown) => void;
+  /** Also rejects, with a rejected promise: thousands of calls wait at once, and each collection copies all that they hold. */
+  resolve(value: unknown): void;
 }
 
 interface Keyed {
@@ -515,15 +516,15 @@ class PendingBroadcasts {
    * Adds `count` messages up to `lastSeq`, the last ones submitted. Resolves to `value` once they are accepted. If the node
    * closes before, the rejection is not reported as unhandled. `uses`: the key of each message, if they have keys.
    */
-  add<Value>(lastSeq: number, count: number, value: Value, uses: readonly KeyUse[] = []): Promise<Value> {
-    let settle: Pick<Submitted, 'resolve' | 'reject'> | undefined;
-    const accepted = new Promise<Value>((resolve, reject) => {
-      settle = { resolve: (given) => resolve(given as Value), reject };
+  add<Value>(lastSeq: number, count: number, value: Value, uses?: readonly KeyUse[]): Promise<Value> {
+    let resolve: ((value: Value) => void) | undefined;
+    const accepted = new Promise<Value>((settle) => {
+      resolve = settle;
     });
-    if (settle === undefined) return accepted;
-    const { resolve, reject } = settle;
-    this.#submitted.push({ lastSeq, count, value, accepted, resolve, reject });
+    assert(resolve !== undefined, 'a promise runs its executor at once');
+    this.#submitted.push({ lastSeq, count, value, accepted, resolve });
     this.#size += count;
+    if (uses === undefined) return accepted;
     for (const [i, use] of uses.entries()) {
       const seq = lastSeq - count + 1 + i;
       const digest = asDigest(fromHex(use.digest) ?? new Uint8Array(0));
@@ -565,10 +566,10 @@ class PendingBroadcasts {
   /** The node closes: these messages were never durable. Returns their number. */
   abandon(error: unknown): number {
     const count = this.#size;
-    for (const { reject, accepted } of this.#submitted.slice(this.#head)) {
+    for (const { resolve, accepted } of this.#submitted.slice(this.#head)) {
       // The caller may have stopped waiting: prevents an unhandled rejection.
       accepted.catch(() => undefined);
-      reject(error);
+      resolve(Promise.reject(error));
     }
     this.#submitted = [];
     this.#head = 0;
