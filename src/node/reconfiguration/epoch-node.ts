@@ -1,4 +1,4 @@
-import { Condition, ignoreUnhandledClose, withSignal } from '../../api/index.ts';
+import { ignoreUnhandledClose } from '../../api/index.ts';
 import { bytesEqual } from '../../base/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import type { Driver } from '../../engine/index.ts';
@@ -25,9 +25,9 @@ import type {
 } from '../client/api.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import { monotonicMs } from '../platform/clock.ts';
-import { QuorumcastError } from '../platform/errors.ts';
 import type { RunningNode } from '../runtime/running-node.ts';
 import type { ChangingNode, EpochsView } from './api.ts';
+import { BroadcastPause } from './broadcast-pause.ts';
 import type { EpochManager } from './epoch-manager.ts';
 import type { StatusSource } from './joining-node.ts';
 
@@ -241,65 +241,4 @@ export class EpochNode implements EpochAwareNode {
 /** Whether two definitions are equal except for their signatures. */
 export function isSameDefinition(a: ClusterDefinition, b: ClusterDefinition): boolean {
   return bytesEqual(a.digest, b.digest);
-}
-
-/** Memory of a held call in addition to its bytes. */
-const HELD_OVERHEAD_BYTES = 64;
-
-/** Holds back calls while one epoch ends and the next begins, up to a bound. They continue in their original order. */
-class BroadcastPause {
-  readonly #barred: () => QuorumcastError | boolean;
-  readonly #bytesMax: number;
-  readonly #wake = new Condition();
-  #bytes = 0;
-  #closed = false;
-
-  /** `barred`: whether calls must wait; an error if they can never proceed. */
-  constructor(barred: () => QuorumcastError | boolean, bytesMax: number) {
-    this.#barred = barred;
-    this.#bytesMax = bytesMax;
-  }
-
-  get shut(): boolean {
-    return this.#barred() !== false && !this.#closed;
-  }
-
-  /** Lets calls proceed that no longer have to wait. */
-  look(): void {
-    this.#wake.notify();
-  }
-
-  close(): void {
-    this.#closed = true;
-    this.#wake.notify();
-  }
-
-  /** @throws QuorumcastError ERR_BACKLOG_FULL, ERR_ABORTED, ERR_TIMEOUT, the error of `barred`, and errors of `call` */
-  async pass<Value>(
-    bytes: number,
-    signal: AbortSignal | undefined,
-    call: () => Promise<Value>,
-  ): Promise<Value> {
-    const cost = bytes + HELD_OVERHEAD_BYTES;
-    if (this.#bytes > 0 && this.#bytes + cost > this.#bytesMax) {
-      throw new QuorumcastError(
-        'ERR_BACKLOG_FULL',
-        'too many broadcasts are already waiting for the next epoch',
-        {
-          hint: 'send more slowly; `quorumcast status` shows what the change of epoch waits for',
-          retryable: true,
-        },
-      );
-    }
-    this.#bytes += cost;
-    try {
-      for (let barred = this.#barred(); barred !== false && !this.#closed; barred = this.#barred()) {
-        if (barred !== true) throw barred;
-        await withSignal(this.#wake.wait(), signal, 'waiting for the next epoch');
-      }
-    } finally {
-      this.#bytes -= cost;
-    }
-    return call();
-  }
 }
