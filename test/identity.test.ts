@@ -51,6 +51,13 @@ describe('an identity', () => {
     expect(verifyBytes(new Uint8Array(32).fill(0xff), bytes('72'), new Uint8Array(64))).toBe(false);
   });
 
+  test('keeps its key when the caller wipes the Buffer of the seed', () => {
+    const seed = Buffer.from(RFC_8032.seed, 'hex');
+    const identity = new Identity('acme', seed);
+    seed.fill(0);
+    expect(JSON.parse(identity.keyFile()).secretKey).toBe(RFC_8032.seed);
+  });
+
   test('shows no secret when printed', () => {
     const identity = new Identity('acme', bytes(RFC_8032.seed));
     for (const text of [inspect(identity, { depth: 9, showHidden: true }), JSON.stringify(identity)]) {

@@ -122,7 +122,7 @@ export class Identity {
       });
     }
     this.name = name;
-    this.#seed = seed.slice();
+    this.#seed = new Uint8Array(seed);
     this.#secretKey = secretKeyOf(this.#seed);
     this.publicKey = rawPublicKey(this.#secretKey) ?? new Uint8Array(0);
   }
