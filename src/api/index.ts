@@ -60,7 +60,14 @@ export type {
   QuorumcastNode,
 } from './node.ts';
 export { cannotSkip, skipAfterClose, VERSION } from './node.ts';
-export { noOrder, Publisher } from './publisher.ts';
+export {
+  checkBroadcast,
+  checkBroadcastMany,
+  messageBytes,
+  noOrder,
+  PENDING_OVERHEAD_BYTES,
+  Publisher,
+} from './publisher.ts';
 export {
   clusterInfo,
   deliveryProblems,

@@ -22,7 +22,7 @@ import { abortError, Condition, ignoreUnhandledClose, withSignal } from './wait.
 /** Longest idempotency key, characters. */
 const KEY_LENGTH_MAX = 256;
 /** Memory of a waiting message in addition to its bytes. */
-const PENDING_OVERHEAD_BYTES = 64;
+export const PENDING_OVERHEAD_BYTES = 64;
 
 /** Options of `Publisher`. */
 export interface PublisherOptions {
@@ -80,11 +80,11 @@ export class Publisher {
   }
 
   #begin(payload: Uint8Array | string, options: BroadcastOptions): Promise<Broadcast> {
-    checkCall('broadcast', options, ['idempotencyKey', 'waitFor', 'signal']);
+    checkBroadcast(options);
     const { signal, idempotencyKey: key, waitFor } = options;
     if (signal?.aborted === true) throw definite(abortError(signal, 'the broadcast'));
     this.#check(payload, options);
-    const message = viewOf(payload);
+    const message = messageBytes(payload);
     if (key !== undefined || signal !== undefined || (waitFor ?? 'accepted') !== 'accepted') {
       return ignoreUnhandledClose(this.#follow(message, message === payload, options));
     }
@@ -131,13 +131,11 @@ export class Publisher {
     payloads: readonly (Uint8Array | string)[],
     options: BroadcastManyOptions,
   ): Promise<BroadcastRange> {
-    checkCall('broadcastMany', options, ['idempotencyKeys', 'waitFor', 'signal']);
+    checkBroadcastMany(payloads, options);
     const { signal, idempotencyKeys: keys } = options;
     if (signal?.aborted === true) throw definite(abortError(signal, 'the broadcast'));
-    if (!Array.isArray(payloads) || payloads.length === 0)
-      throw usage('broadcastMany takes a list of messages');
     for (const payload of payloads) this.#check(payload, options);
-    const messages = payloads.map(viewOf);
+    const messages = payloads.map(messageBytes);
     const self = this.#self;
     const { last, firstSeq, seqs, accepted } =
       keys === undefined ? this.#submitAll(messages) : this.#submitKeyed(messages, keys);
@@ -174,12 +172,9 @@ export class Publisher {
 
   /** Submits those whose keys are new. */
   #submitKeyed(messages: readonly Uint8Array[], keys: readonly string[]): Submission {
-    if (!Array.isArray(keys) || keys.length !== messages.length)
-      throw usage('`idempotencyKeys` has a key for each message');
     const fresh = new Map<string, KeyUse & { readonly message: Uint8Array }>();
     const known = messages.map((message, i) => {
       const key = keys[i] ?? '';
-      checkKey(key);
       const use = { key, digest: this.#options.platform.digestOf(message), message };
       const earlier = fresh.get(key);
       if (earlier !== undefined && earlier.digest !== use.digest) throw conflict(key, 'in this list');
@@ -254,7 +249,7 @@ export class Publisher {
   }
 
   /** Refuses payloads that are too long before it copies them. */
-  #check(payload: Uint8Array | string, { idempotencyKey: key, waitFor }: BroadcastOptions): void {
+  #check(payload: Uint8Array | string, { waitFor }: BroadcastOptions): void {
     const { limits } = this.#options;
     const bytes = lengthOf(payload, limits.payloadBytes);
     if (bytes > limits.payloadBytes) {
@@ -264,11 +259,7 @@ export class Publisher {
         { hint: 'split it, or agree on a larger limits.payloadBytes in a new cluster definition' },
       );
     }
-    if (waitFor !== undefined && !['accepted', 'delivered', 'ordered'].includes(waitFor)) {
-      throw usage(`waitFor is 'accepted', 'delivered' or 'ordered', not '${String(waitFor)}'`);
-    }
     if (waitFor === 'ordered' && this.#options.ordered === undefined) throw noOrder();
-    if (key !== undefined) checkKey(key);
   }
 
   #checkNew(messages: readonly Uint8Array[]): void {
@@ -428,20 +419,45 @@ class AcceptedBroadcast implements Broadcast {
  * @throws QuorumcastError ERR_USAGE
  */
 function lengthOf(payload: Uint8Array | string, max: number): number {
-  if (typeof payload !== 'string') return viewOf(payload).length;
+  if (typeof payload !== 'string') return messageBytes(payload).length;
   // A code unit takes one to three bytes, so only texts in between have to be encoded.
   const isClear = 3 * payload.length <= max || payload.length > max;
   return isClear ? payload.length : utf8Bytes(payload);
 }
 
 /** The message as bytes. @throws QuorumcastError ERR_USAGE */
-function viewOf(payload: Uint8Array | string): Uint8Array {
+export function messageBytes(payload: Uint8Array | string): Uint8Array {
   if (typeof payload === 'string') return bytesOfText(payload);
   if (isBytes(payload)) return payload;
   throw usage(
     `a message is a string or a Uint8Array, not ${payload === null ? 'null' : typeof payload}`,
     'JSON.stringify turns other values into text',
   );
+}
+
+/** Checks what is wrong in any cluster. @throws QuorumcastError ERR_USAGE */
+export function checkBroadcast(options: BroadcastOptions): void {
+  checkCall('broadcast', options, ['idempotencyKey', 'waitFor', 'signal']);
+  checkWaitFor(options);
+  if (options.idempotencyKey !== undefined) checkKey(options.idempotencyKey);
+}
+
+/** As `checkBroadcast`, for a list. */
+export function checkBroadcastMany(payloads: readonly unknown[], options: BroadcastManyOptions): void {
+  checkCall('broadcastMany', options, ['idempotencyKeys', 'waitFor', 'signal']);
+  if (!Array.isArray(payloads) || payloads.length === 0)
+    throw usage('broadcastMany takes a list of messages');
+  checkWaitFor(options);
+  const { idempotencyKeys: keys } = options;
+  if (keys === undefined) return;
+  if (!Array.isArray(keys) || keys.length !== payloads.length)
+    throw usage('`idempotencyKeys` has a key for each message');
+  for (const key of keys) checkKey(key);
+}
+
+function checkWaitFor({ waitFor }: Pick<BroadcastOptions, 'waitFor'>): void {
+  if (waitFor !== undefined && !['accepted', 'delivered', 'ordered'].includes(waitFor))
+    throw usage(`waitFor is 'accepted', 'delivered' or 'ordered', not '${String(waitFor)}'`);
 }
 
 /** @throws QuorumcastError ERR_USAGE */

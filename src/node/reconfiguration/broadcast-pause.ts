@@ -1,63 +1,94 @@
-import { Condition, withSignal } from '../../api/index.ts';
+import {
+  abortError,
+  checkBroadcast,
+  checkBroadcastMany,
+  messageBytes,
+  PENDING_OVERHEAD_BYTES,
+} from '../../api/index.ts';
+import { copyBytes, onAbort, type Signal } from '../../base/index.ts';
+import type { Broadcast, BroadcastManyOptions, BroadcastOptions, BroadcastRange } from '../client/api.ts';
 import { QuorumcastError } from '../platform/errors.ts';
+import type { EpochManager } from './epoch-manager.ts';
 
-/** Memory of a held call in addition to its bytes. */
-const HELD_OVERHEAD_BYTES = 64;
+type Epochs = Pick<EpochManager, 'barred' | 'current' | 'pendingBytesMax'>;
 
-/** Holds back calls while one epoch ends and the next begins, up to a bound. They continue in their original order. */
+/** Makes a held call, or rejects it with the error. */
+type Release = (error?: QuorumcastError) => void;
+
+const WAITING = 'waiting for the next epoch';
+
+/**
+ * Holds back broadcasts while one epoch ends and the next begins, up to a bound. They continue in their original order, with
+ * copies of their arguments. The limits of the next epoch apply to them then.
+ */
 export class BroadcastPause {
-  readonly #barred: () => QuorumcastError | boolean;
-  readonly #bytesMax: number;
-  readonly #wake = new Condition();
+  readonly #epochs: Epochs;
+  /** Oldest first. */
+  readonly #held = new Set<Release>();
   #bytes = 0;
-  #closed = false;
 
-  /** `barred`: whether calls must wait; an error if they can never proceed. */
-  constructor(barred: () => QuorumcastError | boolean, bytesMax: number) {
-    this.#barred = barred;
-    this.#bytesMax = bytesMax;
+  constructor(epochs: Epochs) {
+    this.#epochs = epochs;
   }
 
-  get shut(): boolean {
-    return this.#barred() !== false && !this.#closed;
+  /** Whether broadcasts have to go through here. */
+  get isOn(): boolean {
+    return this.#epochs.barred !== false || this.#held.size > 0;
   }
 
-  /** Lets calls proceed that no longer have to wait. */
-  look(): void {
-    this.#wake.notify();
+  async broadcast(payload: Uint8Array | string, options: BroadcastOptions = {}): Promise<Broadcast> {
+    checkBroadcast(options);
+    const message = messageBytes(payload);
+    const bytes = this.#admit([message], options.signal);
+    const [copy, asked] = [copyBytes(message), { ...options }];
+    return this.#hold(bytes, options.signal, () => this.#epochs.current.broadcast(copy, asked));
   }
 
-  close(): void {
-    this.#closed = true;
-    this.#wake.notify();
+  async broadcastMany(
+    payloads: readonly (Uint8Array | string)[],
+    options: BroadcastManyOptions = {},
+  ): Promise<BroadcastRange> {
+    checkBroadcastMany(payloads, options);
+    const { signal, idempotencyKeys: keys } = options;
+    const messages = Array.from(payloads, messageBytes);
+    const bytes = this.#admit(messages, signal);
+    const copies = messages.map(copyBytes);
+    const asked = { ...options, ...(keys && { idempotencyKeys: [...keys] }) };
+    return this.#hold(bytes, signal, () => this.#epochs.current.broadcastMany(copies, asked));
   }
 
-  /** @throws QuorumcastError ERR_BACKLOG_FULL, ERR_ABORTED, ERR_TIMEOUT, the error of `barred`, and errors of `call` */
-  async pass<Value>(
-    bytes: number,
-    signal: AbortSignal | undefined,
-    call: () => Promise<Value>,
-  ): Promise<Value> {
-    const cost = bytes + HELD_OVERHEAD_BYTES;
-    if (this.#bytes > 0 && this.#bytes + cost > this.#bytesMax) {
-      throw new QuorumcastError(
-        'ERR_BACKLOG_FULL',
-        'too many broadcasts are already waiting for the next epoch',
-        {
-          hint: 'send more slowly; `quorumcast status` shows what the change of epoch waits for',
-          retryable: true,
-        },
-      );
-    }
-    this.#bytes += cost;
-    try {
-      for (let barred = this.#barred(); barred !== false && !this.#closed; barred = this.#barred()) {
-        if (barred !== true) throw barred;
-        await withSignal(this.#wake.wait(), signal, 'waiting for the next epoch');
-      }
-    } finally {
-      this.#bytes -= cost;
-    }
-    return call();
+  /** Makes or rejects the held calls, unless they still have to wait. All in one go, so that none overtakes another. */
+  release(): void {
+    const { barred } = this.#epochs;
+    if (barred === true) return;
+    for (const release of this.#held) release(barred === false ? undefined : barred);
+  }
+
+  /** The memory that these messages will take. @throws QuorumcastError if they may not wait. */
+  #admit(messages: readonly Uint8Array[], signal: Signal | undefined): number {
+    const { barred, pendingBytesMax } = this.#epochs;
+    if (typeof barred !== 'boolean') throw barred;
+    if (signal?.aborted === true) throw abortError(signal, WAITING);
+    const bytes = messages.reduce((sum, { length }) => sum + length + PENDING_OVERHEAD_BYTES, 0);
+    if (this.#bytes === 0 || this.#bytes + bytes <= pendingBytesMax) return bytes;
+    throw new QuorumcastError('ERR_BACKLOG_FULL', `too many broadcasts are already ${WAITING}`, {
+      hint: 'send more slowly; `quorumcast status` shows what the change of epoch waits for',
+      retryable: true,
+    });
+  }
+
+  #hold<Value>(bytes: number, signal: Signal | undefined, call: () => Promise<Value>): Promise<Value> {
+    return new Promise((resolve, reject) => {
+      const release: Release = (error) => {
+        forgetSignal?.();
+        this.#held.delete(release);
+        this.#bytes -= bytes;
+        if (error === undefined) resolve(call());
+        else reject(error);
+      };
+      const forgetSignal = signal && onAbort(signal, () => release(abortError(signal, WAITING)));
+      this.#held.add(release);
+      this.#bytes += bytes;
+    });
   }
 }

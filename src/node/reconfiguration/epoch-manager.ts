@@ -167,6 +167,11 @@ export class EpochManager {
   /** Whether broadcasts must wait; an error if they would wait for ever. */
   get barred(): QuorumcastError | boolean {
     if (this.#transition === undefined) return false;
+    if (this.#closing)
+      return new QuorumcastError('ERR_CLOSED', 'the node closed before the next epoch began', {
+        hint: 'nothing was broadcast: repeat it once the node runs again',
+        retryable: true,
+      });
     if (this.#transition.next.cluster.memberNamed(this.current.name) !== undefined) return true;
     const { epoch } = this.#transition.next.cluster;
     return new QuorumcastError(
@@ -322,6 +327,7 @@ export class EpochManager {
     this.#accepted = cluster;
     const transition = new EpochTransition(this.#cluster, record);
     this.#transitions.push(transition);
+    this.onTurn();
     this.#turnedMs = performance.now();
     // Uses the old links to send the definition to the others.
     if (this.#bootstrap !== undefined) this.#bootstrap.untilMs = 0;
@@ -347,6 +353,7 @@ export class EpochManager {
 
   async close(options?: { readonly timeoutMs?: number }): Promise<CloseReport> {
     this.#closing = true;
+    this.onTurn();
     this.#forgetSignal();
     clearInterval(this.#ticker);
     // Waits for a check in progress, because `close` must leave the node closed.

@@ -42,9 +42,9 @@ export class EpochNode implements EpochAwareNode {
 
   constructor(manager: EpochManager) {
     this.#manager = manager;
-    this.#pause = new BroadcastPause(() => manager.barred, manager.pendingBytesMax);
+    this.#pause = new BroadcastPause(manager);
     this.closed = manager.closed;
-    manager.onTurn = () => this.#pause.look();
+    manager.onTurn = () => this.#pause.release();
   }
 
   /** The running member of the present epoch. */
@@ -106,21 +106,16 @@ export class EpochNode implements EpochAwareNode {
   }
 
   broadcast(payload: Uint8Array | string, options?: BroadcastOptions): Promise<Broadcast> {
-    if (!this.#pause.shut) return this.current.broadcast(payload, options);
-    const copy = typeof payload === 'string' ? payload : payload.slice();
-    const held = this.#pause.pass(copy.length, options?.signal, () => this.current.broadcast(copy, options));
-    return ignoreUnhandledClose(held);
+    if (!this.#pause.isOn) return this.current.broadcast(payload, options);
+    return ignoreUnhandledClose(this.#pause.broadcast(payload, options));
   }
 
   broadcastMany(
     payloads: readonly (Uint8Array | string)[],
     options?: BroadcastManyOptions,
   ): Promise<BroadcastRange> {
-    if (!this.#pause.shut || !Array.isArray(payloads)) return this.current.broadcastMany(payloads, options);
-    const copies = payloads.map((payload) => (typeof payload === 'string' ? payload : payload.slice()));
-    const bytes = copies.reduce((sum, { length }) => sum + length, 0);
-    const held = this.#pause.pass(bytes, options?.signal, () => this.current.broadcastMany(copies, options));
-    return ignoreUnhandledClose(held);
+    if (!this.#pause.isOn) return this.current.broadcastMany(payloads, options);
+    return ignoreUnhandledClose(this.#pause.broadcastMany(payloads, options));
   }
 
   deliveries(options?: DeliveriesOptions): ReturnType<QuorumcastNode['deliveries']> {
@@ -229,7 +224,6 @@ export class EpochNode implements EpochAwareNode {
   }
 
   close(options?: { readonly timeoutMs?: number }): Promise<CloseReport> {
-    this.#pause.close();
     return this.#manager.close(options);
   }
 
