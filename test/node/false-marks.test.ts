@@ -48,6 +48,17 @@ test.each([4, 5, 6, 7, 10])(
   },
 );
 
+test('a mark that was held back is delivered although its sender never repeats it', async () => {
+  const { liar, sender, correct, markOf, lie, deliveredOfLiar } = await scene(4);
+  const body = { kind: 'initial', payload: encodeMark(markOf(20)) } as const;
+  const message = { kind: 'instance', sender: liar.member.self, instance: 1, body } as const;
+  liar.driver.call(() => correct.map(({ member }) => ({ kind: 'send', to: member.self, message })));
+  // All that the liar's node can repeat of that instance.
+  lie(FAR_ROUND);
+  await passRounds(sender, 25);
+  await until(() => correct.every((node) => deliveredOfLiar(node) > 0));
+});
+
 test('logs stay within their retention although a member marks a far round', async () => {
   const { sender, correct, lie } = await scene(4, true);
   lie(FAR_ROUND);
