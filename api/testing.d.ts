@@ -789,6 +789,7 @@ declare class Member {
         readonly messages: number;
         readonly bytes: number;
     };
+    get lastSeq(): number;
     get isEnding(): boolean;
     signBatch(instance: number, batch: Uint8Array): void;
     restore(memory: MemberMemory): readonly MemberEffect[];

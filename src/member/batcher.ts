@@ -114,6 +114,11 @@ export class Batcher {
     this.#ending = encodeEnd(successor, claims);
   }
 
+  /** The number of the last submitted message. */
+  get lastSeq(): number {
+    return this.#submittedSeq - 1;
+  }
+
   /** The number the next instance of this member will have. */
   get nextInstance(): number {
     return this.#nextInstance;

@@ -84,6 +84,11 @@ export class Member {
     return this.#batcher.pending;
   }
 
+  /** The number of its last own message, also from before a restart; 0 if there is none. */
+  get lastSeq(): number {
+    return this.#batcher.lastSeq;
+  }
+
   /** Whether this member has begun to end its stream. */
   get isEnding(): boolean {
     return this.#batcher.isEnding;
