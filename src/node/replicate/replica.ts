@@ -180,9 +180,13 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
     return this.#send(id, textOfCommand(this.#name, jsonOf(command), id, key), signal);
   }
 
-  async sync({ signal }: { readonly signal?: AbortSignal } = {}): Promise<void> {
+  sync(options: { readonly signal?: AbortSignal } = {}): Promise<void> {
+    return ignoreUnhandledClose(this.#sync(options));
+  }
+
+  async #sync({ signal }: { readonly signal?: AbortSignal }): Promise<void> {
     const id = randomUUID();
-    await ignoreUnhandledClose(this.#send(id, textOf(this.#name, { sync: id }), signal));
+    await this.#send(id, textOf(this.#name, { sync: id }), signal);
   }
 
   async close(): Promise<void> {
@@ -228,7 +232,12 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
       if (error instanceof QuorumcastError && error.code === 'ERR_RETENTION') return this.#restart(error);
       this.#fail(error);
     }
+    this.#stopped();
+  }
+
+  #stopped(): void {
     this.#forgetSignal();
+    if (this.#node.state === 'closed') void this.#node.closed.then(({ error }) => error && this.#fail(error));
     const reason = this.failed ?? closed(this.#name);
     for (const id of [...this.#waiting.keys()]) this.#settle(id, 'reject', reason);
   }
@@ -239,8 +248,8 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
     try {
       await this.start();
     } catch (error) {
-      this.#forgetSignal();
       this.#fail(error);
+      this.#stopped();
     }
   }
 
