@@ -116,8 +116,17 @@ export class AgreementClient {
 
   /** Rejects all waiting calls. */
   close(): void {
+    this.#end(closedError);
+  }
+
+  /** The same at the end of an epoch. */
+  retire(): void {
+    this.#end(retiredError);
+  }
+
+  #end(errorOf: (topic: string) => QuorumcastError): void {
     this.#closed = true;
-    for (const { topic, reject } of this.#awaited.values()) reject(closedError(topic));
+    for (const { topic, reject } of this.#awaited.values()) reject(errorOf(topic));
     this.#awaited.clear();
   }
 
@@ -285,6 +294,14 @@ function asUsage(error: unknown): unknown {
   return error instanceof UsageError
     ? new QuorumcastError('ERR_USAGE', error.message, { cause: error })
     : error;
+}
+
+function retiredError(topic: string): QuorumcastError {
+  return new QuorumcastError('ERR_CLOSED', `the epoch ended before "${topic}" was decided here`, {
+    hint: 'ask again: it is a new agreement in the next epoch, even if some members have decided in this one',
+    definite: false,
+    retryable: true,
+  });
 }
 
 function closedError(topic: string): QuorumcastError {

@@ -1,4 +1,4 @@
-import { checkCall, encodeUtf8, onAbort, QuorumcastError, type Signal } from '../base/index.ts';
+import { assert, checkCall, encodeUtf8, onAbort, QuorumcastError, type Signal } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { MemberEffect } from '../member/index.ts';
 import {
@@ -61,6 +61,7 @@ export class Consumers {
     this.#source = {
       ...{ log, platform },
       senderName: (id: NodeId) => this.#cluster.member(id).name,
+      senderNow: (id, name) => (name === undefined ? id : this.#numberNow(id, name)),
       more: (signal) => {
         const more = waitOrAbort(this.#wake, signal);
         return options.wait?.(more) ?? more;
@@ -102,6 +103,13 @@ export class Consumers {
       else for (const waiters of awaited.values()) for (const resolve of waiters) resolve(undefined);
     }
     this.#wake.notify();
+  }
+
+  #numberNow(id: NodeId, name: string): NodeId {
+    const cluster = this.#cluster;
+    // This is on the way of every message, and numbers rarely change.
+    if (id < cluster.committee.n && cluster.member(id).name === name) return id;
+    return cluster.memberNamed(name)?.id ?? id;
   }
 
   /** Opens a reader of messages. @throws QuorumcastError ERR_CONSUMER_BUSY, ERR_CURSOR, ERR_USAGE */
@@ -155,16 +163,26 @@ export class Consumers {
     return [...range(firstNumber, count)].flatMap((number) => messageOf(stored, number, this.#source) ?? []);
   }
 
-  /** Resolves when sender#seq is delivered here; resolves to undefined when the node ends or `signal` fires. */
-  async awaitDelivery(ref: InstanceRef, signal: Signal | undefined): Promise<Delivery | undefined> {
+  /** Resolves when name#seq is delivered here; resolves to undefined when the node ends or `signal` fires. */
+  async awaitDelivery(name: string, seq: number, signal: Signal | undefined): Promise<Delivery | undefined> {
+    const ref = this.#refNow(name, seq);
     if (this.#isDelivered(ref)) return this.find(ref);
     // It may have been skipped meanwhile: that is an error.
-    return (await this.#await(ref, signal)) ?? this.find(ref);
+    return (await this.#await(ref, signal)) ?? this.find(this.#refNow(name, seq));
   }
 
   /** As `awaitDelivery`, but without the message. */
-  async delivered(ref: InstanceRef, signal: Signal | undefined): Promise<boolean> {
-    return this.#isDelivered(ref) || (await this.#await(ref, signal)) !== undefined || this.#isDelivered(ref);
+  async delivered(name: string, seq: number, signal: Signal | undefined): Promise<boolean> {
+    const ref = this.#refNow(name, seq);
+    if (this.#isDelivered(ref) || (await this.#await(ref, signal)) !== undefined) return true;
+    return this.#isDelivered(this.#refNow(name, seq));
+  }
+
+  /** Valid until the next epoch, so not after a wait. */
+  #refNow(name: string, seq: number): InstanceRef {
+    const member = this.#cluster.memberNamed(name);
+    assert(member !== undefined, 'a node waits for its own messages, and is a member of its epoch');
+    return { sender: member.id, seq };
   }
 
   /** Ends every reader. */
@@ -191,7 +209,8 @@ export class Consumers {
     return new Promise((resolve) => {
       const giveUp = (): void => {
         waiters.delete(end);
-        if (waiters.size === 0 && awaited.get(seq) === waiters) this.#forget(sender, seq);
+        if (waiters.size === 0 && awaited.get(seq) === waiters) awaited.delete(seq);
+        if (awaited.size === 0 && this.#awaited.get(sender) === awaited) this.#awaited.delete(sender);
         resolve(undefined);
       };
       const release = signal && onAbort(signal, giveUp);

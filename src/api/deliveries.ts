@@ -5,6 +5,7 @@ import type { DeliveryLog, Gap, StoredDelivery } from './log.ts';
 import type { Platform } from './members.ts';
 import { ON_HEAP_BYTES_MAX } from './message-copier.ts';
 import type { Cursor, DeliveriesOptions, Delivery, DeliveryBatch, DeliveryGap } from './node.ts';
+import { ignoreUnhandledClose } from './wait.ts';
 
 /** Messages read from the store at a time. */
 const PAGE_MESSAGES = 256;
@@ -19,6 +20,8 @@ export interface DeliverySource {
   readonly log: DeliveryLog;
   readonly platform: Platform;
   readonly senderName: (id: NodeId) => string;
+  /** The present number of the member that had this one and this name. One that left keeps its number. */
+  readonly senderNow: (id: NodeId, name: string | undefined) => NodeId;
   /** Resolves when there may be more, the node has ended or `signal` has fired. */
   readonly more: (signal: Signal | undefined) => Promise<void>;
   /** Wakes all waiting readers. */
@@ -187,7 +190,7 @@ export function numberOf(cursor: Cursor, last: number, letter = 'd'): number {
 abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDisposable {
   readonly consumer: string | undefined;
   protected readonly source: DeliverySource;
-  protected readonly acknowledge: Acknowledge = (number) => this.#ack(number);
+  protected readonly acknowledge: Acknowledge = (number) => ignoreUnhandledClose(this.#ack(number));
   readonly #signal: Signal | undefined;
   readonly #onGap: DeliveriesOptions['onGap'];
   readonly #release: (reader: PagedReader<Item>) => void;
@@ -199,6 +202,10 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
   #unread: BatchCursor | undefined;
   #position: number;
   #acked: number;
+  /** Settles when that position is durable. */
+  #ackSynced: Promise<void> | undefined;
+  /** The last call of `next`, while it waits. */
+  #waiting: Promise<unknown> | undefined;
   #done = false;
 
   /** `release` is called once, when the reading ends for whatever reason. @throws QuorumcastError ERR_CURSOR */
@@ -246,10 +253,10 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
 
   /** @throws QuorumcastError ERR_RETENTION or ERR_BACKLOG_FULL if the next delivery is no longer kept */
   next(): Promise<IteratorResult<Item>> {
-    if (this.#gap() !== undefined) return this.#later();
+    if (this.#waiting !== undefined || this.#gap() !== undefined) return this.#enqueue();
     // Avoids `await` for messages in memory: a turn of the microtask queue costs more than the read.
     const unread = this.#atHand();
-    return unread === undefined ? this.#later() : Promise.resolve(this.#hand(unread));
+    return unread === undefined ? this.#enqueue() : Promise.resolve(this.#hand(unread));
   }
 
   return(): Promise<IteratorResult<Item>> {
@@ -261,6 +268,18 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.return();
+  }
+
+  /** Calls that wait together are answered one after another. */
+  #enqueue(): Promise<IteratorResult<Item>> {
+    const later = () => this.#later();
+    const result: Promise<IteratorResult<Item>> = (this.#waiting?.then(later, later) ?? later()).finally(
+      () => {
+        if (this.#waiting === result) this.#waiting = undefined;
+      },
+    );
+    this.#waiting = result;
+    return result;
   }
 
   async #later(): Promise<IteratorResult<Item>> {
@@ -277,6 +296,8 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
   }
 
   #hand(unread: BatchCursor): IteratorResult<Item> {
+    // The page may be of an earlier epoch by now.
+    unread.sender = this.source.senderNow(unread.sender, unread.senderName);
     const value = this.take(unread);
     this.#position = unread.number - 1;
     return { done: false, value };
@@ -342,11 +363,12 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
   }
 
   async #ack(number: number): Promise<void> {
-    if (this.consumer === undefined || number <= this.#acked) return;
+    if (this.consumer === undefined || number <= this.#acked) return this.#ackSynced;
     const { log } = this.source;
     log.append({ kind: 'cursor', consumer: this.consumer, number });
     this.#acked = number;
-    await log.sync();
+    this.#ackSynced = log.sync();
+    await this.#ackSynced;
   }
 
   #finish(): void {
@@ -425,8 +447,8 @@ function messagesFrom(bytes: Uint8Array, count: number): readonly Uint8Array[] {
 
 /** The unread messages of a stored batch. */
 class BatchCursor {
-  readonly sender: NodeId;
-  /** Set for a delivery of an earlier epoch. */
+  sender: NodeId;
+  /** Set by logs that span epochs. */
   readonly senderName: string | undefined;
   readonly lastNumber: number;
   readonly #payload: Uint8Array;

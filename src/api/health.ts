@@ -28,6 +28,7 @@ export class Health {
   #state: NodeState = 'joining';
   #beforeDraining: NodeState = 'joining';
   #quorum = false;
+  #successor: Health | undefined;
 
   constructor(f: number, reporter: HealthListener) {
     this.#f = f;
@@ -53,6 +54,12 @@ export class Health {
     if (this.#state !== 'draining') return;
     this.#state = this.#beforeDraining;
     this.#reporter.state('draining', this.#state, 'takes new broadcasts again');
+    this.#wake.notify();
+  }
+
+  /** The next epoch has begun: calls that wait for a quorum wait for one there. */
+  handOver(successor: Health): void {
+    this.#successor = successor;
     this.#wake.notify();
   }
 
@@ -99,6 +106,7 @@ export class Health {
         if (this.#state === 'closed') {
           throw new QuorumcastError('ERR_CLOSED', 'this node is closed: it is not ready and will not be');
         }
+        if (this.#successor !== undefined) return await this.#successor.whenReady(options);
         if (this.#quorum) return;
         if (signal?.aborted === true) throw abortError(signal, 'waiting for a quorum');
         await this.#wake.wait();

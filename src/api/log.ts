@@ -9,7 +9,7 @@ export interface StoredDelivery {
   /** The local delivery number of its first message. The others follow. */
   readonly firstNumber: number;
   readonly sender: NodeId;
-  /** The name of its sender in an earlier epoch. */
+  /** The name of its sender, in logs that span epochs: numbers change between them. */
   readonly senderName?: string;
   readonly instance: number;
   readonly firstSeq: number;

@@ -27,6 +27,10 @@ export const PENDING_OVERHEAD_BYTES = 64;
 /** Options of `Publisher`. */
 export interface PublisherOptions {
   readonly self: NodeId;
+  /** Unlike its number, this member's name is the same in later epochs. */
+  readonly name: string;
+  /** The number of its last message before the start; 0 if there is none. */
+  readonly lastSeq: number;
   readonly limits: Limits;
   /** Bytes of own messages waiting for the window before `broadcast` refuses. */
   readonly pendingBytesMax: number;
@@ -52,21 +56,17 @@ export class Publisher {
   readonly #own = new PendingBroadcasts();
   readonly #wake = new Condition();
   readonly #copier = new MessageCopier();
-  #lastSeq = 0;
+  #lastSeq: number;
   #closed = false;
-  #self: NodeId;
+  readonly #self: NodeId;
 
   constructor(options: PublisherOptions) {
     this.#options = options;
     this.#self = options.self;
+    this.#lastSeq = options.lastSeq;
   }
 
-  /** This member has another number in the next epoch. */
-  moved(self: NodeId): void {
-    this.#self = self;
-  }
-
-  /** The number of the last message submitted since the start; 0 if none was. */
+  /** The number of the last message submitted; 0 if none was. */
   get lastSeq(): number {
     return this.#lastSeq;
   }
@@ -222,8 +222,8 @@ export class Publisher {
   async drained(signal: Signal | undefined): Promise<void> {
     while (this.#own.size > 0 && !this.#closed) await withSignal(this.#wake.wait(), signal, 'draining');
     if (this.#lastSeq === 0) return;
-    const { consumers } = this.#options;
-    if (await consumers.delivered({ sender: this.#self, seq: this.#lastSeq }, signal)) return;
+    const { consumers, name } = this.#options;
+    if (await consumers.delivered(name, this.#lastSeq, signal)) return;
     if (signal?.aborted === true) throw abortError(signal, 'draining');
     throw new QuorumcastError('ERR_CLOSED', 'the node closed before all its messages were delivered here', {
       hint: 'it resumes with the accepted ones after the next start',
@@ -331,7 +331,7 @@ export class Publisher {
     const { signal } = asked;
     const consumers = what === 'ordered' ? this.#options.ordered : this.#options.consumers;
     if (consumers === undefined) throw noOrder();
-    const delivery = await consumers.awaitDelivery({ sender: this.#self, seq }, signal);
+    const delivery = await consumers.awaitDelivery(this.#options.name, seq, signal);
     if (delivery !== undefined) return delivery;
     const noun = what === 'ordered' ? 'place in the order' : 'delivery';
     if (signal?.aborted === true) throw abortError(signal, `waiting for the ${noun} of message ${seq}`);

@@ -346,6 +346,8 @@ export class VirtualNode implements TestNode {
     };
     const publisher = new Publisher({
       ...{ self: id, limits, pendingBytesMax, log: store, platform: PLATFORM, consumers, ordered },
+      name: this.name,
+      lastSeq: engine.member.lastSeq,
       accepts: engine.validator.accepts,
       pending: () => engine.member.pending,
       submit: (payload) => submitted(driver.submit(payload)),

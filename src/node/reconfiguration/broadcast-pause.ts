@@ -5,8 +5,14 @@ import {
   messageBytes,
   PENDING_OVERHEAD_BYTES,
 } from '../../api/index.ts';
-import { copyBytes, onAbort, type Signal } from '../../base/index.ts';
-import type { Broadcast, BroadcastManyOptions, BroadcastOptions, BroadcastRange } from '../client/api.ts';
+import { checkCall, copyBytes, isBytes, onAbort, SIGNAL_ONLY, type Signal } from '../../base/index.ts';
+import type {
+  Broadcast,
+  BroadcastManyOptions,
+  BroadcastOptions,
+  BroadcastRange,
+  QuorumcastNode,
+} from '../client/api.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { EpochManager } from './epoch-manager.ts';
 
@@ -55,6 +61,14 @@ export class BroadcastPause {
     const copies = messages.map(copyBytes);
     const asked = { ...options, ...(keys && { idempotencyKeys: [...keys] }) };
     return this.#hold(bytes, signal, () => this.#epochs.current.broadcastMany(copies, asked));
+  }
+
+  /** Holds a proposal as well, for the moment in which no epoch runs. */
+  async agree(...[topic, value, options = {}]: Parameters<QuorumcastNode['agree']>) {
+    checkCall('agree', options, SIGNAL_ONLY);
+    const bytes = this.#admit([messageBytes(isBytes(value) ? value : String(value))], options.signal);
+    const [copy, asked] = [isBytes(value) ? copyBytes(value) : value, { ...options }];
+    return this.#hold(bytes, options.signal, () => this.#epochs.current.agree(topic, copy, asked));
   }
 
   /** Makes or rejects the held calls, unless they still have to wait. All in one go, so that none overtakes another. */

@@ -16,10 +16,11 @@ import type { Identity } from '../membership/identity/index.ts';
 import { formatAddress, parseAddress } from '../platform/address.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
+import { tolerateClosed, within } from '../platform/wait.ts';
 import type { CrossEpochState } from '../runtime/cross-epoch-state.ts';
 import { EventReporter } from '../runtime/event-reporter.ts';
 import { listenAddress, loggerOf, type NodeInternals, startNode } from '../runtime/node.ts';
-import type { RunningNode } from '../runtime/running-node.ts';
+import { closeTimeoutMs, type RunningNode } from '../runtime/running-node.ts';
 import type { FileStoreOptions } from '../storage/index.ts';
 import type { EpochsView } from './api.ts';
 import { BootstrapSession } from './bootstrap-session.ts';
@@ -131,8 +132,7 @@ export class EpochManager {
       joined: false,
       dir: options.directory?.dir,
       reading: (store, now) => {
-        if (this.#epochStore === undefined) this.#epochStore = new MultiEpochStore(options.past, store, now);
-        else this.#epochStore.turn(store, now);
+        this.#epochStore ??= new MultiEpochStore(options.past, store, now);
         return this.#epochStore;
       },
       onUp: (peer) => this.#sendDefinition(peer),
@@ -254,14 +254,18 @@ export class EpochManager {
       { ...(first ? internals : kept), crossEpoch: this.#crossEpoch, givenUp, ...(log && { log }) },
     ).catch((error: unknown) => {
       onEpoch?.(this.#cluster);
+      this.#current?.review();
       throw error;
     });
+    // Members get other numbers: for callers all of that happens in one step, and only once nothing can fail.
+    if (this.#current !== undefined) {
+      this.#epochStore?.turn(node.store, cluster);
+      node.succeed(this.#current);
+    }
     this.#cluster = cluster;
     this.#current = node;
     if (this.draining) void node.drain();
     this.joining = undefined;
-    this.#crossEpoch.consumers?.advance(cluster);
-    this.#crossEpoch.orderedConsumers?.advance(cluster);
     void node.closed.then((report) => this.#onClosed(report));
   }
 
@@ -352,7 +356,18 @@ export class EpochManager {
   }
 
   async close(options?: { readonly timeoutMs?: number }): Promise<CloseReport> {
+    const looking = this.#looking?.then(() => true);
+    const closing = this.#close(options);
+    if (looking === undefined || (await within(looking, closeTimeoutMs(options), false))) return closing;
+    // A switch waits for the disk. Closing continues when it ends.
+    closing.catch((cause: unknown) => this.#logger?.warn('node.close-failed', { cause }));
+    this.current.endCalls();
+    return { error: undefined, abandoned: 0, clean: false };
+  }
+
+  async #close(options?: { readonly timeoutMs?: number }): Promise<CloseReport> {
     this.#closing = true;
+    void this.closed.then(tolerateClosed());
     this.onTurn();
     this.#forgetSignal();
     clearInterval(this.#ticker);
@@ -535,7 +550,7 @@ export class EpochManager {
     }
     await this.#bootstrap?.links.close();
     this.#bootstrap = undefined;
-    await node.retire(self);
+    await node.retire();
     if (this.#closing) return;
     const seed = nextLogStart(node, this.#cluster, cluster, self);
     await this.begin(cluster, dir, { identity, seed });

@@ -89,17 +89,15 @@ export class EpochNode implements EpochAwareNode {
     return this.current.store;
   }
 
-  get agree(): QuorumcastNode['agree'] {
-    return this.current.agree;
-  }
+  // These three work when destructured, too, in every epoch.
+  readonly agree = ((...call: Parameters<QuorumcastNode['agree']>) =>
+    this.current.isRetired
+      ? ignoreUnhandledClose(this.#pause.agree(...call))
+      : this.current.agree(...call)) as QuorumcastNode['agree'];
 
-  get agreement(): QuorumcastNode['agreement'] {
-    return this.current.agreement;
-  }
+  readonly agreement: QuorumcastNode['agreement'] = (topic) => this.current.agreement(topic);
 
-  get agreements(): QuorumcastNode['agreements'] {
-    return this.current.agreements;
-  }
+  readonly agreements: QuorumcastNode['agreements'] = (limit) => this.current.agreements(limit);
 
   whenReady(options?: { readonly signal?: AbortSignal }): Promise<void> {
     return this.current.whenReady(options);

@@ -24,23 +24,27 @@ export class MultiEpochStore implements Store {
     this.#past = [...past];
     this.#store = store;
     this.#cluster = cluster;
-    this.#catchUpCursors();
+    const before = past.at(-1);
+    // The copies are the first records of a log. Once it has any, its own cursors are the later ones.
+    if (before !== undefined && follows(before.cluster, cluster) && store.position === 0)
+      this.#copyCursors(before.store);
   }
 
   /** Makes this the present epoch. */
   turn(store: Store, cluster: ClusterDefinition): void {
-    // It may be called again for the same epoch, if something else failed after its log was opened.
-    if (cluster !== this.#cluster) this.#past.push({ store: this.#store, cluster: this.#cluster });
+    const before = this.#store;
+    this.#past.push({ store: before, cluster: this.#cluster });
     this.#store = store;
     this.#cluster = cluster;
-    this.#catchUpCursors();
+    this.#copyCursors(before);
   }
 
-  /** Copies the positions of consumers that acknowledged messages of the past epoch while the next one began. */
-  #catchUpCursors(): void {
-    for (const [consumer, number] of this.#past.at(-1)?.store.consumers() ?? []) {
-      if ((this.#store.consumers().get(consumer) ?? -1) < number)
-        this.#store.append({ kind: 'cursor', consumer, number });
+  /** Consumers may have acknowledged messages, or been deleted, after the log of the present epoch was made. */
+  #copyCursors(before: Store): void {
+    const [wanted, present] = [before.consumers(), this.#store.consumers()];
+    for (const consumer of new Set([...wanted.keys(), ...present.keys()])) {
+      const number = wanted.get(consumer) ?? 0;
+      if (present.get(consumer) !== number) this.#store.append({ kind: 'cursor', consumer, number });
     }
   }
 
@@ -140,10 +144,9 @@ export class MultiEpochStore implements Store {
     const { firstNumber } = this;
     if (fromNumber >= 1 && fromNumber < firstNumber)
       throw retentionError(this.#missingFrom(fromNumber), firstNumber);
-    const closed = this.#closedWith(fromNumber);
-    if (closed === undefined) return this.#store.deliveries(fromNumber, limitMessages, limitBytes);
-    const found = await closed.store.deliveries(fromNumber, limitMessages, limitBytes);
-    return found.map((delivery) => this.#asNow(delivery, closed.cluster));
+    const { store, cluster } = this.#epochOf(fromNumber);
+    const found = await store.deliveries(fromNumber, limitMessages, limitBytes);
+    return found.map((delivery) => this.#asNow(delivery, cluster));
   }
 
   /** The first delivery from here on that is not kept. */
@@ -156,22 +159,23 @@ export class MultiEpochStore implements Store {
   }
 
   async deliveryAt(number: number): Promise<StoredDelivery | undefined> {
-    const closed = this.#closedWith(number);
-    if (closed === undefined) return this.#store.deliveryAt(number);
-    const found = await closed.store.deliveryAt(number);
-    return found && this.#asNow(found, closed.cluster);
+    const { store, cluster } = this.#epochOf(number);
+    const found = await store.deliveryAt(number);
+    return found && this.#asNow(found, cluster);
   }
 
-  /** The past epoch that delivered this number; undefined for the present one. */
-  #closedWith(number: number): ClosedEpoch | undefined {
-    return this.#past.find(({ store }) => number <= store.deliveredCount);
+  /** The epoch that delivered this number, past or present. */
+  #epochOf(number: number): ClosedEpoch {
+    const past = this.#past.find(({ store }) => number <= store.deliveredCount);
+    return past ?? { store: this.#store, cluster: this.#cluster };
   }
 
-  /** A delivery of a past epoch, with the number that its sender has now. A member that left keeps its number. */
+  /** A delivery with the name of its sender, and the number that it has now. A member that left keeps its number. */
   #asNow(delivery: StoredDelivery, cluster: ClusterDefinition): StoredDelivery {
-    const senderName = cluster.member(delivery.sender).name;
-    const sender = this.#cluster.memberNamed(senderName)?.id ?? delivery.sender;
-    return { ...delivery, senderName, sender };
+    const { firstNumber, sender, instance, firstSeq, count, payload } = delivery;
+    const senderName = cluster.member(sender).name;
+    const now = cluster === this.#cluster ? undefined : this.#cluster.memberNamed(senderName);
+    return { firstNumber, sender: now?.id ?? sender, senderName, instance, firstSeq, count, payload };
   }
 
   find(sender: NodeId, seq: number): ReturnType<Store['find']> {
@@ -213,7 +217,7 @@ export class MultiEpochStore implements Store {
   }
 
   deliveredAtMs(number: number): number | undefined {
-    return (this.#closedWith(number)?.store ?? this.#store).deliveredAtMs(number);
+    return this.#epochOf(number).store.deliveredAtMs(number);
   }
 
   keyOf(key: string): ReturnType<Store['keyOf']> {

@@ -24,7 +24,7 @@ export interface CrossEpochState {
   joined: boolean;
   /** The data directory of all epochs; undefined in memory. */
   readonly dir: string | undefined;
-  /** The store for readers: this epoch and earlier ones. */
+  /** The store for readers: all epochs. After the first one, an epoch is added once its member has started. */
   readonly reading: (store: Store, cluster: ClusterDefinition) => Store;
   /** The link to a peer is up. */
   readonly onUp: (peer: NodeId) => void;

@@ -127,6 +127,7 @@ export class RunningNode implements QuorumcastNode {
   #links: Links | undefined;
   #ticker: NodeJS.Timeout | undefined;
   #ticks = 0;
+  #isRetired = false;
   #closing: Promise<CloseReport> | undefined;
   #forgetSignal: () => void = () => undefined;
   #resolveClosed: (report: CloseReport) => void = () => undefined;
@@ -176,6 +177,8 @@ export class RunningNode implements QuorumcastNode {
     this.driver = this.#makeDriver(agreementRunner);
     this.#publisher = new Publisher({
       self,
+      name: this.name,
+      lastSeq: member.lastSeq,
       limits: cluster.limits,
       pendingBytesMax: limits.pendingBytes,
       accepts: validator.accepts,
@@ -199,11 +202,17 @@ export class RunningNode implements QuorumcastNode {
     const consumers =
       crossEpoch?.orderedConsumers ??
       new Consumers({ log: ordered, cluster, platform: PLATFORM, backlogMessages: undefined, onSlow });
-    ordered.isOrdered = (sender, seq) => orderer.isOrdered(sender, seq);
+    if (crossEpoch?.orderedConsumers === undefined) this.#answerForOrder();
     orderer.onOrdered = (sender, fromSeq, nextSeq) => consumers.onKnown(sender, fromSeq, nextSeq);
     orderer.send = (peer, frame) => this.#links?.send(peer, frame);
     orderer.onError = (error) => this.#onFatal(error);
     return consumers;
+  }
+
+  #answerForOrder(): void {
+    const { ordering } = this.#parts;
+    if (ordering !== undefined)
+      ordering.ordered.isOrdered = (sender, seq) => ordering.orderer.isOrdered(sender, seq);
   }
 
   #connectAgreements(): ReturnType<typeof connectAgreements> {
@@ -266,12 +275,12 @@ export class RunningNode implements QuorumcastNode {
         this.driver.linkUp(peer, wireVersion);
         this.#reporter.connected(peerOf(peer));
         crossEpoch?.onUp(peer);
-        this.#review();
+        this.review();
       },
       onDown: (peer, reason, detail) => {
         this.driver.linkDown(peer);
         this.#reporter.disconnected(peerOf(peer), reason, detail);
-        this.#review();
+        this.review();
       },
       receiver: this.driver,
       onPings: (peer) => this.#onExceeded(peer, 'pings'),
@@ -284,6 +293,8 @@ export class RunningNode implements QuorumcastNode {
   begin(links: Links, signal: AbortSignal | undefined): void {
     this.#links = links;
     this.#ticker = setInterval(() => {
+      // The write of a consumer may have failed: the driver learns of that only with its next one.
+      if (this.store.failed !== undefined) return this.#onFatal(this.store.failed);
       this.driver.tick();
       this.#watchStalls();
       this.#ticks += 1;
@@ -293,7 +304,7 @@ export class RunningNode implements QuorumcastNode {
       if (this.#ticks === FIRST_WORD_TICKS || this.#ticks % WAITING_TICKS === 0) this.#logWaiting();
     }, TICK_MS);
     if (signal !== undefined) this.#forgetSignal = onAbort(signal, () => void this.close());
-    this.#review();
+    this.review();
   }
 
   async #trim(): Promise<void> {
@@ -465,7 +476,7 @@ export class RunningNode implements QuorumcastNode {
 
   resume(): void {
     this.#health.resume();
-    this.#review();
+    this.review();
   }
 
   skip(ref: InstanceRef): Promise<DeliveryGap> {
@@ -492,8 +503,7 @@ export class RunningNode implements QuorumcastNode {
   }
 
   close(options: { readonly timeoutMs?: number } = {}): Promise<CloseReport> {
-    // Newer versions of Node warn about timers with an invalid time.
-    return this.#close(undefined, Number(options.timeoutMs ?? 5_000) || 0);
+    return this.#close(undefined, closeTimeoutMs(options));
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -509,11 +519,8 @@ export class RunningNode implements QuorumcastNode {
   async #shutDown(error: QuorumcastError | undefined, timeoutMs: number): Promise<CloseReport> {
     clearInterval(this.#ticker);
     this.#forgetSignal();
-    this.#health.set('closed', error?.message ?? 'asked to close');
     const release = tolerateClosed();
-    this.#consumers.close();
-    this.#ordered?.close();
-    this.#agreementClient.close();
+    this.endCalls(error?.message);
     const stopping = this.#stop(timeoutMs).catch((cause: unknown) => {
       this.#parts.logger?.warn('node.close-failed', { cause });
       return false;
@@ -527,6 +534,14 @@ export class RunningNode implements QuorumcastNode {
     this.#parts.logger?.info('node.closed', { abandoned, clean, error: error?.code });
     this.#resolveClosed(report);
     return report;
+  }
+
+  /** The first step of closing: refuses new calls, and ends readers and waits. */
+  endCalls(reason = 'asked to close'): void {
+    this.#health.set('closed', reason);
+    this.#consumers.close();
+    this.#ordered?.close();
+    this.#agreementClient.close();
   }
 
   /** True if everything was closed without errors. */
@@ -564,15 +579,27 @@ export class RunningNode implements QuorumcastNode {
     if (this.#closing !== undefined) await this.#links.close();
   }
 
-  /** Ends its work after its epoch; stored messages can still be read. `self`: its number in the next epoch. */
-  async retire(self: NodeId): Promise<void> {
+  /** Ends its work after its epoch; stored messages can still be read. */
+  async retire(): Promise<void> {
+    this.#isRetired = true;
     clearInterval(this.#ticker);
     this.#forgetSignal();
     await this.driver.stop();
     await this.#parts.ordering?.orderer.finish();
-    this.#agreementClient.close();
+    this.#agreementClient.retire();
     await this.#links?.close();
-    this.#publisher.moved(self);
+  }
+
+  get isRetired(): boolean {
+    return this.#isRetired;
+  }
+
+  /** Takes over the readers and waiting calls of the epoch before. Their store must turn to this epoch in the same step. */
+  succeed(retired: RunningNode): void {
+    this.#answerForOrder();
+    this.#consumers.advance(this.#parts.cluster);
+    this.#ordered?.advance(this.#parts.cluster);
+    retired.#health.handOver(this.#health);
   }
 
   #inspectable(): Inspectable | undefined {
@@ -582,7 +609,8 @@ export class RunningNode implements QuorumcastNode {
     return links && { cluster, self, member, log, links, lastSeq, violations, nowMs: monotonicMs() };
   }
 
-  #review(): void {
+  /** Updates its state from its links. */
+  review(): void {
     const node = this.#inspectable();
     if (node !== undefined) this.#health.review(marginOf(node), this.peers());
   }
@@ -645,6 +673,12 @@ export class RunningNode implements QuorumcastNode {
     markStaleLog(this.#parts.dataDir, error);
     void this.#close(error, 5_000);
   }
+}
+
+/** How long `close` may take. */
+export function closeTimeoutMs(options: { readonly timeoutMs?: number } = {}): number {
+  // Newer versions of Node warn about timers with an invalid time.
+  return Number(options.timeoutMs ?? 5_000) || 0;
 }
 
 /** The parts of a running node. */
