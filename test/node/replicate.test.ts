@@ -180,3 +180,60 @@ test('an asynchronous `apply` is warned of once, and its exceptions end no proce
     nodes.map(() => '`apply` of the state machine "state" returns a promise'),
   );
 });
+
+const COUNTER: StateMachine<{ total: number }, unknown, { total: number }> = {
+  initial: () => ({ total: 0 }),
+  apply(state, by) {
+    state.total += typeof by === 'number' ? by : 1;
+    return state;
+  },
+};
+
+test('commands that could not be stored are refused, and ignored if a faulty member sends them', async () => {
+  const [node] = await new TestCluster({ ordered: true }).startAll();
+  const counter = await replicate(node, COUNTER);
+  const nested = (depth: number): string => `${'{"a":'.repeat(depth)}0${'}'.repeat(depth)}`;
+  for (const command of [nested(1_001), nested(50_000), '1e999', '[-1e999]'])
+    await node.broadcast(`{"machine":"state","key":"k","command":${command}}`);
+  expect(await counter.submit(JSON.parse(nested(1_000)), { idempotencyKey: 'k' })).toEqual({ total: 1 });
+  expect(await errorOf(() => counter.submit(JSON.parse(nested(1_001))))).toMatchObject({ code: 'ERR_USAGE' });
+});
+
+test('results do not change with later commands, and callers cannot change the state through them', async () => {
+  const [node] = await new TestCluster({ members: 1, ordered: true }).startAll();
+  const counter = await replicate(node, COUNTER);
+  const keyed = () => counter.submit(1, { idempotencyKey: 'k' });
+  const results = await Promise.all([keyed(), counter.submit(5), keyed()]);
+  expect(results).toEqual([{ total: 1 }, { total: 6 }, { total: 1 }]);
+  for (const result of results) result.total = -1;
+  expect([await keyed(), counter.state]).toEqual([{ total: 1 }, { total: 6 }]);
+});
+
+test('closing twice at once saves the state', async () => {
+  const stage = new TestCluster({ members: 1, ordered: true });
+  const node = await stage.start(0, { dataDir: join(stage.folder, 'p0') });
+  const counter = await replicate(node, COUNTER);
+  for (const by of [1, 2]) await counter.submit(by);
+  await Promise.all([counter.close(), counter.close()]);
+  expect((await replicate(node, COUNTER)).state).toEqual({ total: 3 });
+});
+
+test('a false digest does not hide a divergence, whose command is found after a restart too', async () => {
+  const stage = new TestCluster({ ordered: true });
+  const [liar, node, ...others] = await stage.startAll((i) => ({ dataDir: join(stage.folder, `p${i}`) }));
+  if (node === undefined) throw new Error('four');
+  const rules: typeof COUNTER = {
+    ...COUNTER,
+    apply: (state, by, context) => COUNTER.apply(state, by === 7 ? 8 : by, context),
+  };
+  await Promise.all(others.map((other) => replicate(other, COUNTER)));
+  const before = await replicate(node, rules);
+  await before.submit(1);
+  await before.close();
+  const wrong = await replicate(node, rules);
+  const commands = Array.from({ length: 4_095 }, (_, i) => ({ command: i + 2 === 3_000 ? 7 : 1 }));
+  const messages = [...commands, { at: 4_096, digest: 'false', trace: '' }];
+  await liar.broadcastMany(messages.map((message) => JSON.stringify({ machine: 'state', ...message })));
+  await until(() => wrong.failed !== undefined);
+  expect(wrong.failed?.message).toContain('is message 3000 of the order');
+});

@@ -76,3 +76,17 @@ test('a member that requests the state again and again gets it a few times only'
   await until(() => syncs === 2);
   expect(offers).toBeLessThan(asked);
 }, 30_000);
+
+test.each([
+  ['in their order', ['cab', 'cab', 'cab'], 'cab'],
+  ['sorted if the members differ in their order', ['cab', 'bca', 'cba'], 'abc'],
+])('the keys of a state arrive %s', async (_, orders, expected) => {
+  const [node, ...others] = await new TestCluster({ ordered: true }).startAll();
+  for (const [i, other] of others.entries()) {
+    const initial = () => Object.fromEntries(Array.from(orders[i] ?? '', (key) => [key, 0]));
+    await replicate(other, { name: NAME, initial, apply: () => undefined });
+  }
+  const { signal } = new AbortController();
+  const { state } = await fetchState({ node, machine: NAME, signal, onProgress: undefined, slowMs: 500 });
+  expect(Object.keys(state as object).join('')).toBe(expected);
+});

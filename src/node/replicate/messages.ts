@@ -6,8 +6,11 @@ export type MachineMessage =
   | { readonly sync: string }
   /** The state after the message at place `at`, and sixteen bits for each command since the last such statement, as base64. */
   | { readonly at: number; readonly digest: string; readonly trace: string }
-  /** Its sender has no state and requests the one of all members at this place; `attempt` counts its requests. */
-  | { readonly wants: string; readonly attempt: number }
+  /**
+   * Its sender has no state and requests the one of all members at this place; `attempt` counts its requests. `exact`: with the
+   * keys of objects in their own order, not sorted.
+   */
+  | { readonly wants: string; readonly attempt: number; readonly exact?: boolean }
   /** Piece `piece` of `pieces` of the state after place `at`. */
   | { readonly of: number; readonly piece: number; readonly pieces: number; readonly text: string };
 
@@ -40,11 +43,30 @@ function isMessage(value: Readonly<Record<string, unknown>>): value is MachineMe
   const isText = (key: string): boolean => typeof value[key] === 'string';
   const isCount = (key: string): boolean => Number.isSafeInteger(value[key]) && Number(value[key]) >= 0;
   if ('command' in value)
-    return (value['id'] === undefined || isText('id')) && (value['key'] === undefined || isText('key'));
+    return (
+      (value['id'] === undefined || isText('id')) &&
+      (value['key'] === undefined || isText('key')) &&
+      isStorable(value['command'])
+    );
   if ('sync' in value) return isText('sync');
   if ('digest' in value) return isCount('at') && isText('digest') && isText('trace');
   if ('wants' in value) return isText('wants') && isCount('attempt');
   return isCount('of') && isCount('piece') && isCount('pieces') && isText('text');
+}
+
+/** Most levels of lists and objects in a command: writing JSON takes stack for each. */
+export const COMMAND_DEPTH_MAX = 1_000;
+
+/** Whether parsed JSON can be written and read again. `1e999` cannot: it is read as Infinity, which is written as null. */
+export function isStorable(command: unknown): boolean {
+  let level = [command];
+  for (let depth = 0; level.length > 0; depth += 1) {
+    if (level.includes(Number.POSITIVE_INFINITY) || level.includes(Number.NEGATIVE_INFINITY)) return false;
+    const nested = level.filter(isRecord);
+    if (nested.length > 0 && depth === COMMAND_DEPTH_MAX) return false;
+    level = nested.flatMap(Object.values);
+  }
+  return true;
 }
 
 function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {

@@ -6,10 +6,18 @@ import { TokenBucket } from '../../engine/index.ts';
 import type { OrderedDelivery, QuorumcastNode } from '../client/api.ts';
 import { monotonicMs } from '../platform/clock.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { type MachineMessage, messageIn, textOf, textOfCommand } from './messages.ts';
+import {
+  COMMAND_DEPTH_MAX,
+  isStorable,
+  type MachineMessage,
+  messageIn,
+  textOf,
+  textOfCommand,
+} from './messages.ts';
 import { StateFile } from './state-file.ts';
 import {
   type CommandContext,
+  detached,
   digestOf,
   type StateMachine,
   StateMachineRunner,
@@ -100,6 +108,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
   #last: OrderedDelivery | undefined;
   #running: Promise<void> = Promise.resolve();
   #forgetSignal: () => void = () => undefined;
+  #closing: Promise<void> | undefined;
   #isAsync = false;
   failed: QuorumcastError | undefined;
 
@@ -189,7 +198,15 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
     await this.#send(id, textOf(this.#name, { sync: id }), signal);
   }
 
-  async close(): Promise<void> {
+  close(): Promise<void> {
+    // Two saves at once would share a file. One that failed may be tried again.
+    this.#closing ??= this.#close().finally(() => {
+      this.#closing = undefined;
+    });
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
     this.#forgetSignal();
     this.#ending.abort();
     await this.#running;
@@ -267,7 +284,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
     else if ('sync' in message) {
       if (from === this.#node.name) this.#settle(message.sync, 'resolve', undefined);
     } else if ('digest' in message) this.#hear(from, message);
-    else if ('wants' in message) this.#offer(from, message.attempt, index);
+    else if ('wants' in message) this.#offer(from, message, index);
   }
 
   #apply({ command, id, key }: Extract<MachineMessage, { command: unknown }>, context: CommandContext): void {
@@ -279,7 +296,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
     }
     if ('result' in outcome && types.isPromise(outcome.result)) this.#warnOfAsync(outcome.result);
     if (id === undefined || context.from !== this.#node.name) return;
-    if ('result' in outcome) this.#settle(id, 'resolve', outcome.result);
+    if ('result' in outcome) this.#settle(id, 'resolve', detached(outcome.result));
     else this.#settle(id, 'reject', refusalOf(outcome.refused, key));
   }
 
@@ -329,14 +346,18 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
   #judge(at: number, { digest, trace, places, others }: Compared): void {
     if (digest === undefined) return;
     const different = [...others].filter(([, other]) => other.digest !== digest);
-    const alike = different.filter(([, other]) => other.digest === different[0]?.[1].digest);
-    if (alike.length <= this.#node.cluster.f) return;
+    const alike = different
+      .map(([, one]) => different.filter(([, other]) => other.digest === one.digest))
+      .find(({ length }) => length > this.#node.cluster.f);
+    if (alike === undefined) return;
     const traces = alike.map(([, other]) => other.trace);
     const agreed = traces.find(
       (one) => traces.filter((other) => other === one).length > this.#node.cluster.f,
     );
     const theirs = Buffer.from(agreed ?? '', 'base64');
-    const first = agreed === undefined ? -1 : trace.findIndex((value, i) => value !== u16(theirs, 2 * i));
+    // After a restart a trace lacks its beginning.
+    const shift = (theirs.length >> 1) - trace.length;
+    const first = trace.findIndex((value, i) => i + shift >= 0 && value !== u16(theirs, 2 * (i + shift)));
     const where =
       first < 0
         ? `the states differ after message ${at} of the order, although all results so far were equal`
@@ -351,12 +372,13 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
   }
 
   /** A member without a state needs the one at this place. All members send its digest, and one the state itself. */
-  #offer(to: string, attempt: number, at: number): void {
+  #offer(to: string, { attempt, exact }: Extract<MachineMessage, { wants: string }>, at: number): void {
     if (to === this.#node.name || at <= this.#repeatedUntil) return;
     const offered = this.#offered.get(to) ?? new TokenBucket(OFFERED_BYTES);
     this.#offered.set(to, offered);
     if (offered.isOver(monotonicMs())) return;
-    const text = stable(this.#machine.snapshot());
+    const snapshot = this.#machine.snapshot();
+    const text = exact === true ? JSON.stringify(snapshot) : stable(snapshot);
     offered.spend(Math.max(OFFER_BYTES_MIN, text.length), monotonicMs());
     void this.#say({ at, digest: digestOf(text), trace: '' });
     const names = [...this.#node.peers().map(({ name }) => name), this.#node.name];
@@ -400,6 +422,11 @@ function jsonOf(command: unknown): string {
     throw usage(`the command cannot be written as JSON: ${reasonOf(cause)}`, hint);
   }
   if (json === undefined) throw usage(`the command cannot be written as JSON: it is ${typeof command}`, hint);
+  if (json.length > 2 * COMMAND_DEPTH_MAX && !isStorable(JSON.parse(json)))
+    throw usage(
+      `the command is nested more than ${COMMAND_DEPTH_MAX} levels deep`,
+      'flatten it, or send it as a text',
+    );
   return json;
 }
 

@@ -100,7 +100,7 @@ export class StateMachineRunner<State, Command, Result> {
     this.#keys.set(member, keys);
     const known: Remembered = {
       command,
-      outcome: 'result' in outcome ? { result: outcome.result } : { refused: true },
+      outcome: 'result' in outcome ? { result: detached(outcome.result) } : { refused: true },
     };
     keys.set(key, known);
     let length = (this.#lengths.get(member) ?? 0) + lengthOf(key, known);
@@ -120,6 +120,17 @@ function lengthOf(key: string, { outcome }: Remembered): number {
 
 function outcomeOf({ outcome }: Remembered): Outcome {
   return outcome.refused === true ? { refused: 'before' } : { result: outcome.result };
+}
+
+/** Copies the lists and plain objects in a result: they may be part of the state, which later commands change. */
+export function detached(result: unknown): unknown {
+  if (typeof result !== 'object' || result === null) return result;
+  if (Array.isArray(result)) return result.map(detached);
+  const prototype: object | null = Object.getPrototypeOf(result);
+  // Test runners have an `Object.prototype` of their own.
+  if (prototype !== null && Object.getPrototypeOf(prototype) !== null) return result;
+  const copy = Object.fromEntries(Object.entries(result).map(([key, value]) => [key, detached(value)]));
+  return Object.setPrototypeOf(copy, prototype);
 }
 
 /** JSON with a unique encoding: object keys are sorted. */

@@ -44,12 +44,17 @@ export async function fetchState(fetching: Fetching): Promise<SavedState> {
   const done = new AbortController();
   const signal = AbortSignal.any([fetching.signal, done.signal]);
   let found: SavedState | undefined;
+  let arriving: IncomingState | undefined;
   try {
     for (let attempt = 0; ; attempt += 1) {
-      const wanted = textOf(machine, { wants: randomUUID(), attempt });
+      // Commands may depend on the order of keys. If the members differ in it, sorted keys are all that they can vouch for.
+      const exact = arriving?.isDisputed !== true;
+      const wanted = textOf(machine, { wants: randomUUID(), attempt, exact });
       const sent = await node.broadcast(wanted, { waitFor: 'ordered', signal });
       const { index } = await sent.ordered();
-      const ended = fetchAt({ ...fetching, signal }, index, attempt).then((saved) => {
+      const names = [...node.peers().map(({ name }) => name), node.name];
+      arriving = new IncomingState(index, node.cluster.f, giverOf(names, node.name, attempt));
+      const ended = fetchAt({ ...fetching, signal }, index, arriving).then((saved) => {
         found ??= saved;
         if (saved !== undefined) done.abort();
       });
@@ -79,11 +84,9 @@ async function within(ms: number, signal: AbortSignal): Promise<void> {
 async function fetchAt(
   { node, machine, signal, onProgress }: Fetching,
   at: number,
-  attempt: number,
+  arriving: IncomingState,
 ): Promise<SavedState | undefined> {
   const ending = new AbortController();
-  const names = [...node.peers().map(({ name }) => name), node.name];
-  const arriving = new IncomingState(at, node.cluster.f, giverOf(names, node.name, attempt));
   let timer = setTimeout(() => ending.abort(), PATIENCE_MS);
   try {
     for await (const { senderName, payload } of node.ordered({
@@ -135,12 +138,22 @@ class IncomingState {
     return true;
   }
 
+  /** Whether enough members have answered, but too few alike. */
+  get isDisputed(): boolean {
+    return this.#digests.size > this.#f && this.#agreed().length === 0;
+  }
+
+  /** The digests that f+1 members reported. Earlier versions always sort keys, so there may be two. */
+  #agreed(): readonly string[] {
+    const said = [...this.#digests.values()];
+    return said.filter((digest) => said.filter((other) => other === digest).length > this.#f);
+  }
+
   /** The state, once its digest equals that of f+1 members, of which one is correct. */
   whole(): SavedState | undefined {
-    const said = [...this.#digests.values()];
-    const agreed = said.find((digest) => said.filter((other) => other === digest).length > this.#f);
-    if (agreed === undefined || this.#pieces.length !== this.progress.of) return undefined;
+    const agreed = this.#agreed();
+    if (agreed.length === 0 || this.#pieces.length !== this.progress.of) return undefined;
     const text = this.#pieces.join('');
-    return digestOf(text) === agreed ? { index: this.#at, ...JSON.parse(text) } : undefined;
+    return agreed.includes(digestOf(text)) ? { index: this.#at, ...JSON.parse(text) } : undefined;
   }
 }
