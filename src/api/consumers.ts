@@ -310,16 +310,18 @@ export class Consumers {
   #check(options: DeliveriesOptions): void {
     checkCall('deliveries', options, ['from', 'consumer', 'onGap', 'signal']);
     const { consumer } = options;
-    if (consumer !== undefined) this.#checkName(consumer);
+    // The log stores the consumers of the order with a prefix.
+    const prefix = this.#log.cursorLetter === 'o' ? ORDERED_PREFIX.length : 0;
+    if (consumer !== undefined) this.#checkName(consumer, NAME_BYTES_MAX - prefix);
   }
 
-  #checkName(name: string): void {
+  #checkName(name: string, bytesMax = NAME_BYTES_MAX): void {
     const isShort = typeof name === 'string' && name.length <= NAME_BYTES_MAX;
     const bytes = isShort ? encodeUtf8(name).length : 0;
-    if (bytes < 1 || bytes > NAME_BYTES_MAX || /\p{Surrogate}/u.test(name)) {
+    if (bytes < 1 || bytes > bytesMax || /\p{Surrogate}/u.test(name)) {
       throw new QuorumcastError(
         'ERR_USAGE',
-        `a consumer's name is well-formed text of 1 to ${NAME_BYTES_MAX} bytes, without a lone surrogate`,
+        `a consumer's name is well-formed text of 1 to ${bytesMax} bytes, without a lone surrogate`,
       );
     }
     for (const { consumer } of this.#readers) {
@@ -376,7 +378,11 @@ class OpenReaders implements Iterable<AnyReader> {
   }
 
   *[Symbol.iterator](): Iterator<AnyReader> {
-    yield* this.#named;
+    for (const reader of this.#named) {
+      // Its name is free, even if nobody asks it for more.
+      if (reader.isAborted) this.#named.delete(reader);
+      else yield reader;
+    }
     for (const ref of this.#others) {
       const reader = ref.deref();
       if (reader !== undefined) yield reader;

@@ -232,6 +232,11 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
     return this.#position;
   }
 
+  /** Whether its signal has ended it. */
+  get isAborted(): boolean {
+    return this.#signal?.aborted === true;
+  }
+
   /** Bytes of the current page. */
   get pageBytes(): number {
     return this.#pageBytes;
@@ -309,7 +314,7 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
       this.#reportGaps();
       const unread = this.#atHand();
       if (unread !== undefined) return unread;
-      if (this.#signal?.aborted === true || ended()) return undefined;
+      if (this.isAborted || ended()) return undefined;
       if (log.deliveredCount <= this.#position) await more(this.#signal);
       else await this.#read();
     }
@@ -336,7 +341,7 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
 
   /** The next batch of the page. */
   #atHand(): BatchCursor | undefined {
-    if (this.#done) return undefined;
+    if (this.#done || this.isAborted) return undefined;
     if (this.#unread !== undefined && this.#unread.left > 0) return this.#unread;
     for (let stored = this.#page[this.#pageAt]; stored !== undefined; stored = this.#page[this.#pageAt]) {
       this.#pageAt += 1;
@@ -365,7 +370,9 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
   async #ack(number: number): Promise<void> {
     if (this.consumer === undefined || number <= this.#acked) return this.#ackSynced;
     const { log } = this.source;
-    log.append({ kind: 'cursor', consumer: this.consumer, number });
+    // This reader may have ended, and another one be further.
+    if (number > (log.consumers().get(this.consumer) ?? 0))
+      log.append({ kind: 'cursor', consumer: this.consumer, number });
     this.#acked = number;
     this.#ackSynced = log.sync();
     await this.#ackSynced;
@@ -381,7 +388,7 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
 }
 
 /** A reader of whichever kind. */
-export type AnyReader = Pick<PagedReader<unknown>, 'consumer' | 'position' | 'return'>;
+export type AnyReader = Pick<PagedReader<unknown>, 'consumer' | 'position' | 'isAborted' | 'return'>;
 
 /** The state of a reader. */
 export type ReaderState = Pick<PagedReader<unknown>, 'pageBytes' | 'isPageRead' | 'isBehind'>;

@@ -81,3 +81,11 @@ test.each(['a call', 'its signal'])('a waiting broadcast fails if the node is cl
   await expect(held).rejects.toMatchObject({ code: 'ERR_CLOSED', definite: true });
   await expect(node.broadcast('later')).rejects.toMatchObject({ code: 'ERR_CLOSED' });
 });
+
+test('draining refuses waiting and new broadcasts at once', async () => {
+  const { node } = await paused();
+  const held = node.broadcast('before');
+  await node.drain();
+  for (const call of [held, node.broadcast('after')])
+    await expect(call).rejects.toMatchObject({ code: 'ERR_CLOSED', definite: true });
+});

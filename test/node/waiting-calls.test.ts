@@ -81,3 +81,26 @@ test('draining waits for a message that was accepted before a restart', async ()
   await Promise.all(NAMES.slice(1).map((name) => stage.start(name)));
   expect(await delivered).toBe(1);
 });
+
+test.each(['deliveries', 'ordered'] as const)(
+  'a signal ends a reader of %s within a batch and frees its name; its late ack moves nothing back',
+  async (kind) => {
+    const { node } = await scene();
+    await node.broadcastMany(['one', 'two', 'three'], { waitFor: 'ordered' });
+    const ending = new AbortController();
+    const ended = node[kind]({ consumer: 'ledger', signal: ending.signal });
+    const { value: first } = await ended.next();
+    ending.abort();
+    const { value: second } = await node[kind]({ consumer: 'ledger', from: first.cursor }).next();
+    expect(await ended.next()).toMatchObject({ done: true });
+    await Promise.all([second.ack(), first.ack()]);
+    expect(node.consumers()).toMatchObject([{ cursor: second.cursor }]);
+  },
+);
+
+test('a consumer of the order has no name that its ack could not store', async () => {
+  const { node } = await scene();
+  await node.broadcast('one');
+  expect(() => node.ordered({ consumer: 'x'.repeat(1_024) })).toThrow('1 to 1023 bytes');
+  await (await node.ordered({ consumer: 'x'.repeat(1_023) }).next()).value.ack();
+});

@@ -172,7 +172,8 @@ export class EpochManager {
         hint: 'nothing was broadcast: repeat it once the node runs again',
         retryable: true,
       });
-    if (this.#transition.next.cluster.memberNamed(this.current.name) !== undefined) return true;
+    if (this.#transition.next.cluster.memberNamed(this.current.name) !== undefined)
+      return this.current.refusal() ?? true;
     const { epoch } = this.#transition.next.cluster;
     return new QuorumcastError(
       'ERR_CLOSED',

@@ -213,6 +213,7 @@ export class EpochNode implements EpochAwareNode {
   drain(options?: { readonly signal?: AbortSignal }): Promise<void> {
     const drained = this.current.drain(options);
     this.#manager.draining = this.state === 'draining';
+    this.#pause.release();
     return drained;
   }
 

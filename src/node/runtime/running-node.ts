@@ -350,6 +350,11 @@ export class RunningNode implements QuorumcastNode {
     return this.#links?.refusals ?? new Map();
   }
 
+  /** Why it takes no new broadcasts; undefined if it does. */
+  refusal(): QuorumcastError | undefined {
+    return this.#health.refusal();
+  }
+
   whenReady(options: { readonly signal?: AbortSignal } = {}): Promise<void> {
     return ignoreUnhandledClose(this.#health.whenReady(options));
   }

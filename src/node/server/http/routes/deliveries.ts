@@ -21,8 +21,6 @@ const CONSUMER_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 export const CONSUMER = required('the durable name', CONSUMER_NAME, 'ledger');
 /** Lines are sent in chunks of about this many characters. */
 const CHUNK_CHARS = 65_536;
-/** How long to wait for further deliveries for a consumer, if the request sets no time. */
-const CAUGHT_UP_MS = 1_000;
 const LIMIT_MAX = 1_000_000;
 
 /** A readable sequence of a node: its own deliveries, or the total order. */
@@ -324,18 +322,17 @@ export const acknowledge = route({
   },
   answers: { 200: jsonResponse('Acknowledged', 'It is past this delivery') },
   problems: [409, 410],
-  handle: async ({ api: { node, closing }, path: { consumer }, query: { cursor }, gone }) => {
+  handle: async ({ api: { node }, path: { consumer }, query: { cursor } }) => {
     const sequence = cursor.startsWith(ORDERED.letter) ? ORDERED : DELIVERED;
     const number = numberOf(cursor, sequence.count(node), sequence.letter);
     if (number === 0) return respond('Acknowledged', { consumer, cursor });
     const first = sequence.first(node);
     if (number < first)
       throw dropped(`the delivery at ${cursor} has been dropped`, `${sequence.letter}${first}`);
-    const deadline = new Deadline([gone, closing], CAUGHT_UP_MS);
     // A client that acknowledges a message after a gap has seen the gap, too.
     const onGap = (): void => undefined;
     const from = cursorOf(number - 1, sequence.letter);
-    const reader = sequence.read(node, { consumer, from, onGap, signal: deadline.signal });
+    const reader = sequence.read(node, { consumer, from, onGap });
     try {
       const { value, done } = await reader.next();
       if (done === true || value.cursor !== cursor) {
@@ -345,7 +342,6 @@ export const acknowledge = route({
       return respond('Acknowledged', { consumer, cursor });
     } finally {
       await reader.return?.();
-      deadline.release();
     }
   },
 });
