@@ -51,6 +51,12 @@ describe('a line', () => {
     ]);
   });
 
+  test('is no repeat if it is about another change of epoch', () => {
+    const { log, lines } = recorded({});
+    for (const next of [2, 3]) log.info('epoch.ending', { next });
+    expect(objects(lines)).toMatchObject([{ next: 2 }, { next: 3 }]);
+  });
+
   test('is written from the chosen level on', () => {
     const written = (level: 'debug' | 'info' | 'warn' | 'error' | 'silent'): unknown[] => {
       const { log, lines } = recorded({ level });

@@ -33,6 +33,9 @@ export interface ClosableLogger extends Logger {
   setFields(fields: Readonly<Record<string, unknown>>): void;
 }
 
+/** Each of these lines is about another change, however soon it follows. */
+const MILESTONES: ReadonlySet<string> = new Set(['epoch.ending', 'epoch.drained', 'epoch.begun']);
+
 /** Creates a logger that writes JSON lines, or lines for people. Never collapses `debug` lines. */
 export function createLogger(options: LoggerOptions = {}): ClosableLogger {
   const { level = 'info', repeatsWindowMs = 60_000 } = options;
@@ -60,7 +63,7 @@ export function createLogger(options: LoggerOptions = {}): ClosableLogger {
       if (!lines.isLevelEnabled(name)) return;
       const now = shared;
       const write = (last: Readonly<Record<string, unknown>>): void => lines[name](line(now, event, last));
-      if (collapses) repeats.pass(name, event, fields, write);
+      if (collapses && !MILESTONES.has(event)) repeats.pass(name, event, fields, write);
       else write(fields);
     };
   };
