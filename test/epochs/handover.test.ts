@@ -3,6 +3,7 @@ import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { Condition } from '../../src/api/index.ts';
 import type { Delivery } from '../../src/node/client/api.ts';
+import { serveHttp } from '../../src/node/index.ts';
 import type { ClusterDefinition } from '../../src/node/membership/cluster/index.ts';
 import type { EpochNode } from '../../src/node/reconfiguration/index.ts';
 import { DISK, type Disk } from '../../src/node/storage/disk.ts';
@@ -74,6 +75,19 @@ test('a broadcast finds its own message between epochs, and two epochs later', a
   resume();
   await begun(3);
   expect(await found()).toEqual(['p4', 'p4', 'later', 'later']);
+});
+
+test('requests for a message get that message all through a change', async () => {
+  const { node, change } = await scene();
+  const { address } = await serveHttp(node, { listen: '127.0.0.1:0' });
+  const headers = { accept: 'application/octet-stream' };
+  const answers = new Set<string>();
+  const poll = async (): Promise<void> => {
+    while (node.cluster.epoch === 1 && node.state !== 'closed')
+      answers.add(await (await fetch(`http://${address}/v1/broadcasts/p2/1`, { headers })).text());
+  };
+  await Promise.all([change(), ...Array.from({ length: 16 }, poll)]);
+  expect([...answers]).toEqual(['p2']);
 });
 
 test('a consumer that is deleted between epochs or later stays deleted after a restart', async () => {

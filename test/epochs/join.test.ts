@@ -127,6 +127,8 @@ test('a joining member reports over HTTP that it is alive, not ready, and which 
   expect(await (await get('/v1/deliveries')).text()).toBe('');
   for (const [path, init] of [
     ['/v1/deliveries?consumer=c', {}],
+    ['/v1/ordered', {}],
+    ['/v1/broadcasts/p0/1', {}],
     ['/v1/broadcasts', { method: 'POST', body: 'x', headers: { 'content-type': 'text/plain' } }],
   ] as const) {
     const refused = await get(path, init);

@@ -14,3 +14,11 @@ export function internalError(cause: unknown): QuorumcastError {
     cause,
   });
 }
+
+/** The error of a member that waits for its first epoch. */
+export function notBegun([reason = '']: readonly string[]): QuorumcastError {
+  return new QuorumcastError('ERR_CLOSED', `this member has not begun: ${reason}`, {
+    hint: 'ask again later, or ask another member',
+    retryable: true,
+  });
+}

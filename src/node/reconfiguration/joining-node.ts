@@ -7,7 +7,7 @@ import { retentionOf } from '../client/store-notices.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import { formatAddress } from '../platform/address.ts';
 import { monotonicMs } from '../platform/clock.ts';
-import { QuorumcastError } from '../platform/errors.ts';
+import { notBegun, type QuorumcastError } from '../platform/errors.ts';
 import { diskBoundOf } from '../runtime/running-node.ts';
 import type { BootstrapSession } from './bootstrap-session.ts';
 
@@ -130,10 +130,6 @@ export class JoiningNode implements StatusSource {
 
   /** The error for all other calls. */
   refusal(): QuorumcastError {
-    const [reason = ''] = this.reasons();
-    return new QuorumcastError('ERR_CLOSED', `this member has not begun: ${reason}`, {
-      hint: 'ask again later, or ask another member',
-      retryable: true,
-    });
+    return notBegun(this.reasons());
   }
 }

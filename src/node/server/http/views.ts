@@ -1,5 +1,6 @@
 import type { NodeId } from '../../../committee/index.ts';
 import type { Delivery, NodeStatus, OrderedDelivery, QuorumcastNode } from '../../client/api.ts';
+import { notBegun } from '../../platform/errors.ts';
 import { requireUtf8 } from './body.ts';
 import { HttpProblem } from './problem.ts';
 import type { JsonOf } from './schemas.ts';
@@ -20,9 +21,16 @@ export function orderedView(delivery: OrderedDelivery): JsonOf<'OrderedDelivery'
   return { index: delivery.index, ...deliveryView(delivery) };
 }
 
+/** The status of a node that has streams. @throws QuorumcastError ERR_CLOSED while it waits for its first epoch */
+export function begunStatus(node: QuorumcastNode): NodeStatus {
+  const status = node.status();
+  if (status.streams.length === 0) throw notBegun(status.reasons);
+  return status;
+}
+
 /** The member in a path, by name or by number. @throws HttpProblem 404 */
 export function senderOf(node: QuorumcastNode, text: string): NodeId {
-  const { streams } = node.status();
+  const { streams } = begunStatus(node);
   const found =
     streams.find(({ name }) => name === text) ?? streams.find(({ sender }) => String(sender) === text);
   if (found !== undefined) return found.sender;

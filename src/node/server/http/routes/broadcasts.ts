@@ -63,7 +63,7 @@ export const broadcast = route({
     try {
       const payload = await payloadOf(call, share);
       deadline = new Deadline([call.gone, api.closing], query.timeout);
-      if (query.wait === 'ordered' && api.node.status().order === undefined) throw noOrder();
+      if (query.wait === 'ordered' && !api.node.cluster.ordered) throw noOrder();
       const idempotencyKey = header['Idempotency-Key'];
       const accepted = await api.node.broadcast(payload, {
         ...(idempotencyKey === undefined ? {} : { idempotencyKey }),
@@ -111,7 +111,7 @@ export const broadcastMany = route({
     const { api, query } = call;
     const { node } = api;
     const messages = await readJson(call, listBodyBytesMax(api.limits.payloadBytes), messagesOf);
-    if (query.wait === 'ordered' && node.status().order === undefined) throw noOrder();
+    if (query.wait === 'ordered' && !node.cluster.ordered) throw noOrder();
     const deadline = new Deadline([call.gone, api.closing], query.timeout);
     try {
       const keys = messages.flatMap(({ key }) => key ?? []);
@@ -324,10 +324,10 @@ export const message = route({
   },
   problems: [404, 410],
   handle: async ({ api: { node, limits }, path, incoming, share }) => {
-    const sender = senderOf(node, path.sender);
-    const ref = { sender, seq: path.seq };
+    // The epoch may change during any wait, and with it the number of the sender.
+    const refNow = () => ({ sender: senderOf(node, path.sender), seq: path.seq });
     await share.take(JSON_FACTOR * limits.payloadBytes);
-    const delivery = await stillKept(node.delivery(ref));
+    const delivery = await stillKept(node.delivery(refNow()));
     const bytes = JSON_FACTOR * (delivery?.payload.length ?? 0);
     share.left(bytes);
     await share.turn(bytes);
@@ -342,8 +342,9 @@ export const message = route({
     }
     if (delivery !== undefined)
       return respond('Message', { delivered: true, message: deliveryView(delivery) }, 200, {}, share);
+    const ref = refNow();
     const trace = node.inspect(ref);
-    if (trace === undefined) throw unknownMessage(node.status(), sender, path.seq);
+    if (trace === undefined) throw unknownMessage(node.status(), ref.sender, path.seq);
     return respond('Message', { delivered: false, trace });
   },
 });

@@ -11,7 +11,7 @@ import { QuorumcastError } from '../../../platform/errors.ts';
 import { duration, optional, required, whole } from '../fields.ts';
 import { Deadline, type HttpConnection, jsonResponse, respond, route } from '../route.ts';
 import { EVENT_STREAM, roomyReader, serverSentEvent, streamed } from '../stream.ts';
-import { deliveryView, orderedView } from '../views.ts';
+import { begunStatus, deliveryView, orderedView } from '../views.ts';
 
 const NDJSON = 'application/x-ndjson';
 const FROM = 'where to begin: `start`, `now`, or a cursor: the deliveries after it';
@@ -53,7 +53,7 @@ const ORDERED: Sequence = {
 
 /** @throws QuorumcastError ERR_USAGE if the cluster has no total order */
 function orderOf(node: QuorumcastNode): OrderView {
-  const { order } = node.status();
+  const { order } = begunStatus(node);
   if (order === undefined) throw noOrder();
   return order;
 }
