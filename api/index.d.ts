@@ -733,6 +733,7 @@ interface EpochMemberView {
 interface EpochsView {
     readonly epoch: number;
     readonly digest: string;
+    readonly left?: boolean;
     readonly next: {
         readonly epoch: number;
         readonly digest: string;

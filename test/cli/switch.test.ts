@@ -2,9 +2,11 @@ import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { serveHttp } from '../../src/node/index.ts';
 import { serializeClusterDefinition } from '../../src/node/membership/cluster/index.ts';
-import { addressesOf, EpochCluster } from '../epochs/kit.ts';
-import { quorumcast } from './harness.ts';
+import { addressesOf, EpochCluster, moved, NAMES } from '../epochs/kit.ts';
+import { until } from '../kit/until.ts';
+import { begin, quorumcast } from './harness.ts';
 
 test('while a change waits for a member, its absence is printed once, not every second', async () => {
   const stage = await EpochCluster.make(['p0']);
@@ -29,4 +31,25 @@ test('while a change waits for a member, its absence is printed once, not every 
   expect(stderr.match(/the END of p1.*/g)).toEqual([
     'the END of p1 is missing (away for 1 s: connection-refused)',
   ]);
+});
+
+test('at the member that leaves, the switch succeeds once nobody needs it', async () => {
+  const stage = await EpochCluster.make([...NAMES, 'p4']);
+  await Promise.all(NAMES.map((name) => stage.start(name)));
+  const { address } = await serveHttp(await stage.start('p4'), { listen: '127.0.0.1:0' });
+  writeFileSync(join(stage.folder, 'next.json'), serializeClusterDefinition(stage.next({ without: ['p4'] })));
+  const ran = await quorumcast(['cluster', 'switch', 'next.json', '--http', address], { cwd: stage.folder });
+  expect(ran).toMatchObject({ code: 0, stdout: expect.stringContaining('left the cluster with epoch 2') });
+});
+
+test('send waits for the next epoch beyond its first request, and broadcasts once', async () => {
+  const stage = await EpochCluster.make(NAMES);
+  const node = await stage.start('p0');
+  const { address } = await serveHttp(node, { listen: '127.0.0.1:0' });
+  await node.changeEpoch(moved(stage));
+  const sending = begin(['send', 'hello', '--timeout', '30s', '--http', address], { cwd: stage.folder });
+  await until('send waits', () => sending.output.stderr.includes('waiting for the next epoch'));
+  await Promise.all(NAMES.slice(1).map((name) => stage.start(name)));
+  expect(await sending.result).toMatchObject({ code: 0, stdout: expect.stringContaining('p0#1 delivered') });
+  expect(node.status().delivered).toBe(1);
 });

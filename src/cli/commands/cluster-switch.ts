@@ -38,7 +38,7 @@ export async function run(
     timeoutMs,
   });
   let told = '';
-  while (view.epoch < next.epoch && performance.now() - began < timeoutMs) {
+  while (view.epoch < next.epoch && view.left !== true && performance.now() - began < timeoutMs) {
     const reasons = (view.next?.reasons ?? []).join('\n');
     // How long a member has been away is no news.
     const news = reasons.replaceAll(/ for \d+ s\b/g, '');
@@ -46,6 +46,13 @@ export async function run(
     told = news;
     await pause(POLL_MS, undefined, { signal }).catch(() => undefined);
     view = await client.json<EpochsView>('/v1/epochs', { signal, timeoutMs: 10_000 });
+  }
+  if (view.left === true) {
+    terminal.emit(
+      { event: 'left', ...view },
+      `this member left the cluster with epoch ${next.epoch}: stop this node`,
+    );
+    return EXIT.ok;
   }
   const over = view.epoch >= next.epoch;
   const time = formatDuration(performance.now() - began);

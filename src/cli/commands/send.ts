@@ -140,7 +140,13 @@ async function sendOne(sending: Sending, payload: Uint8Array): Promise<ExitCode>
   const began = performance.now();
   const elapsedMs = (): number => performance.now() - began;
   const waitMs = options.wait === 'delivered' ? Math.min(timeoutMs, FIRST_WAIT_MS) : timeoutMs;
-  const accepted = await broadcast(sending, payload, { wait: options.wait, waitMs, key: options.key });
+  const { wait, key } = options;
+  const accepted = await broadcast(sending, payload, { wait, waitMs, key }).catch((error: unknown) => {
+    const { code, definite } = describeError(error);
+    if (code !== 'ERR_TIMEOUT' || !definite || waitMs === timeoutMs) throw error;
+    terminal.talk('waiting for the next epoch');
+    return broadcast(sending, payload, { wait: 'accepted', waitMs: timeoutMs - elapsedMs(), key });
+  });
   tellAccepted(sending, accepted, payload.length);
   if (options.wait === 'accepted') return EXIT.ok;
 

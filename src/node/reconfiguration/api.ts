@@ -16,6 +16,8 @@ export interface EpochsView {
   readonly epoch: number;
   /** Short form for people. */
   readonly digest: string;
+  /** Set once this member has left with the next epoch, and no peer needs it any more. */
+  readonly left?: boolean;
   /** Undefined if no change is pending. */
   readonly next:
     | {

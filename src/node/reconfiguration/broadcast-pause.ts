@@ -82,7 +82,7 @@ export class BroadcastPause {
   #admit(messages: readonly Uint8Array[], signal: Signal | undefined): number {
     const { barred, pendingBytesMax } = this.#epochs;
     if (typeof barred !== 'boolean') throw barred;
-    if (signal?.aborted === true) throw abortError(signal, WAITING);
+    if (signal?.aborted === true) throw unsent(signal);
     const bytes = messages.reduce((sum, { length }) => sum + length + PENDING_OVERHEAD_BYTES, 0);
     if (this.#bytes === 0 || this.#bytes + bytes <= pendingBytesMax) return bytes;
     throw new QuorumcastError('ERR_BACKLOG_FULL', `too many broadcasts are already ${WAITING}`, {
@@ -100,9 +100,16 @@ export class BroadcastPause {
         if (error === undefined) resolve(call());
         else reject(error);
       };
-      const forgetSignal = signal && onAbort(signal, () => release(abortError(signal, WAITING)));
+      const forgetSignal = signal && onAbort(signal, () => release(unsent(signal)));
       this.#held.add(release);
       this.#bytes += bytes;
     });
   }
+}
+
+/** Unlike other calls that a signal ends, a held one has certainly had no effect. */
+function unsent(signal: Signal): QuorumcastError {
+  const { code, message, cause } = abortError(signal, WAITING);
+  const hint = 'nothing was sent; `quorumcast status` shows what the change of epoch waits for';
+  return new QuorumcastError(code, message, { hint, cause, definite: true, retryable: true });
 }

@@ -215,7 +215,8 @@ export class EpochManager {
   view(): EpochsView {
     const { epoch, shortDigest: digest } = this.#cluster;
     const trouble = this.#trouble === undefined ? [] : [this.#trouble];
-    return { epoch, digest, next: this.#transition?.view(this.current, trouble) };
+    const left = this.left?.over === true && { left: true };
+    return { epoch, digest, ...left, next: this.#transition?.view(this.current, trouble) };
   }
 
   /** Begins an epoch. `log`: where a new log begins. `next`: the transitions that are already pending. */

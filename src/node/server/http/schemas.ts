@@ -343,6 +343,7 @@ export const SCHEMAS = {
   Epochs: v.object({
     epoch: count,
     digest: v.pipe(v.string(), v.description('short form of the definition in force')),
+    left: v.optional(v.pipe(v.boolean(), v.description('this member has left, and can be stopped'))),
     next: v.optional(
       v.object({
         epoch: count,
