@@ -20,7 +20,7 @@ export interface DeliverySource {
   readonly log: DeliveryLog;
   readonly platform: Platform;
   readonly senderName: (id: NodeId) => string;
-  /** The present number of the member that had this one and this name. One that left keeps its number. */
+  /** The number of the member `name` in the present epoch; `id` if it has left, or no name is given. */
   readonly senderNow: (id: NodeId, name: string | undefined) => NodeId;
   /** Resolves when there may be more, the node has ended or `signal` has fired. */
   readonly more: (signal: Signal | undefined) => Promise<void>;

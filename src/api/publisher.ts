@@ -58,11 +58,9 @@ export class Publisher {
   readonly #copier = new MessageCopier();
   #lastSeq: number;
   #closed = false;
-  readonly #self: NodeId;
 
   constructor(options: PublisherOptions) {
     this.#options = options;
-    this.#self = options.self;
     this.#lastSeq = options.lastSeq;
   }
 
@@ -136,7 +134,7 @@ export class Publisher {
     if (signal?.aborted === true) throw definite(abortError(signal, 'the broadcast'));
     for (const payload of payloads) this.#check(payload, options);
     const messages = payloads.map(messageBytes);
-    const self = this.#self;
+    const { self } = this.#options;
     const { last, firstSeq, seqs, accepted } =
       keys === undefined ? this.#submitAll(messages) : this.#submitKeyed(messages, keys);
     await withSignal(accepted, signal, 'the broadcast');
@@ -264,7 +262,7 @@ export class Publisher {
 
   #checkNew(messages: readonly Uint8Array[]): void {
     const { pending, pendingBytesMax, accepts } = this.#options;
-    if (!messages.every((payload) => accepts({ sender: this.#self, payload }))) {
+    if (!messages.every((payload) => accepts({ sender: this.#options.self, payload }))) {
       throw usage(
         "this node's own `validate` refuses the message: no member would vouch for it",
         'nothing was broadcast; a refused message would hold up all later ones of this node',
@@ -312,7 +310,7 @@ export class Publisher {
   #broadcast(seq: number, bytes: Uint8Array, digest: string | undefined, duplicate: boolean): Broadcast {
     const { digestOf } = this.#options.platform;
     return new AcceptedBroadcast(
-      { sender: this.#self, seq, bytes, digest, duplicate, digestOf },
+      { sender: this.#options.self, seq, bytes, digest, duplicate, digestOf },
       this.#await,
     );
   }
@@ -435,7 +433,7 @@ export function messageBytes(payload: Uint8Array | string): Uint8Array {
   );
 }
 
-/** Checks what is wrong in any cluster. @throws QuorumcastError ERR_USAGE */
+/** The checks of a broadcast that do not depend on the cluster. @throws QuorumcastError ERR_USAGE */
 export function checkBroadcast(options: BroadcastOptions): void {
   checkCall('broadcast', options, ['idempotencyKey', 'waitFor', 'signal']);
   checkWaitFor(options);
@@ -493,7 +491,7 @@ interface Submitted {
   /** The value with which `accepted` resolves. */
   readonly value: unknown;
   readonly accepted: Promise<unknown>;
-  /** Also rejects, with a rejected promise: thousands of calls wait at once, and each collection copies all that they hold. */
+  /** Rejects if it is given a rejected promise. Keeping `reject` too, for thousands of calls, slows garbage collection. */
   resolve(value: unknown): void;
 }
 

@@ -25,7 +25,7 @@ export class MultiEpochStore implements Store {
     this.#store = store;
     this.#cluster = cluster;
     const before = past.at(-1);
-    // The copies are the first records of a log. Once it has any, its own cursors are the later ones.
+    // Copied cursors are the first records of a log, so only a log without records can lack them.
     if (before !== undefined && follows(before.cluster, cluster) && store.position === 0)
       this.#copyCursors(before.store);
   }

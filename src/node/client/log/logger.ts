@@ -33,7 +33,7 @@ export interface ClosableLogger extends Logger {
   setFields(fields: Readonly<Record<string, unknown>>): void;
 }
 
-/** Each of these lines is about another change, however soon it follows. */
+/** Events that are never collapsed as repeats: a second one belongs to another change of epoch. */
 const MILESTONES: ReadonlySet<string> = new Set(['epoch.ending', 'epoch.drained', 'epoch.begun']);
 
 /** Creates a logger that writes JSON lines, or lines for people. Never collapses `debug` lines. */

@@ -2,7 +2,7 @@ import { createPrivateKey, createPublicKey, type KeyObject, randomBytes, sign, v
 import type { Stats } from 'node:fs';
 import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import * as v from 'valibot';
-import { assert, codeOf, fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
+import { assert, codeOf, copyBytes, fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
 import { formatAddress, parseAddress } from '../../platform/address.ts';
 import { syncFile } from '../../platform/durable-file.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
@@ -122,7 +122,7 @@ export class Identity {
       });
     }
     this.name = name;
-    this.#seed = new Uint8Array(seed);
+    this.#seed = copyBytes(seed);
     this.#secretKey = secretKeyOf(this.#seed);
     this.publicKey = rawPublicKey(this.#secretKey) ?? new Uint8Array(0);
   }
