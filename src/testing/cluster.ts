@@ -3,7 +3,6 @@ import { assert, UsageError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { Lie } from '../simulator/index.ts';
 import type { TestClusterInfo, TestNode } from './api.ts';
-import { eventLoopTurn } from './event-loop.ts';
 import { VirtualNode } from './node.ts';
 import { memberOf, planOf, type TestClusterOptions } from './options.ts';
 import { VirtualWorld } from './world.ts';
@@ -101,15 +100,7 @@ export class TestCluster implements AsyncDisposable {
       throw new UsageError(`run takes milliseconds, 0 or more, not ${forMs}`);
     }
     this.#requireOpen();
-    const until = this.#world.ticks + Math.ceil(forMs / TICK_MS);
-    await undefined;
-    while (this.#world.ticks < until) {
-      this.#world.passTick();
-      await undefined;
-    }
-    while (this.#world.step());
-    // A program that calls this until its files are written must not keep them from being written.
-    await eventLoopTurn();
+    await this.#world.pass(Math.ceil(forMs / TICK_MS));
   }
 
   /** Delivers one message in flight, chosen by the seed. False if there is none. No time passes. */
@@ -137,6 +128,8 @@ export class TestCluster implements AsyncDisposable {
    */
   partition(groups: readonly (readonly number[])[]): void {
     this.#requireOpen();
+    if (!Array.isArray(groups) || groups.some((group) => typeof group !== 'object'))
+      throw new UsageError('partition takes one list of groups, such as [[0, 1], [2, 3]]');
     const groupOf = new Map<number, number>();
     for (const [index, group] of groups.entries()) {
       for (const number of group) {
@@ -145,7 +138,7 @@ export class TestCluster implements AsyncDisposable {
         groupOf.set(id, index);
       }
     }
-    this.#eachPair((a, b) => this.#world.cut(a, b, groupOf.get(a) !== groupOf.get(b)));
+    this.#eachPair((a, b) => this.#world.cut(a, b, !groupOf.has(a) || groupOf.get(a) !== groupOf.get(b)));
     this.#world.relink();
   }
 

@@ -92,6 +92,7 @@ export class VirtualNode implements TestNode {
   /** By peer: whether it is connected, and since which tick. */
   readonly #links = new Map<NodeId, { readonly connected: boolean; readonly sinceTick: number }>();
   #life: RunningState;
+  #startedMs = 0;
 
   constructor(id: NodeId, world: VirtualWorld) {
     const { members } = world.plan;
@@ -217,7 +218,7 @@ export class VirtualNode implements TestNode {
       ...workStatus(node, peers),
       state: this.state,
       reasons: [...health.reasons(peers), ...deliveryProblems(node), ...orderProblems(order)],
-      uptimeMs: this.#nowMs,
+      uptimeMs: this.#nowMs - this.#startedMs,
       delivered: engine.store.deliveredCount,
       pending: node.member.pending,
       evidence: this.#faults.total,
@@ -294,6 +295,7 @@ export class VirtualNode implements TestNode {
 
   /** Its engine was started again. */
   restart(): void {
+    this.#startedMs = this.#nowMs;
     this.#life = this.#begin(this.#world.engine(this.id));
   }
 

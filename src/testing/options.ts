@@ -1,6 +1,7 @@
 import { type MemberInfo, type Members, suggestName } from '../api/index.ts';
 import { UsageError } from '../base/index.ts';
 import type { BroadcastForm } from '../broadcast/index.ts';
+import { markBytes } from '../codec/index.ts';
 import { Committee, faultyMax, LIMITS_DEFAULT, type Limits, type NodeId } from '../committee/index.ts';
 import type { Candidate } from '../member/index.ts';
 import { ADVERSARIES, type AdversaryName } from '../simulator/index.ts';
@@ -68,6 +69,8 @@ const BOUNDS: Readonly<Record<keyof Omit<Limits, 'ordered'>, readonly [number, n
 
 /** @throws UsageError, saying what is wrong with which option; RangeError with the arithmetic for n and f */
 export function planOf(options: TestClusterOptions): TestClusterPlan {
+  if (typeof options !== 'object' || options === null)
+    throw new UsageError(`createTestCluster takes one object, such as { n: 4 }, not ${options}`);
   checkNames('option', Object.keys(options), KNOWN);
   const { n = 4, seed = 0, form = 'early', validate, validateValue } = options;
   const committee = new Committee(n, options.f ?? faultyMax(n));
@@ -84,6 +87,11 @@ export function planOf(options: TestClusterOptions): TestClusterPlan {
   const ordered = options.ordered ?? isOrdered ?? false;
   if (typeof ordered !== 'boolean') throw new UsageError(`ordered is true or false, not ${ordered}`);
   const limits = limitsOf(given, ordered);
+  const needed = markBytes(n);
+  if (ordered && limits.payloadBytes < needed)
+    throw new UsageError(
+      `limits.payloadBytes is too small where ${n} members order messages: make it ${markBytes(n, true)} or more`,
+    );
   const byzantine = byzantineOf(committee, options.byzantine ?? {});
   return {
     committee,
@@ -125,7 +133,9 @@ function byzantineOf(
   given: Readonly<Record<number, AdversaryName>>,
 ): ReadonlyMap<NodeId, AdversaryName> {
   const byzantine = new Map<NodeId, AdversaryName>();
-  for (const [key, name] of Object.entries(given)) {
+  for (const [key, name] of given instanceof Map ? given : Object.entries(given)) {
+    if (Number.isNaN(Number(key)))
+      throw new UsageError(`byzantine: members are given by number, not as "${key}"`);
     if (!Object.hasOwn(ADVERSARIES, name)) {
       throw new UsageError(`byzantine: "${name}" is not one of ${Object.keys(ADVERSARIES).join(', ')}`);
     }
@@ -156,6 +166,8 @@ function checkNames(what: string, names: readonly string[], known: readonly stri
 
 function checkInteger(name: string, value: number, min: number, max: number): void {
   if (Number.isInteger(value) && value >= min && value <= max) return;
-  const range = max === Number.MAX_SAFE_INTEGER ? (min <= 0 ? '' : ` from ${min}`) : ` from ${min} to ${max}`;
-  throw new UsageError(`${name} must be an integer${range}, not ${value}`);
+  const range = max === Number.MAX_SAFE_INTEGER ? (min < 0 ? '' : ` from ${min}`) : ` from ${min} to ${max}`;
+  throw new UsageError(
+    `${name} must be an integer${range}, not ${typeof value === 'string' ? `the text "${value}"` : value}`,
+  );
 }

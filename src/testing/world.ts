@@ -22,7 +22,13 @@ const IDLE_TICKS = 2;
 const MESSAGE_MS = 1;
 
 /** Turns of the microtask queue before the next step, so that the results of a step reach its caller first. */
-const TURNS = 16;
+const TURNS = 17;
+
+/** How often programs can answer what has arrived within one tick of `pass`. Time also passes for those that never rest. */
+const ROUNDS_PER_TICK = 16;
+
+/** Steps between two turns of the event loop, so that real timers fire while the cluster is busy. */
+const STEPS_PER_TURN = 1_024;
 
 interface WaitingCall {
   /** Whether what it waits for has happened. */
@@ -40,7 +46,7 @@ export interface WorldListener {
 /** How a member went down: killed, or closed, of which a node tells its peers in this word. */
 type Ending = 'crashed' | 'shutting-down';
 
-/** Engines, links and virtual time. Nothing moves except by `advance`, which waiting calls use. */
+/** Engines, links and virtual time. Nothing moves except for waiting calls, `step` and `pass`. */
 export class VirtualWorld {
   readonly plan: TestClusterPlan;
   readonly lies: (Lie & { readonly liar: NodeId })[] = [];
@@ -70,6 +76,9 @@ export class VirtualWorld {
   /** Calls that wait for something, in order. */
   readonly #waiting = new Set<WaitingCall>();
   #isRunning = false;
+  #steps = 0;
+  /** Calls of `pass` under way. Meanwhile only they move the world. */
+  #passing = 0;
   #wake: (() => void) | undefined;
   #woken: Promise<void> | undefined;
 
@@ -193,10 +202,27 @@ export class VirtualWorld {
     return this.#deliver();
   }
 
-  /** Lets one tick pass, after everything in flight has arrived. */
-  passTick(): void {
-    while (this.step());
-    this.#tick();
+  /** Lets exactly this many ticks pass, each after everything in flight has arrived. Waiting calls are not given up meanwhile. */
+  async pass(ticks: number): Promise<void> {
+    const until = this.#ticks + ticks;
+    this.#passing += 1;
+    try {
+      for (await this.#deliverAll(); this.#ticks < until; await this.#deliverAll()) this.#tick();
+      // A program that calls this until its files are written must not keep them from being written.
+      await eventLoopTurn();
+    } finally {
+      this.#passing -= 1;
+      void this.#run();
+    }
+  }
+
+  /** Delivers what is in flight, and what programs send in answer. */
+  async #deliverAll(): Promise<void> {
+    for (let round = 0; round < ROUNDS_PER_TICK; round += 1) {
+      for (let turn = 0; turn < 4 * TURNS; turn += 1) await undefined;
+      if (!this.#work() && !this.#deliver()) return;
+      while (this.step());
+    }
   }
 
   /**
@@ -222,11 +248,16 @@ export class VirtualWorld {
 
   /** Runs while calls wait. Ends them if nothing more will happen, or with what ended an engine. */
   async #run(): Promise<void> {
-    if (this.#isRunning) return;
+    if (this.#isRunning || !this.#isWanted) return;
     this.#isRunning = true;
     try {
-      for (let isIdle = false; await this.#isAwaited(); ) {
-        if (this.advance()) isIdle = false;
+      for (let isIdle = false; ; ) {
+        // Lets the results of the last step reach their callers. No wait may follow the check: a new call would be missed.
+        for (let turn = 0; turn < TURNS && this.#isWanted; turn += 1) await undefined;
+        if (!this.#isWanted) return;
+        this.#steps += 1;
+        if (this.#steps % STEPS_PER_TURN === 0) await eventLoopTurn();
+        else if (this.advance()) isIdle = false;
         else if (isIdle) this.#endWaiting((call) => call.resolve(this.#closed));
         else {
           // Programs may not have come to their next call yet.
@@ -241,10 +272,9 @@ export class VirtualWorld {
     }
   }
 
-  /** Lets the results of the last step reach their callers. Whether calls still wait then. */
-  async #isAwaited(): Promise<boolean> {
-    for (let turn = 0; turn < TURNS && this.#waiting.size > 0; turn += 1) await undefined;
-    return this.#waiting.size > 0;
+  /** Whether waiting calls have to move the world. */
+  get #isWanted(): boolean {
+    return this.#waiting.size > 0 && this.#passing === 0;
   }
 
   #endWaiting(end: (call: WaitingCall) => void): void {

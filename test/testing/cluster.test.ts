@@ -12,6 +12,34 @@ describe('a cluster in virtual time', () => {
     expect(await cluster.deliveredTexts()).toEqual(['hi', 'hi', 'hi', 'hi']);
   });
 
+  test.each([[[]], [[[0]]]])(
+    'leaves each member alone that the partition %j does not name',
+    async (groups) => {
+      const cluster = await createTestCluster();
+      cluster.partition(groups);
+      await cluster.node(1).broadcast('lonely');
+      expect(await cluster.deliveredTexts()).toEqual([]);
+    },
+  );
+
+  test('names the mistakes of callers without types', async () => {
+    const create = (options: unknown) => Reflect.apply(createTestCluster, undefined, [options]);
+    await expect(create(7)).rejects.toThrow('takes one object');
+    await expect(create({ seed: '1' })).rejects.toThrow('not the text "1"');
+    await expect(create({ pendingBytes: -1 })).rejects.toThrow('from 0');
+    await expect(create({ byzantine: { p3: 'silent' } })).rejects.toThrow('by number');
+    await expect(create({ byzantine: new Map([[9, 'silent']]) })).rejects.toThrow('no member 9');
+    const cluster = await createTestCluster();
+    expect(() => Reflect.apply(cluster.partition, cluster, [[0, 1]])).toThrow('one list of groups');
+  });
+
+  test('refuses limits in which no mark of the order fits, and only those', async () => {
+    const create = (payloadBytes: number) => createTestCluster({ ordered: true, limits: { payloadBytes } });
+    await expect(create(55)).rejects.toThrow('make it 88 or more');
+    const sent = await (await create(56)).node(0).broadcast('x');
+    expect(await sent.ordered()).toMatchObject({ index: 1 });
+  });
+
   test('runs a program written for real nodes', async () => {
     const cluster = await createTestCluster();
     const node = asNode(cluster.nodes[0]);

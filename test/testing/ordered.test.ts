@@ -72,6 +72,7 @@ describe('one order in virtual time', () => {
     });
     cluster.heal();
     await second.ordered();
+    await cluster.settle();
     expect(await orderAt(cluster.node(3))).toEqual(['a', 'b']);
   });
 

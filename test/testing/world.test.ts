@@ -21,7 +21,7 @@ test('a link that a member ends, because its peer says nonsense, is back after a
   expect(world.isLinked(zero, one)).toBe(true);
 });
 
-test('a peer that asks too much is throttled as by a real node, until time has passed', () => {
+test('a peer that asks too much is throttled as by a real node, until time has passed', async () => {
   const { world, zero, one } = pair();
   const exceeded: string[] = [];
   world.engine(one).listener = {
@@ -40,7 +40,7 @@ test('a peer that asks too much is throttled as by a real node, until time has p
   driver.frame(zero, frame);
   world.step();
   expect(driver.counters.messagesIn).toBe(before);
-  for (let ticks = 0; ticks < 200; ticks += 1) world.passTick();
+  await world.pass(200);
   expect(driver.counters.messagesIn).toBeGreaterThanOrEqual(before + 1_000);
 });
 
