@@ -40,6 +40,8 @@ interface Range {
   readonly payloads: Map<number, Uint8Array | undefined>;
   /** Number of payload bytes that may still arrive. */
   left: number;
+  /** Whether any have. */
+  isBegun: boolean;
   /** Bytes reserved for it. */
   booked: number;
 }
@@ -142,25 +144,30 @@ export class CatchUp {
     this.#continue(sender, work, effects);
   }
 
-  /** Handles a payload of `from`. Returns whether it belongs to a requested range. */
+  /** Handles a payload of `from`: part of a range, the answer to a PULL from before, or both. */
   payload(
     from: NodeId,
     sender: NodeId,
     instance: number,
     payload: Uint8Array,
     effects: MemberEffect[],
-  ): boolean {
+  ): void {
+    const stream = this.#stream(sender);
+    // Peers answer a PULL once per link, and the room for that answer is not the range's.
+    const isPulled = stream.takeAnswer(from, instance, payload, this.#options.sink(sender, effects));
     const work = this.#works[sender];
     const range = work && rangeOf(work, instance);
-    if (work === undefined || range?.holder !== from || range.payloads.has(instance)) return false;
-    // The first payload may exceed the requested bytes. No correct member sends more than that.
-    if (payload.length > range.left && range.payloads.size > 0) return true;
-    range.left -= payload.length;
-    range.payloads.set(instance, instance < this.#stream(sender).base ? undefined : retained(payload));
+    if (work === undefined || range?.holder !== from || range.payloads.has(instance)) return;
+    if (!isPulled) {
+      // The first payload may exceed the requested bytes. No correct member sends more than that.
+      if (payload.length > range.left && range.isBegun) return;
+      range.left -= payload.length;
+      range.isBegun = true;
+    }
+    range.payloads.set(instance, instance < stream.base ? undefined : retained(payload));
     if (isWhole(range)) this.#onWhole(sender, work, range);
     this.#supply(sender, work, effects);
     if (isWhole(range)) this.#continue(sender, work, effects);
-    return true;
   }
 
   /** Starts to catch up on a stream if more is missing than single requests cover. */
@@ -208,7 +215,7 @@ export class CatchUp {
     work.ranges.push({
       ...{ from, holder, count, askedTick: this.#tick, digests: undefined, payloads: new Map() },
       ...{ witnesses: new Set([holder]), deniers: new Set(), asked: new Set([holder]) },
-      ...{ left: bytes, booked: bytes },
+      ...{ left: bytes, isBegun: false, booked: bytes },
     });
     effects.push(fetchOf(holder, sender, from, count, bytes));
     return true;
@@ -243,6 +250,7 @@ export class CatchUp {
     range.count = count;
     for (const instance of range.payloads.keys())
       if (instance >= range.from + count) range.payloads.delete(instance);
+    if (isWhole(range)) this.#onWhole(sender, work, range);
     this.#confirm(sender, range, effects);
   }
 

@@ -181,7 +181,8 @@ export class Member {
     const stream = this.#stream(sender);
     if (body.kind === 'payload' && stream.catchingUp) {
       const effects: MemberEffect[] = [];
-      if (this.#catchUp.payload(from, sender, instance, body.payload, effects)) return effects;
+      this.#catchUp.payload(from, sender, instance, body.payload, effects);
+      return effects;
     }
     if (instance < stream.base) return this.#onPast(from, sender, instance, body);
     stream.handle(from, instance, body, this.#collector.begin(sender));

@@ -189,6 +189,15 @@ export class Stream {
     if (effects.length > 0 || mayHold) this.#run(instance, slot, effects, sink);
   }
 
+  /** As `handle` of a PAYLOAD, for any instance. Returns whether it was the answer that a PULL waited for. */
+  takeAnswer(from: NodeId, instance: number, payload: Uint8Array, sink: StreamSink): boolean {
+    const isPulling = (): boolean =>
+      instance >= this.base && this.#open.get(instance)?.machine.pulling === true;
+    if (!isPulling()) return false;
+    this.handle(from, instance, { kind: 'payload', payload }, sink);
+    return !isPulling();
+  }
+
   /** As `handle` of a vote whose digest is in `bytes` at `at`. Keeps no reference. */
   vote(
     from: NodeId,

@@ -46,6 +46,23 @@ describe.each([4, 5, 6, 7, 10])('n=%d: a member that was away, 200 ms from all o
   });
 });
 
+test.each([4, 5, 6, 7, 10])(
+  'n=%d: answers to PULLs count, although their sender was asked for a range since',
+  (n) => {
+    const arrivedMs = new Map<number, number>();
+    const limits = { ...LIMITS, window: 256, payloadBytes: 1_000, bytesPerSender: 16_000 };
+    const bend = (message: MemberMessage): MemberMessage[] => {
+      const isAnswer = message.kind === 'instance' && message.body.kind === 'payload' && message.sender === 0;
+      if (isAnswer && !arrivedMs.has(message.instance)) arrivedMs.set(message.instance, world.now);
+      return [message];
+    };
+    const world = away(n, 30, { limits, bend }, 1_000);
+    roundTrips(world);
+    expect(world.delivered(n - 1, 0)).toBe(30);
+    expect(world.deliveredMs[n - 1]?.[0]?.slice(0, 10)).toEqual([...arrivedMs.values()].slice(0, 10));
+  },
+);
+
 test('without range requests it takes more than a round trip for each window', () => {
   expect(roundTrips(away(4, 100, { wireVersion: () => WIRE_VERSION }))).toBeGreaterThan(100 / LIMITS.window);
 });
