@@ -15,6 +15,8 @@ export type RecallEffect = Extract<MemberEffect, { readonly kind: `recall${strin
 /** The part of the links that a catch-up server uses. */
 export interface CatchUpLinks {
   queuedBytes(peer: NodeId): number;
+  /** Where links have a limit: queued bytes up to which one more answer fits, with room to spare for other messages. */
+  readonly busyBytes?: number | undefined;
 }
 
 /** The rate limiter that decides what a peer may receive, and how often. */
@@ -298,7 +300,9 @@ export class CatchUpServer {
   }
 
   #room(): Coroutine<void> {
-    return this.#until(() => this.#options.links.queuedBytes(this.#options.peer) <= LINK_BYTES_BUSY);
+    const { links, peer } = this.#options;
+    const busyBytes = Math.min(LINK_BYTES_BUSY, links.busyBytes ?? LINK_BYTES_BUSY);
+    return this.#until(() => links.queuedBytes(peer) <= busyBytes);
   }
 
   /** Waits until the peer is below its rate limit. */

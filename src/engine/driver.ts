@@ -14,7 +14,7 @@ import type { PayloadHasher } from '../crypto/index.ts';
 import type { MemberEffect, Participant, Stored } from '../member/index.ts';
 import type { Store } from '../store/index.ts';
 import type { AgreementRunner } from './agreement-runner.ts';
-import { CatchUpServer } from './catch-up-server.ts';
+import { type CatchUpLinks, CatchUpServer } from './catch-up-server.ts';
 import type { Clock } from './clock.ts';
 import { type InboundFrame, InboundQueue } from './inbound-queue.ts';
 import { LateInitials } from './late-initials.ts';
@@ -56,7 +56,7 @@ class Turn {
   /** For the observer, and answers from the log. */
   readonly reports: MemberEffect[] = [];
   /** Its approximate memory. */
-  readonly bytes: number;
+  bytes: number;
 
   constructor(number: number, effects: readonly MemberEffect[]) {
     this.number = number;
@@ -65,8 +65,14 @@ class Turn {
       const { kind } = effect;
       if (kind === 'send') (isReady(effect.message) ? this.readies : this.sends).push(effect);
       else if (kind === 'keep') this.bytes += effect.payload.length;
-      else if (kind !== 'said' || effect.statement === 'initial') this.reports.push(effect);
+      else if (kind !== 'said' || effect.statement === 'initial') this.#report(effect);
     }
+  }
+
+  #report(effect: MemberEffect): void {
+    this.reports.push(effect);
+    if (effect.kind === 'late-initial') this.bytes += effect.payload.length;
+    else if (effect.kind === 'fault') for (const { length } of effect.payloads ?? []) this.bytes += length;
   }
 }
 
@@ -611,7 +617,11 @@ export class Driver {
     if (known !== undefined) return known;
     const { self, store, reading = store, stored, links, bounds, hasher } = this.#options;
     const catchUpServer = new CatchUpServer({
-      ...{ peer, self, store, reading, links, hasher, stored, limiter: this.requestLimiter },
+      ...{ peer, self, store, reading, hasher, stored, limiter: this.requestLimiter },
+      links: {
+        queuedBytes: (to) => this.#outgoing.packedBytes(to) + links.queuedBytes(to),
+        busyBytes: links.busyBytes,
+      },
       clock: this.#clock,
       skippedTo: this.#skippedTo,
       send: (to, message) => {
@@ -642,9 +652,8 @@ function append(effects: MemberEffect[], more: readonly MemberEffect[]): void {
 }
 
 /** The links to the other members. */
-export interface Transport {
+export interface Transport extends CatchUpLinks {
   send(peer: NodeId, frames: Uint8Array): boolean;
-  queuedBytes(peer: NodeId): number;
   /** Whether a long frame of this peer is incomplete. */
   isReceiving(peer: NodeId): boolean;
   /** Ends the link, because the peer violated the protocol. */
@@ -744,6 +753,12 @@ export class FrameBatcher {
       this.#message = message;
     }
     this.#address(to);
+  }
+
+  /** Bytes for `peer` alone that wait for `flush`. A long message goes to the link first. */
+  packedBytes(peer: NodeId): number {
+    this.#pack();
+    return this.#packers.get(peer)?.length ?? 0;
   }
 
   /** Sends everything. */

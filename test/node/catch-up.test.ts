@@ -128,3 +128,24 @@ test('a member that missed many windows catches up from the logs of the others, 
   }
   expect(read).toEqual(lengths);
 });
+
+test.each([
+  { length: 2_000, durable: false },
+  { length: 2_000, durable: true },
+  { length: 20_000, durable: true },
+])('catching up on %j does not overflow short queues', async ({ length, durable }) => {
+  const stage = new TestCluster({ limits: { payloadBytes: 20_000 } });
+  const options = (index: number) => ({
+    dataDir: durable && join(stage.folder, `data-${index}`),
+    limits: { bufferedBytesPerPeer: 131_072 },
+  });
+  const nodes = await Promise.all([0, 1, 2].map((index) => stage.start(index, options(index))));
+  for (let i = 0; i < 300; i += 1)
+    await nodes[0]?.broadcast(new Uint8Array(length), { waitFor: 'delivered' });
+  const ended: string[] = [];
+  for (const node of nodes)
+    node.addEventListener('peer:disconnect', ({ detail }) => ended.push(detail.reason));
+  const late = await stage.start(3, options(3));
+  await until(() => late.status().delivered === 300 || ended.length > 0, 30_000);
+  expect(ended).toEqual([]);
+});

@@ -7,7 +7,7 @@ import {
 } from '../../src/codec/index.ts';
 import { Committee, LIMITS_DEFAULT, type NodeId } from '../../src/committee/index.ts';
 import { PayloadHasher } from '../../src/crypto/index.ts';
-import { Driver } from '../../src/engine/driver.ts';
+import { Driver, WRITTEN_BYTES_MAX } from '../../src/engine/driver.ts';
 import { OwnStream } from '../../src/engine/own-stream.ts';
 import { PeerLogs } from '../../src/engine/peer-logs.ts';
 import { Member, storedOf } from '../../src/member/index.ts';
@@ -247,3 +247,23 @@ test('no HORIZON claims instances that were skipped while a request waited for i
   await someTurns();
   expect(sent).toEqual(['initial 1', 'echo 1']);
 });
+
+test.each(['late-initial', 'fault'] as const)(
+  'the payloads of a %s count as memory that waits for the disk',
+  async (kind) => {
+    const { slow, driver, say } = await start();
+    await say('first');
+    await turned(() => slow.waiting === 1);
+    const payload = new Uint8Array(WRITTEN_BYTES_MAX / 4);
+    const { turns } = driver.counters;
+    for (let i = 0; i < 10; i += 1) {
+      driver.call(() => [
+        kind === 'fault'
+          ? { kind, accused: peer, code: 'equivocation', payloads: [payload, new Uint8Array(1)] }
+          : { kind, sender: peer, instance: 1, payload },
+      ]);
+      await someTurns();
+    }
+    expect(driver.counters.turns - turns).toBe(4);
+  },
+);

@@ -47,7 +47,7 @@ import {
   openOrderLog,
   refuseStaleLog,
 } from '../storage/index.ts';
-import { Links, type LinkTimes } from '../transport/index.ts';
+import { busyBytesOf, LINK_LIMITS_DEFAULT, Links, type LinkTimes } from '../transport/index.ts';
 import type { CrossEpochState } from './cross-epoch-state.ts';
 import { type LinkCallbacks, type NodeParts, RunningNode } from './running-node.ts';
 
@@ -248,6 +248,7 @@ function linksOf(parts: StartParts, callbacks: LinkCallbacks): Promise<Links> {
     limits: {
       frameBytesMax: frameBytesMax(limits),
       queuedBytesMax: Math.max(parts.limits.bufferedBytesPerPeer, 2 * batchBytesMax(limits)),
+      drainBytes: Math.min(LINK_LIMITS_DEFAULT.drainBytes, busyBytesOf(parts.limits.bufferedBytesPerPeer)),
     },
     ...(internals.linkTimes === undefined ? {} : { times: internals.linkTimes }),
     ...(internals.addressOverrides === undefined ? {} : { addressOverrides: internals.addressOverrides }),

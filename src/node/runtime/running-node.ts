@@ -86,7 +86,7 @@ import { internalError, QuorumcastError } from '../platform/errors.ts';
 import { PLATFORM } from '../platform/sha256.ts';
 import { tolerateClosed, within } from '../platform/wait.ts';
 import { markStaleLog } from '../storage/index.ts';
-import type { Links, LinksOptions, Refusal } from '../transport/index.ts';
+import { busyBytesOf, type Links, type LinksOptions, type Refusal } from '../transport/index.ts';
 import type { AnswerLinks, CrossEpochState } from './cross-epoch-state.ts';
 import { EventReporter } from './event-reporter.ts';
 
@@ -245,6 +245,7 @@ export class RunningNode implements QuorumcastNode {
         keyRecords: (firstSeq, count) => this.#publisher.keyRecords(firstSeq, count),
         links: {
           ...answering,
+          busyBytes: busyBytesOf(this.#parts.limits.bufferedBytesPerPeer),
           isReceiving: (peer) => this.#links?.isReceiving(peer) ?? false,
           drop: (peer, detail) => this.#links?.drop(peer, detail),
           pause: (peer, paused) => this.#links?.pause(peer, paused),

@@ -1,5 +1,6 @@
 export { Links } from './links.ts';
 export {
+  busyBytesOf,
   type FrameReceiver,
   LINK_LIMITS_DEFAULT,
   LINK_TIMES_DEFAULT,

@@ -80,6 +80,14 @@ export const LINK_LIMITS_DEFAULT: Omit<LinkLimits, 'frameBytesMax'> = {
   pendingPerAddressMax: 16,
 };
 
+/**
+ * Up to which length answers from the log may fill a queue with this limit. The next answer takes at most half of the limit,
+ * and the rest is for other messages.
+ */
+export function busyBytesOf(queuedBytesMax: number): number {
+  return Math.floor(queuedBytesMax / 4);
+}
+
 /** Receives the frames of all peers. */
 export interface FrameReceiver {
   /**
