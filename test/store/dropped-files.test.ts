@@ -32,7 +32,7 @@ const SKIPPED = { kind: 'skipped', sender: LIAR, instance: 2, nextSeq: 2 } as co
 
 function filesIn(dir: string): string[] {
   return readdirSync(dir)
-    .filter((name) => name.endsWith('.qcl'))
+    .filter((name) => name.endsWith('.qcl') || name.endsWith('.trimmed'))
     .sort();
 }
 
@@ -120,6 +120,65 @@ test('a log is refused if a file was removed whose payload it needs', async () =
     message: expect.stringContaining('the payload of instance 1 of member 1 is in none of the files'),
   });
 });
+
+/** Five full files, each of which delivers a payload that is in the one before it, and a sixth that has only such a delivery. */
+async function fillChained(store: FileStore): Promise<void> {
+  store.holdBack(() => 1);
+  for (let instance = 1; instance <= 5; instance += 1) {
+    const { keep, delivered } = about('chained', instance, BUSY, 60_000);
+    const filling = about('filling', instance, LIAR, 6_000);
+    for (const record of [keep, filling.keep, filling.delivered]) store.append(record);
+    await store.sync();
+    store.append(delivered);
+  }
+  await store.sync();
+  await store.trim();
+  store.holdBack(() => Number.POSITIVE_INFINITY);
+}
+
+test('files that are due together go together, and only what the rest needs is written again', async () => {
+  const { dir, store, killed } = await openLog();
+  await fillChained(store);
+  const { records } = store.stats;
+  await store.trim();
+  expect([store.stats.records - records, filesIn(dir).length, killed.length]).toEqual([1, 1, 5]);
+  for (const copy of killed) {
+    const again = await openStore(copy, SMALL);
+    expect(await again.deliveries(again.firstNumber, 10)).toMatchObject([{ sender: BUSY, instance: 5 }]);
+    expect(filesIn(copy)).toEqual(filesIn(dir));
+  }
+});
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+  'they are all gone in the end if step %i fails once; the renamed one guards the others',
+  async (failing) => {
+    const dir = temporaryDirectory();
+    let steps: string[] | undefined;
+    const step = (name: string): void => {
+      if (steps?.push(name) === failing) throw new Error('EIO');
+    };
+    const disk: Disk = {
+      ...HASTY_DISK,
+      async rename(from, to) {
+        step('rename');
+        await HASTY_DISK.rename(from, to);
+      },
+      async remove(path) {
+        step(path.endsWith('.trimmed') ? 'last' : 'remove');
+        rmSync(path, { force: true });
+      },
+      syncDirectory: async () => step('sync'),
+    };
+    const store = await openStore(dir, { ...SMALL, disk, retention: { ...KEEP_ALL, bytes: 1 } });
+    await fillChained(store);
+    steps = [];
+    await store.trim();
+    expect(filesIn(dir).length).toBeGreaterThan(1);
+    await store.trim();
+    expect(filesIn(dir)).toHaveLength(1);
+    expect(steps.join(' ')).toMatch(/^rename .*sync (remove ){4}sync last$/);
+  },
+);
 
 /** What a member may write next about a sender that lies in every second instance. */
 function nextRecords(store: FileStore, prng: Prng): StoreRecord[] {

@@ -8,7 +8,14 @@ import type { Disk } from './disk.ts';
 import { encodeSummary } from './log-summary.ts';
 import { type LogEnd, type Owner, recover } from './recovery.ts';
 import type { RetentionNotice } from './retention.ts';
-import { CHAIN_BYTES, FORMAT_VERSION, listSegments, removeUnfinished, Segment } from './segment.ts';
+import {
+  CHAIN_BYTES,
+  FORMAT_VERSION,
+  listSegments,
+  removeTrimmed,
+  removeUnfinished,
+  Segment,
+} from './segment.ts';
 
 /** Findings that an operator should know. */
 export type StoreNotice =
@@ -55,13 +62,18 @@ export interface OpenedLog {
  */
 export async function openLog(options: LogOptions, logIndex: LogIndex): Promise<OpenedLog> {
   const { dir, disk, segmentBytes } = options;
-  const { segments, unfinished } = await listSegments(dir, disk);
+  const { segments, unfinished, trimmed } = await listSegments(dir, disk);
   await removeUnfinished(dir, unfinished, disk);
-  if (segments.length === 0) return beginLog(options, logIndex);
+  const leftovers = trimmed.map((name) => join(dir, name));
+  if (segments.length === 0) {
+    await removeTrimmed(dir, leftovers, disk);
+    return beginLog(options, logIndex);
+  }
   const names = segments.map(({ name }) => name);
   const { last, end, torn, ...recovered } = await recover(dir, names, options, logIndex, (path) =>
     disk.read(path),
   );
+  await removeTrimmed(dir, leftovers, disk);
   const path = join(dir, names.at(-1) ?? '');
   // This file is complete, and an empty group at its end proves that everything before it was durable.
   const segment =
@@ -132,8 +144,11 @@ export function unusable(dir: string, error: unknown): unknown {
   if (error instanceof QuorumcastError) return error;
   return new QuorumcastError('ERR_DATA_DIR', `cannot use the data directory ${dir}: ${error.message}`, {
     hint:
-      'It must be a directory that this user can read and write, on a disk with room for one more file of the log ' +
-      '(64 MiB at most).',
+      codeOf(error) === 'ENOSPC'
+        ? 'Free bytes or inodes, enlarge the disk, or move the whole directory; delete nothing in it. A start needs room for one more ' +
+          'file of the log (64 MiB at most) and for what the member has missed. A lower retention takes effect only after that.'
+        : 'It must be a directory that this user can read and write, on a disk with room for one more file of the log ' +
+          '(64 MiB at most).',
     cause: error,
   });
 }

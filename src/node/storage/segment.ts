@@ -10,6 +10,9 @@ import type { RecordFormat } from './record.ts';
 
 const NAME = /^log-([0-9a-f]{16})\.qcl$/;
 const UNFINISHED = /^log-[0-9a-f]{16}\.qcl\.new$/;
+/** A segment with this ending is no part of the log any more, nor is any before it. */
+export const TRIMMED_ENDING = '.trimmed';
+const TRIMMED = /^log-[0-9a-f]{16}\.qcl\.trimmed$/;
 
 /** Zeros are written this far ahead, so that a sync need not also write where the file ends. */
 const AHEAD_BYTES_MIN = 262_144;
@@ -29,14 +32,18 @@ export function segmentName(firstSequence: number): string {
   return `log-${firstSequence.toString(16).padStart(16, '0')}.qcl`;
 }
 
-/** Segments in order, and unfinished files. */
+/** Segments in order, unfinished files, and what is left for `removeTrimmed`. */
 export async function listSegments(
   dir: string,
   disk: Disk,
-): Promise<{ segments: { name: string; firstSequence: number }[]; unfinished: string[] }> {
+): Promise<{ segments: { name: string; firstSequence: number }[]; unfinished: string[]; trimmed: string[] }> {
   const names = [...(await disk.list(dir))].sort();
+  // The last segment is never trimmed.
+  const last = names.findLast((name) => NAME.test(name)) ?? '';
+  const from = names.findLastIndex((name) => TRIMMED.test(name) && name < last) + 1;
   return {
-    segments: names.flatMap((name) => {
+    trimmed: names.filter((name, at) => TRIMMED.test(name) || (at < from && NAME.test(name))),
+    segments: names.slice(from).flatMap((name) => {
       const digits = NAME.exec(name)?.[1];
       return digits === undefined ? [] : [{ name, firstSequence: Number.parseInt(digits, 16) }];
     }),
@@ -153,6 +160,16 @@ export class Segment {
 /** Removes what a crash left of segments in the making: nothing was ever written to them. */
 export async function removeUnfinished(dir: string, names: readonly string[], disk: Disk): Promise<void> {
   for (const name of names) await disk.remove(join(dir, name));
+}
+
+/** Removes segments of which the last has `TRIMMED_ENDING`. That name is durable before the others go, and outlasts them. */
+export async function removeTrimmed(dir: string, paths: readonly string[], disk: Disk): Promise<void> {
+  const last = paths.at(-1);
+  if (last === undefined) return;
+  await disk.syncDirectory(dir);
+  await Promise.all(paths.slice(0, -1).map((path) => disk.remove(path)));
+  await disk.syncDirectory(dir);
+  await disk.remove(last);
 }
 
 /** The error for a damaged record, with advice. */

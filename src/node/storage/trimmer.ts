@@ -6,6 +6,7 @@ import { SlowConsumers } from './file-store.ts';
 import type { StoreNotice } from './open-log.ts';
 import type { PayloadReader } from './payload-reader.ts';
 import { type LogState, planDrop, type Retention, type SegmentInfo } from './retention.ts';
+import { removeTrimmed, TRIMMED_ENDING } from './segment.ts';
 
 /** Options of `Trimmer`. */
 export interface TrimmerOptions {
@@ -37,6 +38,9 @@ export interface TrimmerOptions {
  */
 export const KNOWN_SEGMENTS = 2;
 
+/** Payloads that are read at a time to be written again. Each wait lasts a turn, in which the log grows. */
+const REWRITES_MAX = 256;
+
 /** Several times as long as the one order takes to let go of what it has placed. */
 const HELD_MS_MAX = 60_000;
 
@@ -47,7 +51,7 @@ export class Trimmer {
   /** In order; of the last one, which is written to, `bytes` does not count. */
   #segments: SegmentInfo[];
   /** Files of dropped segments that are still there, the oldest first. */
-  readonly #leftovers: string[] = [];
+  #leftovers: readonly string[] = [];
   /** Segments dropped since the store was opened. */
   #dropped = 0;
   /** Where the last of them began. */
@@ -117,7 +121,7 @@ export class Trimmer {
     const { drop, heldBack } = planDrop(state, nowMs(), retention);
     this.#laggards.look(state, drop, heldBack, retention);
     this.#watchHeld(state);
-    for (let left = drop; left > 0 && !this.#options.stopped(); left -= 1) await this.#dropFirst();
+    if (drop > 0 && !this.#options.stopped()) await this.#drop(drop);
   }
 
   #watchHeld({ segments, bytes, settledUntil }: LogState): void {
@@ -130,38 +134,48 @@ export class Trimmer {
   }
 
   /**
-   * Drops the oldest segment, for good before the next one is looked at: whenever this is cut short, every payload that
-   * the segments left over refer to is in one of them.
+   * Drops the oldest segments in one step. One by one, payloads would be written again for segments that go next, and a busy log
+   * would grow faster than it is trimmed.
    */
-  async #dropFirst(): Promise<void> {
-    const { logIndex, reader } = this.#options;
-    const [first, next] = this.#segments;
-    if (first === undefined || next === undefined) return;
+  async #drop(count: number): Promise<void> {
+    const { logIndex, reader, writeAgain } = this.#options;
+    const [gone, next] = [this.#segments.slice(0, count), this.#segments[count]];
+    if (next === undefined) return;
     const { mark } = next;
     for (let rows = logIndex.stragglers(mark); rows.length > 0; rows = logIndex.stragglers(mark)) {
-      for (const row of rows) await this.#options.writeAgain(row);
+      for (let at = 0; at < rows.length; at += REWRITES_MAX)
+        await Promise.all(rows.slice(at, at + REWRITES_MAX).map(writeAgain));
       // Nothing is written again any more.
       if (this.#options.stopped()) return;
     }
-    this.#segments = this.#segments.slice(1);
-    this.#dropped += 1;
-    this.#known = [...this.#known, first.mark].slice(-KNOWN_SEGMENTS);
+    this.#segments = this.#segments.slice(count);
+    this.#dropped += count;
+    this.#known = [...this.#known, ...gone.map((segment) => segment.mark)].slice(-KNOWN_SEGMENTS);
     logIndex.dropBelow(mark, this.#known[0]);
     reader.dropBelow(this.#dropped);
-    this.#options.onNotice({ kind: 'dropped', upTo: mark.deliveredCount, segments: 1, bytes: first.bytes });
+    const bytes = gone.reduce((sum, segment) => sum + segment.bytes, 0);
+    this.#options.onNotice({ kind: 'dropped', upTo: mark.deliveredCount, segments: count, bytes });
     // The index is ahead of the disk: what was written again, or made a payload needless, may not be durable yet.
     await this.#options.sync();
-    this.#leftovers.push(first.path);
+    this.#leftovers = gone.map(({ path }) => path);
     await this.#remove();
   }
 
-  /** In order, and one after the other: a log may lack any of its oldest segments, never one in between. */
+  /** All or none, whenever this is cut short: the later ones refer to payloads in the earlier ones. */
   async #remove(): Promise<void> {
     const { dir, disk } = this.#options;
-    for (let [path] = this.#leftovers; path !== undefined; [path] = this.#leftovers) {
-      await disk.remove(path);
+    const last = this.#leftovers.at(-1);
+    if (last === undefined) return;
+    if (this.#leftovers.length === 1) {
+      await disk.remove(last);
       await disk.syncDirectory(dir);
-      this.#leftovers.shift();
+    } else {
+      if (!last.endsWith(TRIMMED_ENDING)) {
+        await disk.rename(last, last + TRIMMED_ENDING);
+        this.#leftovers = this.#leftovers.with(-1, last + TRIMMED_ENDING);
+      }
+      await removeTrimmed(dir, this.#leftovers, disk);
     }
+    this.#leftovers = [];
   }
 }
