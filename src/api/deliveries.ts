@@ -368,8 +368,13 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
   }
 
   async #ack(number: number): Promise<void> {
-    if (this.consumer === undefined || number <= this.#acked) return this.#ackSynced;
+    if (this.consumer === undefined) return;
     const { log } = this.source;
+    if (number <= this.#acked) {
+      // The position that an earlier reader left may not be durable.
+      this.#ackSynced ??= log.sync();
+      return this.#ackSynced;
+    }
     // This reader may have ended, and another one be further.
     if (number > (log.consumers().get(this.consumer) ?? 0))
       log.append({ kind: 'cursor', consumer: this.consumer, number });

@@ -35,6 +35,8 @@ export type OrderRecord =
 
 /** Where the records of an `OrderLog` are kept. */
 export interface OrderJournal {
+  /** Why nothing more is written; undefined while all is well. */
+  readonly failed?: Error | undefined;
   append(record: OrderRecord): void;
   /** What was appended is durable then. @throws QuorumcastError ERR_STORAGE_FAILED */
   sync(): Promise<void>;

@@ -44,6 +44,17 @@ export class OrderedStore implements DeliveryLog {
     this.#acknowledged.catch(() => undefined);
   }
 
+  /** Keeps nothing more for consumers whose positions were lost with the order's file. Returns their names. */
+  releaseLostConsumers(): readonly string[] {
+    const lost = [...this.#store.consumers().keys()]
+      .filter((name) => name.startsWith(ORDERED_PREFIX))
+      .map((name) => name.slice(ORDERED_PREFIX.length))
+      .filter((name) => !this.log.consumers.has(name));
+    for (const name of lost)
+      this.#store.append({ kind: 'cursor', consumer: ORDERED_PREFIX + name, number: 0 });
+    return lost;
+  }
+
   sync(): Promise<void> {
     return this.#acknowledged;
   }

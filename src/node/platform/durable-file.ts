@@ -1,7 +1,8 @@
 import { close, fdatasync, fsync, open as openDescriptor } from 'node:fs';
-import { mkdir, open, rename, stat } from 'node:fs/promises';
+import { mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { reasonOf } from '../../base/index.ts';
 import { QuorumcastError } from './errors.ts';
 
 /** Writes a file atomically and durably. @throws QuorumcastError ERR_STORAGE_FAILED */
@@ -19,12 +20,19 @@ export async function writeFileDurably(dir: string, name: string, text: string):
     await rename(`${path}.new`, path);
     await syncFolder(dir);
   } catch (cause) {
-    throw new QuorumcastError('ERR_STORAGE_FAILED', `cannot write ${path}`, {
-      hint: 'free space or repair the disk, then start the member again from the same directory',
-      definite: false,
-      cause,
-    });
+    // On a full disk others need the room.
+    await rm(`${path}.new`, { force: true }).catch(() => undefined);
+    throw cannotWrite(path, cause);
   }
+}
+
+/** The error for a file of the data directory that could not be written. */
+export function cannotWrite(path: string, cause: unknown): QuorumcastError {
+  return new QuorumcastError('ERR_STORAGE_FAILED', `cannot write ${path}: ${reasonOf(cause)}`, {
+    hint: 'free space (bytes and inodes) or repair the disk, then start the member again from the same directory',
+    definite: false,
+    cause,
+  });
 }
 
 /**

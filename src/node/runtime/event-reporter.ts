@@ -109,6 +109,13 @@ export class EventReporter {
     this.#logger?.warn('consumer.lost', { ...lost });
   }
 
+  /** At the start, when nobody listens yet. */
+  positionLost(consumer: string): void {
+    const hint =
+      'order.qco was damaged or removed, or its last write was cut short: this consumer begins again with the oldest message';
+    this.#logger?.warn('consumer.position-lost', { consumer, hint });
+  }
+
   warn(warning: NodeEvents['warning'], cause?: unknown): void {
     this.events.emit('warning', warning);
     this.#logger?.warn('node.warning', { ...warning, cause });

@@ -202,7 +202,10 @@ export class RunningNode implements QuorumcastNode {
     const consumers =
       crossEpoch?.orderedConsumers ??
       new Consumers({ log: ordered, cluster, platform: PLATFORM, backlogMessages: undefined, onSlow });
-    if (crossEpoch?.orderedConsumers === undefined) this.#answerForOrder();
+    if (crossEpoch?.orderedConsumers === undefined) {
+      this.#answerForOrder();
+      for (const consumer of ordered.releaseLostConsumers()) this.#reporter.positionLost(consumer);
+    }
     orderer.onOrdered = (sender, fromSeq, nextSeq) => consumers.onKnown(sender, fromSeq, nextSeq);
     orderer.send = (peer, frame) => this.#links?.send(peer, frame);
     orderer.onError = (error) => this.#onFatal(error);
@@ -295,7 +298,8 @@ export class RunningNode implements QuorumcastNode {
     this.#links = links;
     this.#ticker = setInterval(() => {
       // The write of a consumer may have failed: the driver learns of that only with its next one.
-      if (this.store.failed !== undefined) return this.#onFatal(this.store.failed);
+      const failed = this.store.failed ?? this.#parts.ordering?.ordered.log.journal?.failed;
+      if (failed !== undefined) return this.#onFatal(failed);
       this.driver.tick();
       this.#watchStalls();
       this.#ticks += 1;

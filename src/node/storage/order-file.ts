@@ -1,10 +1,10 @@
 import { Buffer } from 'node:buffer';
-import { type FileHandle, open, readFile, rename } from 'node:fs/promises';
+import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { codeOf } from '../../base/index.ts';
 import { type OrderJournal, OrderLog, type OrderRecord, type OrderState } from '../../engine/index.ts';
-import { makeFolder, syncFile, syncFolder } from '../platform/durable-file.ts';
+import { cannotWrite, makeFolder, syncFile, syncFolder } from '../platform/durable-file.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 
 const NAME = 'order.qco';
@@ -51,6 +51,10 @@ class OrderFile implements OrderJournal {
     return file;
   }
 
+  get failed(): QuorumcastError | undefined {
+    return this.#failed;
+  }
+
   append(record: OrderRecord): void {
     this.#waiting.push(blockOf(record));
     if (this.#waiting.length === 1) this.#enqueue(() => this.#write());
@@ -80,11 +84,7 @@ class OrderFile implements OrderJournal {
     this.#writing = this.#writing.then(async () => {
       if (this.#failed !== undefined) return;
       await step().catch((cause: unknown) => {
-        this.#failed = new QuorumcastError('ERR_STORAGE_FAILED', `cannot write ${this.#path}`, {
-          hint: 'free space or repair the disk, then start the member again from the same directory',
-          definite: false,
-          cause,
-        });
+        this.#failed = cannotWrite(this.#path, cause);
       });
     });
   }
@@ -114,6 +114,7 @@ class OrderFile implements OrderJournal {
       await syncFolder(dirname(this.#path));
     } catch (error) {
       await file.close();
+      await rm(`${this.#path}.new`, { force: true }).catch(() => undefined);
       throw error;
     }
     await this.#file?.close();
