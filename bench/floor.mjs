@@ -50,11 +50,15 @@ const RATIOS = {
   'durable ÷ durable floor': (round) => quotient(round, 'durable', 'durable floor'),
   'durable ÷ bare writer': (round, disk) => (round['durable']?.perSecond ?? Number.NaN) / disk,
   'durable floor ÷ bare writer': (round, disk) => (round['durable floor']?.perSecond ?? Number.NaN) / disk,
+  'durable ÷ strict floor': (round) => quotient(round, 'durable', 'strict floor'),
+  'strict floor ÷ floor': (round) => quotient(round, 'strict floor', 'floor'),
+  'strict floor ÷ bare writer': (round, disk) => (round['strict floor']?.perSecond ?? Number.NaN) / disk,
   'in memory ÷ plain fan-out': (round) => quotient(round, 'memory', 'plain'),
   'floor ÷ plain fan-out': (round) => quotient(round, 'floor', 'plain'),
   'processor time of the sender, durable ÷ plain': (round) =>
     sender(round, 'durable') / sender(round, 'plain'),
   'the same, of the durable floor': (round) => sender(round, 'durable floor') / sender(round, 'plain'),
+  'the same, of the strict floor': (round) => sender(round, 'strict floor') / sender(round, 'plain'),
 };
 
 /** @param {Round} round @param {string} name @param {string} other */
@@ -106,6 +110,7 @@ async function start(dir, one) {
     runners['memory'] = await members(false);
     runners['floor'] = await floor('floor');
     runners['durable floor'] = await floor('durable-floor');
+    runners['strict floor'] = await floor('strict-floor');
     if (one.size === 1_048_576) runners['hash and vote'] = await floor('hash-and-vote');
     runners['plain'] = await Fanout.start(join(dir, 'plain'), 4);
   } catch (error) {
@@ -118,6 +123,14 @@ async function start(dir, one) {
 /** @param {Record<string, Runner>} runners */
 async function stop(runners) {
   await Promise.all(Object.values(runners).map((runner) => runner.stop()));
+}
+
+/** @template Item @param {readonly Item[]} items */
+function shuffled(items) {
+  return items
+    .map((item) => ({ item, rank: Math.random() }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ item }) => item);
 }
 
 /** @param {string} dir @param {{ size: number, mode: Mode }} one */
@@ -135,7 +148,8 @@ async function measure(dir, one) {
     while (rounds.length < Number(flags.rounds)) {
       /** @type {Round} */
       const round = {};
-      for (const [name, runner] of Object.entries(runners)) {
+      // What one leaves to the disk can slow down the next, so they do not always follow the same one.
+      for (const [name, runner] of shuffled(Object.entries(runners))) {
         await runner.load({ ...run, durationMs: AGAIN_MS });
         round[name] = await runner.load(run);
       }

@@ -4,9 +4,14 @@
 // kept as long as members keep them, for peers and readers that are late. Nothing else is bounded, put in order or signed, and
 // nobody is expected to lie: what a node takes beyond this is the node's own.
 // With `--only-hash` long payloads are hashed as they pass, and nobody ever has one in one piece: no reader could get it.
-import { createHash, hash } from 'node:crypto';
+// With `--strict` the log and the sender also do what a node must, as cheaply as possible: a payload leaves only when it is durable,
+// one signature covers a long payload or a group of short ones (without the proofs that members add), and short records have a checksum.
+import { createHash, generateKeyPairSync, hash, sign } from 'node:crypto';
 import { connect, createServer } from 'node:tls';
+import { crc32 } from 'node:zlib';
 import { giveHeapRoom } from '../../dist/cli/heap.js';
+import { GROUP_MAX } from '../../dist/codec/index.js';
+import { SIGNATURE_BYTES } from '../../dist/crypto/index.js';
 import { loadIdentity, NODE_LIMITS_DEFAULT } from '../../dist/node/index.js';
 import { LOG_DISK } from '../../dist/node/storage/disk.js';
 import { readSocket } from '../../dist/node/transport/connection.js';
@@ -18,6 +23,7 @@ import { Counting } from './counting.mjs';
 /** @typedef {import('node:tls').TLSSocket} TLSSocket */
 
 const ONLY_HASH = process.argv.includes('--only-hash');
+const STRICT = process.argv.includes('--strict');
 /** Stands for a payload that was only hashed. */
 const PASSED = Buffer.alloc(1);
 /** A peer that has this many bytes outstanding is waited for. */
@@ -49,6 +55,8 @@ const bell = new Bell();
 const counting = new Counting();
 /** Payloads hashed here, ever. */
 let hashed = 0;
+/** Those of them that are durable, or being written. */
+let syncing = 0;
 /** By place: the number of its broadcast, the digest, once it is known here, ECHOs of others that came, and what they name. */
 const numbers = new Float64Array(REMEMBERED).fill(-1);
 const digests = new Array(REMEMBERED).fill('');
@@ -60,6 +68,9 @@ const echoed = new Array(REMEMBERED).fill('');
 /** Votes that leave when what is going on is done with. */
 /** @type {Buffer[]} */
 let votes = [];
+/** Own payloads that leave before them. */
+/** @type {Buffer[]} */
+let unsent = [];
 /** Payloads that are delivered with them. */
 /** @type {Uint8Array[]} */
 let due = [];
@@ -93,7 +104,8 @@ function vote(kind, number, digest) {
 
 /** All that waits to be said. */
 function taken() {
-  const said = { votes, due };
+  const said = { votes, unsent, due };
+  unsent = [];
   votes = [];
   due = [];
   return said;
@@ -101,6 +113,7 @@ function taken() {
 
 /** @param {ReturnType<typeof taken>} said */
 function speak(said) {
+  for (const bytes of said.unsent) sendToAll(bytes);
   const [only] = said.votes;
   sendToAll(said.votes.length === 1 && only !== undefined ? only : Buffer.concat(said.votes));
   for (const payload of said.due) {
@@ -147,7 +160,18 @@ class Log {
   async #write() {
     while (votes.length > 0) {
       const said = taken();
-      const parts = [...this.#parts, Buffer.alloc(said.votes.length * RECORD_BYTES)];
+      syncing = hashed;
+      if (STRICT) bell.notify();
+      const records = Buffer.alloc(said.votes.length * RECORD_BYTES);
+      const parts = [...this.#parts, records];
+      // Long payloads are checked by their digest.
+      if (STRICT)
+        records.writeUInt32BE(
+          this.#parts.reduce(
+            (sum, part) => (part.length < LONG_BYTES ? crc32(part, sum) : sum),
+            crc32(records),
+          ),
+        );
       this.#parts = [];
       const length = parts.reduce((sum, part) => sum + part.length, 0);
       await LOG_DISK.writeDurably?.(this.#fd, parts, this.#at);
@@ -283,16 +307,20 @@ function take(socket) {
   bell.notify();
 }
 
+/** Broadcasts on their way at once, at most. @param {number} size */
+function windowOf(size) {
+  return Math.min(REMEMBERED / 4, WINDOW_BYTES / size);
+}
+
 /** Broadcasts messages of one length. A buffer is written over once all have been handed what was in it. */
 class Source {
   /** @type {Buffer[]} */
   #ring;
-  /** Broadcasts on their way at once, at most. */
   #window;
 
   /** @param {number} size */
   constructor(size) {
-    this.#window = Math.min(REMEMBERED / 4, WINDOW_BYTES / size);
+    this.#window = windowOf(size);
     this.#ring = Array.from({ length: Math.ceil((2 * OUTSTANDING_BYTES_MAX) / size) + 2 }, () => {
       const bytes = Buffer.alloc(LENGTH_BYTES + Math.max(size, 4));
       bytes.writeUInt32BE(bytes.length - LENGTH_BYTES);
@@ -316,6 +344,48 @@ class Source {
     const payload = bytes.subarray(LENGTH_BYTES);
     // The next one is written over it.
     onPayload(ONLY_HASH ? payload : Buffer.from(payload));
+  }
+}
+
+/** Signs its messages, and sends them when they are durable. */
+class StrictSource {
+  #key = generateKeyPairSync('ed25519').privateKey;
+  #message;
+  #window;
+
+  /** @param {number} size */
+  constructor(size) {
+    this.#window = windowOf(size);
+    this.#message = Buffer.alloc(Math.max(size, 4));
+  }
+
+  /** A sync takes a quarter of the window at most, so that the links have work during the next one. */
+  async room() {
+    const isFull = () =>
+      4 * (hashed - syncing) >= this.#window || peers.some(({ readies }) => hashed - readies >= this.#window);
+    while (isFull()) await bell.wait();
+  }
+
+  /** @param {number} [most] */
+  broadcast(most = GROUP_MAX) {
+    const message = this.#message;
+    const isLong = message.length >= LONG_BYTES;
+    const count = isLong ? 1 : most;
+    const each = LENGTH_BYTES + message.length + SIGNATURE_BYTES;
+    const group = Buffer.allocUnsafe(count * each);
+    const payloads = Array.from({ length: count }, (_, i) => {
+      message.writeUInt32BE(hashed + i);
+      const at = group.writeUInt32BE(each - LENGTH_BYTES, i * each);
+      group.set(message, at);
+      return group.subarray(at, (i + 1) * each);
+    });
+    const begun = createHash('sha256').update(group.subarray(LENGTH_BYTES, -SIGNATURE_BYTES));
+    const signature = sign(null, begun.copy().digest(), this.#key);
+    unsent.push(group);
+    for (const payload of payloads) {
+      payload.set(signature, message.length);
+      onPayload(payload, isLong ? begun.update(signature).digest('binary') : undefined);
+    }
   }
 }
 
@@ -346,10 +416,11 @@ const answers = {
   },
 
   async load({ size, durationMs, bytesMax }) {
-    const source = new Source(size);
+    const source = STRICT ? new StrictSource(size) : new Source(size);
+    const before = hashed;
     const startedMs = nowMs();
     let count = 0;
-    for (; nowMs() - startedMs < durationMs && count * size < bytesMax; count += 1) {
+    for (; nowMs() - startedMs < durationMs && count * size < bytesMax; count = hashed - before) {
       await source.room();
       source.broadcast();
     }
@@ -357,8 +428,8 @@ const answers = {
   },
 
   async pace(pace) {
-    const source = new Source(pace.size);
-    return { begun: await steadily(pace, () => source.broadcast()), lastSeq: pace.count };
+    const source = STRICT ? new StrictSource(pace.size) : new Source(pace.size);
+    return { begun: await steadily(pace, () => source.broadcast(1)), lastSeq: pace.count };
   },
 
   expect: ({ arrivals }) => counting.begin(arrivals),

@@ -47,6 +47,16 @@ const RIVALS = {
     mesh: true,
     durable: true,
   },
+  'strict-floor': {
+    script: new URL('./floor.mjs', import.meta.url),
+    args: ['--strict'],
+    about: 'the durable floor with signatures and checksums, where a payload leaves only when it is durable',
+    packages: {},
+    program: undefined,
+    bytesMax: 2 ** 25,
+    mesh: true,
+    durable: true,
+  },
   ws: {
     script: new URL('./ws.mjs', import.meta.url),
     about: 'WebSockets, one server and its clients, mutual TLS 1.3',
