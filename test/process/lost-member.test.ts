@@ -2,6 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
+import type { NodeStatus } from '../../src/api/index.ts';
 import { freePorts } from '../epochs/kit.ts';
 import { Operators, type Told } from './operators.ts';
 
@@ -26,9 +27,13 @@ const ofSender = (log: readonly Told[], name: string): string[] =>
 
 /** All that were there before have the same, each message once and none missing; the new one has the end of it. */
 async function expectSame(here: Operators): Promise<void> {
-  await here.until('the same number everywhere', async () => {
-    const views = await Promise.all(LEFT.map((name) => here.ask<{ delivered: number }>(name, '/v1/status')));
-    return views.every((view) => view !== undefined && view.delivered === views[0]?.delivered);
+  // The new member too: the others need none of its votes, so it may be behind them.
+  await here.until('every stream is as far everywhere, and none is open', async () => {
+    const views = await Promise.all(NAMES.map((name) => here.ask<NodeStatus>(name, '/v1/status')));
+    const reached = views.map((view) => view?.streams.map(({ delivered }) => delivered).join());
+    return (
+      new Set(reached).size === 1 && views.every((view) => view?.streams.every(({ open }) => open === 0))
+    );
   });
   const logs = await Promise.all(LEFT.map((name) => here.deliveries(name)));
   const tail = await here.deliveries('p3');
@@ -59,8 +64,7 @@ test('the others continue when a member loses its disk, and it returns with a ne
   const { here, address } = await prepared();
   for (const name of NAMES) await here.start(name);
   await here.epochIs(1, NAMES);
-  const load = LEFT.map((name) => here.load(name));
-  void here.load('p3');
+  const load = NAMES.map((name) => here.load(name));
   await here.until('some load', async () => here.accepted.size > 60);
   await here.kill('p3');
   rmSync(join(here.dir, 'data-p3'), { recursive: true });
