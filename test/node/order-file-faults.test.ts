@@ -1,6 +1,6 @@
-import { rmSync } from 'node:fs';
+import { cpSync, rmSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { QuorumcastNode } from '../../src/node/index.ts';
 import { TestCluster } from './kit.ts';
@@ -12,7 +12,13 @@ async function scene() {
   const start = () => stage.start(0, { dataDir });
   const node = await start();
   await node.broadcast('one', { waitFor: 'ordered' });
-  return { node, start, file: join(dataDir, 'order.qco') };
+  /** What `kill -9` would leave now, and a node on that. */
+  const image = () => {
+    const copy = join(stage.folder, 'killed');
+    cpSync(dataDir, copy, { recursive: true, filter: (path) => !basename(path).startsWith('lock') });
+    return { file: join(copy, 'order.qco'), start: () => stage.start(0, { dataDir: copy }) };
+  };
+  return { node, start, image, file: join(dataDir, 'order.qco') };
 }
 
 /** With a new reader each time, as over HTTP. */
@@ -34,13 +40,56 @@ test('an acknowledgement that cannot be written fails when it is repeated too, a
   expect((await node.closed).error).toMatchObject(failure);
 }, 8_000);
 
-test('a consumer holds back the log after a restart, unless its position was lost with the file', async () => {
+test('a consumer holds back the log from its first acknowledgement on, even if the order is lost after a kill', async () => {
+  const { node, image } = await scene();
+  await (await ackOfFirst(node))();
+  const killed = image();
+  await node.close();
+  rmSync(killed.file);
+  expect((await killed.start()).store.consumers().size).toBe(1);
+});
+
+test('a consumer holds back the log after a kill between the sync of its position and that of the log', async () => {
+  const { node, image, file } = await scene();
+  const killed = image();
+  await (await ackOfFirst(node))();
+  await node.close();
+  cpSync(file, killed.file);
+  expect((await killed.start()).store.consumers().size).toBe(1);
+});
+
+test('a deleted consumer does not come back after a kill', async () => {
+  const { node, image } = await scene();
+  await (await ackOfFirst(node))();
+  await node.broadcast('two', { waitFor: 'ordered' });
+  await node.deleteConsumer('billing');
+  const killed = image();
+  await node.close();
+  const again = await killed.start();
+  expect([again.consumers(), again.store.consumers().size]).toEqual([[], 0]);
+});
+
+/** A node whose consumer has lost its position. */
+async function withoutFile() {
   const { node, start, file } = await scene();
   await (await ackOfFirst(node))();
   await node.close();
-  const again = await start();
-  expect(again.store.consumers().size).toBe(1);
-  await again.close();
   rmSync(file);
-  expect((await start()).store.consumers().size).toBe(0);
+  return start();
+}
+
+test('a consumer whose position was lost still holds back the log, and reads from the oldest message', async () => {
+  const node = await withoutFile();
+  expect(node.store.consumers().size).toBe(1);
+  expect(node.consumers()).toMatchObject([{ name: 'billing', cursor: 'o0' }]);
+  const { value: first } = await node.ordered({ consumer: 'billing' }).next();
+  expect(first.text()).toBe('one');
+  await first.ack();
+  expect(node.consumers()).toMatchObject([{ name: 'billing', cursor: 'o1' }]);
+});
+
+test('a consumer whose position was lost can be deleted', async () => {
+  const node = await withoutFile();
+  expect(await node.deleteConsumer('billing')).toBe(true);
+  expect([node.consumers(), node.store.consumers().size]).toEqual([[], 0]);
 });

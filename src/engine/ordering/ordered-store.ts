@@ -13,6 +13,8 @@ export class OrderedStore implements DeliveryLog {
   readonly log: OrderLog;
   readonly #store: Store;
   #acknowledged: Promise<void> = Promise.resolve();
+  /** Consumers that hold back the log, and whose positions were lost with the order's file. */
+  readonly #lost = new Set<string>();
   /** Asked whether a message has a place. Each epoch has an answer of its own. */
   isOrdered: (sender: NodeId, seq: number) => boolean = () => false;
 
@@ -30,29 +32,53 @@ export class OrderedStore implements DeliveryLog {
     return this.log.first;
   }
 
+  /** Those that lost their position are before the oldest message. */
   consumers(): ReadonlyMap<string, number> {
-    return this.log.consumers;
+    if (this.#lost.size === 0) return this.log.consumers;
+    const lost = Array.from(this.#lost, (name) => [name, this.firstNumber - 1] as const);
+    return new Map([...this.log.consumers, ...lost]);
   }
 
   /** Messages that a consumer has not read are kept, as for consumers of deliveries. */
   append(record: CallerRecord): void {
     if (record.kind !== 'cursor') return;
     const { consumer, number } = record;
-    const floor = number === 0 ? 0 : Math.max(1, this.log.floorAt(number) - 1);
-    this.#store.append({ kind: 'cursor', consumer: ORDERED_PREFIX + consumer, number: floor });
-    this.#acknowledged = this.log.acknowledge(consumer, number);
+    const before = this.#holdOf(consumer);
+    const hold = this.#hold(consumer, number);
+    this.#lost.delete(consumer);
+    const position = this.log.acknowledge(consumer, number);
+    // A hold that only moves forward needs no sync of its own: after a crash the earlier one keeps more.
+    const isForward = before !== undefined && hold >= before;
+    this.#acknowledged = isForward
+      ? position
+      : Promise.all([position, this.#store.sync()]).then(() => undefined);
     this.#acknowledged.catch(() => undefined);
   }
 
-  /** Keeps nothing more for consumers whose positions were lost with the order's file. Returns their names. */
-  releaseLostConsumers(): readonly string[] {
-    const lost = [...this.#store.consumers().keys()]
-      .filter((name) => name.startsWith(ORDERED_PREFIX))
-      .map((name) => name.slice(ORDERED_PREFIX.length))
-      .filter((name) => !this.log.consumers.has(name));
-    for (const name of lost)
-      this.#store.append({ kind: 'cursor', consumer: ORDERED_PREFIX + name, number: 0 });
-    return lost;
+  /**
+   * Positions and holds are in different files, so a crash or damage may leave one without the other. Call it at the start, before
+   * the log drops anything. Returns the consumers that have lost their position.
+   */
+  recoverConsumers(): readonly string[] {
+    const { consumers } = this.log;
+    for (const [name, index] of consumers) if (this.#holdOf(name) === undefined) this.#hold(name, index);
+    for (const holder of this.#store.consumers().keys()) {
+      const name = holder.slice(ORDERED_PREFIX.length);
+      if (holder.startsWith(ORDERED_PREFIX) && !consumers.has(name)) this.#lost.add(name);
+    }
+    return [...this.#lost];
+  }
+
+  /** The local delivery number after which the log keeps everything for this consumer. */
+  #holdOf(consumer: string): number | undefined {
+    return this.#store.consumers().get(ORDERED_PREFIX + consumer);
+  }
+
+  /** Makes the log keep what comes after this place; 0 ends that. Returns the hold. */
+  #hold(consumer: string, index: number): number {
+    const number = index === 0 ? 0 : Math.max(1, this.log.floorAt(index) - 1);
+    this.#store.append({ kind: 'cursor', consumer: ORDERED_PREFIX + consumer, number });
+    return number;
   }
 
   sync(): Promise<void> {

@@ -204,7 +204,7 @@ export class RunningNode implements QuorumcastNode {
       new Consumers({ log: ordered, cluster, platform: PLATFORM, backlogMessages: undefined, onSlow });
     if (crossEpoch?.orderedConsumers === undefined) {
       this.#answerForOrder();
-      for (const consumer of ordered.releaseLostConsumers()) this.#reporter.positionLost(consumer);
+      for (const consumer of ordered.recoverConsumers()) this.#reporter.positionLost(consumer);
     }
     orderer.onOrdered = (sender, fromSeq, nextSeq) => consumers.onKnown(sender, fromSeq, nextSeq);
     orderer.send = (peer, frame) => this.#links?.send(peer, frame);
