@@ -180,6 +180,21 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])(
   },
 );
 
+test.each([1, 2, 5])('they are all gone if somebody has removed the last %i of them', async (removed) => {
+  const dir = temporaryDirectory();
+  const store = await openStore(dir, { ...SMALL, retention: { ...KEEP_ALL, bytes: 1 } });
+  await fillChained(store);
+  const { keep, delivered } = about('filling', 6, LIAR, SMALL.segmentBytes);
+  store.holdBack(() => 1);
+  for (const record of [keep, delivered]) store.append(record);
+  await store.sync();
+  await store.trim();
+  for (const name of filesIn(dir).slice(-1 - removed, -1)) rmSync(join(dir, name));
+  store.holdBack(() => Number.POSITIVE_INFINITY);
+  await store.trim();
+  expect(filesIn(dir)).toHaveLength(1);
+});
+
 /** What a member may write next about a sender that lies in every second instance. */
 function nextRecords(store: FileStore, prng: Prng): StoreRecord[] {
   const base = store.messageCount(LIAR) + 1;

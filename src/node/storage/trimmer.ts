@@ -1,4 +1,4 @@
-import { isError } from '../../base/index.ts';
+import { codeOf, isError } from '../../base/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import type { LogIndex, Watermark } from '../../store/index.ts';
 import type { Disk } from './disk.ts';
@@ -171,7 +171,14 @@ export class Trimmer {
       await disk.syncDirectory(dir);
     } else {
       if (!last.endsWith(TRIMMED_ENDING)) {
-        await disk.rename(last, last + TRIMMED_ENDING);
+        try {
+          await disk.rename(last, last + TRIMMED_ENDING);
+        } catch (error) {
+          if (codeOf(error) !== 'ENOENT') throw error;
+          // Somebody has removed it to make room: the one before it takes its part.
+          this.#leftovers = this.#leftovers.slice(0, -1);
+          return this.#remove();
+        }
         this.#leftovers = this.#leftovers.with(-1, last + TRIMMED_ENDING);
       }
       await removeTrimmed(dir, this.#leftovers, disk);
