@@ -207,7 +207,10 @@ export class VirtualWorld {
     const until = this.#ticks + ticks;
     this.#passing += 1;
     try {
-      for (await this.#deliverAll(); this.#ticks < until; await this.#deliverAll()) this.#tick();
+      for (await this.#deliverAll(); this.#ticks < until; await this.#deliverAll()) {
+        this.#tick();
+        if (this.#ticks % STEPS_PER_TURN === 0) await eventLoopTurn();
+      }
       // A program that calls this until its files are written must not keep them from being written.
       await eventLoopTurn();
     } finally {

@@ -44,6 +44,14 @@ test('real timers fire while the cluster is busy', async () => {
   expect(signal.aborted).toBe(true);
 });
 
+test('real timers fire during a long run', async () => {
+  const cluster = await createTestCluster();
+  const endMs = cluster.nowMs + 300_000;
+  const firedAtMs = new Promise<number>((resolve) => setTimeout(() => resolve(cluster.nowMs), 1));
+  await cluster.run(300_000);
+  expect(await firedAtMs).toBeLessThan(endMs);
+});
+
 test('uptime counts from the last start', async () => {
   const cluster = await createTestCluster();
   await cluster.run(5_000);
