@@ -172,11 +172,12 @@ export function numberOf(cursor: Cursor, last: number, letter = 'd'): number {
   const digits = typeof cursor === 'string' ? /^[a-z](0|[1-9][0-9]{0,15})$/.exec(cursor)?.[1] : undefined;
   const number = digits === undefined || cursor[0] !== letter ? Number.NaN : Number(digits);
   if (Number.isSafeInteger(number) && number <= last) return number;
+  const ofOrder = Number.isSafeInteger(number)
+    ? `is beyond what this node has ordered (o0 to o${last})`
+    : 'is not a cursor of the order, such as o17';
   throw new QuorumcastError(
     'ERR_CURSOR',
-    letter === 'd'
-      ? `"${cursor}" is not a cursor of this node's deliveries (d0 to d${last})`
-      : `"${cursor}" is not a cursor of the order, such as o17`,
+    `"${cursor}" ${letter === 'd' ? `is not a cursor of this node's deliveries (d0 to d${last})` : ofOrder}`,
     {
       hint:
         letter === 'd'

@@ -40,7 +40,9 @@ test('the total order can be read like deliveries: from a place, by a consumer, 
   await node.broadcastMany(['four', 'five'], { waitFor: 'ordered' });
   expect(await ahead.next()).toMatchObject({ event: 'delivery', id: 'o5' });
   ahead.close();
-  expectProblem(await ask(port, '/v1/consumers/ledger/ack?cursor=o9', { method: 'POST' }), 400, 'ERR_CURSOR');
+  const beyond = await ask(port, '/v1/consumers/ledger/ack?cursor=o9', { method: 'POST' });
+  expectProblem(beyond, 400, 'ERR_CURSOR');
+  expect(beyond.text).toContain('is beyond what this node has ordered (o0 to o5)');
 });
 
 test('a cluster without a total order answers with an explanation', async () => {
