@@ -86,6 +86,10 @@ export class Helper {
     });
   }
 
+  get pid() {
+    return this.#child.pid;
+  }
+
   /** Ends the process, by force if it does not by itself. */
   async stop() {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;

@@ -137,6 +137,11 @@ export class Cluster {
     return latency(begun, all);
   }
 
+  /** Of the processes that are measured. */
+  get pids() {
+    return this.#correct.map(({ pid }) => pid);
+  }
+
   /** Of each member. */
   vitals() {
     return Promise.all(this.#correct.map((member) => member.ask('vitals', undefined)));
