@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cp, mkdtemp, rm, symlink } from 'node:fs/promises';
+import { cp, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -28,8 +28,7 @@ export async function against(
   try {
     await symlink(join(ROOT, 'node_modules'), join(other, 'node_modules'));
     execFileSync('npm', ['run', '--silent', 'build'], { cwd: other, stdio: 'inherit' });
-    await rm(join(other, 'bench'), { recursive: true });
-    await cp(join(ROOT, 'bench'), join(other, 'bench'), { recursive: true });
+    await shareBenchmark(other, commit);
     const words = ['--quick', '--json', '--no-latency', '--no-faults', '--store', store];
     words.push(
       ...size.flatMap((bytes) => ['--size', bytes]),
@@ -59,6 +58,32 @@ export async function against(
     execFileSync('git', ['worktree', 'remove', '--force', other], { cwd: ROOT, stdio: 'inherit' });
     await rm(dir, { recursive: true, force: true });
   }
+}
+
+/**
+ * Gives the other commit this benchmark, unless it lacks modules that this one imports: then it keeps its own.
+ * @param {string} other @param {string} commit
+ */
+async function shareBenchmark(other, commit) {
+  const [bench, own] = [join(other, 'bench'), join(other, 'own-bench')];
+  await rename(bench, own);
+  await cp(join(ROOT, 'bench'), bench, { recursive: true });
+  const words = [
+    '--quick',
+    '--no-latency',
+    '--no-faults',
+    '--size',
+    '32',
+    '--mode',
+    'many',
+    '--store',
+    'memory',
+  ];
+  const tried = spawnSync(process.execPath, [join(bench, 'cluster.mjs'), ...words], { stdio: 'ignore' });
+  if (tried.status === 0) return;
+  console.error(`This benchmark does not run on ${commit}, which is measured with its own.`);
+  await rm(bench, { recursive: true });
+  await rename(own, bench);
 }
 
 /** @param {string} cwd @param {readonly string[]} words @returns {Map<string, Line>} */
