@@ -239,6 +239,8 @@ class Run {
         this.#apply(step);
         if (!world.isSettled) await world.settled();
         if (this.#judge.violated || left === 0) return false;
+        // A liar that turns its marks into messages keeps the order busy for good. A storm without liars still counts.
+        if (left === STEPS_PER_TICK / 2) world.areLiarsMuted = true;
       }
       if (this.#isDone()) break;
       // Without operators nothing more happens.

@@ -73,6 +73,8 @@ export class World implements FaultyWorld {
   /** What nobody asked for since the last step, as steps: what liars said, and what gets lost. */
   unasked: RunDecision[] = [];
   isHealed = false;
+  /** Nothing that liars say leaves their machines any more. */
+  areLiarsMuted = false;
   nowMs = 0;
   /** Processes that ended early. */
   ends = 0;
@@ -468,6 +470,7 @@ export class World implements FaultyWorld {
   #send(from: NodeId, to: NodeId, bytes: Uint8Array): boolean {
     const wire = this.links.wire(from, to);
     if (wire === undefined) return false;
+    if (this.#isFaulty[from] === true && this.areLiarsMuted) return true;
     if (this.#isFaulty[from] === true && this.#options.recorded)
       this.unasked.push(['inject', from, to, toHex(bytes)]);
     this.#post(wire, bytes);

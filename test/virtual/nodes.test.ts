@@ -118,3 +118,11 @@ test.each([
   expect(violated).toBeUndefined();
   expect(heard > 0).toBe(faulty.length > 0);
 });
+
+test('a run is judged although a liar sends a message for every round of the order', async () => {
+  const chaos = { crashes: true, disks: true, cuts: false, partition: false };
+  const drawn = nodesScenario(CAMPAIGNS.liars.draw(348, { chaos, keeps: 1, broadcasts: 8 }), true);
+  const { violated, quiescent, steps } = await runNodes({ scenario: drawn });
+  expect(steps, 'take a seed in which the liar never rests').toBeGreaterThan(50_000);
+  expect({ violated, quiescent }).toEqual({ violated: undefined, quiescent: true });
+});
