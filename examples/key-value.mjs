@@ -10,7 +10,11 @@ const nodes = await fourMembers(Number(process.argv[2] ?? 7450));
 const store = {
   initial: () => ({}),
   apply(values, { key, value, expected }) {
+    // A faulty member can send any JSON, of any length and as often as it likes.
+    if (![key, value].every((text) => typeof text === 'string' && text.length <= 200))
+      throw new Error('keys and values are texts of up to 200 characters');
     const now = Object.hasOwn(values, key) ? values[key] : undefined;
+    if (now === undefined && Object.keys(values).length >= 1_000) throw new Error('the store is full');
     if (expected !== undefined && now !== expected) return { set: false, now };
     Object.defineProperty(values, key, { value, enumerable: true, configurable: true, writable: true });
     return { set: true, now: value };

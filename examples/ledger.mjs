@@ -13,7 +13,8 @@ try {
   // The key makes a retry safe: the same trade is broadcast once, also after a crash.
   await node.broadcast(JSON.stringify({ id, amount: 5 }), { idempotencyKey: id });
   for await (const delivery of node.deliveries({ consumer: 'ledger', signal: stop.signal })) {
-    console.log(`${delivery.senderName}#${delivery.seq}`, delivery.json());
+    // A faulty member can send any bytes: `json()` would throw here again after every restart.
+    console.log(`${delivery.senderName}#${delivery.seq}`, { text: delivery.text() });
     await delivery.ack(); // From here on a restart begins after this one.
   }
 } catch (error) {

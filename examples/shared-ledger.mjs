@@ -10,8 +10,10 @@ const nodes = await fourMembers(Number(process.argv[2] ?? 7450));
 const rules = {
   initial: () => ({ acme: 100, globex: 100, initech: 100, umbrella: 100 }),
   apply(accounts, { to, amount }, { from }) {
+    // A faulty member can send any JSON, whatever the types say: check all of it before you change anything.
+    if (typeof to !== 'string' || !Object.hasOwn(accounts, to)) throw new Error('no such account');
     const left = (accounts[from] ?? 0) - amount;
-    const isPossible = Number.isInteger(amount) && amount > 0 && left >= 0 && Object.hasOwn(accounts, to);
+    const isPossible = Number.isSafeInteger(amount) && amount > 0 && left >= 0;
     if (!isPossible) throw new Error(`${from} cannot pay ${amount} to ${to}`);
     accounts[from] = left;
     accounts[to] = (accounts[to] ?? 0) + amount;

@@ -69,7 +69,10 @@ test('ledger: processes each trade once, also after a new start', async () => {
     expect(await closed).toBe(0);
     all.push(shown);
   }
-  expect(all).toEqual(["p0#1 { id: 'trade-17', amount: 5 }\n", "p0#2 { id: 'trade-18', amount: 5 }\n"]);
+  expect(all).toEqual([
+    `p0#1 { text: '{"id":"trade-17","amount":5}' }\n`,
+    `p0#2 { text: '{"id":"trade-18","amount":5}' }\n`,
+  ]);
 });
 
 test.each([

@@ -101,7 +101,7 @@ async function asDelivered(node: RunningNode): Promise<Accounts> {
 
 function parsed(text: string): { readonly command?: Payment; readonly key?: string } {
   try {
-    return JSON.parse(text);
+    return JSON.parse(text) ?? {};
   } catch {
     return {};
   }

@@ -25,9 +25,10 @@ export function ledgerOf(names: readonly string[]): StateMachine<Accounts, Payme
     apply({ balances, payments }, payment, { from }) {
       const { to, amount } = payment ?? {};
       const left = (balances[from] ?? 0) - amount;
-      if (!Number.isSafeInteger(amount) || amount <= 0 || left < 0)
+      if (!Number.isSafeInteger(amount) || amount <= 0 || !(left >= 0))
         throw new Error(`${from} cannot pay ${amount}`);
-      if (to === from || !Object.hasOwn(balances, to)) throw new Error(`${from} cannot pay ${to}`);
+      if (typeof to !== 'string' || to === from || !Object.hasOwn(balances, to))
+        throw new Error(`${from} cannot pay ${to}`);
       balances[from] = left;
       balances[to] = (balances[to] ?? 0) + amount;
       payments[from] = (payments[from] ?? 0) + 1;
