@@ -119,8 +119,14 @@ function measure(name, n) {
   }
   const memberMs = cpuUs / 1_000 / runs / n;
   return {
-    ...{ coin: name, n, runs, firstDelays: first / runs, lastDelays: last / runs },
-    ...{ messages: messages / runs, memberMs, perSecond: 1_000 / memberMs },
+    coin: name,
+    n,
+    runs,
+    firstDelays: first / runs,
+    lastDelays: last / runs,
+    messages: messages / runs,
+    memberMs,
+    perSecond: 1_000 / memberMs,
   };
 }
 

@@ -241,7 +241,12 @@ function sayDelays(n) {
   for (const one of CASES) {
     const { first, last } = firstAndLast(deliveryTimes(n, one));
     report.say(`n=${n} message delays, ${one.name}: ${first} to ${last}`, {
-      ...{ event: 'delays', members: n, form: one.form, faulty: one.faulty, first, last },
+      event: 'delays',
+      members: n,
+      form: one.form,
+      faulty: one.faulty,
+      first,
+      last,
     });
   }
 }

@@ -375,7 +375,11 @@ function curves() {
         const { messages, bytes, microsEach } = cost;
         const text = `${messages} messages, ${Math.round(bytes)} bytes, ${short(microsEach)} µs of each member`;
         say(`${`${size} B, ${atOnce} at a time`.padEnd(20)} n=${String(n).padEnd(3)} ${text}`, {
-          ...{ event: 'curve', size, atOnce, n, ...cost },
+          event: 'curve',
+          size,
+          atOnce,
+          n,
+          ...cost,
         });
       }
     }

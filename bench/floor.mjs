@@ -94,8 +94,11 @@ async function start(dir, one) {
   /** @param {boolean} durable */
   const members = (durable) =>
     Cluster.start({
-      ...{ dir: join(dir, durable ? 'durable' : 'memory'), durable, limits: limitsOf(one) },
-      ...{ profile: undefined, byBatch: one.mode === 'many' },
+      dir: join(dir, durable ? 'durable' : 'memory'),
+      durable,
+      limits: limitsOf(one),
+      profile: undefined,
+      byBatch: one.mode === 'many',
     });
   /** @param {string} name */
   const floor = (name) => {

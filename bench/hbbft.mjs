@@ -28,7 +28,11 @@ function broadcast(instance, payload) {
   const machines = committee.ids.map(
     (self) =>
       new Bracha({
-        ...{ committee, self, sender, rules, payloadBytesMax: payload.length },
+        committee,
+        self,
+        sender,
+        rules,
+        payloadBytesMax: payload.length,
         digestOf: (bytes) => hasher.digest(sender, instance, bytes),
         valid: () => true,
       }),

@@ -38,7 +38,13 @@ class Cluster {
     this.machines = committee.ids.map(
       (id) =>
         new Machine(id, {
-          ...{ committee, limits, hasher, cluster: CLUSTER, seed: 1, lyingDisks: false, keeps: undefined },
+          committee,
+          limits,
+          hasher,
+          cluster: CLUSTER,
+          seed: 1,
+          lyingDisks: false,
+          keeps: undefined,
           nowMs: () => this.#nowMs,
           memberOptions: (self) => ({ committee, self, form: 'early', limits, hasher }),
           corruptOf: () => undefined,
@@ -62,15 +68,13 @@ class Cluster {
             for (const { sender, until } of segments) cuts[sender] = until - 1;
           },
           started: async () => undefined,
-          ...{
-            drop: wrong,
-            dropped: wrong,
-            skipped: wrong,
-            fault: wrong,
-            accused: wrong,
-            broken: wrong,
-            failed: ({ failed }) => wrong(failed),
-          },
+          drop: wrong,
+          dropped: wrong,
+          skipped: wrong,
+          fault: wrong,
+          accused: wrong,
+          broken: wrong,
+          failed: ({ failed }) => wrong(failed),
         }),
     );
   }

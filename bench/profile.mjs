@@ -73,7 +73,11 @@ async function measure(dir, one) {
   const run = { size: one.size, window, durationMs: RUN_MS, bytesMax: RUN_BYTES_MAX, atOnce };
   const file = join(dir, 'perf.data');
   const cluster = await Cluster.start({
-    ...{ dir: join(dir, 'cluster'), durable: true, limits: limitsOf(one), profile: undefined, byBatch },
+    dir: join(dir, 'cluster'),
+    durable: true,
+    limits: limitsOf(one),
+    profile: undefined,
+    byBatch,
   });
   try {
     await warmUp(run, [cluster], false);

@@ -86,7 +86,13 @@ async function worked(cluster, perSecond, name) {
   const memory = `heap ${mib('heapBytes')}, buffers ${mib('arrayBytes')}, resident ${mib('rssBytes')}`;
   const rest = `log ${mib('logBytes')}, ${worst(vitals, 'descriptors')} descriptors, loop ${show(worst(vitals, 'lagP99Ms'))} ms`;
   say(`${name}  p50 ${show(p50)} ms, p99 ${show(p99)} ms; at most ${memory}, ${rest}; load ${load()}`, {
-    ...{ event: 'slice', name, count, p50, p99, vitals, load: load() },
+    event: 'slice',
+    name,
+    count,
+    p50,
+    p99,
+    vitals,
+    load: load(),
   });
   return { count, p99, vitals };
 }
@@ -122,14 +128,21 @@ async function main() {
   say(machineLine(about), { event: 'machine', ...about });
   const dir = await mkdtemp(join(tmpdir(), 'quorumcast-soak-'));
   const cluster = await Cluster.start({
-    ...{ dir: join(dir, 'cluster'), durable: true, limits: { messagesPerInstance: 1 }, profile: undefined },
-    ...{ byBatch: false, nodeFlags: ['--expose-gc'], keepBytes: KEEP_BYTES },
+    dir: join(dir, 'cluster'),
+    durable: true,
+    limits: { messagesPerInstance: 1 },
+    profile: undefined,
+    byBatch: false,
+    nodeFlags: ['--expose-gc'],
+    keepBytes: KEEP_BYTES,
   });
   try {
     const most = await saturation(cluster);
     const perSecond = Math.round(most * SHARE);
     say(`saturation ${show(most)}/s, going on at ${perSecond}/s for ${MINUTES} min`, {
-      ...{ event: 'saturation', most, perSecond },
+      event: 'saturation',
+      most,
+      perSecond,
     });
     const count = Math.max(4, Math.round((MINUTES * 60_000) / SLICE_MS));
     const slices = [];

@@ -183,7 +183,11 @@ const overProposals = (codec, vote, decided) => ({
 
 /** @param {any} member */
 const proposals = ({ committee, self }) => ({
-  ...{ committee, self, form: /** @type {const} */ ('early'), digestOf, payloadBytesMax: VALUE_BYTES_MAX },
+  committee,
+  self,
+  form: /** @type {const} */ ('early'),
+  digestOf,
+  payloadBytesMax: VALUE_BYTES_MAX,
   valid: (/** @type {Uint8Array} */ payload) => payload[0] !== REFUSED,
 });
 

@@ -56,9 +56,13 @@ const CAMPAIGNS = [
     decided: 'round of the first decision, the coins unknown to the adversary',
     cells: ALIKE.flatMap(([n, share]) =>
       AGREEMENT_PLANS.map((plan, at) => ({
-        ...{ cell: `${n} ${plan}`, n, plan, share: share / AGREEMENT_PLANS.length },
+        cell: `${n} ${plan}`,
+        n,
+        plan,
+        share: share / AGREEMENT_PLANS.length,
         // Its adversary knows the coins, so that no analysis holds.
-        ...{ base: (n * AGREEMENT_PLANS.length + at) * CELL_SEEDS, known: plan === 'foresee' },
+        base: (n * AGREEMENT_PLANS.length + at) * CELL_SEEDS,
+        known: plan === 'foresee',
       })),
     ),
   },
@@ -76,7 +80,10 @@ const CAMPAIGNS = [
     cells: [
       ...ALIKE.map(([n, share]) => ({ cell: `${n} ideal`, n, share: share * 0.9, base: n * CELL_SEEDS })),
       ...ALIKE.map(([n, share]) => ({
-        ...{ cell: `${n} real`, n, share: share * 0.1, base: n * CELL_SEEDS },
+        cell: `${n} real`,
+        n,
+        share: share * 0.1,
+        base: n * CELL_SEEDS,
         // One message after the other, so that members see nearly the same: the analysis is not about that.
         known: true,
       })),
@@ -261,7 +268,12 @@ function piecesOf({ name, cells }, runs, unit, count) {
       const pieces = [];
       for (let at = from; at <= to; at += each)
         pieces.push({
-          ...{ protocol: name, cell: cell.cell, n, base, from: at, to: Math.min(to, at + each - 1) },
+          protocol: name,
+          cell: cell.cell,
+          n,
+          base,
+          from: at,
+          to: Math.min(to, at + each - 1),
           ...(plan === undefined ? {} : { plan }),
         });
       return pieces;

@@ -125,8 +125,15 @@ function inPhases({ n, base, from, to }, tally) {
 function done(piece) {
   /** @type {Tally} */
   const tally = {
-    ...{ cell: piece.cell, runs: 0, failed: 0, steps: 0, last: 0, expected: 0, expectedOf: 0 },
-    ...{ rounds: [], failures: [] },
+    cell: piece.cell,
+    runs: 0,
+    failed: 0,
+    steps: 0,
+    last: 0,
+    expected: 0,
+    expectedOf: 0,
+    rounds: [],
+    failures: [],
   };
   if (piece.protocol === 'mmr') planned(piece, tally);
   else if (piece.cell.endsWith('ideal')) inPhases(piece, tally);

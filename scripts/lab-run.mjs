@@ -137,8 +137,10 @@ export async function runLab({ parts, mode, state, minutes, json }) {
     const result = await unit.run(signal);
     if (signal.aborted) return;
     const entry = {
-      ...{ part: part.name, unit: unit.name },
-      ...{ ms: Math.round(performance.now() - startedMs), result },
+      part: part.name,
+      unit: unit.name,
+      ms: Math.round(performance.now() - startedMs),
+      result,
     };
     done.push(entry);
     if (state !== undefined) appendFileSync(state, `${JSON.stringify(entry)}\n`);

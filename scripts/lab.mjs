@@ -30,6 +30,8 @@ const { quick, part, state, minutes } = flagsOf(
 const parts = [...partsOf(quick), ...agreementParts({ runs: quick ? 500 : 100_000 })];
 const minutesMax = numberIn(minutes, 'minutes', 0);
 await runLab({
-  ...{ parts: partsNamed(parts, part), mode: quick ? 'quick' : 'full' },
-  ...{ state, minutes: minutesMax },
+  parts: partsNamed(parts, part),
+  mode: quick ? 'quick' : 'full',
+  state,
+  minutes: minutesMax,
 });

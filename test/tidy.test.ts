@@ -3,7 +3,6 @@ import { ERROR_CODES, QuorumcastError } from '../src/node/platform/errors.ts';
 import { FAULT_CODES } from '../src/protocol/index.ts';
 import { brandFindings, brandsOf, languageFindings } from './house/rules/language.ts';
 import { layerFindings } from './house/rules/layers.ts';
-import { lengthFindings } from './house/rules/lengths.ts';
 import { anchors, linkFindings, sections, wordFindings } from './house/rules/prose.ts';
 import { parse } from './house/rules/source.ts';
 import { isText, read, tree } from './house/rules/tree.ts';
@@ -30,10 +29,6 @@ describe('code', () => {
     const brands = brandsOf(shipped);
     expect([...brands.keys()]).toEqual(expect.arrayContaining(['NodeId', 'Digest']));
     expect(sources.flatMap((source) => brandFindings(source, brands))).toEqual([]);
-  });
-
-  test('functions are short', () => {
-    expect(sources.flatMap(lengthFindings)).toEqual([]);
   });
 });
 

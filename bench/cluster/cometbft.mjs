@@ -52,7 +52,10 @@ async function ask(port, body) {
   const text = JSON.stringify(body);
   for (;;) {
     const call = request({
-      ...{ agent, host: '127.0.0.1', port, method: 'POST' },
+      agent,
+      host: '127.0.0.1',
+      port,
+      method: 'POST',
       headers: { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) },
     });
     call.end(text);

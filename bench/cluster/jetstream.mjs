@@ -86,7 +86,10 @@ const answers = {
     const { jetstream, manage } = await patiently(() => connect(modules, port));
     await patiently(async () =>
       (await manage()).streams.add({
-        ...{ name: STREAM, subjects: [STREAM], storage: 'file', num_replicas: SERVERS },
+        name: STREAM,
+        subjects: [STREAM],
+        storage: 'file',
+        num_replicas: SERVERS,
         max_bytes: 2_147_483_648,
       }),
     );

@@ -53,8 +53,15 @@ export async function instrument(folder, names) {
   const quiet = () => {};
   const never = () => false;
   const log = {
-    ...{ trace: quiet, debug: quiet, info: quiet, warn: console.error, error: console.error },
-    ...{ isTraceEnabled: never, isDebugEnabled: never, isInfoEnabled: never, isWarnEnabled: () => true },
+    trace: quiet,
+    debug: quiet,
+    info: quiet,
+    warn: console.error,
+    error: console.error,
+    isTraceEnabled: never,
+    isDebugEnabled: never,
+    isInfoEnabled: never,
+    isWarnEnabled: () => true,
   };
   const files = names.map((name) => ({
     name,

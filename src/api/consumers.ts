@@ -59,7 +59,8 @@ export class Consumers {
     this.#log = log;
     this.#cluster = options.cluster;
     this.#source = {
-      ...{ log, platform },
+      log,
+      platform,
       senderName: (id: NodeId) => this.#cluster.member(id).name,
       senderNow: (id, name) => (name === undefined ? id : this.#numberNow(id, name)),
       more: (signal) => {

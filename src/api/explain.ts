@@ -34,7 +34,10 @@ export function agreementView(
   const at = state === undefined ? undefined : placeOf(state);
   const isValue = form === 'value' || form === 'common-value';
   return {
-    ...{ topic, proposal, decision, quietMs },
+    topic,
+    proposal,
+    decision,
+    quietMs,
     kind: isValue ? 'value' : 'bit',
     coin: form === 'bit' || form === 'value' ? 'own' : 'common',
     state:

@@ -150,7 +150,11 @@ export class Publisher {
     if (options.waitFor === 'delivered') await delivered(asked);
     if (options.waitFor === 'ordered') await ordered(asked);
     return {
-      ...{ sender: self, firstSeq, count: messages.length, delivered, ordered },
+      sender: self,
+      firstSeq,
+      count: messages.length,
+      delivered,
+      ordered,
       get seqs() {
         return seqs();
       },
@@ -163,7 +167,9 @@ export class Publisher {
     this.#lastSeq = last;
     const firstSeq = last - messages.length + 1;
     return {
-      ...{ last, firstSeq, seqs: () => messages.map((_, i) => firstSeq + i) },
+      last,
+      firstSeq,
+      seqs: () => messages.map((_, i) => firstSeq + i),
       accepted: this.#own.add(last, messages.length, undefined, uses),
     };
   }
@@ -241,7 +247,9 @@ export class Publisher {
       : 'repeat it with the same idempotency key once the node runs again';
     return this.#own.abandon(
       new QuorumcastError('ERR_CLOSED', 'the node closed before this message was durable', {
-        ...{ hint, definite: sure, retryable: true },
+        hint,
+        definite: sure,
+        retryable: true,
       }),
     );
   }

@@ -52,7 +52,9 @@ export function dealCoins({ committee, sha256, ids, random }: DealOptions): read
     return { name, shares, commitments };
   });
   return committee.ids.map((self) => ({
-    ...{ n, f, self },
+    n,
+    f,
+    self,
     coins: coins.map(({ name, shares, commitments }) => {
       return { name, share: shares[self] ?? new Uint8Array(0), commitments };
     }),

@@ -125,7 +125,8 @@ export class Driver {
     this.#clock = options.clock;
     const { store, hasher, observer } = options;
     this.#late = new LateInitials({
-      ...{ store, hasher },
+      store,
+      hasher,
       onFault: (fault) => observer.fault(fault),
       onError: (error) => {
         if (!this.#stopped) observer.fatal(error);
@@ -137,7 +138,8 @@ export class Driver {
     this.#cursor = new FrameCursor(bounds);
     this.#outgoing = new FrameBatcher(bounds.epoch, links);
     this.requestLimiter = new RequestRateLimiter({
-      ...{ committee, limits },
+      committee,
+      limits,
       onLimited: (peer) => observer.exceeded(peer, 'questions'),
     });
     this.#messageLimiter = new MessageRateLimiter({
@@ -617,7 +619,13 @@ export class Driver {
     if (known !== undefined) return known;
     const { self, store, reading = store, stored, links, bounds, hasher } = this.#options;
     const catchUpServer = new CatchUpServer({
-      ...{ peer, self, store, reading, hasher, stored, limiter: this.requestLimiter },
+      peer,
+      self,
+      store,
+      reading,
+      hasher,
+      stored,
+      limiter: this.requestLimiter,
       links: {
         queuedBytes: (to) => this.#outgoing.packedBytes(to) + links.queuedBytes(to),
         busyBytes: links.busyBytes,

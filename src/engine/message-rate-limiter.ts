@@ -89,7 +89,9 @@ export class MessageRateLimiter {
       account = {
         messages: new TokenBucket(this.#messagesPerSecond, QUEUED_MESSAGES),
         bytes: new TokenBucket(this.#bytesPerSecond, QUEUED_BYTES),
-        ...{ messagesEarned: 0, bytesEarned: 0, over: false },
+        messagesEarned: 0,
+        bytesEarned: 0,
+        over: false,
       };
       this.#accounts.set(peer, account);
     }

@@ -213,9 +213,18 @@ export class CatchUp {
     stream.book(bytes);
     const count = until - from;
     work.ranges.push({
-      ...{ from, holder, count, askedTick: this.#tick, digests: undefined, payloads: new Map() },
-      ...{ witnesses: new Set([holder]), deniers: new Set(), asked: new Set([holder]) },
-      ...{ left: bytes, isBegun: false, booked: bytes },
+      from,
+      holder,
+      count,
+      askedTick: this.#tick,
+      digests: undefined,
+      payloads: new Map(),
+      witnesses: new Set([holder]),
+      deniers: new Set(),
+      asked: new Set([holder]),
+      left: bytes,
+      isBegun: false,
+      booked: bytes,
     });
     effects.push(fetchOf(holder, sender, from, count, bytes));
     return true;

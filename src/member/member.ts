@@ -66,7 +66,12 @@ export class Member {
     this.#collector = new EffectCollector(this.#peers, this.#progress, self);
     this.#stalls = this.#streams.map((stream) => new StallClock(stream.base));
     this.#catchUp = new CatchUp({
-      ...{ committee, self, limits, hasher: options.hasher, streams: this.#streams, peers: this.#peers },
+      committee,
+      self,
+      limits,
+      hasher: options.hasher,
+      streams: this.#streams,
+      peers: this.#peers,
       standsFor: storedOf(options).standsFor,
       sink: (sender, effects) => this.#collector.begin(sender, effects),
     });
@@ -283,8 +288,15 @@ export class Member {
         this.#stream(sender);
       const canSkipTo = this.#canSkipTo(sender)?.nextSeq;
       return {
-        ...{ sender, base, nextSeq, ended: ends.at(-1), ends: [...ends], broken },
-        ...{ open: begunCount, openSinceTick: begunSinceTick, bytesHeld },
+        sender,
+        base,
+        nextSeq,
+        ended: ends.at(-1),
+        ends: [...ends],
+        broken,
+        open: begunCount,
+        openSinceTick: begunSinceTick,
+        bytesHeld,
         droppedOutsideWindow: dropped.outsideWindow,
         droppedOverBudget: dropped.overBudget,
         beyond: canSkipTo !== undefined || this.#skipAhead.isBeyond(sender, base),

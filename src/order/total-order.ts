@@ -319,7 +319,9 @@ export class TotalOrder {
     const { round, cut, resting } = this.#decided;
     const marks = [...this.#votes].sort(([a], [b]) => a - b);
     return {
-      ...{ round, cut: [...cut], resting: [...resting] },
+      round,
+      cut: [...cut],
+      resting: [...resting],
       marks: marks.flatMap(([of, votes]) =>
         votes.flatMap((vote, member) =>
           vote !== undefined && of >= round && vote.at <= (cut[member] ?? 0)

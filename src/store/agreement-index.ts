@@ -53,7 +53,8 @@ export class AgreementIndex {
   memory(): AgreementMemory {
     return {
       open: [...this.#open.values()].map(({ topic, form, stated }) => ({
-        ...{ topic, form },
+        topic,
+        form,
         stated: [...stated.values()],
       })),
       settled: [...this.#settled.values()],

@@ -598,7 +598,8 @@ export class SenderIndex {
   memory(): StreamMemory {
     const { base, nextSeq, skippedTo } = this;
     return {
-      ...{ base, nextSeq },
+      base,
+      nextSeq,
       ...(this.#ends.length === 0 ? undefined : { ends: [...this.#ends] }),
       ...(skippedTo === 0 ? undefined : { skippedTo }),
     };

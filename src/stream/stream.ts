@@ -1006,7 +1006,12 @@ export function createInstance(options: StreamOptions, valid: Valid, instance: n
   const judges = options.valid !== undefined;
   const { committee, self, rules, payloadBytesMax } = shared;
   return new Coded({
-    ...{ committee, self, sender, rules, valid, payloadBytesMax },
+    committee,
+    self,
+    sender,
+    rules,
+    valid,
+    payloadBytesMax,
     digestOf: (payload) => shared.digestOf(payload),
     coding: codingOf(hasher, coding.code, sender, instance),
     codes: (payload) => !judges && payload.length >= coding.bytesMin,

@@ -169,7 +169,8 @@ export class CommonSubset<B, A> implements Protocol<Uint8Array, SubsetMessage<B,
     readonly decided: Bit | undefined;
   }[] {
     return this.#seats.map(({ proposer, payload, decided }) => ({
-      ...{ proposer, decided },
+      proposer,
+      decided,
       here: payload !== undefined,
     }));
   }

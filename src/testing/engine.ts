@@ -142,7 +142,12 @@ export class Engine {
         : ADVERSARIES[liar].make({ committee, self, hasher, honest: this.member, report: lied });
     this.ordering = this.#ordering(disk, memory, context);
     this.agreements = new Agreements({
-      ...{ committee, self, toss: context.toss, sha256: portableSha256, cluster: NO_CLUSTER, epoch: EPOCH },
+      committee,
+      self,
+      toss: context.toss,
+      sha256: portableSha256,
+      cluster: NO_CLUSTER,
+      epoch: EPOCH,
       validValue: this.values.accepts,
     });
     this.agreementRunner = new AgreementRunner({
@@ -160,7 +165,13 @@ export class Engine {
     this.peerLogs = new PeerLogs(this.store, clock);
     this.driver = new Driver(
       {
-        ...{ clock, self, hasher, links, peerLogs: this.peerLogs, store: this.store, member: participant },
+        clock,
+        self,
+        hasher,
+        links,
+        peerLogs: this.peerLogs,
+        store: this.store,
+        member: participant,
         own: liar === undefined ? new OwnStream(self, memory) : undefined,
         stored: storedOf(about),
         agreements: this.agreementRunner,
@@ -180,7 +191,13 @@ export class Engine {
     const log = new OrderLog(disk.consumers.records);
     log.journal = disk.consumers;
     const orderer = Orderer.open({
-      ...{ self: member.self, member, store, memory, log, sha256: portableSha256, soon: clock.soon },
+      self: member.self,
+      member,
+      store,
+      memory,
+      log,
+      sha256: portableSha256,
+      soon: clock.soon,
       cluster: { ...plan, epoch: EPOCH, orderVersion: 2, member: plan.members.member },
     });
     assert(orderer instanceof Orderer, 'an order opens at once where all that it reads is in memory');

@@ -214,7 +214,11 @@ export class VirtualNode implements TestNode {
     const node = this.#inspectable;
     const peers = peerViews(node);
     return {
-      ...{ id: this.id, name: this.name, version: VERSION, cluster: this.cluster, address: this.address },
+      id: this.id,
+      name: this.name,
+      version: VERSION,
+      cluster: this.cluster,
+      address: this.address,
       ...workStatus(node, peers),
       state: this.state,
       reasons: [...health.reasons(peers), ...deliveryProblems(node), ...orderProblems(order)],
@@ -224,7 +228,13 @@ export class VirtualNode implements TestNode {
       evidence: this.#faults.total,
       refusals: {},
       storage: {
-        ...{ durable: true, bytes: 0, position: 0, syncMs: 0, first: 1, boundBytes: 0, earlierBytes: 0 },
+        durable: true,
+        bytes: 0,
+        position: 0,
+        syncMs: 0,
+        first: 1,
+        boundBytes: 0,
+        earlierBytes: 0,
       },
       agreements: agreementClient.counts(),
       consumers: consumers.view(),
@@ -336,7 +346,10 @@ export class VirtualNode implements TestNode {
     });
     const readersOf = (log: DeliveryLog): Consumers =>
       new Consumers({
-        ...{ log, cluster: members, platform: PLATFORM, backlogMessages: undefined },
+        log,
+        cluster: members,
+        platform: PLATFORM,
+        backlogMessages: undefined,
         onSlow: () => undefined,
         wait: (more) => world.wait(more),
       });
@@ -347,7 +360,13 @@ export class VirtualNode implements TestNode {
       return seq;
     };
     const publisher = new Publisher({
-      ...{ self: id, limits, pendingBytesMax, log: store, platform: PLATFORM, consumers, ordered },
+      self: id,
+      limits,
+      pendingBytesMax,
+      log: store,
+      platform: PLATFORM,
+      consumers,
+      ordered,
       name: this.name,
       lastSeq: engine.member.lastSeq,
       accepts: engine.validator.accepts,
@@ -428,8 +447,13 @@ export class VirtualNode implements TestNode {
   get #inspectable(): Inspectable {
     const { engine, publisher } = this.#life;
     return {
-      ...{ cluster: this.#world.plan.members, self: this.id, log: engine.store, lastSeq: publisher.lastSeq },
-      ...{ member: engine.member, violations: this.#violations, nowMs: this.#nowMs },
+      cluster: this.#world.plan.members,
+      self: this.id,
+      log: engine.store,
+      lastSeq: publisher.lastSeq,
+      member: engine.member,
+      violations: this.#violations,
+      nowMs: this.#nowMs,
       links: { peers: () => this.#linkStates() },
     };
   }
@@ -441,7 +465,12 @@ export class VirtualNode implements TestNode {
       connected,
       sinceMs: (ticks - sinceTick) * TICK_MS,
       lastFailure: connected ? undefined : { reason: this.#world.away(this.id, peer) ?? '', detail: '' },
-      ...{ address: '', reconnects: 0, rttMs: undefined, queuedBytes: 0, sentBytes: 0, receivedBytes: 0 },
+      address: '',
+      reconnects: 0,
+      rttMs: undefined,
+      queuedBytes: 0,
+      sentBytes: 0,
+      receivedBytes: 0,
     }));
   }
 

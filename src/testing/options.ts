@@ -111,7 +111,12 @@ export function planOf(options: TestClusterOptions): TestClusterPlan {
 function membersOf(committee: Committee, form: BroadcastForm, limits: Limits): Members {
   const all = committee.ids.map((id): MemberInfo => ({ id, name: `p${id}`, addresses: [] }));
   return {
-    ...{ name: 'test', epoch: EPOCH, shortDigest: '0000-0000-0000', committee, form, limits },
+    name: 'test',
+    epoch: EPOCH,
+    shortDigest: '0000-0000-0000',
+    committee,
+    form,
+    limits,
     ordered: limits.ordered === true,
     member: (id) => all[id] ?? { id, name: `p${id}`, addresses: [] },
     memberNamed: (name) => all.find((member) => member.name === name),

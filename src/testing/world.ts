@@ -369,7 +369,9 @@ export class VirtualWorld {
       soon: (run) => void this.#due.push(run),
     };
     return new Engine(self, this.#disks[self] ?? new Disk(), {
-      ...{ plan, clock, links: this.#transport(self) },
+      plan,
+      clock,
+      links: this.#transport(self),
       toss: (): Bit => (this.#coins.below(2) === 0 ? 0 : 1),
       lied: (lie) => void this.lies.push({ ...lie, liar: self }),
       failed: (error) => {

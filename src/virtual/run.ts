@@ -87,7 +87,9 @@ class Run {
     this.#isRecorded = observe !== undefined && replay === undefined;
     this.#judge = new Judge({ ...checkContext(scenario), tellsDrops: true });
     this.#world = new World({
-      ...{ scenario, strikes, lyingDisks },
+      scenario,
+      strikes,
+      lyingDisks,
       attacker: replay === undefined ? (options.attacker ?? strategyOf(scenario)) : undefined,
       recorded: observe !== undefined,
       observe: (event) => {
@@ -121,9 +123,14 @@ class Run {
     this.#options.observe?.(end);
     const verdicts = this.#judge.verdicts();
     return {
-      ...{ verdicts, quiescent, steps: this.#steps, decisions: this.#decisions },
+      verdicts,
+      quiescent,
+      steps: this.#steps,
+      decisions: this.#decisions,
       violated: verdicts.find(({ finding }) => finding === 'violated'),
-      ...{ events: this.#judge.events, ends: world.ends, diskCalls: first?.disk.done ?? 0 },
+      events: this.#judge.events,
+      ends: world.ends,
+      diskCalls: first?.disk.done ?? 0,
     };
   }
 

@@ -643,8 +643,12 @@ export class World implements FaultyWorld {
   #attackerContext(): Parameters<AttackerFactory>[0] {
     const packer = new FramePacker(EPOCH);
     return {
-      ...{ committee: this.committee, limits: this.scenario.limits, form: this.scenario.form },
-      ...{ faulty: this.faulty, correct: this.correct, prng: this.prng },
+      committee: this.committee,
+      limits: this.scenario.limits,
+      form: this.scenario.form,
+      faulty: this.faulty,
+      correct: this.correct,
+      prng: this.prng,
       hasher: this.#cryptography.hasher,
       healed: () => this.isHealed,
       sign: (from, instance, batch) => {

@@ -23,7 +23,10 @@ test.each([
   (inputs, coins, states, transitions) => {
     const model = new AgreementModel({ make: correct, inputs, coins });
     expect(search(model, { stopAtViolation: false })).toMatchObject({
-      ...{ states, transitions, violations: [], complete: true },
+      states,
+      transitions,
+      violations: [],
+      complete: true,
     });
   },
 );

@@ -85,7 +85,8 @@ const CONF_STEPS = spreads(3, OTHERS).filter((counts) => counts.some((count) => 
 const BEYOND = 1_000;
 const DECIDE_STEPS = ([0, 1] as const).flatMap((value) =>
   [1, COMMITTEE.quorums.support].map((count) => ({
-    ...{ value, count },
+    value,
+    count,
     step: { round: BEYOND, kind: 'decide', counts: value === 0 ? [count, 0] : [0, count] } as const,
   })),
 );

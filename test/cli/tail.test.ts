@@ -45,7 +45,11 @@ describe('the lines of an answer', () => {
 
 describe('the preview of a message', () => {
   const line = (payload: Uint8Array, text?: string) => ({
-    ...{ sender: 0, senderName: 'p0', seq: 1, cursor: 'd1', bytes: payload.length },
+    sender: 0,
+    senderName: 'p0',
+    seq: 1,
+    cursor: 'd1',
+    bytes: payload.length,
     base64: Buffer.from(payload).toString('base64'),
     ...(text === undefined ? {} : { text }),
   });

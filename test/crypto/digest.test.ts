@@ -90,14 +90,22 @@ test.each([4, 5, 6])(
     const committee = new Committee(n, faultyMax(n));
     const sign = (): Uint8Array => new Uint8Array(64).fill(1);
     const member = new Member({
-      ...{ committee, self: committee.member(2), form: 'early', limits: LIMITS_DEFAULT },
-      ...{ hasher: counted.hasher, sign },
+      committee,
+      self: committee.member(2),
+      form: 'early',
+      limits: LIMITS_DEFAULT,
+      hasher: counted.hasher,
+      sign,
     });
     const messages = [40_000, 50_000].map((length) => new Uint8Array(length).fill(n));
     const limits = { ...LIMITS_DEFAULT, payloadBytes: 50_000 };
     const lone = new Member({
-      ...{ committee, self: committee.member(2), form: 'early', limits },
-      ...{ hasher: counted.hasher, sign },
+      committee,
+      self: committee.member(2),
+      form: 'early',
+      limits,
+      hasher: counted.hasher,
+      sign,
     });
     for (const [one, overhead] of [
       // Both in one batch: a count, two lengths and a signature. Then each in its own.

@@ -65,7 +65,9 @@ describe.each([4, 5, 6])('among %i members, one that sends requests', (n) => {
   test('for missing payloads or unknown instances is throttled as well', () => {
     const { limiter, peer } = world(n);
     const pull: MemberMessage = {
-      ...{ kind: 'instance', sender: peer, instance: 1 },
+      kind: 'instance',
+      sender: peer,
+      instance: 1,
       body: { kind: 'pull', digest: DIGEST },
     };
     const ask: MemberMessage = { kind: 'history', sender: peer, instance: 9, body: { kind: 'ask' } };
@@ -185,7 +187,13 @@ test('reconnecting repeatedly gives everything eight times, and is then throttle
   } as unknown as Store;
   let [clockMs, sent] = [0, 0];
   const catchUpServer = new CatchUpServer({
-    ...{ clock: CLOCK, peer, self, store, reading: store, hasher: HASHER, links: { queuedBytes: () => 0 } },
+    clock: CLOCK,
+    peer,
+    self,
+    store,
+    reading: store,
+    hasher: HASHER,
+    links: { queuedBytes: () => 0 },
     stored: {
       beginning: () => [{ kind: 'initial', payload }],
       standsFor: () => false,
@@ -195,7 +203,9 @@ test('reconnecting repeatedly gives everything eight times, and is then throttle
       sent += encodedBytes(message);
     },
     onError: (error) => assert.fail(String(error)),
-    ...{ onBeyond: () => undefined, onOverwritten: () => undefined, onOverflow: () => undefined },
+    onBeyond: () => undefined,
+    onOverwritten: () => undefined,
+    onOverflow: () => undefined,
     queueMax: 10_000,
     limiter: {
       isFreePull: (...about) => limiter.isFreePull(...about),

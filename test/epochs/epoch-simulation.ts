@@ -77,7 +77,11 @@ export class EpochSimulation {
     const host = (self: NodeId, lies: boolean): Host =>
       new Host({
         member: {
-          ...{ committee: this.committee, self, form, limits: LIMITS, hasher },
+          committee: this.committee,
+          self,
+          form,
+          limits: LIMITS,
+          hasher,
           ...(coded ? { coding: { membersMin: 2, bytesMin: 1 } } : {}),
           // Members of earlier releases do not.
           defersEnds: (seed + self) % 3 !== 0,
@@ -279,7 +283,9 @@ function lie({ sender, base, delivered, open }: StreamClaim, hasher: PayloadHash
     return { instance: base + offset, echo: either(honest?.echo ?? some()), ready };
   });
   return {
-    ...{ sender, base, delivered: prng.chance(1, 2) ? delivered : delivered.map(noise) },
+    sender,
+    base,
+    delivered: prng.chance(1, 2) ? delivered : delivered.map(noise),
     open: told.filter(({ echo, ready }) => echo !== undefined || ready !== undefined),
   };
 }

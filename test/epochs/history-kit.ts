@@ -123,7 +123,11 @@ export class Archive {
       this.warnings.push({ event, ...fields });
     };
     return new HistoryDownload({
-      ...{ cluster: this.epochs[2], dir: this.dir, client, disk, check },
+      cluster: this.epochs[2],
+      dir: this.dir,
+      client,
+      disk,
+      check,
       logger: { debug: quiet, info: quiet, warn, error: quiet },
     });
   }
@@ -137,7 +141,8 @@ function storeOf(
 ): Store {
   const { committee, digest } = cluster;
   const store = openMemoryStore({
-    ...{ committee, self: committee.member(0) },
+    committee,
+    self: committee.member(0),
     backlog: { messages, bytes: Number.POSITIVE_INFINITY },
   });
   const hasher = new PayloadHasher(nativeSha256, digest);
@@ -151,8 +156,12 @@ function storeOf(
     const count = text === '' ? 0 : 1;
     store.append({ kind: 'keep', digest: named, payload });
     store.append({
-      ...{ kind: 'delivered', sender, instance: stream.instance, digest: named },
-      ...{ firstSeq: stream.seq, count },
+      kind: 'delivered',
+      sender,
+      instance: stream.instance,
+      digest: named,
+      firstSeq: stream.seq,
+      count,
     });
     stream.instance += 1;
     stream.seq += count;

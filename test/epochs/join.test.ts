@@ -65,7 +65,10 @@ async function play(
   const { committee, limits, epoch } = cluster;
   const [host = '', port] = (cluster.memberNamed(identity.name)?.addresses[0] ?? '').split(':');
   const links: Links = await Links.open({
-    ...{ cluster, identity, times: LINK_TIMES, listen: { host, port: Number(port) } },
+    cluster,
+    identity,
+    times: LINK_TIMES,
+    listen: { host, port: Number(port) },
     claim: () => ({ logId: new Uint8Array(16), position: 0 }),
     admit: () => 'ok',
     onUp: nothing,
@@ -89,12 +92,16 @@ async function play(
 const count =
   (messages: number) =>
   (sender: NodeId): MemberMessage => ({
-    ...{ kind: 'history', sender, instance: 1 },
+    kind: 'history',
+    sender,
+    instance: 1,
     body: { kind: 'count', messages },
   });
 
 const dropped = (sender: NodeId): MemberMessage => ({
-  ...{ kind: 'history', sender, instance: 7 },
+  kind: 'history',
+  sender,
+  instance: 7,
   body: { kind: 'horizon' },
 });
 
@@ -103,7 +110,10 @@ test('a joining member reports over HTTP that it is alive, not ready, and which 
   await play(next, stage.key('p0'), count(4));
   await until(() => node.status().reasons[0]?.endsWith('1 (p0) answered') === true);
   const http = await startHttp({
-    ...{ node, listen: '127.0.0.1:0', logger: SILENT, metrics: createMetrics(node) },
+    node,
+    listen: '127.0.0.1:0',
+    logger: SILENT,
+    metrics: createMetrics(node),
   });
   afterwards(() => http.close());
   const get = (path: string, init?: RequestInit) => fetch(`http://${http.address}${path}`, init);

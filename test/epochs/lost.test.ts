@@ -230,11 +230,16 @@ test('messages of a given-up member after its END, sent to some members only, bl
   await p3.close();
   const [host = '', port] = (addressesOf(stage, 'p3')[0] ?? '').split(':');
   const links = await Links.open({
-    ...{ cluster: stage.before, identity: stage.key('p3'), times: LINK_TIMES },
+    cluster: stage.before,
+    identity: stage.key('p3'),
+    times: LINK_TIMES,
     listen: { host, port: Number(port) },
     claim: () => ({ logId, position: 1_000_000 }),
     admit: () => 'ok',
-    ...{ onUp: nothing, onDown: nothing, receiver: { frame: nothing }, onRefused: nothing },
+    onUp: nothing,
+    onDown: nothing,
+    receiver: { frame: nothing },
+    onRefused: nothing,
     limits: { frameBytesMax: frameBytesMax(stage.before.limits) },
   });
   await until(() => links.peers().filter(({ connected }) => connected).length === 2);

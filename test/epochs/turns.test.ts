@@ -65,7 +65,9 @@ class Trip {
   #view(at: NodeId): TransitionView {
     const { disk, member } = this.world.host(at);
     return {
-      ...{ id: at, member, peers: () => [] },
+      id: at,
+      member,
+      peers: () => [],
       store: {
         entry: (sender, instance) => {
           const found = disk.entry(sender, instance);
@@ -184,7 +186,9 @@ describe('a member that has ended for a second definition', () => {
   const [before, first, second] = definitions(4, 1);
   if (first === undefined || second === undefined) throw new Error('there are two');
   const record = (cluster: ClusterDefinition) => ({
-    ...{ cluster, dir: '', since: '' },
+    cluster,
+    dir: '',
+    since: '',
     identity: { logId: new Uint8Array(16), mark: 1 },
   });
   const transitions = (): readonly [EpochTransition, EpochTransition] => [

@@ -7,7 +7,11 @@ import { ROOT } from './rules/tree.ts';
 test('quorumcast/testing runs without Node: it needs the language and events', async () => {
   const { outputFiles } = buildSync({
     entryPoints: [join(ROOT, 'dist/testing/index.js')],
-    ...{ bundle: true, write: false, format: 'iife', globalName: 'testing', platform: 'neutral' },
+    bundle: true,
+    write: false,
+    format: 'iife',
+    globalName: 'testing',
+    platform: 'neutral',
   });
   const code = `${outputFiles[0]?.text}
     (async () => {

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { brandFindings, brandsOf, languageFindings } from './rules/language.ts';
 import { layerFindings } from './rules/layers.ts';
-import { FUNCTION_LINES_MAX, lengthFindings } from './rules/lengths.ts';
 import { anchors, linkFindings, sections, wordFindings } from './rules/prose.ts';
 import { type Finding, parse } from './rules/source.ts';
 
@@ -185,43 +184,6 @@ describe('brands', () => {
     expect(brandFindings(parse('src/crypto/a.ts', 'x as Digest'), brands)).toEqual([]);
     expect(brandFindings(parse('src/crypto/a.ts', 'x as NodeId'), brands)).toHaveLength(1);
     expect(brandFindings(parse('src/stream/a.ts', 'x as NodeIdentity'), brands)).toEqual([]);
-  });
-});
-
-describe('lengths', () => {
-  const body = (lines: number): string => '  work();\n'.repeat(lines);
-  const long = body(FUNCTION_LINES_MAX - 1);
-
-  test.each([
-    ['a function', `function f(): void {\n${long}}`],
-    ['an arrow', `const f = (a: number): Map<string, { b: number }> => {\n${long}};`],
-    ['an async arrow', `const f = async () => {\n${long}};`],
-    ['a method', `class A {\n  f(x: () => void): { a: number } {\n${long}  }\n}`],
-    ['a method with a type of parts', `class A {\n  f(): { a: 1 } | undefined {\n${long}  }\n}`],
-    ['a constructor', `class A {\n  constructor(a: number) {\n${long}  }\n}`],
-    ['a getter', `class A {\n  get a(): readonly number[] {\n${long}  }\n}`],
-    ['a guard', `function f(x: unknown): asserts x is { a: 1 } {\n${long}}`],
-    ['a test', `test('x', async () => {\n${long}});`],
-    ['long parameters', `function f(\n${'  a: 1,\n'.repeat(FUNCTION_LINES_MAX - 2)}) {\n}`],
-  ])('refuses %s over the limit and accepts it at the limit', (_, text) => {
-    expect(lengthFindings(parse('a.ts', text))).toHaveLength(1);
-    const shorter = text.replace(/ {2}(?:work\(\);|a: 1,)\n/, '');
-    expect(lengthFindings(parse('a.ts', shorter))).toEqual([]);
-  });
-
-  test.each([
-    ['a class', `class A {\n${'  x = 1;\n'.repeat(100)}}`],
-    ['an object', `const a = f({\n${'  x: 1,\n'.repeat(100)}});`],
-    ['a block', `if (x) {\n${body(100)}}\nfor (const a of b) {\n${body(100)}}`],
-    ['a chapter of tests', `describe('x', () => {\n${body(100)}});`],
-    ['a chapter for each', `describe.each([1, 2])('x %s', (n) => {\n${body(100)}});`],
-  ])('does not count %s as a function', (_, text) => {
-    expect(lengthFindings(parse('a.ts', text))).toEqual([]);
-  });
-
-  test('is not confused by braces in literals', () => {
-    const text = `function f() {\n  g('}', /\\}/, \`}\${'{'}\`);\n${long}}`;
-    expect(lengthFindings(parse('a.ts', text))).toHaveLength(1);
   });
 });
 

@@ -39,7 +39,8 @@ describe('a list of messages', () => {
     const reply = await list(port, messages, '?wait=delivered');
     expect(reply.status).toBe(200);
     expect(v.parse(SCHEMAS.Broadcasts, reply.json())).toMatchObject({
-      ...{ senderName: 'p0', delivered: true },
+      senderName: 'p0',
+      delivered: true,
       messages: [
         { seq: 1, duplicate: false },
         { seq: 2, duplicate: false },

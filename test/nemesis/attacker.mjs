@@ -48,8 +48,14 @@ async function flood(port, order, over, report) {
   const brief = BRIEF.includes(order.attack);
   while (!over()) {
     const socket = await enter(port, identity, {
-      ...{ kind: 'hello', versionMin: WIRE_VERSION, versionMax: WIRE_VERSION, clusterDigest: cluster.digest },
-      ...{ epoch: cluster.epoch, member: self, logId: new Uint8Array(16).fill(7), position: 1 },
+      kind: 'hello',
+      versionMin: WIRE_VERSION,
+      versionMax: WIRE_VERSION,
+      clusterDigest: cluster.digest,
+      epoch: cluster.epoch,
+      member: self,
+      logId: new Uint8Array(16).fill(7),
+      position: 1,
     });
     if (socket === undefined) {
       await pause(RETRY_MS);
@@ -84,8 +90,12 @@ async function flood(port, order, over, report) {
  */
 async function enter(port, identity, hello) {
   const socket = connect({
-    ...{ host: '127.0.0.1', port, ...identity.tlsCredentials() },
-    ...{ rejectUnauthorized: false, ALPNProtocols: ['quorumcast/1'], minVersion: 'TLSv1.3' },
+    host: '127.0.0.1',
+    port,
+    ...identity.tlsCredentials(),
+    rejectUnauthorized: false,
+    ALPNProtocols: ['quorumcast/1'],
+    minVersion: 'TLSv1.3',
   });
   socket.on('error', () => undefined);
   const timer = setTimeout(() => socket.destroy(), ENTER_MS);

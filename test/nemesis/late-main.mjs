@@ -156,17 +156,20 @@ async function late(name, dir) {
       .reduce((sum, times) => sum + times, 0);
     const share = during.perSecond / calm.perSecond;
     return {
-      ...{ event: 'late', case: name, seconds, calmPerSecond: Math.round(calm.perSecond) },
-      ...{ perSecond: Math.round(during.perSecond), share, growthBytes: during.growthBytes },
-      ...{
-        named,
-        missed,
-        catchUpMs: Math.round(ms),
-        catchUpPerSecond: Math.round((missed * 1_000) / ms),
-        receivedBytes,
-        behind,
-        limited,
-      },
+      event: 'late',
+      case: name,
+      seconds,
+      calmPerSecond: Math.round(calm.perSecond),
+      perSecond: Math.round(during.perSecond),
+      share,
+      growthBytes: during.growthBytes,
+      named,
+      missed,
+      catchUpMs: Math.round(ms),
+      catchUpPerSecond: Math.round((missed * 1_000) / ms),
+      receivedBytes,
+      behind,
+      limited,
       holds: share >= SHARE_MIN && named,
     };
   } finally {

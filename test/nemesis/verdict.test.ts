@@ -18,12 +18,21 @@ const HEADER: NodeHeader = {
 };
 
 const said = (node: number, digest = A, statement = 'echo') => ({
-  ...{ e: 'say', t: 1, node, statement, sender: 0 },
+  e: 'say',
+  t: 1,
+  node,
+  statement,
+  sender: 0,
   instance: 1,
   digest,
 });
 const delivered = (node: number, digest = A, instance = 1) => ({
-  ...{ e: 'deliver', t: 2, node, sender: 0, instance, digest },
+  e: 'deliver',
+  t: 2,
+  node,
+  sender: 0,
+  instance,
+  digest,
   firstSeq: instance,
   count: 1,
 });
@@ -99,7 +108,7 @@ describe('what members recorded', () => {
 
 describe('statements that members received', () => {
   const told = (peer: number, digest: string, kind = 'echo') =>
-    ({ ...{ e: 'recv', t: 1, node: 1, peer, id: 'x' }, kind, sender: 0, instance: 1, digest }) as never;
+    ({ e: 'recv', t: 1, node: 1, peer, id: 'x', kind, sender: 0, instance: 1, digest }) as never;
 
   test('may repeat, but not contradict each other', () => {
     const witness = new Witness([0, 1, 2]);
@@ -122,7 +131,8 @@ describe('statements that members received', () => {
 
 describe('delivered logs', () => {
   const member = (id: number, accepted: [number, string][] = []) => ({
-    ...{ id, name: `p${id}` },
+    id,
+    name: `p${id}`,
     accepted: new Map(accepted),
   });
 

@@ -32,8 +32,16 @@ test.each([
       if (effect.kind === 'send' && effect.message.kind === 'history')
         member.handle(effect.to, { ...effect.message, body: { kind: 'count', messages: 3 } });
   const peers = [sender, ...others].map((id) => ({
-    ...{ member: cluster.member(id), connected: isConnected || id === sender, sinceMs: 0, address: '' },
-    ...{ lastFailure: undefined, rttMs: 1, reconnects: 0, queuedBytes: 0, sentBytes: 0, receivedBytes: 0 },
+    member: cluster.member(id),
+    connected: isConnected || id === sender,
+    sinceMs: 0,
+    address: '',
+    lastFailure: undefined,
+    rttMs: 1,
+    reconnects: 0,
+    queuedBytes: 0,
+    sentBytes: 0,
+    receivedBytes: 0,
   }));
   const log = openMemoryStore({ self, committee, backlog: { messages: 10, bytes: 1_000 } });
   const node = { cluster, self, member, log, lastSeq: 0, nowMs: 0, violations: new LimitViolations() };

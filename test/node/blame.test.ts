@@ -49,7 +49,12 @@ class Scene {
     this.nodes = [...this.members].map(([self, member]) => {
       const log = openMemoryStore({ self, committee, backlog: { messages: 10, bytes: 1_000 } });
       return {
-        ...{ cluster: this.cluster, self, member, log, lastSeq: 0, nowMs: 0 },
+        cluster: this.cluster,
+        self,
+        member,
+        log,
+        lastSeq: 0,
+        nowMs: 0,
         links: { peers: () => [] },
         violations: new LimitViolations(),
       };

@@ -41,7 +41,13 @@ async function answered(
   } as unknown as Store;
   const sent: MemberMessage[] = [];
   const catchUpServer = new CatchUpServer({
-    ...{ clock: CLOCK, peer, self, store, reading: store, hasher: HASHER, links: { queuedBytes: () => 0 } },
+    clock: CLOCK,
+    peer,
+    self,
+    store,
+    reading: store,
+    hasher: HASHER,
+    links: { queuedBytes: () => 0 },
     stored: {
       beginning: (_, __, payload) => [{ kind: 'initial', payload }],
       standsFor: () => false,
@@ -49,10 +55,15 @@ async function answered(
     },
     send: (_, message) => sent.push(message),
     onError: (error) => assert.fail(String(error)),
-    ...{ onBeyond: () => undefined, onOverwritten: () => undefined, onOverflow: () => undefined },
+    onBeyond: () => undefined,
+    onOverwritten: () => undefined,
+    onOverflow: () => undefined,
     queueMax: 1_000,
     limiter: {
-      ...{ isFreePull: () => true, isFreeRange: () => true, isNew: () => true, isOver: () => false },
+      isFreePull: () => true,
+      isFreeRange: () => true,
+      isNew: () => true,
+      isOver: () => false,
       told: () => undefined,
     },
   });
@@ -91,7 +102,11 @@ test.each<readonly [string, (digests: readonly Digest[]) => readonly Question[]]
     'single payloads',
     (digests) =>
       digests.map((digest, i) => ({
-        ...{ kind: 'recall-payload', to: PEER, sender: SELF, instance: i + 1, digest },
+        kind: 'recall-payload',
+        to: PEER,
+        sender: SELF,
+        instance: i + 1,
+        digest,
       })),
   ],
 ])('many payloads are read at a time for %s, and sent in order', async (_, questions) => {

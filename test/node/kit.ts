@@ -156,7 +156,9 @@ export async function stranger(
     listen: { host: '127.0.0.1', port: 0 },
     claim: () => ({ logId, position: 1_000_000 }),
     admit: () => 'ok',
-    ...{ onUp: nothing, onDown: nothing, receiver: { frame: nothing } },
+    onUp: nothing,
+    onDown: nothing,
+    receiver: { frame: nothing },
     addressOverrides: new Map([[to.name, [to.address]]]),
     limits: { frameBytesMax: frameBytesMax(stage.cluster.limits) },
   });

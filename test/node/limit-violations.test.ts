@@ -10,7 +10,10 @@ test('a member that floods others with short messages is reported by all of them
   node.addEventListener('warning', ({ detail }) => warnings.push(`${detail.code}: ${detail.message}`));
   const say = await stranger(stage, 0, node);
   const one = encodeFrame(stage.cluster.epoch, {
-    ...{ kind: 'history', sender: node.id, instance: 1, body: { kind: 'horizon' } },
+    kind: 'history',
+    sender: node.id,
+    instance: 1,
+    body: { kind: 'horizon' },
   });
   const many = new Uint8Array(Buffer.alloc(2_000 * one.length, one));
   const viewOf = (name: string) => node.peers().find((peer) => peer.name === name);

@@ -6,7 +6,9 @@ import { openOrderLog } from '../../src/node/storage/index.ts';
 import { errorOf, temporaryFolder } from './kit.ts';
 
 const stateAt = (ordered: number): OrderState => ({
-  ...{ epoch: 1, over: false, ordered },
+  epoch: 1,
+  over: false,
+  ordered,
   checkpoint: { round: 3, cut: [1, 2, 3, 4], resting: [], marks: [] },
 });
 

@@ -28,8 +28,12 @@ test('doctor warns of a slow link, and says what to look at', () => {
   expect(finding.hint).toContain('bandwidth');
   expect(peerFinding({ ...view, ...rest, rttMs: 3, queuedBytes: 0 }).level).toBe('ok');
   const storming = peerFinding({
-    ...{ ...view, ...rest, rttMs: 3, queuedBytes: 0 },
-    ...{ limited: 17, exceeded: ['pings'] },
+    ...view,
+    ...rest,
+    rttMs: 3,
+    queuedBytes: 0,
+    limited: 17,
+    exceeded: ['pings'],
   });
   expect(storming).toMatchObject({ level: 'warn', subject: 'p2' });
   expect(storming.message).toContain('it sends pings without end: 17 times over a limit');

@@ -54,7 +54,11 @@ class SlowDisk {
 async function start() {
   const slow = new SlowDisk();
   const store = await FileStore.open({
-    ...{ dir: temporaryFolder(), cluster: CLUSTER, committee, self, disk: slow.disk },
+    dir: temporaryFolder(),
+    cluster: CLUSTER,
+    committee,
+    self,
+    disk: slow.disk,
   });
   const about = { committee, self, form: 'early', limits: LIMITS_DEFAULT, hasher: HASHER } as const;
   const memory = store.restored();
@@ -65,15 +69,13 @@ async function start() {
   const ignore = (): undefined => undefined;
   const driver = new Driver(
     {
-      ...{
-        self,
-        own: new OwnStream(self, memory),
-        member,
-        store,
-        clock: CLOCK,
-        peerLogs: new PeerLogs(store, CLOCK),
-        hasher: HASHER,
-      },
+      self,
+      own: new OwnStream(self, memory),
+      member,
+      store,
+      clock: CLOCK,
+      peerLogs: new PeerLogs(store, CLOCK),
+      hasher: HASHER,
       bounds: { committee, limits: LIMITS_DEFAULT, epoch: EPOCH },
       stored: storedOf(about),
       keyRecords: () => [],
@@ -82,13 +84,21 @@ async function start() {
           if (to === peer) sent.push(...messagesIn(frames).map(nameOf));
           return true;
         },
-        ...{ queuedBytes: () => 0, isReceiving: () => false, drop: ignore, pause: ignore },
+        queuedBytes: () => 0,
+        isReceiving: () => false,
+        drop: ignore,
+        pause: ignore,
       },
       observer: {
         accepted: (firstSeq) => accepted.push(firstSeq),
         fatal: (error) => failures.push(error),
-        ...{ delivered: ignore, skipped: ignore, fault: ignore, exceeded: ignore, beyond: ignore },
-        ...{ overwritten: ignore, denied: ignore },
+        delivered: ignore,
+        skipped: ignore,
+        fault: ignore,
+        exceeded: ignore,
+        beyond: ignore,
+        overwritten: ignore,
+        denied: ignore,
       },
     },
     [],

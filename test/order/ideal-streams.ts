@@ -317,7 +317,10 @@ class World {
       return { delivered, heard: delivered };
     }
     return plan({
-      ...{ committee: this.#committee, prng: this.#prng, self: member.id, mark },
+      committee: this.#committee,
+      prng: this.#prng,
+      self: member.id,
+      mark,
       liars: new Set(this.#members.filter(({ lies }) => lies).map(({ id }) => id)),
       leader: (round) => member.order.leader(round),
       marksOf: (round) =>

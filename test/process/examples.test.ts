@@ -101,7 +101,8 @@ test('web-service: a message posted to one member can be read at another', async
   const closed = new Promise((resolve) => service.once('close', resolve));
   await until('umbrella', () => shown.includes('umbrella'));
   await fetch(`http://127.0.0.1:${port + 4}/`, {
-    ...{ method: 'POST', redirect: 'manual' },
+    method: 'POST',
+    redirect: 'manual',
     body: new URLSearchParams({ text: 'hello <b>you</b>' }),
   });
   const events = await fetch(`http://127.0.0.1:${port + 6}/order`);

@@ -52,12 +52,19 @@ describe('the linearizability checker', () => {
     from: number,
     to: number,
   ): Extract<Operation, { kind: 'take' }> => ({
-    ...{ kind: 'take', member: 'p0', id, ticket },
-    ...{ invokedNs: BigInt(from), respondedNs: BigInt(to) },
+    kind: 'take',
+    member: 'p0',
+    id,
+    ticket,
+    invokedNs: BigInt(from),
+    respondedNs: BigInt(to),
   });
   const count = (tickets: number, from: number, to: number): Operation => ({
-    ...{ kind: 'count', member: 'p1', tickets },
-    ...{ invokedNs: BigInt(from), respondedNs: BigInt(to) },
+    kind: 'count',
+    member: 'p1',
+    tickets,
+    invokedNs: BigInt(from),
+    respondedNs: BigInt(to),
   });
   const whole = [take('a', 1, 0, 5), take('b', 2, 1, 9), count(1, 2, 6), count(2, 7, 8), count(2, 8, 12)];
   const unheard: Operation = { ...take('c', 3, 10, 11), respondedNs: undefined, ticket: undefined };

@@ -41,7 +41,13 @@ const scenarios = fc
     // Low and high ids lie alike: who dials and who accepts depends on them.
     const faulty = Array.from({ length: f }, (_, i) => (first + i) % n);
     return scenario({
-      ...{ ...rest, n, f, faulty, chaos: TROUBLE, broadcasts: 8, messageBytes: 60 },
+      ...rest,
+      n,
+      f,
+      faulty,
+      chaos: TROUBLE,
+      broadcasts: 8,
+      messageBytes: 60,
       limits: { ...LIMITS_DEFAULT, ...limits },
     });
   });

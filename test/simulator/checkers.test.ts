@@ -47,7 +47,12 @@ const order = (
   part: readonly [number, number, number],
   checkpoint?: string,
 ): TraceEvent => ({
-  ...{ e: 'order', t: 0, node, after, round, parts: [part] },
+  e: 'order',
+  t: 0,
+  node,
+  after,
+  round,
+  parts: [part],
   ...(checkpoint === undefined ? {} : { checkpoint }),
 });
 const end = (quiescent: boolean): TraceEvent => ({ e: 'end', t: 9, quiescent });

@@ -284,8 +284,10 @@ describe('an END with claims', () => {
       encodeEnd(
         successor,
         Object.entries(bases).map(([sender, base]) => ({
-          ...{ sender: Number(sender), base },
-          ...{ delivered: [], open: [] },
+          sender: Number(sender),
+          base,
+          delivered: [],
+          open: [],
         })),
       );
     const cutsBy = (...ends: readonly Uint8Array[]): (number | undefined)[] => {

@@ -73,7 +73,12 @@ const alike = (): Uint8Array => Uint8Array.of(7);
 
 const subsetSubject = (code: SubsetCode): TrialSubject<Uint8Array, Message, readonly Proposal[]> => ({
   name: 'subset',
-  ...{ encode, decode, arbitrary, remember, contradicts, inputOf: drawn },
+  encode,
+  decode,
+  arbitrary,
+  remember,
+  contradicts,
+  inputOf: drawn,
   ...driven(({ committee, self }) => new code.CommonSubset(optionsOf(committee, self, 1, code))),
   properties: {
     agreement: agreement((set) => set.map(({ proposer, payload }) => `${proposer}:${toHex(payload)}`).join()),

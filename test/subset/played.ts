@@ -96,7 +96,9 @@ export function inputs(code: SubsetCode): string | undefined {
     restore: () => NOTHING,
   };
   const machine = new code.CommonSubset<string, string>({
-    ...{ committee: FOUR, self: FOUR.member(0), kept: () => undefined },
+    committee: FOUR,
+    self: FOUR.member(0),
+    kept: () => undefined,
     broadcastOf: () => ({
       ...none,
       propose: () => NOTHING,
@@ -127,7 +129,8 @@ export function coinNames(code: SubsetCode): string | undefined {
   const names: string[] = [];
   const { coin } = options;
   const watched = {
-    ...{ common: true, shareBytesMax: coin.shareBytesMax },
+    common: true,
+    shareBytesMax: coin.shareBytesMax,
     toss: (id: Parameters<typeof coin.toss>[0]) => {
       names.push(`${toHex(id.cluster)} ${id.epoch} ${toHex(id.instance)} ${id.round}`);
       return coin.toss(id);

@@ -45,7 +45,12 @@ export function optionsOf(
 
 /** What they are made of. */
 export const brachaOptions = (committee: Committee, self: NodeId, seed: number): BrachaSubsetOptions => ({
-  ...{ committee, self, digestOf, scope: SCOPE, form: 'early', payloadBytesMax: PAYLOAD_BYTES_MAX },
+  committee,
+  self,
+  digestOf,
+  scope: SCOPE,
+  form: 'early',
+  payloadBytesMax: PAYLOAD_BYTES_MAX,
   valid: (payload) => payload[0] !== REFUSED,
   coin: new PredictableCoin({ committee, self, seed }),
 });

@@ -81,7 +81,14 @@ function subjectOf<Output>(
 ): TrialSubject<Uint8Array, Message, Output> {
   const machines = new WeakMap<object, Machine<Output>>();
   return {
-    ...{ name, encode, decode, arbitrary, remember, contradicts, properties, inputOf },
+    name,
+    encode,
+    decode,
+    arbitrary,
+    remember,
+    contradicts,
+    properties,
+    inputOf,
     create: ({ committee, self }: TrialMember) => {
       const machine = make(committee, self, 1);
       machines.set(machine, machine);

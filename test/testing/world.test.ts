@@ -27,7 +27,12 @@ test('a peer that asks too much is throttled as by a real node, until time has p
   world.engine(one).listener = {
     exceeded: (peer, limit) => exceeded.push(`p${peer} ${limit}`),
     keyRecords: () => [],
-    ...{ accepted() {}, delivered() {}, ordered() {}, decided() {}, fault() {}, warned() {} },
+    accepted() {},
+    delivered() {},
+    ordered() {},
+    decided() {},
+    fault() {},
+    warned() {},
   };
   const packer = new FramePacker(EPOCH);
   for (let i = 0; i < 1_000; i += 1) packer.add({ kind: 'status', bases: [1, 1, 1, 1], resync: false });

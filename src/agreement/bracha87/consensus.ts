@@ -174,7 +174,9 @@ export class Bracha87<Body> implements Protocol<Bit, Bracha87Message<Body>, Deci
   inspect(): Bracha87View {
     const begun = this.#phase > 0;
     return {
-      ...{ phase: this.#phase, step: this.#step, decision: this.#decision },
+      phase: this.#phase,
+      step: this.#step,
+      decision: this.#decision,
       value: begun ? this.#value : undefined,
       exhausted: this.#parked && this.#decision === undefined,
       ended: this.#ended,

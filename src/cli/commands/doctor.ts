@@ -178,7 +178,11 @@ class Report {
     this.#terminal.emit(
       {
         event: 'verdict',
-        ...{ works, waits, complete: this.#complete, warnings, failures },
+        works,
+        waits,
+        complete: this.#complete,
+        warnings,
+        failures,
         ...(this.#members === undefined ? { up: null, needed: null, margin: null } : { up, needed, margin }),
       },
       ` ${words}: ${count(failures, 'failure')}, ${count(warnings, 'warning')}${members}`,

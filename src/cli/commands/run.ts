@@ -256,7 +256,11 @@ function announce(
     address: node.address,
     http: http === undefined ? null : `http://${http.address}`,
     pid: process.pid,
-    ...{ epoch, digest, n, f, quorum },
+    epoch,
+    digest,
+    n,
+    f,
+    quorum,
   };
   tellParent(news);
   if (cli.terminal.json) cli.terminal.emit(news, '');
@@ -269,7 +273,10 @@ function logListening({ node, http, logger }: RunningMember): void {
   logger.info('node.listening', {
     address: node.address,
     http: http?.address ?? 'off',
-    ...{ digest, n, f, quorum },
+    digest,
+    n,
+    f,
+    quorum,
   });
 }
 

@@ -58,7 +58,9 @@ class MemberProcess {
     node.addEventListener('evidence', ({ detail: { name: peer, code, about, proofs } }) =>
       reply<MemberReply>({
         kind: 'evidence',
-        ...{ peer, code, about: about && `${name(about.sender)}:${about.instance}` },
+        peer,
+        code,
+        about: about && `${name(about.sender)}:${about.instance}`,
         proven: proofs.length > 0,
       }),
     );

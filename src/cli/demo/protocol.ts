@@ -64,8 +64,10 @@ export function reportFailure(error: unknown): void {
   const known = error instanceof QuorumcastError ? error : undefined;
   const message = error instanceof Error ? error.message : String(error);
   reply<CommonReply>({
-    ...{ kind: 'failed', code: known?.code ?? 'ERR_INTERNAL' },
-    ...{ message, hint: known?.hint ?? '' },
+    kind: 'failed',
+    code: known?.code ?? 'ERR_INTERNAL',
+    message,
+    hint: known?.hint ?? '',
   });
 }
 

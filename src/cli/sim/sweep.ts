@@ -53,8 +53,11 @@ export async function sweep(options: SweepOptions): Promise<SweepState> {
   const { recordEvery = RECORDED_EVERY } = options;
   const state: SweepState = { runs: 0, steps: 0, failed: 0, failures: [], rare: noCounts() };
   await spread<WorkerData, BatchResult>({
-    ...{ script: 'cli/sim/worker.js', data: { url, campaign, fixed, nodes, ordered, recordEvery } },
-    ...{ seeds, jobs, signal },
+    script: 'cli/sim/worker.js',
+    data: { url, campaign, fixed, nodes, ordered, recordEvery },
+    seeds,
+    jobs,
+    signal,
     onResult: (result) => {
       add(state, result);
       options.onProgress?.(state);

@@ -70,7 +70,9 @@ export async function tryMany({ terminal, cwd }: Cli, options: TrialCommandOptio
     await spread<TrialWorkerData, TrialBatch>({
       script: 'cli/sim/trial-worker.js',
       data: { protocol: pathFrom(cwd, options.protocol), trial: fixed },
-      ...{ seeds, signal, jobs: options.jobs },
+      seeds,
+      signal,
+      jobs: options.jobs,
       onResult: (batch) => {
         runs += batch.runs;
         steps += batch.steps;
@@ -91,8 +93,16 @@ export async function tryMany({ terminal, cwd }: Cli, options: TrialCommandOptio
   const head = `${signal.aborted ? 'interrupted after ' : ''}${runs} runs of ${subject.name} in ${formatDuration(elapsedMs)}, ${rate} a second: `;
   terminal.emit(
     {
-      ...{ event: 'sweep', protocol: subject.name, runs, steps, failed: failures.length, elapsedMs },
-      ...{ interrupted: signal.aborted, failures: failures.slice(0, 100), replay, ...shown },
+      event: 'sweep',
+      protocol: subject.name,
+      runs,
+      steps,
+      failed: failures.length,
+      elapsedMs,
+      interrupted: signal.aborted,
+      failures: failures.slice(0, 100),
+      replay,
+      ...shown,
     },
     [
       `${head}${failures.length === 0 ? `nothing violated of ${promises(subject)}` : `${failures.length} failed`}`,

@@ -439,7 +439,11 @@ export class Orderer {
     }
     const sinceMs = this.#pendingSince === undefined ? 0 : (this.#ticks - this.#pendingSince) * 50;
     return {
-      ...{ round, decided: decided.round, ordered: log.length, waiting, reasons },
+      round,
+      decided: decided.round,
+      ordered: log.length,
+      waiting,
+      reasons,
       waitingMs: waiting === 0 ? 0 : sinceMs,
       first: log.begun ? log.first : undefined,
     };

@@ -210,7 +210,11 @@ export class Agreements {
     if (entry === undefined && decision === undefined) return undefined;
     const { topic, form } = subject;
     return {
-      ...{ topic, form, decision, proposal: entry?.proposal, state: entry?.inspect() },
+      topic,
+      form,
+      decision,
+      proposal: entry?.proposal,
+      state: entry?.inspect(),
       quietTicks: entry === undefined ? 0 : this.#tick - Math.max(0, entry.movedTick),
     };
   }

@@ -229,7 +229,10 @@ function proposalOptions(options: FormOptions, form: AgreementForm, topic: strin
     name,
   );
   return {
-    ...{ committee, self, form: 'early', payloadBytesMax: VALUE_BYTES_MAX },
+    committee,
+    self,
+    form: 'early',
+    payloadBytesMax: VALUE_BYTES_MAX,
     valid: (value) => value.length > 0 && validValue?.(topic, value) !== false,
     digestOf: (proposer, payload) => {
       const digest = asDigest(sha256(head, Uint8Array.of(proposer >> 8, proposer & 0xff), payload));

@@ -50,7 +50,9 @@ export class BootstrapSession {
     const bootstrap = new BootstrapSession(options);
     const { cluster, identity, listen, logId, times, addressOverrides } = options;
     bootstrap.#links = await Links.open({
-      ...{ cluster, identity, listen },
+      cluster,
+      identity,
+      listen,
       claim: () => ({ logId, position: 0 }),
       admit: () => 'ok',
       onUp: (peer, wireVersion) => {

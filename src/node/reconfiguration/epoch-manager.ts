@@ -526,7 +526,10 @@ export class EpochManager {
     const { internals } = this.#options;
     const self = cluster.memberNamed(identity.name)?.id ?? cluster.committee.member(0);
     return BootstrapSession.open({
-      ...{ cluster, identity, logId, onNews },
+      cluster,
+      identity,
+      logId,
+      onNews,
       listen: listenAddress(this.#listen(cluster, identity.name), cluster, self),
       times: internals.linkTimes,
       addressOverrides: internals.addressOverrides,
@@ -625,7 +628,8 @@ export class PastEvidence {
   /** Reads the proofs of an epoch that ended before this start. */
   read(cluster: ClusterDefinition, dir: string, by: string, logger: Logger | undefined): void {
     const book = new EvidenceBook({
-      ...{ cluster, by },
+      cluster,
+      by,
       hasher: new PayloadHasher(nativeSha256, cluster.digest),
       folder: new ProofFolder(dir),
       onTrouble: (message, cause) => logger?.warn('evidence.trouble', { message, cause }),

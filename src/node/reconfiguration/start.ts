@@ -223,7 +223,11 @@ function downloadHistory(
   joining: JoiningNode,
 ): Promise<readonly ClosedEpoch[]> {
   const download = new HistoryDownload({
-    ...{ cluster, dir, client: bootstrap.history, logger: loggerOf(options), disk: internals.disk },
+    cluster,
+    dir,
+    client: bootstrap.history,
+    logger: loggerOf(options),
+    disk: internals.disk,
     lossy: options.history === 'available',
     check: () => {
       refuseAborted(options.signal);

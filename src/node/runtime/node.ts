@@ -157,7 +157,11 @@ async function assemble(parts: StartParts): Promise<RunningNode> {
   const name = asDigest(digest);
   assert(name !== undefined, 'the digest of a cluster has 32 bytes');
   const agreements = new Agreements({
-    ...{ committee, self, sha256: nativeSha256, cluster: name, epoch: cluster.epoch },
+    committee,
+    self,
+    sha256: nativeSha256,
+    cluster: name,
+    epoch: cluster.epoch,
     toss: internals.toss ?? coinToss,
     validValue: values.accepts,
     ...(parts.coin === undefined ? {} : { coin: parts.coin }),
@@ -175,7 +179,8 @@ async function assemble(parts: StartParts): Promise<RunningNode> {
     stored: storedOf(about),
     started: participant.restore(memory),
     store,
-    ...{ reading, ordering },
+    reading,
+    ordering,
     crossEpoch: internals.crossEpoch,
     peerLogs: new PeerLogs(store, CLOCK),
     limits: parts.limits,
@@ -208,7 +213,13 @@ async function orderingOf(
   if (crossEpoch?.consumers === undefined) opened.push(ordered.log);
   if (crossEpoch !== undefined) crossEpoch.ordered = ordered;
   const orderer = await Orderer.open({
-    ...{ cluster, self, member, memory, store, log: ordered.log, sha256: nativeSha256 },
+    cluster,
+    self,
+    member,
+    memory,
+    store,
+    log: ordered.log,
+    sha256: nativeSha256,
     onCut: internals.onCut,
   });
   return { orderer, ordered };

@@ -148,7 +148,9 @@ export class RunningNode implements QuorumcastNode {
     this.#consumers =
       crossEpoch?.consumers ??
       new Consumers({
-        ...{ log: reading, cluster, platform: PLATFORM },
+        log: reading,
+        cluster,
+        platform: PLATFORM,
         backlogMessages: parts.dataDir === undefined ? limits.backlogMessages : undefined,
         onSlow: (slow) => this.#reporter.slow(slow),
       });
@@ -182,11 +184,13 @@ export class RunningNode implements QuorumcastNode {
       limits: cluster.limits,
       pendingBytesMax: limits.pendingBytes,
       accepts: validator.accepts,
-      ...{ log: reading, platform: PLATFORM },
+      log: reading,
+      platform: PLATFORM,
       consumers: this.#consumers,
       ordered: this.#ordered,
       pending: () => member.pending,
-      ...{ submit: (one) => this.driver.submit(one), submitMany: (all) => this.driver.submitMany(all) },
+      submit: (one) => this.driver.submit(one),
+      submitMany: (all) => this.driver.submitMany(all),
     });
     this.#agreementClient = agreementClient;
     this.agree = agreementClient.agree;
@@ -238,7 +242,14 @@ export class RunningNode implements QuorumcastNode {
     };
     return new Driver(
       {
-        ...{ clock: CLOCK, self, own, hasher, store, reading, peerLogs, stored },
+        clock: CLOCK,
+        self,
+        own,
+        hasher,
+        store,
+        reading,
+        peerLogs,
+        stored,
         member: participant,
         agreements: agreementRunner,
         order: ordering?.orderer,

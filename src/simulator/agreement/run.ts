@@ -103,8 +103,13 @@ class AgreementRun {
     const planned = scenario.plan !== 'uniform' && scenario.plan !== 'latest';
     this.#babble = scenario.silent || planned || faulty.length === 0 ? 0 : BABBLE_PER_MEMBER * committee.n;
     this.#powers = {
-      ...{ committee, scenario, prng: this.#prng, correct: this.#correct, faulty },
-      ...{ history: this.#history, pool: this.#pool },
+      committee,
+      scenario,
+      prng: this.#prng,
+      correct: this.#correct,
+      faulty,
+      history: this.#history,
+      pool: this.#pool,
       send: (from, to, message) => this.#pool.add(from, to, message),
       shareOf: (self, round) => maker.toss(committee, self, scenario.seed, round).share(),
       peek: (round) => maker.peek(committee, scenario.seed, round),

@@ -98,7 +98,10 @@ export function explore(options: ExploreOptions): Explored {
   const setting = settingOf({
     committee,
     rules: { ...rulesOfNodes(committee, form), ...options.rules },
-    ...{ sender, liars, values, coded: options.coded === true },
+    sender,
+    liars,
+    values,
+    coded: options.coded === true,
     messages: counts ? 'all' : (options.messages ?? 'votes'),
   });
   const searchOptions = boundsOf(options);

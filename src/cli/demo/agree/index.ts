@@ -124,7 +124,11 @@ class DemoAgree {
     const agree = async (number: number, value: 0 | 1): Promise<Agreement | undefined> => {
       const withinMs = DECIDE_MS_MAX;
       const reply = await this.#members[number]?.ask((id) => ({
-        ...{ kind: 'agree', id, topic: TOPIC, value, withinMs },
+        kind: 'agree',
+        id,
+        topic: TOPIC,
+        value,
+        withinMs,
       }));
       return reply?.kind === 'decided' ? reply.decision : undefined;
     };

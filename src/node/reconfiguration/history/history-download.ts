@@ -107,8 +107,11 @@ export class HistoryDownload {
         const { cluster } = epoch;
         const record = await directory.add(cluster);
         const store = await FileStore.open({
-          ...{ dir: record.dir, cluster: cluster.digest, committee: cluster.committee },
-          ...{ identity: record.identity, seed: seedBehind(past.at(-1), epoch) },
+          dir: record.dir,
+          cluster: cluster.digest,
+          committee: cluster.committee,
+          identity: record.identity,
+          seed: seedBehind(past.at(-1), epoch),
           self: ownerOf(cluster),
           ...(disk === undefined ? {} : { disk }),
         });
@@ -129,7 +132,8 @@ export class HistoryDownload {
     }
     const missing = this.#missing.length === 0 ? {} : { missing: this.#missing };
     logger?.info('history.complete', {
-      ...{ epochs: past.length, deliveries: past.at(-1)?.store.deliveredCount ?? 0 },
+      epochs: past.length,
+      deliveries: past.at(-1)?.store.deliveredCount ?? 0,
       ...missing,
     });
     return past;

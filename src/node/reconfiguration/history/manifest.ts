@@ -89,8 +89,11 @@ export class ManifestHasher {
     const contents = createHash('sha256');
     for (const hash of this.#bySender) contents.update(hash.digest());
     return {
-      ...{ entries: this.#entries, messages: this.#messages, bytes: this.#bytes },
-      ...{ contents: contents.digest('hex'), order: this.#all.digest('hex') },
+      entries: this.#entries,
+      messages: this.#messages,
+      bytes: this.#bytes,
+      contents: contents.digest('hex'),
+      order: this.#all.digest('hex'),
     };
   }
 }

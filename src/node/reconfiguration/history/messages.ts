@@ -31,7 +31,11 @@ const before = v.object({ messages: v.array(count), ordered: v.optional(count) }
 /** The answer about an epoch: its summary, or why the member does not give it. */
 export const epochSummary = v.union([
   v.object({
-    ...{ entries: count, messages: count, bytes: count, contents: digest, order: digest },
+    entries: count,
+    messages: count,
+    bytes: count,
+    contents: digest,
+    order: digest,
     /** Missing in earlier versions. */
     before: v.optional(before),
   }),

@@ -56,7 +56,8 @@ function run(
     });
   }
   return route.run({
-    ...{ api, share },
+    api,
+    share,
     incoming,
     outgoing,
     gone: gone.signal,

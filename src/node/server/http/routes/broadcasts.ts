@@ -124,7 +124,9 @@ export const broadcastMany = route({
       const delivered = query.wait !== 'accepted' && (await isDone(accepted[query.wait], deadline.signal));
       const { sender, seqs } = accepted;
       const list = messages.map(({ payload }, i) => ({
-        ...{ seq: seqs[i] ?? 0, digest: messageDigest(payload), duplicate: used[i] ?? false },
+        seq: seqs[i] ?? 0,
+        digest: messageDigest(payload),
+        duplicate: used[i] ?? false,
       }));
       const view = { sender, senderName: node.name, messages: list, delivered };
       return respond('Broadcasts', view, delivered ? 200 : 202);
