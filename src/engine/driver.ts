@@ -158,7 +158,6 @@ export class Driver {
       (sender) => links.isReceiving(sender) || this.#inbound.isLong(sender),
       (to, message) => this.#outgoing.add(to, message),
     );
-    if (options.order !== undefined) options.order.onWork = () => this.#schedule();
     if (started.length > 0) this.#call(() => started);
   }
 

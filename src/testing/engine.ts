@@ -198,14 +198,15 @@ export class Engine {
       log,
       sha256: portableSha256,
       soon: clock.soon,
+      send: (peer, frame) => void links.send(peer, frame),
+      onOrdered: (sender, fromSeq, nextSeq) => this.listener?.ordered(sender, fromSeq, nextSeq),
+      onWork: () => this.driver.wake(),
+      onError: failed,
       cluster: { ...plan, epoch: EPOCH, orderVersion: 2, member: plan.members.member },
     });
     assert(orderer instanceof Orderer, 'an order opens at once where all that it reads is in memory');
     const ordered = new OrderedStore(log, store);
     ordered.isOrdered = (sender, seq) => orderer.isOrdered(sender, seq);
-    orderer.onOrdered = (sender, fromSeq, nextSeq) => this.listener?.ordered(sender, fromSeq, nextSeq);
-    orderer.send = (peer, frame) => void links.send(peer, frame);
-    orderer.onError = failed;
     return { orderer, ordered };
   }
 

@@ -180,10 +180,16 @@ export class Process {
     const lies = corruptOf(this.id) !== undefined;
     const member = lies ? falseMarks(parts.member, new Prng(seed + this.id)) : parts.member;
     const about = { committee, limits, epoch: EPOCH, self: this.id };
-    const order = await ordering.open({ ...parts, ...about, member, onCut });
-    order.send = (peer, frame) => void send(this.id, peer, frame);
-    order.onError = (error) => this.#fail(error);
-    return order;
+    return ordering.open({
+      ...parts,
+      ...about,
+      member,
+      onCut,
+      send: (peer, frame) => void send(this.id, peer, frame),
+      onOrdered: () => undefined,
+      onWork: () => this.running?.driver.wake(),
+      onError: (error) => this.#fail(error),
+    });
   }
 
   #transport(): Transport {

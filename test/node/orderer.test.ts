@@ -34,6 +34,8 @@ async function ordererOf({
   const hasher = new PayloadHasher(portableSha256, digest);
   const log = new OrderLog(saved, joined);
   const member = new Member({ committee, self, form, limits, hasher });
+  const told: string[] = [];
+  const sent: string[] = [];
   const orderer = await Orderer.open({
     cluster,
     self,
@@ -42,6 +44,10 @@ async function ordererOf({
     memory: store.restored(),
     log,
     sha256: portableSha256,
+    send: (_peer, frame) => sent.push(new TextDecoder().decode(frame)),
+    onOrdered: (sender, _, nextSeq) => told.push(`p${sender} before ${nextSeq}`),
+    onWork: () => undefined,
+    onError: (error) => expect.unreachable(String(error)),
   });
   const [p0, p1, p2, p3] = ALL.map((id) => committee.member(id));
   if (p0 === undefined || p1 === undefined || p2 === undefined || p3 === undefined) throw new Error('four');
@@ -69,7 +75,7 @@ async function ordererOf({
     store.append({ kind: 'keep', digest: about.digest, payload });
     store.append({ kind: 'delivered', ...about });
   };
-  return { orderer, member, log, store, endTurn, deliver, deliverMark, p0, p1, p2, p3 };
+  return { orderer, told, sent, member, log, store, endTurn, deliver, deliverMark, p0, p1, p2, p3 };
 }
 
 function frameOf(...checkpoints: readonly OrderedCheckpoint[]): Uint8Array {
@@ -82,9 +88,7 @@ const checkpointAt = (ordered: number, cut: readonly number[]): OrderedCheckpoin
 });
 
 test('a message that was ordered while this member skipped others counts as ordered, and who waits for it is told', async () => {
-  const { orderer, log, deliver, p0, p1, p2, p3 } = await ordererOf();
-  const told: string[] = [];
-  orderer.onOrdered = (sender, _, nextSeq) => told.push(`p${sender} before ${nextSeq}`);
+  const { orderer, told, log, deliver, p0, p1, p2, p3 } = await ordererOf();
   orderer.skip(p1, 9);
   deliver(p0, 1);
   expect(orderer.isOrdered(p0, 1)).toBe(false);
@@ -112,9 +116,7 @@ test.each([
   ['that joined and does not know how many messages were ordered states no checkpoint', true, 0],
   ['that knows all places states where it is', false, 1],
 ])('a member %s', async (_, joined, answers) => {
-  const { orderer, p1 } = await ordererOf({ joined });
-  const sent: string[] = [];
-  orderer.send = (_peer, frame) => sent.push(new TextDecoder().decode(frame));
+  const { orderer, sent, p1 } = await ordererOf({ joined });
   orderer.frame(p1, new TextEncoder().encode('?'));
   expect(sent.filter((text) => text.includes('"ordered":0'))).toHaveLength(answers);
 });

@@ -36,9 +36,10 @@ export class Checkpoints {
   #askedTick = Number.NEGATIVE_INFINITY;
   /** By member: the digests of the checkpoints in its last answer. What members send may be long, so it is not kept. */
   readonly #said = new Map<NodeId, readonly string[]>();
-  send: (peer: NodeId, frame: Uint8Array) => void = () => undefined;
+  readonly #send: (peer: NodeId, frame: Uint8Array) => void;
 
-  constructor(cluster: OrderedCluster, sha256: Sha256) {
+  constructor(cluster: OrderedCluster, sha256: Sha256, send: (peer: NodeId, frame: Uint8Array) => void) {
+    this.#send = send;
     this.#cluster = cluster;
     this.#sha256 = sha256;
   }
@@ -54,7 +55,7 @@ export class Checkpoints {
     this.#askedTick = tick;
     this.#said.clear();
     const frame = this.#frame('?');
-    for (const peer of peers) if (frame !== undefined) this.send(peer, frame);
+    for (const peer of peers) if (frame !== undefined) this.#send(peer, frame);
   }
 
   /** A frame of a peer: a question, which is answered, or an answer. Returns what enough members have said by now. */
@@ -71,7 +72,7 @@ export class Checkpoints {
       const last = now();
       const known = last === undefined ? this.#remembered : [...this.#remembered, last];
       const frame = this.#frame(known.map((one) => JSON.stringify(one)).join('\n'));
-      if (frame !== undefined && known.length > 0) this.send(from, frame);
+      if (frame !== undefined && known.length > 0) this.#send(from, frame);
       return [];
     }
     const { adopt } = this.#cluster.committee.quorums;

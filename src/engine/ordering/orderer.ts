@@ -88,6 +88,14 @@ export interface OrdererOptions {
   readonly soon?: (run: () => void) => void;
   /** Called for each cut that comes behind that of round `after`; after a restart of some once more. */
   readonly onCut?: ((after: number, cut: OrderCut) => void) | undefined;
+  /** Sends a frame about checkpoints to a peer. */
+  readonly send: (peer: NodeId, frame: Uint8Array) => void;
+  /** The messages of `sender` from `fromSeq` up to before `nextSeq` are ordered. `open` calls it for those that it orders again. */
+  readonly onOrdered: (sender: NodeId, fromSeq: number, nextSeq: number) => void;
+  /** The orderer has found work outside a turn, and needs one: call `Driver.wake`. `open` never calls it. */
+  readonly onWork: () => void;
+  /** Reading the log or saving the order has failed. */
+  readonly onError: (error: unknown) => void;
 }
 
 /**
@@ -134,16 +142,11 @@ export class Orderer {
   #steps: Step[] = [];
   /** Right after the last cut whose messages have their places. */
   #placed: OrderCheckpoint;
-  /** Called for messages that have a place now: sender#fromSeq up to before sender#nextSeq. */
-  onOrdered: (sender: NodeId, fromSeq: number, nextSeq: number) => void = () => undefined;
-  onError: (error: unknown) => void = () => undefined;
-  /** Called outside a turn if there is something for the next one. */
-  onWork: () => void = () => undefined;
 
   private constructor(options: OrdererOptions) {
     const { cluster, self, store, log, memory } = options;
     this.#options = options;
-    this.#checkpoints = new Checkpoints(cluster, options.sha256);
+    this.#checkpoints = new Checkpoints(cluster, options.sha256, options.send);
     this.#deferred = new DeferredMarks(cluster.limits.window);
     const state = log.state?.epoch === cluster.epoch ? log.state : undefined;
     this.#over = state?.over === true;
@@ -256,11 +259,6 @@ export class Orderer {
     this.#skipped.set(sender, Math.max(instance, this.#skipped.get(sender) ?? 0));
   }
 
-  /** Where frames for peers go. */
-  set send(send: (peer: NodeId, frame: Uint8Array) => void) {
-    this.#checkpoints.send = send;
-  }
-
   /** A frame about checkpoints came from a peer. */
   frame(from: NodeId, body: Uint8Array): void {
     const agreed = this.#checkpoints.take(from, body, this.#ticks, () => this.#now());
@@ -307,7 +305,7 @@ export class Orderer {
     this.#joining = undefined;
     log.begin(ordered);
     for (const [sender, { nextSeq }] of this.#streams.entries())
-      this.onOrdered(cluster.committee.member(sender), 0, nextSeq);
+      this.#options.onOrdered(cluster.committee.member(sender), 0, nextSeq);
     this.#feed();
     void this.save();
   }
@@ -379,7 +377,7 @@ export class Orderer {
     if (this.#over || !log.begun) return;
     const round = log.state?.epoch === cluster.epoch ? log.state.checkpoint.round : 0;
     if (log.state?.ordered === log.length && round === this.#placed.round) return;
-    await this.#write(false).catch(this.onError);
+    await this.#write(false).catch(this.#options.onError);
   }
 
   /** The epoch is over: all that its streams delivered is ordered, and the next one continues from there. */
@@ -544,11 +542,11 @@ export class Orderer {
         () => {
           ended();
           this.#feed();
-          if (this.#steps.length > 0 || this.isDue || this.hasAdmitted) this.onWork();
+          if (this.#steps.length > 0 || this.isDue || this.hasAdmitted) this.#options.onWork();
         },
         (error) => {
           ended();
-          this.onError(error);
+          this.#options.onError(error);
         },
       ),
     );
@@ -610,7 +608,7 @@ export class Orderer {
     this.#joining = undefined;
     for (const { placed, floor } of cuts) log.place(placed, floor);
     for (const [id, { nextSeq }] of this.#streams.entries())
-      this.onOrdered(cluster.committee.member(id), 0, nextSeq);
+      this.#options.onOrdered(cluster.committee.member(id), 0, nextSeq);
   }
 
   #decided(cuts: readonly OrderCut[]): void {
@@ -677,7 +675,8 @@ export class Orderer {
       }
       log.place(placed, this.#floor());
       if (checkpoint !== undefined) this.#checkpoints.remember({ ordered: log.length, checkpoint });
-      for (const { sender } of segments) this.onOrdered(sender, 0, this.#streams[sender]?.nextSeq ?? 1);
+      for (const { sender } of segments)
+        this.#options.onOrdered(sender, 0, this.#streams[sender]?.nextSeq ?? 1);
     }
   }
 

@@ -148,7 +148,8 @@ async function assemble(parts: StartParts): Promise<RunningNode> {
   const member = new Member({ ...about, defersEnds }, memory);
   const reading = internals.crossEpoch?.reading(store, cluster) ?? store;
   const participant = internals.participant?.(member) ?? internals.recorder?.(member, cluster) ?? member;
-  const ordering = await orderingOf(parts, { member, memory, reading });
+  let node: RunningNode | undefined;
+  const ordering = await orderingOf(parts, { member, memory, reading }, () => node);
   store.holdBack((sender) =>
     Math.min(member.settled(sender), ordering?.orderer.settled(sender) ?? Number.POSITIVE_INFINITY),
   );
@@ -167,7 +168,7 @@ async function assemble(parts: StartParts): Promise<RunningNode> {
     ...(parts.coin === undefined ? {} : { coin: parts.coin }),
   });
   const openLinks = (callbacks: LinkCallbacks): Promise<Links> => linksOf(parts, callbacks);
-  const node = new RunningNode({
+  node = new RunningNode({
     openLinks,
     cluster,
     self,
@@ -204,6 +205,7 @@ async function assemble(parts: StartParts): Promise<RunningNode> {
 async function orderingOf(
   { internals, options, cluster, self, store, opened }: StartParts,
   { member, memory, reading }: Pick<OrdererOptions, 'member' | 'memory'> & { readonly reading: Store },
+  node: () => RunningNode | undefined,
 ): Promise<NodeParts['ordering']> {
   if (!cluster.ordered) return undefined;
   const { crossEpoch } = internals;
@@ -221,6 +223,10 @@ async function orderingOf(
     log: ordered.log,
     sha256: nativeSha256,
     onCut: internals.onCut,
+    send: (peer, frame) => node()?.orderCallbacks.send(peer, frame),
+    onOrdered: (sender, fromSeq, nextSeq) => node()?.orderCallbacks.onOrdered(sender, fromSeq, nextSeq),
+    onWork: () => node()?.driver.wake(),
+    onError: (error) => node()?.orderCallbacks.onError(error),
   });
   return { orderer, ordered };
 }

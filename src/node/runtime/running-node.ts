@@ -29,7 +29,7 @@ import {
 import { checkCall, onAbort, SIGNAL_ONLY, UsageError } from '../../base/index.ts';
 import { batchBytesMax } from '../../codec/index.ts';
 import type { NodeId } from '../../committee/index.ts';
-import type { AgreementRunner, Ordering, PeerLogs } from '../../engine/index.ts';
+import type { AgreementRunner, OrdererOptions, Ordering, PeerLogs } from '../../engine/index.ts';
 import {
   behindBacklog,
   Driver,
@@ -110,6 +110,12 @@ export class RunningNode implements QuorumcastNode {
   readonly agreements: AgreementClient['list'];
   readonly store: Store;
   readonly member: NodeParts['member'];
+  /** The orderer, which is opened before the node exists, calls these. */
+  readonly orderCallbacks: Pick<OrdererOptions, 'send' | 'onOrdered' | 'onError'> = {
+    send: (peer, frame) => this.#links?.send(peer, frame),
+    onOrdered: (sender, fromSeq, nextSeq) => this.#ordered?.onKnown(sender, fromSeq, nextSeq),
+    onError: (error) => this.#onFatal(error),
+  };
   readonly #parts: NodeParts;
   readonly #reporter: EventReporter;
   readonly #startedMs = monotonicMs();
@@ -201,7 +207,7 @@ export class RunningNode implements QuorumcastNode {
   #wireOrder(): Consumers | undefined {
     const { ordering, crossEpoch, cluster } = this.#parts;
     if (ordering === undefined) return undefined;
-    const { orderer, ordered } = ordering;
+    const { ordered } = ordering;
     const onSlow = (slow: NodeEvents['consumer:slow']): void => this.#reporter.slow(slow);
     const consumers =
       crossEpoch?.orderedConsumers ??
@@ -210,9 +216,6 @@ export class RunningNode implements QuorumcastNode {
       this.#answerForOrder();
       for (const consumer of ordered.recoverConsumers()) this.#reporter.positionLost(consumer);
     }
-    orderer.onOrdered = (sender, fromSeq, nextSeq) => consumers.onKnown(sender, fromSeq, nextSeq);
-    orderer.send = (peer, frame) => this.#links?.send(peer, frame);
-    orderer.onError = (error) => this.#onFatal(error);
     return consumers;
   }
 
