@@ -99,7 +99,7 @@ describe('the OpenAPI document', () => {
     const fill: Record<string, string> = { sender: 'p0', seq: '1', consumer: 'ledger', file };
     for (const [path, methods] of Object.entries(paths)) {
       for (const [method, { operationId: operation, responses }] of Object.entries(methods)) {
-        // It takes a whole cluster elsewhere: test/process/epochs.test.ts.
+        // It takes a whole cluster elsewhere: test/process/epochs.long.test.ts.
         if (method === 'post' && path === '/v1/epochs') continue;
         // The same of a member that was away for long: test/node/beyond.test.ts.
         if (operation === 'skip') continue;
