@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   test: {
     globalSetup: ['test/house/build.setup.ts', 'test/browser/browser.setup.ts'],
-    reporters: ['default', './scripts/closing-line.mjs'],
+    reporters: ['./scripts/closing-line.mjs', 'default'],
     include: ['test/browser/**/*.test.ts'],
     fileParallelism: false,
     testTimeout: 60_000,

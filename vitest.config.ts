@@ -1,37 +1,24 @@
+import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin } from 'vitest/config';
-import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
-const PROCESS_TESTS = 'test/process/**/*.test.ts';
-/** Those that measure time or rates, which busy neighbours would change. */
-const TIMED_TESTS = 'test/process/{api-under-fire,close,delivery,flood,slow,strangers}.test.ts';
-/** Campaigns of many runs, which use every core by themselves. */
-const CAMPAIGN_TESTS = ['test/simulator/sweep.test.ts', 'test/explorer/**/*.test.ts'];
-const HOUSE_TESTS = 'test/house/**/*.test.ts';
-/** Those have a configuration of their own. */
-const BROWSER_TESTS = 'test/browser/**/*.test.ts';
+const TESTS = new URL('test/', import.meta.url);
 
-/** Those that take longest. They start first: one that starts last leaves a core idle. */
-const LONG_TESTS = [
-  'simulator/mutants',
-  'simulator/presets',
-  'house/package',
-  'house/install',
-  'attacker/attacker',
-  'explorer/explorer',
-  'explorer/three-values',
-  'process/nemesis',
-  'process/flood',
-  'process/demo',
-  'process/late',
-];
+const isLong = (file: string): boolean => file.endsWith('.long.test.ts');
+/** These measure time or rates, which busy neighbours would change. */
+const isTimed = (file: string): boolean => file.endsWith('.timed.long.test.ts');
+const hasRandomLoops = (file: string): boolean =>
+  readFileSync(new URL(file, TESTS), 'utf8').includes("/kit/runs.ts'");
 
-class LongestFirst extends BaseSequencer {
-  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isShort = ({ moduleId }: TestSpecification): boolean =>
-      !LONG_TESTS.some((name) => moduleId.endsWith(`/test/${name}.test.ts`));
-    return (await super.sort(files)).sort((a, b) => Number(isShort(a)) - Number(isShort(b)));
-  }
+/** The files of a tier, which `--mode` names. Without one, vitest runs any file that it is asked for. */
+function filesOf(tier: string): string[] {
+  const all = readdirSync(TESTS, { recursive: true, encoding: 'utf8' })
+    .map((file) => file.replaceAll('\\', '/'))
+    // Tests in a browser have a configuration of their own.
+    .filter((file) => file.endsWith('.test.ts') && !file.startsWith('browser/'));
+  if (tier === 'short') return all.filter((file) => !isLong(file));
+  if (tier === 'long') return all.filter((file) => isLong(file) || hasRandomLoops(file));
+  return all;
 }
 
 /** What the compiler wrote. */
@@ -56,71 +43,39 @@ function builtProgram(): Plugin {
   };
 }
 
-export default defineConfig({
-  plugins: [builtProgram()],
-  test: {
-    // Built code, and the copies of it that have a bug.
-    server: { deps: { external: [/\/(dist|quorumcast-[^/]+)\/.*\.js$/] } },
-    globalSetup: ['test/house/build.setup.ts'],
-    reporters: ['default', './scripts/closing-line.mjs'],
-    // Two cores are the smallest machine this must pass on.
-    maxWorkers: 2,
-    sequence: { sequencer: LongestFirst },
-    projects: [
-      {
-        extends: true,
-        test: {
-          name: 'core',
-          include: ['test/**/*.test.ts'],
-          exclude: [PROCESS_TESTS, HOUSE_TESTS, BROWSER_TESTS, ...CAMPAIGN_TESTS],
-          sequence: { groupOrder: 0 },
-          testTimeout: 60_000,
-          hookTimeout: 60_000,
+export default defineConfig(({ mode }) => {
+  const files = filesOf(mode);
+  return {
+    plugins: [builtProgram()],
+    test: {
+      // Built code, and the copies of it that have a bug.
+      server: { deps: { external: [/\/(dist|quorumcast-[^/]+)\/.*\.js$/] } },
+      globalSetup: ['test/house/build.setup.ts'],
+      reporters: ['./scripts/closing-line.mjs', 'default'],
+      env: mode === 'short' ? { RUNS_FACTOR: '0.05' } : {},
+      // Two cores are the smallest machine this must pass on.
+      maxWorkers: 2,
+      testTimeout: mode === 'short' ? 120_000 : 900_000,
+      hookTimeout: 120_000,
+      projects: [
+        {
+          extends: true,
+          test: {
+            name: 'together',
+            include: files.filter((file) => !isTimed(file)).map((file) => `test/${file}`),
+          },
         },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'house',
-          include: [HOUSE_TESTS],
-          testTimeout: 120_000,
-          hookTimeout: 120_000,
-          sequence: { groupOrder: 0 },
+        {
+          extends: true,
+          test: {
+            name: 'timed',
+            include: files.filter(isTimed).map((file) => `test/${file}`),
+            // One file at a time, after everything else, so that they measure their cluster and not its neighbours.
+            fileParallelism: false,
+            sequence: { groupOrder: 1 },
+          },
         },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'campaigns',
-          include: CAMPAIGN_TESTS,
-          testTimeout: 900_000,
-          sequence: { groupOrder: 1 },
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'patient',
-          include: [PROCESS_TESTS],
-          exclude: [TIMED_TESTS],
-          testTimeout: 180_000,
-          hookTimeout: 60_000,
-          // Two at a time.
-          sequence: { groupOrder: 2 },
-        },
-      },
-      {
-        extends: true,
-        test: {
-          name: 'process',
-          include: [TIMED_TESTS],
-          testTimeout: 180_000,
-          hookTimeout: 60_000,
-          // One file at a time, after everything else, so that they measure their cluster and not its neighbours.
-          fileParallelism: false,
-          sequence: { groupOrder: 3 },
-        },
-      },
-    ],
-  },
+      ],
+    },
+  };
 });

@@ -1,6 +1,21 @@
+const SLOWEST = 10;
+
+/** @param {readonly TestModule[]} modules */
+function slowest(modules) {
+  const lines = modules
+    .map((module) => {
+      const { collectDuration, duration } = module.diagnostic();
+      return { file: module.relativeModuleId, ms: collectDuration + duration };
+    })
+    .sort((a, b) => b.ms - a.ms)
+    .slice(0, SLOWEST)
+    .map(({ file, ms }) => `${(ms / 1_000).toFixed(1).padStart(8)} s  ${file}`);
+  return `\nThe slowest files:\n${lines.join('\n')}\n`;
+}
+
 /**
- * A vitest reporter that ends the run with one plain line, `N passed, N failed`, for readers that know no
- * test runner's summary. A file that does not load and an error outside any test count as failed.
+ * A vitest reporter that prints the slowest files, and ends the run with one plain line, `N passed, N failed`, for readers that
+ * know no test runner's summary. A file that does not load and an error outside any test count as failed.
  *
  * @import { Reporter, TestModule } from 'vitest/node'
  * @implements {Reporter}
@@ -11,6 +26,7 @@ export default class ClosingLine {
    * @param {readonly unknown[]} errors
    */
   onTestRunEnd(modules, errors) {
+    if (modules.length > SLOWEST) process.stdout.write(slowest(modules));
     let passed = 0;
     let failed = errors.length;
     for (const module of modules) {

@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { expect, test } from 'vitest';
+import { runs } from '../kit/runs.ts';
 
 /** Runs the attacker with some seeds, against a copy of the core with this bug if one is named. Gives what went wrong. */
 function attacks(from: number, to: number, mutant?: string): Promise<string> {
@@ -15,7 +16,7 @@ function attacks(from: number, to: number, mutant?: string): Promise<string> {
 test('no correct member misses or skips a message under random links and votes', {
   timeout: 240_000,
 }, async () => {
-  expect(await attacks(1, 1_000)).toBe('everything held\n');
+  expect(await attacks(1, runs(1_000))).toBe('everything held\n');
 });
 
 test.each([

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { missedPaths, REACHING_RUNS, SIMULATOR_URL, sweep } from '../../src/cli/sim/sweep.ts';
 import { CAMPAIGNS, type CampaignName, RARE_PATHS, type RarePath } from '../../src/simulator/index.ts';
+import { FULL_SIZE, runs } from '../kit/runs.ts';
 
-/** Runs of each campaign. LAB_FACTOR multiplies them; `npm run lab` runs a million. */
+/** Runs of each campaign. `npm run lab` runs a million. */
 const RUNS: Readonly<Record<CampaignName, number>> = {
   calm: 20_000,
   schedules: 12_000,
@@ -17,7 +18,6 @@ const RUNS: Readonly<Record<CampaignName, number>> = {
   mixed: 2_500,
   coded: 2_000,
 };
-const FACTOR = Number(process.env['LAB_FACTOR'] ?? '1');
 
 const seen = new Map<RarePath, number>();
 
@@ -26,16 +26,16 @@ describe('the correct code', () => {
     'keeps every property in the campaign %s',
     { timeout: 600_000 },
     async (campaign) => {
-      const seeds = { from: 1, to: Math.ceil(RUNS[campaign] * FACTOR) };
+      const seeds = { from: 1, to: runs(RUNS[campaign]) };
       const state = await sweep({ url: SIMULATOR_URL, campaign, fixed: {}, seeds, jobs: 2 });
       expect(state.failures).toEqual([]);
       expect(state.runs).toBe(seeds.to);
-      expect(CAMPAIGNS[campaign].reaches.filter((path) => state.rare[path] === 0)).toEqual([]);
+      if (FULL_SIZE) expect(CAMPAIGNS[campaign].reaches.filter((path) => state.rare[path] === 0)).toEqual([]);
       for (const path of RARE_PATHS) seen.set(path, (seen.get(path) ?? 0) + state.rare[path]);
     },
   );
 
-  test('reached every rare path in these runs', () => {
+  test.runIf(FULL_SIZE)('reached every rare path in these runs', () => {
     expect(RARE_PATHS.filter((path) => (seen.get(path) ?? 0) === 0)).toEqual([]);
   });
 });
