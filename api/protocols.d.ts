@@ -618,7 +618,7 @@ interface ShardMessage {
     readonly proof: Uint8Array;
     readonly shard: Uint8Array;
 }
-type HistoryMessage =
+type SkipMessage =
 {
     readonly kind: 'horizon';
 }
@@ -649,7 +649,7 @@ type MemberMessage = {
     readonly kind: 'history';
     readonly sender: NodeId;
     readonly instance: number;
-    readonly body: HistoryMessage;
+    readonly body: SkipMessage;
 } | {
     readonly kind: 'instance';
     readonly sender: NodeId;
@@ -978,7 +978,7 @@ declare class Member {
     mark(mark: EncodedMark): void;
     closeFrom(instance: number): void;
     end(successor: Uint8Array, givenUp?: readonly NodeId[], delivered?: DeliveredDigest): readonly MemberEffect[];
-    settle(sender: NodeId, cut: Cut): readonly MemberEffect[];
+    settle(sender: NodeId, boundary: Boundary): readonly MemberEffect[];
     handle(from: NodeId, message: MemberMessage): readonly MemberEffect[];
     vote(from: NodeId, { kind, sender, instance, bytes, at }: VoteAt, effects?: MemberEffect[]): readonly MemberEffect[];
     linkUp(peer: NodeId, wireVersion?: number): readonly MemberEffect[];
@@ -1086,8 +1086,8 @@ declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-
 type FaultCode = (typeof FAULT_CODES)[number];
 declare function lift<ChildMessage, ChildOutput, Message, Output>(effects: Effects<ChildMessage, ChildOutput>, wrap: (message: ChildMessage) => Message, onOutput: (output: ChildOutput) => Effects<Message, Output>): Effects<Message, Output>;
 
-// stream/cut
-interface Cut {
+// stream/boundary
+interface Boundary {
     readonly last: number;
     readonly digests: ReadonlyMap<number, Digest>;
 }

@@ -368,7 +368,7 @@ interface ShardMessage {
     readonly proof: Uint8Array;
     readonly shard: Uint8Array;
 }
-type HistoryMessage =
+type SkipMessage =
 {
     readonly kind: 'horizon';
 }
@@ -399,7 +399,7 @@ type MemberMessage = {
     readonly kind: 'history';
     readonly sender: NodeId;
     readonly instance: number;
-    readonly body: HistoryMessage;
+    readonly body: SkipMessage;
 } | {
     readonly kind: 'instance';
     readonly sender: NodeId;
@@ -740,7 +740,7 @@ declare class Member {
     mark(mark: EncodedMark): void;
     closeFrom(instance: number): void;
     end(successor: Uint8Array, givenUp?: readonly NodeId[], delivered?: DeliveredDigest): readonly MemberEffect[];
-    settle(sender: NodeId, cut: Cut): readonly MemberEffect[];
+    settle(sender: NodeId, boundary: Boundary): readonly MemberEffect[];
     handle(from: NodeId, message: MemberMessage): readonly MemberEffect[];
     vote(from: NodeId, { kind, sender, instance, bytes, at }: VoteAt, effects?: MemberEffect[]): readonly MemberEffect[];
     linkUp(peer: NodeId, wireVersion?: number): readonly MemberEffect[];
@@ -1325,7 +1325,7 @@ declare class SimulatedDisk {
 // simulator/event
 declare const TRACE_VERSION = 1;
 interface MessageLabel {
-    readonly kind: CodedMessage['kind'] | HistoryMessage['kind'] | CatchUpMessage['kind'] | 'status';
+    readonly kind: CodedMessage['kind'] | SkipMessage['kind'] | CatchUpMessage['kind'] | 'status';
     readonly sender?: NodeId;
     readonly instance?: number;
     readonly digest?: string;
@@ -2052,8 +2052,8 @@ interface Attacker {
 }
 type AttackerFactory = (context: AttackerContext) => Attacker;
 
-// stream/cut
-interface Cut {
+// stream/boundary
+interface Boundary {
     readonly last: number;
     readonly digests: ReadonlyMap<number, Digest>;
 }

@@ -4,7 +4,7 @@ import { batchBytesMax } from './batch.ts';
 import { ByteReader, type Decoded, type DecodeError, refuse } from './byte-reader.ts';
 import { answerBytesMax, readDispersal, readShard } from './coded-codec.ts';
 import { FRAME_MESSAGES_MAX, RANGE_INSTANCES_MAX, RESYNC, RUN_MAX, TAG, VOTES } from './frame.ts';
-import type { CatchUpMessage, CodedMessage, HistoryMessage, MemberMessage, VoteKind } from './message.ts';
+import type { CatchUpMessage, CodedMessage, MemberMessage, SkipMessage, VoteKind } from './message.ts';
 import { encodedBytes } from './message-codec.ts';
 
 /** The limits that a decoder enforces. */
@@ -192,8 +192,8 @@ function readMessage(reader: ByteReader, tag: number, bounds: MessageBounds): Me
     reader.fail('out-of-range');
     return undefined;
   }
-  const history = readHistory(reader, tag);
-  if (history !== undefined) return { kind: 'history', sender, instance, body: history };
+  const skip = readSkip(reader, tag);
+  if (skip !== undefined) return { kind: 'history', sender, instance, body: skip };
   const catchUp = readCatchUp(reader, tag, instance);
   if (catchUp !== undefined) return { kind: 'catch-up', sender, instance, body: catchUp };
   const body = readBody(reader, tag, bounds);
@@ -223,7 +223,7 @@ function readBody(
   }
 }
 
-function readHistory(reader: ByteReader, tag: number): HistoryMessage | undefined {
+function readSkip(reader: ByteReader, tag: number): SkipMessage | undefined {
   if (tag === TAG.horizon) return { kind: 'horizon' };
   if (tag === TAG.ask) return { kind: 'ask' };
   if (tag !== TAG.count) return undefined;

@@ -84,10 +84,10 @@ export { type EncodedMark, encodeMark, markBytes, markOf, markPayloadBytesMax } 
 export type {
   CatchUpMessage,
   CodedMessage,
-  HistoryMessage,
   InstanceMessage,
   MemberMessage,
   ShardMessage,
+  SkipMessage,
   VoteKind,
 } from './message.ts';
 export {

@@ -48,8 +48,8 @@ export interface ShardMessage {
   readonly shard: Uint8Array;
 }
 
-/** Messages about old deliveries: about one sender, and one of its instances. */
-export type HistoryMessage =
+/** Messages with which a member learns that a stream was trimmed, and where it can resume. Each is about one instance. */
+export type SkipMessage =
   /** "I delivered everything before this instance, and no longer keep it." */
   | { readonly kind: 'horizon' }
   /** "How many messages came before this instance?" */
@@ -82,10 +82,11 @@ export type MemberMessage =
       readonly body: CatchUpMessage;
     }
   | {
+      /** This tag is public API. The message has nothing to do with the download of past epochs. */
       readonly kind: 'history';
       readonly sender: NodeId;
       readonly instance: number;
-      readonly body: HistoryMessage;
+      readonly body: SkipMessage;
     }
   | {
       readonly kind: 'instance';

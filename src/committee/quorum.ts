@@ -65,11 +65,11 @@ export interface Quorums {
    */
   readonly approve: number;
   /**
-   * Marked values that prove that a correct member marked the value, so that a member may have decided it: f + 1. [Bracha
+   * Flagged values (d,v) that prove that a correct member flagged the value, so that a member may have decided it: f + 1. [Bracha
    * 1987, step 3]
    */
   readonly marksToAdopt: number;
-  /** Marked values after which every correct member comes to see f + 1: 2f + 1. [Bracha 1987, step 3] */
+  /** Flagged values after which every correct member comes to see f + 1: 2f + 1. [Bracha 1987, step 3] */
   readonly marksToDecide: number;
 }
 

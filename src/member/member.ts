@@ -14,7 +14,7 @@ import type { Committee, Limits, NodeId } from '../committee/index.ts';
 import type { Digest, PayloadHasher, Sign } from '../crypto/index.ts';
 import { NOTHING } from '../protocol/index.ts';
 import {
-  type Cut,
+  type Boundary,
   type Fault,
   type Keep,
   type OpenInstance,
@@ -53,7 +53,7 @@ export class Member {
   readonly #catchUp: CatchUp;
   #tick = 0;
 
-  /** `memory`: of the previous incarnation; undefined on the first start. */
+  /** `memory` is what the store restored; undefined on the first start. */
   constructor(options: MemberOptions, memory?: MemberMemory) {
     this.#options = options;
     const { committee, self, limits } = options;
@@ -155,10 +155,10 @@ export class Member {
     return effects;
   }
 
-  /** Ends the stream of a given-up member as `cut` determines. */
-  settle(sender: NodeId, cut: Cut): readonly MemberEffect[] {
+  /** Ends the stream of a given-up member as `boundary` determines. */
+  settle(sender: NodeId, boundary: Boundary): readonly MemberEffect[] {
     const stream = this.#stream(sender);
-    stream.settle(cut, this.#collector.begin(sender));
+    stream.settle(boundary, this.#collector.begin(sender));
     return this.#collector.taken();
   }
 
@@ -180,7 +180,7 @@ export class Member {
   handle(from: NodeId, message: MemberMessage): readonly MemberEffect[] {
     if (from === this.self) return NOTHING;
     if (message.kind === 'status') return this.#onStatus(this.#peer(from), message.bases, message.resync);
-    if (message.kind === 'history') return this.#onHistory(from, message);
+    if (message.kind === 'history') return this.#onSkipMessage(from, message);
     if (message.kind === 'catch-up') return this.#onCatchUp(from, message);
     const { sender, instance, body } = message;
     const stream = this.#stream(sender);
@@ -392,7 +392,7 @@ export class Member {
     return this.#collector.taken();
   }
 
-  #onHistory(
+  #onSkipMessage(
     from: NodeId,
     message: Extract<MemberMessage, { readonly kind: 'history' }>,
   ): readonly MemberEffect[] {
@@ -935,7 +935,7 @@ export interface StreamStatus {
   readonly ended: Uint8Array | undefined;
   /** The definitions named in all its ENDs, which are its last instances: the last one is at `base` - 1. Usually one. */
   readonly ends: readonly Uint8Array[];
-  /** Whether its stream is cut off because something else than an END followed an END: `base` no longer changes. */
+  /** Whether its stream has broken off because something other than an END followed an END: `base` no longer changes. */
   readonly broken: boolean;
   /** Undelivered instances that the sender has certainly begun: it sent a message in them, or f+1 members did. */
   readonly open: number;

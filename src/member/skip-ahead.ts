@@ -1,4 +1,4 @@
-import type { CatchUpMessage, HistoryMessage } from '../codec/index.ts';
+import type { CatchUpMessage, SkipMessage } from '../codec/index.ts';
 import type { Committee, NodeId } from '../committee/index.ts';
 import { DIGEST_BYTES, type Digest } from '../crypto/index.ts';
 
@@ -9,7 +9,7 @@ export const ASK_TICKS = 10;
 /** The same for positions that only an operator can choose: ten seconds, since a long payload may arrive over a slow link. */
 const BY_HAND_TICKS = 200;
 /** Most positions in one round of requests below the one that all peers can answer for, and above it. */
-const PLACES_MAX = 4;
+const POINTS_MAX = 4;
 /**
  * How often a stream may resume below the point where it must. A member that claims to have the instances and does not send
  * them stalls this member once more each time.
@@ -29,7 +29,7 @@ export interface SkipStep {
 }
 
 /** What peers have reported about one sender's stream. */
-interface SenderHistory {
+interface SenderReports {
   /** By peer: it has delivered and dropped everything up to this instance. Never decreases. */
   readonly horizons: Map<NodeId, number>;
   /** The highest of them. */
@@ -54,7 +54,7 @@ interface SenderHistory {
 export class SkipAhead {
   readonly #committee: Committee;
   /** By sender: undefined as long as no peer has reported dropped messages. */
-  readonly #senders: (SenderHistory | undefined)[];
+  readonly #senders: (SenderReports | undefined)[];
 
   constructor(committee: Committee) {
     this.#committee = committee;
@@ -74,7 +74,7 @@ export class SkipAhead {
   }
 
   /** Handles a report of a peer. `conflict`: it answered the same request differently before. */
-  heard(from: NodeId, sender: NodeId, instance: number, body: HistoryMessage): 'conflict' | undefined {
+  heard(from: NodeId, sender: NodeId, instance: number, body: SkipMessage): 'conflict' | undefined {
     if (body.kind === 'ask') return undefined;
     if (body.kind === 'horizon') {
       const state = this.#stateOf(sender);
@@ -108,10 +108,10 @@ export class SkipAhead {
       if (goOn.instance < due) state.lower += 1;
       return { ask: NONE, goOn };
     }
-    const ask = due > base ? this.#places(state, base, due) : [];
+    const ask = due > base ? this.#points(state, base, due) : [];
     if (tick - state.askedAboveTick >= BY_HAND_TICKS) {
       state.askedAboveTick = tick;
-      state.above = this.#placesAbove(state, Math.max(base, due));
+      state.above = this.#pointsAbove(state, Math.max(base, due));
       ask.push(...state.above);
     }
     if (ask.length === 0) return NOTHING_DUE;
@@ -137,7 +137,7 @@ export class SkipAhead {
    * All peers but f have dropped everything below this instance; 0 if fewer have dropped anything. Of the other members
    * either f+1 keep what follows, or at most f do, and it is dropped by enough others.
    */
-  #droppedBelow({ horizons }: SenderHistory): number {
+  #droppedBelow({ horizons }: SenderReports): number {
     return ascending(horizons.values()).at(-this.#committee.quorums.passOver) ?? 0;
   }
 
@@ -145,36 +145,36 @@ export class SkipAhead {
    * The positions to ask about. Members keep messages from different instances on: f+1 of them most likely know where `due`
    * began. They may also know a lower position, where fewer messages are skipped.
    */
-  #places({ horizons, lower }: SenderHistory, base: number, due: number): number[] {
+  #points({ horizons, lower }: SenderReports, base: number, due: number): number[] {
     if (lower >= LOWER_MAX) return [due];
-    const places = ascending(new Set(horizons.values()));
-    return [...places.filter((instance) => instance > base && instance < due).slice(0, PLACES_MAX), due];
+    const points = ascending(new Set(horizons.values()));
+    return [...points.filter((instance) => instance > base && instance < due).slice(0, POINTS_MAX), due];
   }
 
   /** Higher positions, a few at a time, which only an operator can choose. */
-  #placesAbove(state: SenderHistory, from: number): number[] {
-    const places = ascending(new Set(state.horizons.values())).filter((instance) => instance > from);
-    const at = places.length === 0 ? 0 : (state.rounds * PLACES_MAX) % places.length;
+  #pointsAbove(state: SenderReports, from: number): number[] {
+    const points = ascending(new Set(state.horizons.values())).filter((instance) => instance > from);
+    const at = points.length === 0 ? 0 : (state.rounds * POINTS_MAX) % points.length;
     state.rounds += 1;
-    return [...places.slice(at), ...places.slice(0, at)].slice(0, PLACES_MAX);
+    return [...points.slice(at), ...points.slice(0, at)].slice(0, POINTS_MAX);
   }
 
   /** The positions on which f+1 peers agree, lowest first. */
-  #agreed({ counts }: SenderHistory): ResumePoint[] {
+  #agreed({ counts }: SenderReports): ResumePoint[] {
     const { adopt } = this.#committee.quorums;
-    const places = [...counts].flatMap(([instance, answers]) => {
+    const points = [...counts].flatMap(([instance, answers]) => {
       const said = [...answers.values()];
       const equal = (messages: number): number => said.filter((other) => other === messages).length;
       const messages = said.find((one) => equal(one) >= adopt);
       return messages === undefined ? [] : [{ instance, nextSeq: messages + 1 }];
     });
-    return places.sort((a, b) => a.instance - b.instance);
+    return points.sort((a, b) => a.instance - b.instance);
   }
 
-  #stateOf(sender: NodeId): SenderHistory {
+  #stateOf(sender: NodeId): SenderReports {
     const known = this.#senders[sender];
     if (known !== undefined) return known;
-    const state: SenderHistory = {
+    const state: SenderReports = {
       horizons: new Map(),
       top: 0,
       counts: new Map(),
@@ -192,7 +192,7 @@ export class SkipAhead {
 }
 
 /** The stream has been at `base` since `tick`, without requests so far. */
-function restart(state: SenderHistory, base: number, tick: number): void {
+function restart(state: SenderReports, base: number, tick: number): void {
   state.base = base;
   state.sinceTick = tick;
   state.askedTick = Number.NEGATIVE_INFINITY;

@@ -7,7 +7,7 @@ import type { Loaded, Store } from './store.ts';
 
 const LIMIT_BYTES = 16_777_216;
 
-/** What a `Store` answers from the index of its log, whatever keeps the payloads. */
+/** Implements the lookups of a `Store` on the index of its log. Subclasses keep the payloads. */
 export abstract class IndexedStore
   implements
     Pick<
@@ -65,7 +65,7 @@ export abstract class IndexedStore
     if (!(fromNumber >= 1 && fromNumber <= this.deliveredCount)) return [];
     if (fromNumber < logIndex.firstNumber) throw retentionError(fromNumber, logIndex.firstNumber);
     const page = this.#page(fromNumber, limitMessages, limitBytes);
-    // All at once, so that neighbours on the disk share a read.
+    // All loads start at once, so that neighbours on the disk share a read.
     const loaded = page.map(({ row }) => this.load(row));
     const payloads = loaded.every(isBytes) ? loaded : await Promise.all(loaded);
     const deliveries: StoredDelivery[] = [];

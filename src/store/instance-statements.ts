@@ -32,13 +32,13 @@ export class InstanceStatements implements Iterable<readonly [Statement, Digest]
     return this.#echo ?? this.#initial;
   }
 
-  /** The payload of what was vouched for has this row, as long as the table of payloads says `written` of its rows. */
+  /** Caches the row of the vouched payload. It is valid while `PayloadTable.moves` equals `written`. */
   found(row: number, written: number): void {
     this.#row = row;
     this.#rowsWritten = written;
   }
 
-  /** Its row, while the table says `written`; else -1. */
+  /** Returns the cached row, or -1 if rows have moved since. */
   row(written: number): number {
     return this.#rowsWritten === written ? this.#row : -1;
   }
@@ -61,7 +61,7 @@ export class InstanceStatements implements Iterable<readonly [Statement, Digest]
     }
   }
 
-  /** The digests that were named, but this one: mostly none. */
+  /** Returns the named digests other than this one. Usually there are none. */
   others(digest: Digest): readonly Digest[] {
     if (!differs(this.#initial, digest) && !differs(this.#echo, digest) && !differs(this.#ready, digest))
       return NONE;

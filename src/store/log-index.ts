@@ -13,7 +13,7 @@ type Said = Extract<StoreRecord, { kind: 'said' }>;
 type Delivered = Extract<StoreRecord, { kind: 'delivered' }>;
 type Skipped = Extract<StoreRecord, { kind: 'skipped' }>;
 
-/** How far a log was at some record: what is below can be let go of together. */
+/** A position in a log, below which everything can be dropped together. */
 export interface Watermark {
   /** Deliveries up to this number. */
   readonly deliveredCount: number;
@@ -23,7 +23,7 @@ export interface Watermark {
   readonly firstRow: number;
 }
 
-/** Some fifty thousand keys of forty characters. */
+/** This holds some fifty thousand keys of forty characters. */
 const KEYS_BYTES_MAX = 4_194_304;
 
 /** The in-memory index of a log: everything but the payloads. About 100 bytes per delivered instance that is kept. */
@@ -72,7 +72,7 @@ export class LogIndex {
   }
 
   /** Where the log is now. */
-  get mark(): Watermark {
+  get watermark(): Watermark {
     return { deliveredCount: this.#deliveredCount, order: this.order.length, firstRow: this.payloads.rows };
   }
 
@@ -141,7 +141,7 @@ export class LogIndex {
       assert(same, `store: two ${statement}s of ${sender}, instance ${instance}`);
       return false;
     }
-    // Texts are put together only where they are wanted: this is on the way of every message.
+    // Every message passes here, so the text of an assertion is built only when it fails.
     const row = statement === 'ready' ? 0 : this.payloads.row(digest);
     if (row < 0) assert(false, `store: ${statement} without its payload`);
     if (statement === 'initial') {
@@ -162,13 +162,13 @@ export class LogIndex {
   #earlier(stream: SenderIndex, instance: number, statement: Statement): Digest | undefined {
     if (instance >= stream.base) return stream.open.get(instance)?.get(statement);
     if (statement === 'echo') return this.#echo(stream, instance);
-    // What was delivered of an own instance is what was initiated. READYs of delivered instances are not recalled.
+    // An own instance delivers the payload of its INITIAL. READYs of delivered instances are not recalled.
     if (statement === 'ready') return undefined;
     const row = this.order.row(stream.order.at(instance - 1));
     return this.#digest(row);
   }
 
-  /** Of a payload that was dropped, it may be forgotten. */
+  /** Returns undefined if the row was trimmed. */
   #digest(row: number): Digest | undefined {
     return row < this.payloads.firstRow ? undefined : this.payloads.digest(row);
   }
@@ -217,7 +217,7 @@ export class LogIndex {
     this.gaps.add({ sender, fromSeq, toSeq: nextSeq - 1, before: this.#deliveredCount + 1 });
   }
 
-  /** `row`: of what was echoed. */
+  /** Records an ECHO in a delivered instance. `row` holds the echoed payload. */
   #echoed(stream: SenderIndex, instance: number, digest: Digest, row: number): void {
     const same = row === this.order.row(stream.order.at(instance - 1));
     stream.echo.set(instance - 1, same ? 1 : 2);
@@ -261,7 +261,7 @@ export class LogIndex {
     return this.#stream(sender).order.lastAtMost(keptFrom - 1) + 2;
   }
 
-  /** See `Store.messagesBefore`; all that were delivered without an instance. */
+  /** See `Store.messagesBefore`. Without `instance` it counts all delivered messages. */
   messagesBefore(sender: NodeId, instance?: number): number | undefined {
     const stream = this.#stream(sender);
     if (instance === undefined || instance === stream.base) return stream.nextSeq - 1;
@@ -287,19 +287,19 @@ export class LogIndex {
   }
 
   /**
-   * Rows below `mark.firstRow` that are still needed above the mark, and so must be written again. Drops everything below
-   * the mark. The work is proportional to what is dropped.
+   * Rows below `watermark.firstRow` that are still needed above the watermark, and so must be written again. Drops everything below
+   * the watermark. The work is proportional to what is dropped.
    */
-  stragglers(mark: Watermark): number[] {
-    for (let index = Math.max(this.#keptFrom, this.order.first); index < mark.order; index += 1)
+  stragglers(watermark: Watermark): number[] {
+    for (let index = Math.max(this.#keptFrom, this.order.first); index < watermark.order; index += 1)
       this.payloads.unwant(this.order.row(index), DELIVERED);
     const rows: number[] = [];
-    for (let row = Math.max(this.#firstRow, this.payloads.firstRow); row < mark.firstRow; row += 1)
+    for (let row = Math.max(this.#firstRow, this.payloads.firstRow); row < watermark.firstRow; row += 1)
       if (this.payloads.isWanted(row)) rows.push(row);
     return rows;
   }
 
-  /** The payload of this digest is written again: what names it looks for it there from now on. Its new row. */
+  /** Moves the payload of this digest to a new row, because it is written again. Returns that row. */
   rewritten(digest: Digest): number {
     const before = this.payloads.row(digest);
     const isDelivered = this.payloads.isWanted(before, DELIVERED);
@@ -321,7 +321,7 @@ export class LogIndex {
     return open ? 'an open instance' : undefined;
   }
 
-  /** Everything before this place of the local order is of instances below what `settled` says of their sender. */
+  /** Returns the first position in the local order whose instance is not below `settled(sender)`. */
   settledUntil(settled: (sender: NodeId) => number): number {
     let first = this.order.length;
     for (const sender of this.#committee.ids) {
@@ -333,17 +333,17 @@ export class LogIndex {
   }
 
   /**
-   * Lets go of what lies below `mark`. From `known` on digests and numbers of deliveries are remembered without their payloads:
-   * members do not all drop the same at the same time, and what some still have others can vouch for.
+   * Drops what lies below `watermark`. From `known` on digests and numbers of deliveries are remembered without their payloads:
+   * members trim at different times, and so one can confirm a payload that another still has.
    */
-  dropBelow(mark: Watermark, known = mark): void {
-    this.#keptFrom = mark.order;
-    this.#firstRow = mark.firstRow;
-    for (const stream of this.#streams) stream.dropBelow(known.order, mark.firstRow);
+  dropBelow(watermark: Watermark, known = watermark): void {
+    this.#keptFrom = watermark.order;
+    this.#firstRow = watermark.firstRow;
+    for (const stream of this.#streams) stream.dropBelow(known.order, watermark.firstRow);
     this.order.dropBelow(known.order);
     this.payloads.dropBelow(known.firstRow);
-    this.dropKeysBelow(mark.order);
-    this.#firstNumber = Math.max(this.#firstNumber, mark.deliveredCount + 1);
+    this.dropKeysBelow(watermark.order);
+    this.#firstNumber = Math.max(this.#firstNumber, watermark.deliveredCount + 1);
     this.gaps.dropBefore(this.#firstNumber);
     this.times.dropBelow(this.#firstNumber);
   }
@@ -507,7 +507,7 @@ export class SkippedRanges {
     return this.#list.some((gap) => gap.sender === sender && gap.fromSeq <= seq && seq <= gap.toSeq);
   }
 
-  /** Lets go of those that lie before what is kept. */
+  /** Drops the gaps before this delivery number. */
   dropBefore(number: number): void {
     if (this.#list.length > 0) this.#list = this.#list.filter(({ before }) => before >= number);
   }
@@ -553,7 +553,7 @@ export class SenderIndex {
       assert(false, `store: delivery of ${sender}, ${instance} misnumbers`);
   }
 
-  /** Instances before `base` will never be delivered; `rows`: of the table of payloads. */
+  /** Instances before `base` will never be delivered; `rows` is the present length of the payload table. */
   skipTo(base: number, nextSeq: number, rows: number): void {
     for (const [instance, said] of this.open) {
       if (instance >= base) continue;
@@ -690,7 +690,7 @@ export class DeliveryIndex {
   /** The row of the payload at `index`; -1 if there is none. */
   row(index: number): number {
     let row = this.#row.at(index);
-    // Where it was written again several times, from one place to the next.
+    // A payload may have been written again several times.
     for (let next = this.#moved.get(row); next !== undefined; next = this.#moved.get(row)) row = next;
     return row;
   }
@@ -699,7 +699,7 @@ export class DeliveryIndex {
     return this.#firstSeq.at(index);
   }
 
-  /** For the indices of a sender's instances: how many begin with a message up to number `seq`. */
+  /** Counts the instances in `indices`, all of one sender, that begin at or before message `seq`. */
   countUpTo(indices: Column, seq: number): number {
     let low = indices.first;
     let high = indices.length;

@@ -4,7 +4,7 @@ import type { Digest } from '../crypto/index.ts';
 import type { AgreementMemory, Statement } from '../member/index.ts';
 import type { StreamMemory } from './store.ts';
 
-/** All that the log before a segment comes to, but for payloads: with it at its front, the segment can be the first. */
+/** The state that all earlier segments add up to, without payloads. A segment begins with it, and so can become the first. */
 export interface LogSummary {
   /** When it was written, by the wall clock: for retention by age. */
   readonly atMs: number;
@@ -19,7 +19,7 @@ export interface LogSummary {
   }[];
   readonly cursors: readonly { readonly consumer: string; readonly number: number }[];
   readonly gaps: readonly Omit<Gap, 'id'>[];
-  /** Of own messages that are not delivered yet, and the newest of the others. */
+  /** The idempotency keys of all undelivered own messages, and the newest other keys. */
   readonly keys: readonly { readonly key: string; readonly seq: number; readonly digest: Digest }[];
   /** This member's statements in undelivered instances, in order. */
   readonly open: readonly {
@@ -30,7 +30,7 @@ export interface LogSummary {
   readonly agreements: AgreementMemory;
 }
 
-/** Whether the summary has to tell of skips: the header says so too, since earlier programs cannot read it then. */
+/** Whether the summary records skips. The header says so too, since earlier releases cannot read it then. */
 export function hasSkips({ streams }: Pick<LogSummary, 'streams'>): boolean {
   return streams.some(({ skippedTo }) => skippedTo !== undefined);
 }

@@ -2,7 +2,7 @@ import { copyBytes } from '../base/index.ts';
 import { copyDigest } from '../crypto/index.ts';
 import type { StoreRecord } from './store.ts';
 
-/** What stores in memory made durable. It outlives them, as a disk outlives a process that is killed. */
+/** Holds the records that stores in memory made durable. It outlives them, as a disk outlives a process that is killed. */
 export class MemoryLog {
   readonly #records: StoreRecord[] = [];
   #durable = 0;

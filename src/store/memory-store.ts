@@ -18,7 +18,7 @@ export interface MemoryStoreOptions {
   readonly self: NodeId;
   /** 16 bytes that no other log has. */
   readonly logId: Uint8Array;
-  /** That of `PayloadTable`. */
+  /** See `PayloadTable`. */
   readonly salt: number;
   /** How much is kept of what was delivered; everything if it is not given. */
   readonly backlog?: Backlog;
@@ -121,7 +121,7 @@ export class MemoryStore extends IndexedStore implements Store {
     const vouched = this.#logIndex.vouchedRow(record.sender, record.instance);
     this.#logIndex.apply(record);
     const row = this.#logIndex.order.row(this.#logIndex.order.length - 1);
-    // What this member vouched for where something else was delivered.
+    // This member vouched for another payload than the delivered one, which nobody needs now.
     if (vouched !== row) this.#payloads.delete(vouched);
     const { first, next } = this.#horizon;
     this.#horizon.delivered(this.#payloads.lengthOf(row), this.#logIndex.deliveredCount);
@@ -135,7 +135,7 @@ export class MemoryStore extends IndexedStore implements Store {
     if (Math.max(messages, instances) >= INDEX_STEP) this.#shortenIndex();
   }
 
-  /** At once. */
+  /** Completes at once. */
   sync(): Promise<never> | undefined {
     if (this.#closed) return Promise.reject(closedError());
     if (this.#position === this.#appended) return undefined;
@@ -190,7 +190,7 @@ export class MemoryStore extends IndexedStore implements Store {
     return this.#logIndex.firstInstance(sender, this.#horizon.first);
   }
 
-  /** It never keeps payloads back: what a node in memory lets go of is its own choice. */
+  /** Does nothing: only the backlog limits decide what a store in memory drops. */
   holdBack(): void {}
 
   holdIndex(needed: (sender: NodeId) => number, instancesMax: number): void {
@@ -203,7 +203,7 @@ export class MemoryStore extends IndexedStore implements Store {
     this.#closed = true;
   }
 
-  /** Lets go of the index of what is behind the backlog, and not held. */
+  /** Drops the index entries that are behind the backlog, unless `holdIndex` keeps them. */
   #shortenIndex(): void {
     const logIndex = this.#logIndex;
     const { first, firstNumber } = this.#horizon;
@@ -214,12 +214,12 @@ export class MemoryStore extends IndexedStore implements Store {
     const order = Math.min(first, heldFrom ?? first);
     const oldest = logIndex.order.place(order);
     if (oldest === undefined || order === logIndex.order.first) return;
-    const mark = { deliveredCount: oldest.firstNumber - 1, order, firstRow: oldest.row };
-    for (const row of logIndex.stragglers(mark)) {
+    const watermark = { deliveredCount: oldest.firstNumber - 1, order, firstRow: oldest.row };
+    for (const row of logIndex.stragglers(watermark)) {
       this.#payloads.moved(row, logIndex.rewritten(logIndex.payloads.digest(row)));
     }
-    logIndex.dropBelow(mark);
-    this.#payloads.forgetBelow(mark.firstRow);
+    logIndex.dropBelow(watermark);
+    this.#payloads.forgetBelow(watermark.firstRow);
   }
 }
 

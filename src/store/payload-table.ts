@@ -10,15 +10,15 @@ export interface Location {
   readonly length: number;
 }
 
-/** Of an instance that is not delivered, whether anything was said in it or not. */
+/** The row is wanted by an undelivered instance, with or without a statement of this member. */
 export const OPEN = 1;
-/** Of a delivered instance that is kept. */
+/** The row is wanted by a delivered instance that is kept. */
 export const DELIVERED = 2;
 type Want = typeof OPEN | typeof DELIVERED;
 
-/** Rows that there is room for once there is one. */
+/** The first allocation has room for this many rows. */
 const ROWS_MIN = 16;
-/** What a table has before its first row: nobody writes to them. */
+/** Empty tables share these arrays, and never write to them. */
 const NO_BYTES = new Uint8Array(0);
 const NO_SLOTS = new Uint32Array(1);
 
@@ -129,7 +129,7 @@ export class PayloadTable {
     return copyDigest(this.#digests, this.#at(row));
   }
 
-  /** Lets go of the rows below this one. */
+  /** Drops the rows below this one. */
   dropBelow(row: number): void {
     const until = Math.min(row, this.rows);
     for (let gone = this.firstRow; gone < until; gone += 1) this.#remove(gone);
@@ -231,10 +231,10 @@ export class PayloadTable {
 
 type Numbers = Float64Array | Uint32Array | Uint8Array;
 
-/** What a list has before its first value. */
+/** Empty lists share this array. */
 const NO_WIDE = new Float64Array(0);
 const NO_NARROW = new Uint32Array(0);
-/** Values that there is room for once there is one: so few are on the heap. */
+/** The first allocation has room for this many values, few enough to stay on the JavaScript heap. */
 const VALUES_MIN = 8;
 
 /**
@@ -299,7 +299,7 @@ export class Column {
     if (index >= this.#first && index < this.#length) this.#values[this.#from + index - this.#first] = value;
   }
 
-  /** For a list that never falls: the last index whose value is at most `value`; `first` - 1 if there is none. */
+  /** Returns the last index whose value is at most `value`, or `first` - 1. The list must be ascending. */
   lastAtMost(value: number): number {
     let low = this.#from;
     let high = this.#from + this.#length - this.#first;

@@ -23,12 +23,12 @@ export type StoreRecord =
       readonly digest: Digest;
       readonly firstSeq: number;
       readonly count: number;
-      /** What was kept under the digest, if it is at hand: readers then get it without the disk. */
+      /** The caller passes the payload if it has it, so that readers need not wait for the disk. */
       readonly payload?: Uint8Array;
     }
   /** The log identity (16 bytes) and the highest position that this member ever claimed. The last one counts. */
   | { readonly kind: 'peer'; readonly member: NodeId; readonly logId: Uint8Array; readonly position: number }
-  /** This member's own binding statement in an agreement, 2 to 1,032 bytes. Of two that are about the same (`aboutBytes`), one is. */
+  /** This member's own binding statement in an agreement, 2 to 1,032 bytes. Only one statement per `aboutBytes` is written. */
   | (Subject & { readonly kind: 'stated'; readonly statement: Uint8Array })
   /** The decision of an agreement. The statements about its topic are no longer needed. */
   | (Subject & { readonly kind: 'settled'; readonly decision: TopicDecision })
@@ -128,7 +128,7 @@ export interface Store extends NodeLog {
   /** This member's statements in open agreements, and the last decisions, including appended records. */
   agreements(): AgreementMemory;
 
-  /** A delivered instance: what it delivered and what this member echoed in it. Known for longer than its payload is kept. */
+  /** Returns what an instance delivered and what this member echoed in it. The entry outlives the payload. */
   entry(
     sender: NodeId,
     instance: number,
@@ -158,24 +158,24 @@ export interface Store extends NodeLog {
 
   /** Number of messages of this sender before `instance`; undefined if it was dropped or is not known yet. */
   messagesBefore(sender: NodeId, instance: number): number | undefined;
-  /** How many messages of this sender there are up to the last one delivered, skipped ones and earlier epochs' included. */
+  /** Counts the messages of this sender up to the last delivered one, including skipped ones and those of earlier epochs. */
   messageCount(sender: NodeId): number;
 
   /** By member: the last `peer` record. */
   peers(): ReadonlyMap<NodeId, { readonly logId: Uint8Array; readonly position: number }>;
 
-  /** From now on nothing is dropped that `settled` does not let go of: of each sender what is below that instance. */
+  /** From now on retention may drop only instances below `settled(sender)`. */
   holdBack(settled: (sender: NodeId) => number): void;
 
   /**
-   * Only of a store that ignores `holdBack`: from now on `entry` and `find` know each sender's instances from `needed` on,
+   * Only a store that ignores `holdBack` has this method. From now on `entry` and `find` know each sender's instances from `needed` on,
    * without their payloads, until they are `instancesMax` instances behind the oldest payload.
    */
   holdIndex?(needed: (sender: NodeId) => number, instancesMax: number): void;
 
-  /** Drops what is beyond what is to be kept, as time passes: to be called now and then. Never rejects. */
+  /** Drops what retention no longer keeps. Call it periodically. Never rejects. */
   trim(): Promise<void>;
 
-  /** Makes durable what was appended, if that is still possible, and lets go of the directory. Idempotent. */
+  /** Makes durable what was appended, if that is still possible, and releases the directory. Idempotent. */
   close(): Promise<void>;
 }

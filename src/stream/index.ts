@@ -1,4 +1,4 @@
-export { type Cut, type CutOptions, cutOf, cutsOf } from './cut.ts';
+export { type Boundary, type BoundaryOptions, boundariesOf, boundaryOf } from './boundary.ts';
 export type {
   Dropped,
   Fault,

@@ -31,7 +31,7 @@ import {
   proofHashes,
 } from '../crypto/index.ts';
 import { type Effect, type Effects, NOTHING, type Protocol } from '../protocol/index.ts';
-import type { Cut } from './cut.ts';
+import type { Boundary } from './boundary.ts';
 import { RingBuffer } from './ring-buffer.ts';
 
 type Asked = Effects<CodedMessage, BrachaOutput>;
@@ -78,11 +78,11 @@ export class Stream {
   #defersEnd = false;
   /** Something else than an END followed an END: nothing more is accepted or delivered, as at every other member. */
   broken = false;
-  /** From this instance on nothing is said or delivered, until the cut is known. */
+  /** From this instance on nothing is said or delivered, until the boundary is known. */
   #frozenFrom = Number.POSITIVE_INFINITY;
   readonly #held = new HeldAnswers();
   #delivering = false;
-  /** By instance beyond the window: the digest that the cut certifies. */
+  /** By instance beyond the window: the digest that the boundary certifies. */
   #certified = new Map<number, Digest>();
   /** Where the stream resumed after the last skip: this member may lack instances below it. 0: it never skipped. */
   skippedTo: number;
@@ -116,7 +116,7 @@ export class Stream {
     return this.#fifo.nextSeq;
   }
 
-  /** Whether it waits for its cut, or has delivered everything up to it. */
+  /** Whether it waits for its boundary, or has delivered everything up to it. */
   get frozen(): boolean {
     return this.base >= this.#frozenFrom;
   }
@@ -168,7 +168,7 @@ export class Stream {
       return;
     }
     if (instance >= this.#frozenFrom) {
-      // Keeps a requested answer until the cut is known, since peers answer only once per link.
+      // Keeps a requested answer until the boundary is known, since peers answer only once per link.
       this.#held.add(this.#options, known?.machine, from, instance, body);
       return;
     }
@@ -347,7 +347,7 @@ export class Stream {
     this.#supplied = undefined;
   }
 
-  /** Stops voting and delivering for this sender, even up to an earlier cut, until `settle`. */
+  /** Stops voting and delivering for this sender, even up to an earlier boundary, until `settle`. */
   freeze(): void {
     this.#frozenFrom = this.base;
     this.#certified.clear();
@@ -358,8 +358,8 @@ export class Stream {
     return statementsIn([...this.#open].map(([instance, { machine }]) => ({ instance, machine })));
   }
 
-  /** Continues up to the cut. Later answers are kept, since another cut may go further. */
-  settle({ last, digests }: Cut, sink: StreamSink): void {
+  /** Continues up to the boundary. Later answers are kept, since another boundary may go further. */
+  settle({ last, digests }: Boundary, sink: StreamSink): void {
     this.#frozenFrom = last + 1;
     this.missed = true;
     this.#certified = new Map(digests);
@@ -373,7 +373,7 @@ export class Stream {
     this.#requestDeferred(sink);
   }
 
-  /** Adopts the digests that the cut certifies, as far as the window reaches. */
+  /** Adopts the digests that the boundary certifies, as far as the window reaches. */
   #adoptCertified(sink: StreamSink): void {
     for (const [instance, digest] of this.#certified) {
       if (this.#isBeyond(instance)) continue;

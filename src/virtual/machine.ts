@@ -34,7 +34,7 @@ const SEGMENT_BYTES = 65_536;
 const KEPT_MS = 400;
 const LOG_ID_BYTES = 16;
 /** Begins every record of the log of member 0. No payload contains it. */
-const MARK = 0x9e37_79b9;
+const SENTINEL = 0x9e37_79b9;
 
 /** What all machines of a world share. */
 export interface MachineContext {
@@ -122,7 +122,7 @@ export class Process {
     const { id: self, disk } = this;
     const corrupt = this.#around.corruptOf(self);
     const clock: Clock = { nowMs, wallMs: nowMs, soon: (run) => void this.#due.push(run) };
-    const identity = { logId: new Uint8Array(LOG_ID_BYTES).fill(self + 1), mark: MARK + self };
+    const identity = { logId: new Uint8Array(LOG_ID_BYTES).fill(self + 1), sentinel: SENTINEL + self };
     const store = await FileStore.open({
       dir: `/p${self}`,
       cluster,

@@ -35,7 +35,7 @@ test.each([
   ['step 4', [1, 0, 1, 4, 0, 0, 0], 'out-of-range'],
   ['step 0', [1, 0, 1, 0, 0, 0, 0], 'out-of-range'],
   ['a member that there is not', [1, 0, 1, 1, 0, 7, 0], 'out-of-range'],
-  ['a mark in step 2', [2, 0, 1, 2, 0, 0, 2], 'out-of-range'],
+  ['a flag in step 2', [2, 0, 1, 2, 0, 0, 2], 'out-of-range'],
   ['a third bit', [4, 2], 'out-of-range'],
   ['nothing', [], 'truncated'],
   ['half a vote', [3, 0, 1], 'truncated'],

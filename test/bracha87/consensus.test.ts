@@ -85,7 +85,7 @@ class Scene {
     this.machine = new Bracha87({ committee, self, broadcast, toss, phasesAhead: 1, phasesMax });
   }
 
-  /** A phase in which nobody can mark anything: two say 0, this member among them, and two 1. What its end makes it say. */
+  /** A phase in which nobody can flag anything: two say 0, this member among them, and two 1. What its end makes it say. */
   split(): readonly string[] {
     for (const step of [1, 2, 3] as const)
       for (const [from, value] of [
@@ -175,7 +175,7 @@ describe('step by step', () => {
     expect(scene.machine.terminated).toBe(true);
   });
 
-  test('a marked value counts only once a majority can have caused it', () => {
+  test('a flagged value counts only once a majority can have caused it', () => {
     const scene = new Scene();
     scene.propose(0);
     scene.hears(1, 1, 1, 0);

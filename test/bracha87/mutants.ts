@@ -45,7 +45,7 @@ export const BRACHA87_MUTANTS: readonly AgreementMutant[] = [
     'moreThanHalf',
     'Math.floor(n / 2) + 1',
     'Math.floor(n / 2)',
-    'half of the members are enough for a mark',
+    'half of the members are enough for a flag',
     ['in-step', 6],
   ),
   quorum(
@@ -53,7 +53,7 @@ export const BRACHA87_MUTANTS: readonly AgreementMutant[] = [
     'moreThanHalf',
     'Math.floor(n / 2) + 1',
     'Math.floor(n / 2) + 2',
-    'a mark needs one member more than half',
+    'a flag needs one member more than half',
     ['in-step', 4],
   ),
   quorum(
@@ -96,21 +96,21 @@ export const BRACHA87_MUTANTS: readonly AgreementMutant[] = [
     'an honest one is not valid',
     ['in-step', 6],
   ),
-  quorum('decide-at-2f', 'marksToDecide', '2 * f + 1', '2 * f', '2f marks decide', ['in-step', 560]),
-  quorum('decide-at-2f-plus-2', 'marksToDecide', '2 * f + 1', '2 * f + 2', '2f+2 marks are asked for', [
+  quorum('decide-at-2f', 'marksToDecide', '2 * f + 1', '2 * f', '2f flags decide', ['in-step', 560]),
+  quorum('decide-at-2f-plus-2', 'marksToDecide', '2 * f + 1', '2 * f + 2', '2f+2 flags are asked for', [
     'in-step',
     1,
   ]),
-  // One valid mark of a value excludes marks of the other, so f marks are as safe as f+1 unless f = 0.
+  // One valid flag of a value excludes flags of the other, so f flags are as safe as f+1 unless f = 0.
   quorum(
     'adopt-at-f',
     'marksToAdopt',
     'f + 1',
     'f',
-    'f marks are enough: with f >= 1 that breaks no promise',
+    'f flags are enough: with f >= 1 that breaks no promise',
     ['closed-forms', 1],
   ),
-  quorum('adopt-at-f-plus-2', 'marksToAdopt', 'f + 1', 'f + 2', 'f+2 marks are asked for', ['in-step', 6]),
+  quorum('adopt-at-f-plus-2', 'marksToAdopt', 'f + 1', 'f + 2', 'f+2 flags are asked for', ['in-step', 6]),
   quorum('believe-f', 'support', 'f + 1', 'f', 'the liars alone make a member decide', ['ties', 6]),
   {
     name: 'tie-to-1',
@@ -121,7 +121,7 @@ export const BRACHA87_MUTANTS: readonly AgreementMutant[] = [
     killedBy: ['in-step', 2],
   },
   {
-    name: 'tosses-like-a-mark',
+    name: 'tosses-like-a-flag',
     file: VALIDATION,
     find: 'const few = marksToAdopt - 1;',
     replace: 'const few = marksToAdopt;',

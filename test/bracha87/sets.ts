@@ -45,13 +45,13 @@ function inSteps(committee: Committee, forms: Validation): string | undefined {
     for (const bit of BITS) {
       const second = possible.some((set) => afterStep1(set) === bit);
       if (forms.validInStep2(committee, before, bit) !== second) return `step 2: ${bit} after ${before}`;
-      const mark: StepValue = bit === 0 ? 2 : 3;
+      const flag: StepValue = bit === 0 ? 2 : 3;
       for (const own of [0, 1, undefined] as const) {
         const plain = possible.some((set) => own === bit && afterStep2(committee, set, own) === own);
         if (forms.validInStep3(committee, before, bit, own) !== plain)
           return `step 3: ${bit} after ${before}`;
-        const marked = possible.some((set) => afterStep2(committee, set, 0) === mark);
-        if (forms.validInStep3(committee, before, mark, own) !== marked)
+        const flagged = possible.some((set) => afterStep2(committee, set, 0) === flag);
+        if (forms.validInStep3(committee, before, flag, own) !== flagged)
           return `step 3: (d,${bit}) after ${before}`;
       }
     }

@@ -5,7 +5,7 @@ import {
   afterStep2,
   afterStep3,
   bitOf,
-  isMarked,
+  isFlagged,
 } from '../../src/agreement/bracha87/consensus.ts';
 import type { Bit } from '../../src/base/index.ts';
 import { Committee, faultyMax } from '../../src/committee/index.ts';
@@ -59,28 +59,28 @@ test('what is valid stays valid as messages are added', () => {
   }
 });
 
-test('no phase has valid marks of both bits, and a decided bit is the only one that the next phase can begin with', () => {
+test('no phase has valid flags of both bits, and a decided bit is the only one that the next phase can begin with', () => {
   for (const committee of COMMITTEES) {
     const { n, quorums } = committee;
     for (const [zero = 0, one = 0] of fillings(2, n)) {
-      const marks = BITS.filter((bit) => validInStep3(committee, [zero, one, 0, 0], bit === 0 ? 2 : 3, 0));
-      expect(marks.length).toBeLessThan(2);
+      const flags = BITS.filter((bit) => validInStep3(committee, [zero, one, 0, 0], bit === 0 ? 2 : 3, 0));
+      expect(flags.length).toBeLessThan(2);
     }
-    for (const [plain = 0, marked = 0] of fillings(2, n)) {
+    for (const [plain = 0, flagged = 0] of fillings(2, n)) {
       // Of the valid messages, n-f made somebody decide 0: more than 2f say (d,0), those of others cannot say (d,1).
-      if (marked < quorums.marksToDecide) continue;
-      expect(validInNextStep1(committee, [plain, 0, marked, 0], 1)).toBe(false);
+      if (flagged < quorums.marksToDecide) continue;
+      expect(validInNextStep1(committee, [plain, 0, flagged, 0], 1)).toBe(false);
     }
   }
 });
 
-test('a tie gives 0, and a value is marked if more than half of the members sent it', () => {
+test('a tie gives 0, and a value is flagged if more than half of the members sent it', () => {
   expect(afterStep1([2, 2, 0, 0])).toBe(0);
   expect(afterStep1([1, 2, 0, 0])).toBe(1);
   const committee = new Committee(5, 1);
   expect(afterStep2(committee, [2, 2, 0, 0], 1)).toBe(1);
   const value = afterStep2(committee, [1, 3, 0, 0], 0);
-  expect([isMarked(value), bitOf(value)]).toEqual([true, 1]);
+  expect([isFlagged(value), bitOf(value)]).toEqual([true, 1]);
   expect(afterStep3(committee, [1, 1, 0, 2])).toEqual({ kind: 'adopt', value: 1 });
   expect(afterStep3(committee, [1, 0, 3, 0])).toEqual({ kind: 'decide', value: 0 });
   expect(afterStep3(committee, [2, 1, 0, 1])).toEqual({ kind: 'toss' });

@@ -12,7 +12,7 @@ import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/ind
 import type { Member, MemberEffect, Participant } from '../../src/member/index.ts';
 import { Host, type Turn } from '../../src/simulator/index.ts';
 import { InFlightMessages } from '../../src/simulator/world/index.ts';
-import { cutsOf } from '../../src/stream/index.ts';
+import { boundariesOf } from '../../src/stream/index.ts';
 
 export const LIMITS: Limits = { ...LIMITS_DEFAULT, window: 6, messagesPerInstance: 2, payloadBytes: 8_192 };
 
@@ -198,7 +198,13 @@ export class EpochSimulation {
     );
     if (!ends.every((end) => end !== undefined)) return;
     this.#settled[at] = change;
-    const cuts = cutsOf(this.committee, rulesOf(this.committee, this.#form), LIMITS, change.givenUp, ends);
+    const cuts = boundariesOf(
+      this.committee,
+      rulesOf(this.committee, this.#form),
+      LIMITS,
+      change.givenUp,
+      ends,
+    );
     for (const [sender, cut] of cuts) {
       this.cuts.set(`${at} ${sender}`, cut.last);
       this.turn(at, () => this.host(at).member.settle(sender, cut));

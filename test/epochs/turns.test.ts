@@ -56,7 +56,7 @@ class Trip {
 
   accept(at: NodeId, cluster: ClusterDefinition): void {
     if (this.turned.has(at)) return;
-    const record = { cluster, dir: '', identity: { logId: new Uint8Array(16), mark: 1 }, since: '' };
+    const record = { cluster, dir: '', identity: { logId: new Uint8Array(16), sentinel: 1 }, since: '' };
     const transition = new EpochTransition(this.#before, record);
     this.#transitions.set(at, [...(this.#transitions.get(at) ?? []), transition]);
     this.world.accept(at, { successor: cluster.digest, givenUp: transition.givenUp });
@@ -189,7 +189,7 @@ describe('a member that has ended for a second definition', () => {
     cluster,
     dir: '',
     since: '',
-    identity: { logId: new Uint8Array(16), mark: 1 },
+    identity: { logId: new Uint8Array(16), sentinel: 1 },
   });
   const transitions = (): readonly [EpochTransition, EpochTransition] => [
     new EpochTransition(before, record(first)),

@@ -1,5 +1,5 @@
 import { Prng } from '../../src/base/index.ts';
-import type { HistoryMessage, MemberMessage } from '../../src/codec/index.ts';
+import type { MemberMessage, SkipMessage } from '../../src/codec/index.ts';
 import { Committee, LIMITS_DEFAULT, type Limits, type NodeId } from '../../src/committee/index.ts';
 import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
 import type { Member, MemberEffect } from '../../src/member/index.ts';
@@ -318,7 +318,7 @@ export class AwayWorld {
     const { prng } = this;
     const top = Math.max(...this.members.map((member) => member.streams()[sender]?.base ?? 1));
     const instance = prng.chance(1, 8) ? 1_000_000 : 1 + prng.below(top + 3);
-    const history = (body: HistoryMessage): MemberMessage => ({ kind: 'history', sender, instance, body });
+    const history = (body: SkipMessage): MemberMessage => ({ kind: 'history', sender, instance, body });
     const dice = prng.below(8);
     if (dice < 4) return history({ kind: 'horizon' });
     if (dice === 4) return history({ kind: 'count', messages: prng.below(2 * top) });

@@ -89,7 +89,7 @@ export async function crashImage(
   how: 'crashed' | 'closed' | 'resumed',
   more: Pick<FileStoreOptions, 'hasher'> = {},
 ): Promise<{ readonly name: string; readonly bytes: Buffer; readonly ends: readonly number[] }> {
-  const identity = { logId: new Uint8Array(16).fill(0x1d), mark: 0x4d41524b };
+  const identity = { logId: new Uint8Array(16).fill(0x1d), sentinel: 0x4d41524b };
   const disk = new RecordingDisk();
   const owner = { dir, cluster: CLUSTER, committee: COMMITTEE, self: SELF, ...more };
   let store = await FileStore.open({ ...owner, disk, identity });

@@ -24,7 +24,7 @@ const OWNER = { cluster: CLUSTER, committee: COMMITTEE, self: SELF };
 const HEADER_BYTES = 96;
 /** What the member hashes payloads with, and what readers of its log do. */
 const HASHER = new PayloadHasher(nativeSha256, CLUSTER, undefined, true);
-const FORMAT = { mark: 0x4d41524b, hasher: HASHER, chainsChecksums: false };
+const FORMAT = { sentinel: 0x4d41524b, hasher: HASHER, chainsChecksums: false };
 
 function golden(version: number): Buffer {
   return undump(readFileSync(new URL(`golden/log-v${version}.hex`, import.meta.url), 'utf8'));
@@ -115,7 +115,7 @@ describe.each([
       if (head.kind < RECORD_KIND.commitOverLong) continue;
       chain = chainOn(chain, [old.subarray(from, at)]);
       old.set(chain, at + HEAD_BYTES);
-      writeHead(target(old), at, FORMAT.mark, { ...head, kind: RECORD_KIND.commit });
+      writeHead(target(old), at, FORMAT.sentinel, { ...head, kind: RECORD_KIND.commit });
       from = at + head.length;
     }
     const [today, before] = [await found(name, bytes), await found(name, old)];

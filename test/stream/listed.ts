@@ -3,7 +3,7 @@ import type { CodedMessage, VoteKind } from '../../src/codec/index.ts';
 import type { NodeId } from '../../src/committee/index.ts';
 import { type Effect, type Effects, NOTHING } from '../../src/protocol/index.ts';
 import {
-  type Cut,
+  type Boundary,
   Stream,
   type StreamMessage,
   type StreamOutput,
@@ -66,8 +66,8 @@ export class ListedStream extends Stream {
     return listed((sink) => super.takeEnds(max, sink));
   }
 
-  override settle(cut: Cut): Outs {
-    return listed((sink) => super.settle(cut, sink));
+  override settle(boundary: Boundary): Outs {
+    return listed((sink) => super.settle(boundary, sink));
   }
 
   override skipTo(instance: number, nextSeq: number): Outs {

@@ -57,7 +57,7 @@ export class Bracha87<Body> implements Protocol<Bit, Bracha87Message<Body>, Deci
   #decision: Decision | undefined;
   /** The last phase: all members decide in it at the latest. */
   #lastPhase: number;
-  /** Decided before a restart. The log does not show whether by marked values or by the DECIDEs of others. */
+  /** Decided before a restart. The log does not show whether by flagged values or by the DECIDEs of others. */
   #isRestored = false;
   /** The last phase that may be begun is over. */
   #parked = false;
@@ -269,11 +269,11 @@ export class Bracha87<Body> implements Protocol<Bit, Bracha87Message<Body>, Deci
     }
   }
 
-  /** Whether a phase has 2f+1 valid marks: then all correct members adopt their value, and decide it in the next phase. */
+  /** Whether a phase has 2f+1 valid flags: then all correct members adopt their value, and decide it in the next phase. */
   #wasDecisive(phase: number): boolean {
     const { marksToDecide } = this.#committee.quorums;
     return (
-      phase > 0 && Math.max(this.#validator.marks(phase, 0), this.#validator.marks(phase, 1)) >= marksToDecide
+      phase > 0 && Math.max(this.#validator.flags(phase, 0), this.#validator.flags(phase, 1)) >= marksToDecide
     );
   }
 
@@ -394,7 +394,7 @@ class MissedPhases {
     return due;
   }
 
-  /** Whether to answer `peer`. Marks it as answered. */
+  /** Whether to answer `peer`. Counts it as answered. */
   answers(peer: NodeId, phase: number): boolean {
     const answered = this.#answered.get(phase) ?? new Uint8Array(this.#n);
     this.#answered.set(phase, answered);
@@ -438,7 +438,7 @@ export function validInStep3(
   if (total(before) < correct) return false;
   const [zero, one] = before;
   const bit = bitOf(value);
-  if (isMarked(value)) return (bit === 0 ? zero : one) >= moreThanHalf;
+  if (isFlagged(value)) return (bit === 0 ? zero : one) >= moreThanHalf;
   const undecided = Math.min(zero, moreThanHalf - 1) + Math.min(one, moreThanHalf - 1) >= correct;
   return undecided && own === bit;
 }
@@ -447,11 +447,11 @@ export function validInStep3(
 export function validInNextStep1(committee: Committee, before: Counts, value: Bit): boolean {
   const { correct, marksToAdopt } = committee.quorums;
   if (total(before) < correct) return false;
-  const [zero, one, markedZero, markedOne] = before;
-  if ((value === 0 ? markedZero : markedOne) >= marksToAdopt) return true;
-  // A member with too few marks of either bit tosses a coin, so any value is possible.
+  const [zero, one, flaggedZero, flaggedOne] = before;
+  if ((value === 0 ? flaggedZero : flaggedOne) >= marksToAdopt) return true;
+  // A member with too few flags of either bit tosses a coin, so any value is possible.
   const few = marksToAdopt - 1;
-  return zero + one + Math.min(markedZero, few) + Math.min(markedOne, few) >= correct;
+  return zero + one + Math.min(flaggedZero, few) + Math.min(flaggedOne, few) >= correct;
 }
 
 /** The steps of a phase. */
@@ -459,7 +459,7 @@ export type Step = 1 | 2 | 3;
 export const STEPS: readonly Step[] = [1, 2, 3];
 
 /**
- * The value of a step message: a plain bit, or, in step 3 only, a marked bit (d,v): "more than n/2 sent v". 0 and 1 are
+ * The value of a step message: a plain bit, or, in step 3 only, a flagged bit (d,v): "more than n/2 sent v". 0 and 1 are
  * plain, 2 and 3 are (d,0) and (d,1).
  */
 export type StepValue = 0 | 1 | 2 | 3;
@@ -470,15 +470,15 @@ export function valuesOf(step: Step): number {
 }
 
 /** (d, bit). */
-export function marked(bit: Bit): StepValue {
+export function flagged(bit: Bit): StepValue {
   return bit === 0 ? 2 : 3;
 }
 
-export function isMarked(value: StepValue): boolean {
+export function isFlagged(value: StepValue): boolean {
   return value >= 2;
 }
 
-/** The bit of a value, marked or not. */
+/** The bit of a value, flagged or not. */
 export function bitOf(value: StepValue): Bit {
   return value === 0 || value === 2 ? 0 : 1;
 }
@@ -486,8 +486,8 @@ export function bitOf(value: StepValue): Bit {
 /** How many members said each value: plain 0, plain 1, (d,0), (d,1). */
 export type Counts = readonly [number, number, number, number];
 
-export function total([zero, one, markedZero, markedOne]: Counts): number {
-  return zero + one + markedZero + markedOne;
+export function total([zero, one, flaggedZero, flaggedOne]: Counts): number {
+  return zero + one + flaggedZero + flaggedOne;
 }
 
 /** Step 1: the majority of n-f messages; 0 if both are said as often. */
@@ -497,8 +497,8 @@ export function afterStep1([zero, one]: Counts): Bit {
 
 /** Step 2: (d,v) if more than n/2 members sent v, otherwise this member's previous value. */
 export function afterStep2({ quorums }: Committee, [zero, one]: Counts, own: Bit): StepValue {
-  if (zero >= quorums.moreThanHalf) return marked(0);
-  if (one >= quorums.moreThanHalf) return marked(1);
+  if (zero >= quorums.moreThanHalf) return flagged(0);
+  if (one >= quorums.moreThanHalf) return flagged(1);
   return own;
 }
 
@@ -506,15 +506,15 @@ export function afterStep2({ quorums }: Committee, [zero, one]: Counts, own: Bit
 export type Step3Result =
   /** More than 2f say (d,v): v is decided. */
   | { readonly kind: 'decide'; readonly value: Bit }
-  /** More than f members marked it: one of them is correct, so a member may have decided it. */
+  /** More than f members flagged it: one of them is correct, so a member may have decided it. */
   | { readonly kind: 'adopt'; readonly value: Bit }
   /** No member can have decided. */
   | { readonly kind: 'toss' };
 
 /** Step 3. [Bracha 1987, Figure 4] */
-export function afterStep3({ quorums }: Committee, [, , markedZero, markedOne]: Counts): Step3Result {
-  const value: Bit = markedOne > markedZero ? 1 : 0;
-  const count = Math.max(markedZero, markedOne);
+export function afterStep3({ quorums }: Committee, [, , flaggedZero, flaggedOne]: Counts): Step3Result {
+  const value: Bit = flaggedOne > flaggedZero ? 1 : 0;
+  const count = Math.max(flaggedZero, flaggedOne);
   if (count >= quorums.marksToDecide) return { kind: 'decide', value };
   if (count >= quorums.marksToAdopt) return { kind: 'adopt', value };
   return TOSS;

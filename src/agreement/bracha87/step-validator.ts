@@ -3,7 +3,7 @@ import type { Committee, NodeId } from '../../committee/index.ts';
 import {
   bitOf,
   type Counts,
-  marked,
+  flagged,
   STEPS,
   type Step,
   type StepValue,
@@ -67,8 +67,8 @@ export class StepValidator {
   }
 
   /** Number of members whose valid message in a phase is (d,bit). */
-  marks(phase: number, bit: Bit): number {
-    return this.#steps[indexOf(phase, 3)]?.counts[marked(bit)] ?? 0;
+  flags(phase: number, bit: Bit): number {
+    return this.#steps[indexOf(phase, 3)]?.counts[flagged(bit)] ?? 0;
   }
 
   inspect(phase: number, step: Step): StepView {
@@ -91,7 +91,7 @@ export class StepValidator {
     return grown;
   }
 
-  /** Marks the message of `member` as valid if it is there, is not marked yet, and qualifies. */
+  /** Accepts the message of `member` if it is there, is not accepted yet, and qualifies. */
   #admit(at: number, member: NodeId): boolean {
     const record = this.#steps[at];
     const value = record?.values[member] ?? NONE;

@@ -21,7 +21,7 @@ export interface EpochRecord {
   /** The folder of its log, which may not exist yet. */
   readonly dir: string;
   /** The identity of its log. It is chosen before the log exists, since peers may have seen it. */
-  readonly identity: { readonly logId: Uint8Array; readonly mark: number };
+  readonly identity: { readonly logId: Uint8Array; readonly sentinel: number };
   /** When it was recorded, wall clock, ISO 8601. */
   readonly since: string;
 }
@@ -107,14 +107,17 @@ export class EpochDirectory {
     const earlier = this.#records.filter((record) => record.cluster.epoch === cluster.epoch).length;
     const name = `epoch-${cluster.epoch}${earlier === 0 ? '' : `-${earlier}`}`;
     const folder = this.#records.length === 0 ? '.' : name;
-    const identity = { logId: new Uint8Array(randomBytes(LOG_ID_BYTES)), mark: randomInt(1, 0x1_0000_0000) };
+    const identity = {
+      logId: new Uint8Array(randomBytes(LOG_ID_BYTES)),
+      sentinel: randomInt(1, 0x1_0000_0000),
+    };
     const since = new Date().toISOString();
     const file = {
       quorumcast: 'epoch',
       version: 1,
       folder,
       logId: toHex(identity.logId),
-      mark: identity.mark,
+      mark: identity.sentinel,
       since,
       cluster: serializeClusterDefinition(cluster),
     };
@@ -173,7 +176,7 @@ async function read(dir: string, name: string): Promise<EpochRecord> {
   return {
     cluster: parseClusterDefinition(file.cluster, path),
     dir: join(dir, file.folder),
-    identity: { logId: fromHex(file.logId) ?? new Uint8Array(LOG_ID_BYTES), mark: file.mark },
+    identity: { logId: fromHex(file.logId) ?? new Uint8Array(LOG_ID_BYTES), sentinel: file.mark },
     since: file.since,
   };
 }

@@ -2,7 +2,7 @@ import { bytesEqual } from '../../base/index.ts';
 import { rulesOf } from '../../broadcast/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import type { StreamStatus } from '../../member/index.ts';
-import { type Cut, cutsOf } from '../../stream/index.ts';
+import { type Boundary, boundariesOf } from '../../stream/index.ts';
 import type { PeerView } from '../client/api.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import type { RunningNode } from '../runtime/running-node.ts';
@@ -48,7 +48,7 @@ export class EpochTransition {
   /** Names of members that have begun the next epoch. */
   readonly begun = new Set<string>();
   /** The cuts in the streams of given-up members, once they are known. */
-  #cuts: ReadonlyMap<NodeId, Cut> | undefined;
+  #cuts: ReadonlyMap<NodeId, Boundary> | undefined;
 
   constructor(cluster: ClusterDefinition, next: EpochRecord) {
     this.cluster = cluster;
@@ -73,7 +73,7 @@ export class EpochTransition {
   }
 
   /** Computes the cuts once the ENDs of all remaining members are delivered here. Returns them once. */
-  async cut(node: TransitionView): Promise<ReadonlyMap<NodeId, Cut> | undefined> {
+  async cut(node: TransitionView): Promise<ReadonlyMap<NodeId, Boundary> | undefined> {
     if (this.#cuts !== undefined || this.givenUp.length === 0) return undefined;
     const streams = node.member.streams();
     const { committee, form, limits } = this.cluster;
@@ -87,7 +87,7 @@ export class EpochTransition {
       if (end === undefined) return undefined;
       ends.push(end);
     }
-    this.#cuts = cutsOf(committee, rulesOf(committee, form), limits, this.givenUp, ends);
+    this.#cuts = boundariesOf(committee, rulesOf(committee, form), limits, this.givenUp, ends);
     return this.#cuts;
   }
 

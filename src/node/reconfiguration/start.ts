@@ -144,7 +144,7 @@ export async function startPointOf(
   return { past: records.slice(0, at).filter((_, i) => begun[i]), now, next, joins: false };
 }
 
-const NO_LOG = { logId: new Uint8Array(16), mark: 1 };
+const NO_LOG = { logId: new Uint8Array(16), sentinel: 1 };
 
 function foreign(dir: string, found: ClusterDefinition, given: ClusterDefinition): QuorumcastError {
   return new QuorumcastError(

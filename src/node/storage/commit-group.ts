@@ -126,7 +126,7 @@ export class CommitGroup {
     if (bodyAt > HEAD_BYTES) writePlace(chunk, at + HEAD_BYTES, isProven ? place : undefined);
     writeBody(chunk, at + bodyAt, record, borrowed.length > 0);
     const head = { length, sequence: this.nextSequence, place: this.#count, kind };
-    writeHead(chunk, at, this.#format.mark, head, borrowed, isProven);
+    writeHead(chunk, at, this.#format.sentinel, head, borrowed, isProven);
     this.#checksums.push(checksumAt(chunk, at));
     this.#count += 1;
     if (borrowed.length > 0) this.#borrow(borrowed);
@@ -160,7 +160,7 @@ export class CommitGroup {
     // It has the sequence number of the record to come and does not use it up.
     const kind = isLong ? RECORD_KIND.commitOverLong : RECORD_KIND.commit;
     const head = { length: COMMIT_BYTES, sequence: this.nextSequence, place: this.#count, kind };
-    writeHead(chunk, at, this.#format.mark, head);
+    writeHead(chunk, at, this.#format.sentinel, head);
     return next;
   }
 

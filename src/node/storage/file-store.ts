@@ -45,7 +45,7 @@ export interface FileStoreOptions {
   readonly onNotice?: (notice: StoreNotice) => void;
   readonly disk?: Disk;
   /** The identity of a new log; random unless a test needs reproducible bytes. */
-  readonly identity?: { readonly logId: Uint8Array; readonly mark: number };
+  readonly identity?: { readonly logId: Uint8Array; readonly sentinel: number };
   /** Where a new log begins: that of the first epoch here if it is not given. */
   readonly seed?: LogSummary;
   /** The log is of an epoch that is over: it is read, and nothing more is written to it. */
@@ -344,11 +344,11 @@ export class FileStore extends IndexedStore implements Store {
     // Segments are named by their first record: the one after a segment without records would take its place.
     const isDue = group.count > 0 && (isFull || this.#trimmer.lastIsOld);
     const summary = isDue && { ...this.#logIndex.summary(), atMs: this.#nowMs() };
-    const mark = this.#logIndex.mark;
+    const watermark = this.#logIndex.watermark;
     const startedAt = performance.now();
     try {
       await this.#write(group);
-      if (summary) await this.#rotate(group.nextSequence, summary, mark);
+      if (summary) await this.#rotate(group.nextSequence, summary, watermark);
     } catch (error) {
       throw this.#fail(error);
     }
@@ -370,14 +370,14 @@ export class FileStore extends IndexedStore implements Store {
   }
 
   /** Begins the next segment, which can be the first of what is left once others are dropped. */
-  async #rotate(firstSequence: number, summary: LogSummary, mark: Watermark): Promise<void> {
+  async #rotate(firstSequence: number, summary: LogSummary, watermark: Watermark): Promise<void> {
     const full = this.#segment;
     const withSkips = this.#identity.version >= FORMAT_VERSIONS.proven || hasSkips(summary);
     const header = { ...this.#identity, firstSequence, chain: this.#chain, summarised: true, withSkips };
     const front = encodeSummary(summary, withSkips);
     this.#segment = await Segment.create(this.#dir, this.#disk, header, this.#segmentBytes, front);
     this.#reader.add(this.#segment.path);
-    this.#trimmer.rotated(full.allocated, this.#segment.path, summary.atMs, mark);
+    this.#trimmer.rotated(full.allocated, this.#segment.path, summary.atMs, watermark);
     await full.close();
   }
 
@@ -434,12 +434,12 @@ export class SlowConsumers {
   /** `drop` segments go now; `heldBack` more would. */
   look(log: LogState, drop: number, heldBack: number, retention: Retention): void {
     const { segments, bytes, deliveredCount, consumers } = log;
-    const dropped = segments[drop]?.mark.deliveredCount ?? 0;
-    const due = segments[drop + heldBack]?.mark.deliveredCount ?? 0;
+    const dropped = segments[drop]?.watermark.deliveredCount ?? 0;
+    const due = segments[drop + heldBack]?.watermark.deliveredCount ?? 0;
     const bytesLeft = Math.max(0, retention.bytes + retention.laggardBytes - bytes);
     for (const [consumer, number] of consumers) {
       if (drop > 0 && number < dropped) {
-        const lost = dropped - Math.max(number, segments[0]?.mark.deliveredCount ?? 0);
+        const lost = dropped - Math.max(number, segments[0]?.watermark.deliveredCount ?? 0);
         this.#tell({ kind: 'consumer-passed-over', consumer, lost });
       }
       if (heldBack === 0 || number >= due) this.#holding.delete(consumer);

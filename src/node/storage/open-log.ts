@@ -40,7 +40,7 @@ export interface LogOptions extends Owner {
   readonly segmentBytes: number;
   readonly onNotice: ((notice: StoreNotice) => void) | undefined;
   /** The identity of a new log; random if undefined. */
-  readonly identity: { readonly logId: Uint8Array; readonly mark: number } | undefined;
+  readonly identity: { readonly logId: Uint8Array; readonly sentinel: number } | undefined;
   /** Where a new log begins; at nothing if undefined. */
   readonly seed: LogSummary | undefined;
   /** Nothing more will be written to it. */
@@ -90,9 +90,9 @@ export async function openLog(options: LogOptions, logIndex: LogIndex): Promise<
 async function beginLog(options: LogOptions, logIndex: LogIndex): Promise<OpenedLog> {
   const { dir, disk, segmentBytes, cluster, committee, self, seed } = options;
   const logId = options.identity?.logId ?? new Uint8Array(randomBytes(LOG_ID_BYTES));
-  const mark = options.identity?.mark ?? randomInt(1, 0x1_0000_0000);
+  const sentinel = options.identity?.sentinel ?? randomInt(1, 0x1_0000_0000);
   assert(logId.length === LOG_ID_BYTES, 'store: a log identity has 16 bytes');
-  const identity = { logId, cluster, self, members: committee.n, mark, version: FORMAT_VERSION };
+  const identity = { logId, cluster, self, members: committee.n, sentinel, version: FORMAT_VERSION };
   const chain = new Uint8Array(CHAIN_BYTES);
   const summarised = seed !== undefined;
   const header = { ...identity, firstSequence: 1, chain, summarised, withSkips: summarised };
@@ -102,7 +102,7 @@ async function beginLog(options: LogOptions, logIndex: LogIndex): Promise<Opened
   const segment = await Segment.create(dir, disk, header, segmentBytes, front);
   const recovered: LogEnd = {
     identity,
-    segments: [{ path: segment.path, bytes: 0, atMs: seed?.atMs, mark: logIndex.mark }],
+    segments: [{ path: segment.path, bytes: 0, atMs: seed?.atMs, watermark: logIndex.watermark }],
     nextSequence: 1,
     chain,
     sealed: true,

@@ -15,7 +15,7 @@ import { crc32, crc32On } from './crc32.ts';
 import { CHAIN_BYTES } from './segment.ts';
 import { topicValue, valueBytes } from './topics.ts';
 
-/** Bytes before a record's body: mark u32, CRC u32, length u32, sequence u64, place u32, kind u8. */
+/** Bytes before a record's body: sentinel u32, CRC u32, length u32, sequence u64, place u32, kind u8. */
 export const HEAD_BYTES = 25;
 
 /** Sender (u16) and instance (u64) of a payload, at the beginning of the body of a `keep`. */
@@ -25,7 +25,7 @@ const NO_PLACE: PayloadPlace = { sender: 0, instance: 0 };
 /** What is the same for all records of a log. */
 export interface RecordFormat {
   /** Starts every record. */
-  readonly mark: number;
+  readonly sentinel: number;
   /**
    * Checks the payloads of which sender and instance are given, by their digests: the checksum leaves them out. Undefined in logs
    * that have no room for sender and instance.
@@ -56,7 +56,7 @@ export function checksumAt({ view }: RecordBuffer, at: number): number {
   return view.getInt32(at + 4);
 }
 
-/** Where the checksummed part of a record starts: after mark and CRC. */
+/** Where the checksummed part of a record starts: after sentinel and CRC. */
 const CHECKED_FROM = 8;
 
 /** First byte after the head. */
@@ -208,12 +208,12 @@ export function writeBody(
 export function writeHead(
   { bytes, view }: RecordBuffer,
   at: number,
-  mark: number,
+  sentinel: number,
   head: RecordHead,
   rest: Uint8Array = NONE,
   isProven = false,
 ): void {
-  view.setUint32(at, mark);
+  view.setUint32(at, sentinel);
   view.setUint32(at + 8, head.length);
   setU64(view, at + 12, head.sequence);
   view.setUint32(at + 20, head.place);
@@ -227,7 +227,7 @@ const NONE = new Uint8Array(0);
 /** The head at `at` if a whole, undamaged record is there. */
 export function readHead(buffer: RecordBuffer, at: number, format: RecordFormat): RecordHead | undefined {
   const { bytes, view } = buffer;
-  if (bytes.length - at < HEAD_BYTES || view.getUint32(at) !== format.mark) return undefined;
+  if (bytes.length - at < HEAD_BYTES || view.getUint32(at) !== format.sentinel) return undefined;
   const length = view.getUint32(at + 8);
   if (length < HEAD_BYTES || length > bytes.length - at) return undefined;
   const proven = provenPayload(buffer, at, length, format);

@@ -102,7 +102,7 @@ export async function recover(
 ): Promise<Recovered> {
   const paths = names.map((name) => join(dir, name));
   let source = await load(paths[0] ?? '', owner, read);
-  const { logId, cluster, self, members, mark, version, firstSequence, chain } = source.header;
+  const { logId, cluster, self, members, sentinel, version, firstSequence, chain } = source.header;
   if (firstSequence !== 1 && source.summary === undefined) {
     throw corrupt(source.path, 0, `the log begins at record ${firstSequence}: files are missing`);
   }
@@ -117,8 +117,8 @@ export async function recover(
       source = next;
       state = { ...state, end: source.start };
     }
-    const firstMark = index === 0 ? { ...logIndex.mark, firstRow: 0 } : logIndex.mark;
-    segments.push({ path, bytes: source.bytes.length, atMs: source.summary?.atMs, mark: firstMark });
+    const watermark = index === 0 ? { ...logIndex.watermark, firstRow: 0 } : logIndex.watermark;
+    segments.push({ path, bytes: source.bytes.length, atMs: source.summary?.atMs, watermark });
     state = walk(source, state, owner.committee, (found) => {
       if (firstSequence > 1) expectPayload(found.record, logIndex);
       take(source, index, found, logIndex);
@@ -128,7 +128,7 @@ export async function recover(
   requirePayloads(source, logIndex);
   const torn = checkTail(source, state);
   return {
-    identity: { logId, cluster, self, members, mark, version },
+    identity: { logId, cluster, self, members, sentinel, version },
     segments,
     nextSequence: state.sequence,
     chain: state.chain,
@@ -233,7 +233,7 @@ function foreign(path: string, whose: string): QuorumcastError {
 
 function checkJoint(before: Source, next: Source, state: State): void {
   const { header } = next;
-  if (!bytesEqual(header.logId, before.header.logId) || header.mark !== before.header.mark) {
+  if (!bytesEqual(header.logId, before.header.logId) || header.sentinel !== before.header.sentinel) {
     throw foreign(next.path, `another log than ${before.path}`);
   }
   // The next segment is only made when all of this one is durable: whatever is missing here was lost.
@@ -334,9 +334,9 @@ function take(source: Source, index: number, found: Found, logIndex: LogIndex): 
 function checkTail(source: Source, state: State): boolean {
   const { bytes, path, header } = source;
   if (isZero(bytes, state.end)) return false;
-  const mark = Buffer.alloc(4);
-  mark.writeUInt32BE(header.mark);
-  for (let at = bytes.indexOf(mark, state.end); at >= 0; at = bytes.indexOf(mark, at + 1)) {
+  const sentinel = Buffer.alloc(4);
+  sentinel.writeUInt32BE(header.sentinel);
+  for (let at = bytes.indexOf(sentinel, state.end); at >= 0; at = bytes.indexOf(sentinel, at + 1)) {
     const head = readHead(source, at, source.format);
     if (head === undefined) continue;
     const groupFirst = head.sequence - head.place;

@@ -27,7 +27,7 @@ export interface SegmentInfo {
   /** When it was begun, by the wall clock; undefined if it is the first of its log. */
   readonly atMs: number | undefined;
   /** How far the log was when it was begun: what would be let go of if it were the first. */
-  readonly mark: Watermark;
+  readonly watermark: Watermark;
 }
 
 /** Events of retention that must be reported. */
@@ -82,13 +82,13 @@ function segmentsToDrop(log: LogState, nowMs: number, retention: Retention, ackn
   for (const [index, segment] of segments.entries()) {
     const next = segments[index + 1];
     if (next === undefined) return index;
-    const { mark, atMs } = next;
+    const { watermark, atMs } = next;
     const isOver =
       bytes > retention.bytes ||
-      deliveredCount - mark.deliveredCount >= retention.messages ||
+      deliveredCount - watermark.deliveredCount >= retention.messages ||
       (atMs !== undefined && nowMs - atMs >= retention.ageMs);
-    if (mark.order > log.settledUntil) return index;
-    const isAwaited = acknowledged < mark.deliveredCount;
+    if (watermark.order > log.settledUntil) return index;
+    const isAwaited = acknowledged < watermark.deliveredCount;
     if (!isOver || (isAwaited && bytes <= retention.bytes + retention.laggardBytes)) return index;
     bytes -= segment.bytes;
   }

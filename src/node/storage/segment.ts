@@ -218,15 +218,18 @@ export interface LogIdentity {
   /** How many members the cluster has. */
   readonly members: number;
   /** Starts every record. Random, not 0, and never sent: so no payload can contain something like a record. */
-  readonly mark: number;
+  readonly sentinel: number;
   /** Of the format; 1 stands for 1 to 3, which occur in the same log. */
   readonly version: number;
 }
 
 /** What its records are written and read with. `hasher`: of the log's cluster. */
-export function recordFormat({ mark, cluster, version }: LogIdentity, hasher?: PayloadHasher): RecordFormat {
+export function recordFormat(
+  { sentinel, cluster, version }: LogIdentity,
+  hasher?: PayloadHasher,
+): RecordFormat {
   return {
-    mark,
+    sentinel,
     hasher:
       version >= FORMAT_VERSIONS.proven ? (hasher ?? new PayloadHasher(nativeSha256, cluster)) : undefined,
     chainsChecksums: version >= FORMAT_VERSIONS.chainOfChecksums,
@@ -258,7 +261,7 @@ function encodeHeader(header: SegmentHeader): Uint8Array {
     .raw(header.cluster)
     .u64(header.firstSequence)
     .raw(header.chain)
-    .u32(header.mark)
+    .u32(header.sentinel)
     .u32(0)
     .take();
   assert(bytes.length === HEADER_BYTES, 'header: length');
@@ -286,16 +289,16 @@ export function decodeHeader(
   const cluster = new Uint8Array(reader.view(DIGEST_BYTES));
   const firstSequence = reader.u64();
   const chain = new Uint8Array(reader.view(CHAIN_BYTES));
-  const mark = reader.u32();
+  const sentinel = reader.u32();
   if (reader.u32() !== crc32(bytes, 0, HEADER_BYTES - 4)) return 'damaged';
-  if (reader.end() !== undefined || flags > (provesPayloads ? 1 : 0) || mark === 0 || firstSequence < 1)
+  if (reader.end() !== undefined || flags > (provesPayloads ? 1 : 0) || sentinel === 0 || firstSequence < 1)
     return 'damaged';
   const identity = {
     logId,
     cluster,
     self,
     members,
-    mark,
+    sentinel,
     version: provesPayloads ? version : FORMAT_VERSIONS.plain,
   };
   return { ...identity, firstSequence, chain, summarised, withSkips };

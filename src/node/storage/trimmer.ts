@@ -80,11 +80,11 @@ export class Trimmer {
     return nowMs() - (this.#segments.at(-1)?.atMs ?? this.#openedMs) > retention.ageMs / 10;
   }
 
-  /** The last segment is `bytes` long in the end; after it comes one that was begun at `mark`. */
-  rotated(bytes: number, path: string, atMs: number, mark: Watermark): void {
+  /** The last segment is `bytes` long in the end; after it comes one that was begun at `watermark`. */
+  rotated(bytes: number, path: string, atMs: number, watermark: Watermark): void {
     const last = this.#segments.pop();
     if (last !== undefined) this.#segments.push({ ...last, bytes });
-    this.#segments.push({ path, bytes: 0, atMs, mark });
+    this.#segments.push({ path, bytes: 0, atMs, watermark });
     this.start();
   }
 
@@ -126,7 +126,7 @@ export class Trimmer {
 
   #watchHeld({ segments, bytes, settledUntil }: LogState): void {
     const { nowMs, retention, onNotice } = this.#options;
-    const isHeld = bytes > retention.bytes && (segments[1]?.mark.order ?? 0) > settledUntil;
+    const isHeld = bytes > retention.bytes && (segments[1]?.watermark.order ?? 0) > settledUntil;
     this.#reportAtMs = isHeld ? (this.#reportAtMs ?? nowMs() + HELD_MS_MAX) : undefined;
     if (this.#reportAtMs === undefined || nowMs() < this.#reportAtMs) return;
     this.#reportAtMs = Number.POSITIVE_INFINITY;
@@ -141,8 +141,8 @@ export class Trimmer {
     const { logIndex, reader, writeAgain } = this.#options;
     const [gone, next] = [this.#segments.slice(0, count), this.#segments[count]];
     if (next === undefined) return;
-    const { mark } = next;
-    for (let rows = logIndex.stragglers(mark); rows.length > 0; rows = logIndex.stragglers(mark)) {
+    const { watermark } = next;
+    for (let rows = logIndex.stragglers(watermark); rows.length > 0; rows = logIndex.stragglers(watermark)) {
       for (let at = 0; at < rows.length; at += REWRITES_MAX)
         await Promise.all(rows.slice(at, at + REWRITES_MAX).map(writeAgain));
       // Nothing is written again any more.
@@ -150,11 +150,11 @@ export class Trimmer {
     }
     this.#segments = this.#segments.slice(count);
     this.#dropped += count;
-    this.#known = [...this.#known, ...gone.map((segment) => segment.mark)].slice(-KNOWN_SEGMENTS);
-    logIndex.dropBelow(mark, this.#known[0]);
+    this.#known = [...this.#known, ...gone.map((segment) => segment.watermark)].slice(-KNOWN_SEGMENTS);
+    logIndex.dropBelow(watermark, this.#known[0]);
     reader.dropBelow(this.#dropped);
     const bytes = gone.reduce((sum, segment) => sum + segment.bytes, 0);
-    this.#options.onNotice({ kind: 'dropped', upTo: mark.deliveredCount, segments: count, bytes });
+    this.#options.onNotice({ kind: 'dropped', upTo: watermark.deliveredCount, segments: count, bytes });
     // The index is ahead of the disk: what was written again, or made a payload needless, may not be durable yet.
     await this.#options.sync();
     this.#leftovers = gone.map(({ path }) => path);

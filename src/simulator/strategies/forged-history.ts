@@ -1,4 +1,4 @@
-import type { HistoryMessage, MemberMessage } from '../../codec/index.ts';
+import type { MemberMessage, SkipMessage } from '../../codec/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import type { AttackerFactory } from '../world/index.ts';
 import { saysNoVotes } from './partly-heard.ts';
@@ -11,7 +11,7 @@ import { ScriptedAttacker } from './scripted-attacker.ts';
  */
 export const forgedHistory: AttackerFactory = (context) => {
   const countsRight = context.prng.chance(1, 2);
-  const say = (to: readonly NodeId[], sender: NodeId, instance: number, body: HistoryMessage): void => {
+  const say = (to: readonly NodeId[], sender: NodeId, instance: number, body: SkipMessage): void => {
     const message: MemberMessage = { kind: 'history', sender, instance, body };
     for (const from of context.faulty)
       for (const peer of to) if (peer !== from) context.send(from, peer, message);

@@ -1,6 +1,6 @@
 import type { StreamClaim } from '../../../codec/index.ts';
 import type { Digest } from '../../../crypto/index.ts';
-import { cutOf } from '../../../stream/index.ts';
+import { boundaryOf } from '../../../stream/index.ts';
 import type { ExplorationSetup, ExploredKind } from '../explore.ts';
 import { labelBit } from '../member-replay.ts';
 import { GONE, PAST } from './skip-rules.ts';
@@ -62,7 +62,7 @@ export class Cuts {
   #cut(made: readonly number[]): number {
     const { committee, rules, digests } = this.#setting;
     const claims = this.#claims.flatMap((claim, at) => new Array<StreamClaim>(made[at] ?? 0).fill(claim));
-    const { last, digests: decided } = cutOf({ committee, rules, claims });
+    const { last, digests: decided } = boundaryOf({ committee, rules, claims });
     const digest = decided.get(1);
     if (last === 0) return OUT;
     return digest === undefined ? IN : IN + 1 + digests.indexOf(digest);

@@ -5,7 +5,7 @@ import type { Committee, Limits, NodeId } from '../committee/index.ts';
 import type { Digest } from '../crypto/index.ts';
 
 /** The end of a stream whose sender was given up. */
-export interface Cut {
+export interface Boundary {
   /** Its last instance; 0 if there is none. Later ones are never delivered. */
   readonly last: number;
   /**
@@ -15,8 +15,8 @@ export interface Cut {
   readonly digests: ReadonlyMap<number, Digest>;
 }
 
-/** Options of `cutOf`. */
-export interface CutOptions {
+/** Options of `boundaryOf`. */
+export interface BoundaryOptions {
   readonly committee: Committee;
   readonly rules: Rules;
   /** By remaining member: the claim about this stream in its END; undefined if that has none, or is invalid. */
@@ -25,14 +25,14 @@ export interface CutOptions {
 
 /**
  * Computes where the stream of a given-up member ends: a function of what the remaining members claim about it in their
- * ENDs, hence the same at all of them. [`docs/protocols/epochs.md`, «A member that is gone»]
+ * ENDs, hence the same at all of them. [`docs/protocols/epochs.md`, «Lost members»]
  *
  * An instance is included if f+1 members delivered it; or if f+1 members delivered it with the same digest or sent READY for
  * that; or, in the early form, if as many members as a READY needs delivered it or sent ECHO. A member that passed it
  * without naming a digest, because it skipped it, supports every named digest. The first instance that is not included ends
  * the stream.
  */
-export function cutOf({ committee, rules, claims }: CutOptions): Cut {
+export function boundaryOf({ committee, rules, claims }: BoundaryOptions): Boundary {
   const { amplify } = committee.quorums;
   const known = claims.filter((claim) => claim !== undefined).map(lookUp);
   const bases = known.map(({ base }) => base).sort((a, b) => b - a);
@@ -48,25 +48,25 @@ export function cutOf({ committee, rules, claims }: CutOptions): Cut {
 }
 
 /**
- * The cuts of all streams whose senders are given up. `ends`: the END of every remaining member, as it was delivered. An END
+ * The boundaries of all streams whose senders are given up. `ends`: the END of every remaining member, as it was delivered. An END
  * that cannot be read, or whose claims are about other members, claims nothing.
  */
-export function cutsOf(
+export function boundariesOf(
   committee: Committee,
   rules: Rules,
   limits: Limits,
   givenUp: readonly NodeId[],
   ends: readonly Uint8Array[],
-): ReadonlyMap<NodeId, Cut> {
+): ReadonlyMap<NodeId, Boundary> {
   const claims = ends.map((end) => claimsOf(end, limits));
   const about = claims.filter(
     (all) => all.length === givenUp.length && all.every(({ sender }) => givenUp.some((id) => id === sender)),
   );
-  const cuts = givenUp.map((id) => {
+  const boundaries = givenUp.map((id) => {
     const ofSender = about.map((all) => all.find(({ sender }) => sender === id));
-    return [id, cutOf({ committee, rules, claims: ofSender })] as const;
+    return [id, boundaryOf({ committee, rules, claims: ofSender })] as const;
   });
-  return new Map(cuts);
+  return new Map(boundaries);
 }
 
 /** A claim with its open instances indexed. */

@@ -13,7 +13,7 @@ import {
 } from '../../src/codec/index.ts';
 import { Committee, faultyMax, LIMITS_DEFAULT } from '../../src/committee/index.ts';
 import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { cutOf, cutsOf } from '../../src/stream/index.ts';
+import { boundariesOf, boundaryOf } from '../../src/stream/index.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));
 const digestOf = (value: number): Digest => hasher.digest(0, 1, Uint8Array.of(value));
@@ -29,7 +29,7 @@ describe('counting claims', () => {
         for (let liars = 0; gone + liars <= f; liars += 1) worlds.push([n, f, gone, liars]);
 
   test.each(['early', 'classic'] as const)(
-    '%s: the cut contains everything that a correct member delivered',
+    '%s: the boundary contains everything that a correct member delivered',
     (form) => {
       for (const [n, f, gone, liars] of worlds) {
         const rules = rulesOf(new Committee(n, f), form);
@@ -43,7 +43,7 @@ describe('counting claims', () => {
     },
   );
 
-  test('the cut contains what a correct member skipped on its own, whatever liars claim', () => {
+  test('the boundary contains what a correct member skipped on its own, whatever liars claim', () => {
     for (const [n, f, gone, liars] of worlds) {
       const { quorums } = new Committee(n, f);
       // Of those that say that they dropped it one is correct,
@@ -62,14 +62,14 @@ describe('counting claims', () => {
       claim(1, [], open),
       claim(1, []),
     ];
-    expect(cutOf({ committee, rules: rulesOf(committee, 'early'), claims })).toEqual({
+    expect(boundaryOf({ committee, rules: rulesOf(committee, 'early'), claims })).toEqual({
       last: 2,
       digests: new Map(),
     });
   });
 
   test.each(['early', 'classic'] as const)(
-    '%s: every instance in the cut has one digest, vouched for by correct members',
+    '%s: every instance in the boundary has one digest, vouched for by correct members',
     (form) => {
       for (const [n, f, gone, liars] of worlds) {
         const committee = new Committee(n, f);
@@ -99,50 +99,50 @@ const claim = (base: number, delivered: readonly Digest[], open: readonly OpenCl
 });
 const said = (instance: number, echo?: Digest, ready?: Digest): OpenClaim => ({ instance, echo, ready });
 
-describe.each([4, 5, 6, 7, 8, 9])('the cut, n = %i', (n) => {
+describe.each([4, 5, 6, 7, 8, 9])('the boundary, n = %i', (n) => {
   const committee = new Committee(n, faultyMax(n));
   const { f, quorums } = committee;
-  const cut = (claims: readonly (StreamClaim | undefined)[], form: 'early' | 'classic' = 'early') =>
-    cutOf({ committee, rules: rulesOf(committee, form), claims });
+  const boundary = (claims: readonly (StreamClaim | undefined)[], form: 'early' | 'classic' = 'early') =>
+    boundaryOf({ committee, rules: rulesOf(committee, form), claims });
   const times = (count: number, one: StreamClaim): StreamClaim[] => Array.from({ length: count }, () => one);
 
   test('is empty if no member received anything', () => {
-    expect(cut(times(n - 1, claim(1, [])))).toEqual({ last: 0, digests: new Map() });
-    expect(cut([undefined, ...times(n - 2, claim(1, []))]).last).toBe(0);
+    expect(boundary(times(n - 1, claim(1, [])))).toEqual({ last: 0, digests: new Map() });
+    expect(boundary([undefined, ...times(n - 2, claim(1, []))]).last).toBe(0);
   });
 
   test('contains what f+1 members delivered, not what f did; digests within a window are known', () => {
-    expect(cut([...times(f + 1, claim(6, [])), ...times(n - f - 2, claim(1, []))]).last).toBe(5);
-    expect(cut([...times(f, claim(6, [])), ...times(n - f - 1, claim(1, []))]).last).toBe(0);
+    expect(boundary([...times(f + 1, claim(6, [])), ...times(n - f - 2, claim(1, []))]).last).toBe(5);
+    expect(boundary([...times(f, claim(6, [])), ...times(n - f - 1, claim(1, []))]).last).toBe(0);
     const some = [...times(f, claim(3, [A])), ...times(n - f - 2, claim(2, [], [said(2, A, A)]))];
-    expect(cut([...some, claim(2, [])])).toEqual({ last: 2, digests: new Map([[2, A]]) });
+    expect(boundary([...some, claim(2, [])])).toEqual({ last: 2, digests: new Map([[2, A]]) });
   });
 
   test('contains an instance with f+1 READYs of one digest, not with f, nor with READYs of two digests', () => {
     const ready = (digest: Digest) => claim(1, [], [said(1, undefined, digest)]);
-    expect(cut([...times(f + 1, ready(A)), ...times(n - f - 2, claim(1, []))], 'classic')).toEqual({
+    expect(boundary([...times(f + 1, ready(A)), ...times(n - f - 2, claim(1, []))], 'classic')).toEqual({
       last: 1,
       digests: new Map([[1, A]]),
     });
-    expect(cut([...times(f, ready(A)), ...times(f, ready(B))], 'classic').last).toBe(0);
+    expect(boundary([...times(f, ready(A)), ...times(f, ready(B))], 'classic').last).toBe(0);
     // Who delivered says what: it counts for nothing else.
-    expect(cut([...times(f, ready(A)), claim(2, [B])], 'classic').last).toBe(0);
-    expect(cut([...times(f, ready(A)), claim(2, [A])], 'classic').last).toBe(1);
+    expect(boundary([...times(f, ready(A)), claim(2, [B])], 'classic').last).toBe(0);
+    expect(boundary([...times(f, ready(A)), claim(2, [A])], 'classic').last).toBe(1);
   });
 
   test('contains an instance with as many ECHOs as cause a READY, in the early form only', () => {
     const echo = claim(1, [], [said(1, A)]);
     const { echoEarly } = quorums;
-    expect(cut(times(echoEarly, echo))).toEqual({ last: 1, digests: new Map([[1, A]]) });
-    expect(cut([...times(echoEarly - 1, echo), claim(1, [])]).last).toBe(0);
-    expect(cut(times(n - 1, echo), 'classic').last).toBe(0);
-    expect(cut([...times(echoEarly - 1, echo), claim(2, [A])]).last).toBe(1);
+    expect(boundary(times(echoEarly, echo))).toEqual({ last: 1, digests: new Map([[1, A]]) });
+    expect(boundary([...times(echoEarly - 1, echo), claim(1, [])]).last).toBe(0);
+    expect(boundary(times(n - 1, echo), 'classic').last).toBe(0);
+    expect(boundary([...times(echoEarly - 1, echo), claim(2, [A])]).last).toBe(1);
   });
 
   test('counts a member that skipped an instance for any delivered digest, which others have to name', () => {
     const skipped = claim(3, []);
     const some = (...claims: StreamClaim[]) =>
-      cut([...claims, ...times(n - 1 - claims.length, claim(2, []))], 'classic');
+      boundary([...claims, ...times(n - 1 - claims.length, claim(2, []))], 'classic');
     if (f < 2) {
       // One that skipped, and the one that delivered: that is f+1 already.
       expect(some(skipped, claim(3, [A])).last).toBe(2);
@@ -162,7 +162,7 @@ describe.each([4, 5, 6, 7, 8, 9])('the cut, n = %i', (n) => {
     const echo = claim(1, [], [said(1, A)]);
     const some = (echoes: number, form?: 'classic') => {
       const claims = [skipped, ...times(echoes, echo)];
-      return cut([...claims, ...times(n - 1 - claims.length, claim(1, []))], form);
+      return boundary([...claims, ...times(n - 1 - claims.length, claim(1, []))], form);
     };
     const { echoEarly } = quorums;
     expect(some(echoEarly - 1)).toEqual({ last: 1, digests: new Map([[1, A]]) });
@@ -172,7 +172,7 @@ describe.each([4, 5, 6, 7, 8, 9])('the cut, n = %i', (n) => {
 
   test('ends before the first instance that does not qualify', () => {
     const open = [said(1, A, A), said(3, B, B)];
-    expect(cut(times(n - 1, claim(1, [], open)))).toEqual({ last: 1, digests: new Map([[1, A]]) });
+    expect(boundary(times(n - 1, claim(1, [], open)))).toEqual({ last: 1, digests: new Map([[1, A]]) });
   });
 
   test('is not changed by the claims of f liars alone', () => {
@@ -201,10 +201,10 @@ describe.each([4, 5, 6, 7, 8, 9])('the cut, n = %i', (n) => {
       fc.property(liars, (lies) => {
         const honest = times(n - f, claim(3, [A, B], [said(3, A)]));
         // Three ECHOs of correct members may make it up to the threshold with those of liars, or not.
-        const { last, digests } = cut([...lies, ...honest]);
+        const { last, digests } = boundary([...lies, ...honest]);
         expect(last).toBeGreaterThanOrEqual(2);
         expect(digests.get(3) ?? A).toEqual(A);
-        expect(cut([...lies, ...times(n - f, claim(3, [A, B]))], 'early').last).toBe(2);
+        expect(boundary([...lies, ...times(n - f, claim(3, [A, B]))], 'early').last).toBe(2);
       }),
     );
   });
@@ -270,13 +270,13 @@ describe('an END with claims', () => {
     const gone = committee.member(3);
     const about = (sender: number): Uint8Array =>
       encodeEnd(successor, [{ sender, base: 5, delivered: [], open: [] }]);
-    const cutOfThree = (ends: readonly Uint8Array[]): number | undefined =>
-      cutsOf(committee, rules, LIMITS, [gone], ends).get(gone)?.last;
-    expect(cutOfThree([about(3), about(3), encodeEnd(successor)])).toBe(4);
-    expect(cutOfThree([about(3), about(2), encodeEnd(successor)])).toBe(0);
+    const boundaryOfThree = (ends: readonly Uint8Array[]): number | undefined =>
+      boundariesOf(committee, rules, LIMITS, [gone], ends).get(gone)?.last;
+    expect(boundaryOfThree([about(3), about(3), encodeEnd(successor)])).toBe(4);
+    expect(boundaryOfThree([about(3), about(2), encodeEnd(successor)])).toBe(0);
   });
 
-  test('cuts each of two streams by the claims of members that claim about both', () => {
+  test('boundaries each of two streams by the claims of members that claim about both', () => {
     const committee = new Committee(7, 2);
     const rules = rulesOf(committee, 'early');
     const gone = [committee.member(5), committee.member(6)];
@@ -291,8 +291,8 @@ describe('an END with claims', () => {
         })),
       );
     const cutsBy = (...ends: readonly Uint8Array[]): (number | undefined)[] => {
-      const cuts = cutsOf(committee, rules, LIMITS, gone, ends);
-      return gone.map((id) => cuts.get(id)?.last);
+      const boundaries = boundariesOf(committee, rules, LIMITS, gone, ends);
+      return gone.map((id) => boundaries.get(id)?.last);
     };
     const both = about({ 5: 3, 6: 9 });
     const [none, silent] = [about({ 5: 1, 6: 1 }), encodeEnd(successor)];
