@@ -1,3 +1,4 @@
+import { visible } from '../base/index.ts';
 import type { MemberProcess } from './cluster-processes.ts';
 import { CommandError } from './command-error.ts';
 import { DeliveryClient, type DeliveryLine, type GapLine, numberOf, preview } from './delivery-log.ts';
@@ -5,7 +6,7 @@ import { eventStyle, eventText, MEMBER_EVENTS, type MemberEvent } from './event-
 import { NodeClient } from './http-client.ts';
 import { aborted } from './interrupt.ts';
 import { pause } from './pause.ts';
-import { COLUMNS, count, cut, fold, type Terminal, visible } from './terminal.ts';
+import { COLUMNS, count, cut, fold, type Terminal } from './terminal.ts';
 
 /** Most deliveries shown at a time; if more arrive together, the last ones are shown. And the interval. */
 const SHOWN_MAX = 20;

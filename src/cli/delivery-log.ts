@@ -1,6 +1,7 @@
+import { visible } from '../base/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 import type { NodeClient } from './http-client.ts';
-import { formatBytes, visible } from './terminal.ts';
+import { formatBytes } from './terminal.ts';
 
 /** Most deliveries per request, if they fit. */
 export const BATCH = 1_000;

@@ -1,12 +1,13 @@
 import { Command, CommanderError } from 'commander';
 import { closestMatch } from 'leven';
+import { visible } from '../base/index.ts';
 import type { Cli, CommandModule } from './cli.ts';
 import { type CommandError, usage } from './command-error.ts';
 import { EXIT, type ExitCode, exitCodeOf } from './exit.ts';
 import { clientCommands } from './surface/client.ts';
 import { memberCommands } from './surface/member.ts';
 import { toolCommands } from './surface/tools.ts';
-import { cut, type Input, type Output, Terminal, visible } from './terminal.ts';
+import { cut, type Input, type Output, Terminal } from './terminal.ts';
 
 /** The environment of the command line. */
 export interface CliEnvironment {

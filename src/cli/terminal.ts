@@ -1,5 +1,6 @@
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
+import { visible } from '../base/index.ts';
 import { type DescribedError, describeError } from './command-error.ts';
 
 /** A stream that may be a terminal. */
@@ -132,16 +133,6 @@ export class Terminal {
     if (!this.#options.color || this.#options[stream].isTTY !== true) return text;
     return `\u001b[${STYLES[style]}m${text}\u001b[0m`;
   }
-}
-
-/** Makes untrusted text safe for a terminal: no control characters, one line. */
-export function visible(text: string): string {
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is looked for.
-  return text.replaceAll(/[\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g, (char) => {
-    if (char === '\n') return '\\n';
-    if (char === '\t') return '\\t';
-    return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`;
-  });
 }
 
 /** The smallest supported width of a terminal. */
