@@ -39,15 +39,15 @@ describe('a line', () => {
 
   test('includes other fields once they are set; a summary of repeats keeps those of the first line', () => {
     const { log, lines } = recorded({ fields: { node: 'p0', epoch: 1 } });
-    log.info('peer.connected', { peer: 'p1' });
-    log.info('peer.connected', { peer: 'p1' });
+    log.info('peer.refused', { peer: 'p1' });
+    log.info('peer.refused', { peer: 'p1' });
     log.setFields({ node: 'p0', epoch: 2 });
-    log.info('epoch.begun', {});
+    log.info('storage.dropped', {});
     log.close();
     expect(objects(lines)).toMatchObject([
-      { event: 'peer.connected', node: 'p0', epoch: 1 },
-      { event: 'epoch.begun', node: 'p0', epoch: 2 },
-      { event: 'peer.connected', node: 'p0', epoch: 1, repeated: 1 },
+      { event: 'peer.refused', node: 'p0', epoch: 1 },
+      { event: 'storage.dropped', node: 'p0', epoch: 2 },
+      { event: 'peer.refused', node: 'p0', epoch: 1, repeated: 1 },
     ]);
   });
 
@@ -167,6 +167,60 @@ describe('repeats', () => {
     for (let i = 0; i < 5; i += 1) log.debug('instance.delivered', { sender: 'p0' });
     expect(lines).toHaveLength(5);
   });
+});
+
+describe('changes of state', () => {
+  const outage = (log: ClosableLogger): void => {
+    log.info('peer.disconnected', { peer: 'p1', reason: 'ended' });
+    log.warn('node.warning', { code: 'quorum-lost' });
+    log.info('node.degraded', { reason: 'missing p1' });
+    log.info('peer.connected', { peer: 'p1' });
+    log.info('node.ready', { reason: 'all members connected' });
+  };
+  const OUTAGE = ['peer.disconnected', 'node.warning', 'node.degraded', 'peer.connected', 'node.ready'];
+  const events = (lines: readonly string[]) => objects(lines).map(({ event }) => event);
+
+  test('are written at once and in order, also when they happen again', () => {
+    const { log, lines } = recorded();
+    for (let i = 0; i < 3; i += 1) outage(log);
+    expect(events(lines)).toEqual([...OUTAGE, ...OUTAGE, ...OUTAGE]);
+    log.close();
+    expect(lines).toHaveLength(15);
+  });
+
+  test('come after the repeats of the state before, and trouble after them is news again', () => {
+    const { log, lines } = recorded();
+    for (let i = 0; i < 3; i += 1) log.warn('peer.refused', { peer: 'p1' });
+    log.info('peer.connected', { peer: 'p1' });
+    log.warn('peer.refused', { peer: 'p1' });
+    expect(objects(lines).map(({ event, repeated }) => [event, repeated])).toEqual([
+      ['peer.refused', undefined],
+      ['peer.refused', 2],
+      ['peer.connected', undefined],
+      ['peer.refused', undefined],
+    ]);
+  });
+
+  test('of a link that flaps without end are counted, and the last line is the present state', () => {
+    const { log, lines } = recorded();
+    for (let i = 0; i < 1_000; i += 1) outage(log);
+    log.info('peer.disconnected', { peer: 'p1', reason: 'ended' });
+    expect(lines).toHaveLength(150);
+    log.info('peer.connected', { peer: 'p2' });
+    expect(objects(lines.slice(150))).toMatchObject([
+      ...OUTAGE.slice(1).map((event) => ({ event, repeated: 970 })),
+      { event: 'peer.disconnected', peer: 'p1', repeated: 971 },
+      { event: 'peer.connected', peer: 'p2' },
+    ]);
+  });
+});
+
+test('a line of JSON keeps what peers say, in escapes that a terminal does not obey', () => {
+  const { log, lines } = recorded();
+  const topic = '\u009b2J \u007f pay \u202e0001\u202c \u{e0041} grüß';
+  log.info('agreement.decided', { topic });
+  expect(lines[0]).toContain('\\u009b2J \\u007f pay \\u202e0001\\u202c \\udb40\\udc41 grüß');
+  expect(objects(lines)).toMatchObject([{ topic }]);
 });
 
 describe('lines for people', () => {

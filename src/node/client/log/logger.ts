@@ -1,8 +1,7 @@
-import { clearTimeout, setTimeout } from 'node:timers';
 import { destination as fileDestination, pino } from 'pino';
-import { isBytes, isError } from '../../../base/index.ts';
-import { monotonicMs } from '../../platform/clock.ts';
+import { isBytes, isError, visible } from '../../../base/index.ts';
 import type { Logger } from '../api.ts';
+import { Repeats } from './repeats.ts';
 
 /** Takes lines. Not the type of `pino`, whose types some settings of TypeScript refuse: they would come to every user. */
 interface LineDestination {
@@ -19,7 +18,7 @@ export interface LoggerOptions {
   readonly fields?: Readonly<Record<string, unknown>>;
   /** Where lines are written. Default: standard error, synchronously, so that the last line before a crash is not lost. */
   readonly destination?: LineDestination & { readonly isTTY?: boolean };
-  /** Equal events within this time become one line. Default 60,000; 0: never. */
+  /** Equal events within this time become one line, unless they are changes of state. Default 60,000; 0: never. */
   readonly repeatsWindowMs?: number;
   /** Default: on a terminal, unless NO_COLOR is set. */
   readonly colour?: boolean;
@@ -33,8 +32,33 @@ export interface ClosableLogger extends Logger {
   setFields(fields: Readonly<Record<string, unknown>>): void;
 }
 
-/** Events that are never collapsed as repeats: a second one belongs to another change of epoch. */
-const MILESTONES: ReadonlySet<string> = new Set(['epoch.ending', 'epoch.drained', 'epoch.begun']);
+/** Events that say what is true from now on. A reader takes the last of them for the present state. */
+const CHANGES: ReadonlySet<string> = new Set([
+  'node.joining',
+  'node.ready',
+  'node.degraded',
+  'node.draining',
+  'node.failed',
+  'node.closed',
+  'peer.connected',
+  'peer.disconnected',
+  'stream.skipped',
+  'epoch.joining',
+  'epoch.ending',
+  'epoch.drained',
+  'epoch.begun',
+  'epoch.left',
+  'history.complete',
+  'config.reloaded',
+  'config.not-reloaded',
+]);
+
+/** A faulty peer can open and close its link without end, so even changes of state have a limit. */
+const FLAPPING = { windowMs: 10_000, linesMax: 30 };
+
+function isChange(event: string, fields: Readonly<Record<string, unknown>>): boolean {
+  return CHANGES.has(event) || (event === 'node.warning' && fields['code'] === 'quorum-lost');
+}
 
 /** Creates a logger that writes JSON lines, or lines for people. Never collapses `debug` lines. */
 export function createLogger(options: LoggerOptions = {}): ClosableLogger {
@@ -56,15 +80,22 @@ export function createLogger(options: LoggerOptions = {}): ClosableLogger {
     event: string,
     own: Readonly<Record<string, unknown>>,
   ): object => ({ ...fields, event, ...plainFields({ ...own, event }) });
-  const repeats = new Repeats(repeatsWindowMs);
+  const repeats = new Repeats({ windowMs: repeatsWindowMs, linesMax: 1 });
+  const changes = new Repeats(FLAPPING, { keepsOrder: true });
   let collapses = repeatsWindowMs > 0;
   const at = (name: 'info' | 'warn' | 'error') => {
     return (event: string, fields: Record<string, unknown>): void => {
       if (!lines.isLevelEnabled(name)) return;
       const now = shared;
       const write = (last: Readonly<Record<string, unknown>>): void => lines[name](line(now, event, last));
-      if (collapses && !MILESTONES.has(event)) repeats.pass(name, event, fields, write);
-      else write(fields);
+      if (!collapses) write(fields);
+      else if (!isChange(event, fields)) repeats.pass(name, event, fields, write);
+      else
+        changes.pass(name, event, fields, (last) => {
+          // Held repeats belong to the state before. Written later, they would seem to be about the new one.
+          repeats.flush();
+          write(last);
+        });
     };
   };
   return {
@@ -76,6 +107,7 @@ export function createLogger(options: LoggerOptions = {}): ClosableLogger {
     error: at('error'),
     close: () => {
       collapses = false;
+      changes.flush();
       repeats.flush();
     },
     setFields: (fields) => {
@@ -87,7 +119,8 @@ export function createLogger(options: LoggerOptions = {}): ClosableLogger {
 function target({ format = 'auto', destination, colour }: LoggerOptions): LineDestination {
   const isTerminal = destination === undefined ? process.stderr.isTTY : destination.isTTY === true;
   const out = destination ?? fileDestination({ fd: 2, sync: true });
-  if (format === 'json' || (format === 'auto' && !isTerminal)) return out;
+  if (format === 'json' || (format === 'auto' && !isTerminal))
+    return { write: (line) => out.write(`${visible(line.trimEnd())}\n`) };
   const paints = colour ?? (isTerminal && (process.env['NO_COLOR'] ?? '') === '');
   return { write: (line) => out.write(prettyLine(line, paints)) };
 }
@@ -187,94 +220,11 @@ function parse(line: string): Record<string, unknown> {
 
 const BARE = /^[\p{L}\p{N}\p{P}\p{S}]+$/u;
 
-/** Text without control characters, which could imitate other output on a terminal. */
+/** Quotes a value that could be taken for several fields. */
 function shown(value: unknown): string {
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   if (text === undefined) return '';
   return typeof value !== 'string' || (BARE.test(text) && !/["=]/.test(text))
     ? visible(text)
     : visible(JSON.stringify(text));
-}
-
-function visible(text: string): string {
-  return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (char) => {
-    return `\\u${(char.codePointAt(0) ?? 0).toString(16).padStart(4, '0')}`;
-  });
-}
-
-type Fields = Readonly<Record<string, unknown>>;
-
-/** Fields that distinguish events of one kind. Events that differ in other fields only count as equal. */
-const IDENTITY = ['peer', 'sender', 'seq', 'code', 'reason', 'consumer'] as const;
-
-/** Number of different events remembered at a time. */
-const KINDS_MAX = 256;
-
-interface Repeat {
-  readonly write: (fields: Fields) => void;
-  readonly since: number;
-  last: Fields;
-  count: number;
-}
-
-/**
- * Passes on the first of several equal events, and counts later ones within the window. At its end a single line has their
- * number.
- */
-export class Repeats {
-  readonly #windowMs: number;
-  readonly #open = new Map<string, Repeat>();
-  #timer: NodeJS.Timeout | undefined;
-
-  constructor(windowMs: number) {
-    this.#windowMs = windowMs;
-  }
-
-  /** Calls `write` now, or at the end of the window with the last `fields` and the number of events. */
-  pass(level: string, event: string, fields: Fields, write: (fields: Fields) => void): void {
-    const key = JSON.stringify([level, event, ...IDENTITY.map((name) => String(fields[name]))]);
-    const open = this.#open.get(key);
-    if (open !== undefined) {
-      open.count += 1;
-      open.last = fields;
-      return;
-    }
-    if (this.#open.size >= KINDS_MAX) this.#end(this.#open.keys().next().value ?? key);
-    this.#open.set(key, { write, since: monotonicMs(), last: fields, count: 0 });
-    this.#schedule();
-    write(fields);
-  }
-
-  /** Writes all lines that are held back. */
-  flush(): void {
-    clearTimeout(this.#timer);
-    this.#timer = undefined;
-    for (const key of [...this.#open.keys()]) this.#end(key);
-  }
-
-  #end(key: string): void {
-    const repeat = this.#open.get(key);
-    this.#open.delete(key);
-    if (repeat === undefined || repeat.count === 0) return;
-    const seconds = Math.max(1, Math.round((monotonicMs() - repeat.since) / 1_000));
-    repeat.write({ ...repeat.last, repeated: repeat.count, within_s: seconds });
-  }
-
-  #schedule(): void {
-    const first = this.#open.values().next().value;
-    if (this.#timer !== undefined || first === undefined) return;
-    const waitMs = Math.max(0, first.since + this.#windowMs - monotonicMs());
-    this.#timer = setTimeout(() => this.#sweep(), waitMs);
-    this.#timer.unref();
-  }
-
-  /** A `Map` keeps the order of insertion, so the oldest entries come first. */
-  #sweep(): void {
-    this.#timer = undefined;
-    for (const [key, { since }] of this.#open) {
-      if (since + this.#windowMs > monotonicMs()) break;
-      this.#end(key);
-    }
-    this.#schedule();
-  }
 }
