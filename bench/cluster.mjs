@@ -10,14 +10,13 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { cases, limitsOf, storeName, windowOf } from './cluster/cases.mjs';
 import { against } from './cluster/compare.mjs';
-import { Goals } from './cluster/goals.mjs';
 import { Cluster, Fanout, Writers } from './cluster/measure.mjs';
 import { nameOf, Report } from './cluster/report.mjs';
 import { rival, rivalNames } from './cluster/rivals.mjs';
 import { warmUp } from './cluster/warm-up.mjs';
 import { CASES, deliveryTimes, firstAndLast } from './delays.mjs';
 import { load, machine, machineLine } from './machine.mjs';
-import { short, spread } from './numbers.mjs';
+import { spread } from './numbers.mjs';
 
 /** @import { Case } from './cluster/cases.mjs' */
 /** @import { Latency, Throughput } from './cluster/measure.mjs' */
@@ -60,7 +59,6 @@ const PACED_MAX = 20_000;
 const runBytes = (size) => Math.max(RUN_BYTES_MAX, 8 * size);
 const BESIDE = rivalNames(flags.beside);
 const report = new Report({ json: flags.json, out: flags.out });
-const goals = new Goals();
 
 /** @param {Case} one @param {Cluster} cluster @param {Fanout} fanout @param {Writers | undefined} writers */
 async function measureLoad(one, cluster, fanout, writers) {
@@ -100,7 +98,6 @@ async function measureLoad(one, cluster, fanout, writers) {
     syncMs: over(({ members }) => members.syncMs),
   };
   report.throughput(one, figures, { window, rounds: ROUNDS, load: load() });
-  goals.add('throughput', one, figures);
   return figures.perSecond.median;
 }
 
@@ -135,7 +132,6 @@ async function measureLatency(one, cluster, fanout, perSecond, share) {
     load: load(),
   };
   report.latency(one, text, figures, more);
-  if (share === undefined) goals.add('latency', one, figures);
 }
 
 /** Returns whether all went well and all correct members delivered the same. @param {Case} one @param {string} dir @param {Fanout} fanout */
@@ -251,17 +247,6 @@ function sayDelays(n) {
   }
 }
 
-function sayGoals() {
-  for (const goal of goals.reached()) {
-    const { name, isLeast, met } = goal;
-    const bound = `${isLeast ? 'at least' : 'at most'} ${goal.goal}`;
-    report.say(`${name}: ${short(goal.reached)} (${bound}: ${met ? 'reached' : 'not reached'})`, {
-      event: 'goal',
-      ...goal,
-    });
-  }
-}
-
 async function main() {
   const about = machine();
   report.say(machineLine(about), { event: 'machine', ...about, arguments: process.argv.slice(2) });
@@ -291,7 +276,6 @@ async function main() {
   } finally {
     await rm(dir, { recursive: true, force: true });
   }
-  sayGoals();
   report.say(differ === 0 ? 'all delivered logs agree' : 'ROWS FAILED, OR DELIVERED LOGS DIFFER: see above', {
     event: 'end',
     agree: differ === 0,

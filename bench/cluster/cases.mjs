@@ -57,7 +57,7 @@ export function cases({ sizes, mode: wantedMode, store, members, quick }) {
   return [...plain, ...faulty(plain, quick)];
 }
 
-/** Whether a short measurement has this row: those that there are goals for. @param {Mode} mode @param {number} size @param {boolean} durable */
+/** Whether `--quick` measures this row. @param {Mode} mode @param {number} size @param {boolean} durable */
 function isMain(mode, size, durable) {
   if (size < 65_536) return mode === 'many' || (mode === 'single' && !durable);
   return mode === 'single';
