@@ -378,6 +378,21 @@ export const SCHEMAS = {
       }),
     ),
   }),
+  Samples: v.object({
+    spanMs: v.pipe(milliseconds, v.description('how long a sample is kept')),
+    samples: v.array(
+      v.object({
+        agoMs: v.pipe(milliseconds, v.description('the age of the sample')),
+        margin: v.pipe(v.number(), v.integer()),
+        rate: v.optional(
+          v.pipe(v.number(), v.description('messages delivered a second, since the sample before')),
+        ),
+        latencyMs: v.optional(
+          v.pipe(milliseconds, v.description('mean time from accepting an own message to delivering it')),
+        ),
+      }),
+    ),
+  }),
   ConsumerDeleted: v.object({ consumer: v.string() }),
   UsedKey: v.object({ sender: memberId, senderName: memberName, seq, digest }),
   Skipped: v.object({ sender: memberId, senderName: memberName, from: seq, to: count }),

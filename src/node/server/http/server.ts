@@ -15,7 +15,7 @@ import type { Logger, QuorumcastNode } from '../../client/api.ts';
 import { type Address, formatAddress, listenHost, parseAddress } from '../../platform/address.ts';
 import { monotonicMs } from '../../platform/clock.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import type { NodeMetrics } from '../metrics/index.ts';
+import { type NodeMetrics, SAMPLE_MS } from '../metrics/index.ts';
 import { isToken } from '../token.ts';
 import { createApp, problemResponse } from './app.ts';
 import { BodyBudget } from './body.ts';
@@ -90,6 +90,7 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   }
   const address = formatAddress(bound);
   options.logger.info('http.listening', { address, auth: options.token === undefined ? 'none' : 'bearer' });
+  takeSamples(api);
   let closed: Promise<void> | undefined;
   return {
     address,
@@ -103,6 +104,14 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
       return closed;
     },
   };
+}
+
+/** Samples the node until the server closes. */
+function takeSamples({ node, metrics, closing }: Api): void {
+  const take = (): void => metrics.samples.take(node.status(), monotonicMs());
+  take();
+  const timer = setInterval(take, SAMPLE_MS).unref();
+  closing.addEventListener('abort', () => clearInterval(timer));
 }
 
 function serverOf(api: Api, check: TokenCheck | undefined, guardOptions: GuardOptions): Server {

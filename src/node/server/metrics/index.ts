@@ -1,1 +1,2 @@
 export { createMetrics, type Measured, type NodeMetrics } from './metrics.ts';
+export { SAMPLE_MS, SAMPLES_SPAN_MS } from './samples.ts';

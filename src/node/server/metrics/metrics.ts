@@ -1,11 +1,14 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from '#prom-client';
 import type { Evidence, NodeStatus, PeerView, QuorumcastNode } from '../../client/api.ts';
 import { CATALOG, type MetricKind, type MetricSample, type NodeReading } from './catalog.ts';
+import { Samples } from './samples.ts';
 
 /** The metrics of one node. */
 export interface NodeMetrics {
   /** Media type of `text`. */
   readonly contentType: string;
+  /** The HTTP server takes them, for the charts of the page. */
+  readonly samples: Samples;
   /** All metrics in the text format of Prometheus. */
   text(): Promise<string>;
   /** Records the time from the acceptance of an own message to its delivery here. */
@@ -36,14 +39,19 @@ export function createMetrics(node: Measured): NodeMetrics {
     const metric = metricOf(kind, { name, help, labelNames, registers: [registry] });
     return (reading: NodeReading): void => fill(metric, read(reading));
   });
+  const samples = new Samples();
   return {
     contentType: registry.contentType,
+    samples,
     text: () => {
       const reading = readingOf(node);
       for (const refill of fills) refill(reading);
       return registry.metrics();
     },
-    onDelivered: (latencySeconds) => latency.observe(latencySeconds),
+    onDelivered: (latencySeconds) => {
+      latency.observe(latencySeconds);
+      samples.onDelivered(latencySeconds * 1_000);
+    },
     names: () => registry.getMetricsAsArray().map(({ name }) => name),
   };
 }

@@ -9,7 +9,7 @@ import { events } from './events.ts';
 import { asset, studio } from './pages.ts';
 import { index, livez, metricsText, openApi, readyz } from './process.ts';
 import { skip } from './skip.ts';
-import { cluster, evidence, peers, status, trace } from './state.ts';
+import { cluster, evidence, peers, samples, status, trace } from './state.ts';
 
 /** All routes of this server. The handlers and the OpenAPI document are created from it. */
 export const ROUTES: readonly Route[] = [
@@ -22,6 +22,7 @@ export const ROUTES: readonly Route[] = [
   cluster,
   peers,
   evidence,
+  samples,
   broadcast,
   broadcastMany,
   usedKey,

@@ -1,3 +1,5 @@
+import { monotonicMs } from '../../../platform/clock.ts';
+import { SAMPLES_SPAN_MS } from '../../metrics/index.ts';
 import { required, whole } from '../fields.ts';
 import { jsonResponse, respond, route } from '../route.ts';
 import { senderOf, unknownMessage } from '../views.ts';
@@ -42,6 +44,16 @@ export const evidence = route({
   summary: 'Misdeeds seen by this node, with proofs where there are any',
   answers: { 200: jsonResponse('Evidence', 'One entry per epoch, peer and kind') },
   handle: ({ api }) => respond('Evidence', { evidence: api.node.evidence() }),
+});
+
+export const samples = route({
+  method: 'GET',
+  path: '/v1/samples',
+  operationId: 'getSamples',
+  summary: 'Margin, rate and latency of the last two minutes',
+  answers: { 200: jsonResponse('Samples', 'One sample every two seconds, oldest first') },
+  handle: ({ api: { metrics } }) =>
+    respond('Samples', { spanMs: SAMPLES_SPAN_MS, samples: metrics.samples.recent(monotonicMs()) }),
 });
 
 export const trace = route({
