@@ -6,7 +6,7 @@ import { eventStyle, eventText, MEMBER_EVENTS, type MemberEvent } from './event-
 import { NodeClient } from './http-client.ts';
 import { aborted } from './interrupt.ts';
 import { pause } from './pause.ts';
-import { COLUMNS, count, cut, fold, type Terminal } from './terminal.ts';
+import { COLUMNS, count, cut, fold, jsonLine, type Terminal } from './terminal.ts';
 
 /** Most deliveries shown at a time; if more arrive together, the last ones are shown. And the interval. */
 const SHOWN_MAX = 20;
@@ -81,7 +81,7 @@ export class ClusterWatch {
     this.#shown.set(senderName, seq);
     const name = `${senderName}#${seq}`;
     const text = `${this.#terminal.style('bold', name)}  ${cut(preview(line, true), COLUMNS - name.length - 2)}`;
-    const shown = this.#terminal.json ? JSON.stringify({ event: 'delivered', ...line }) : text;
+    const shown = this.#terminal.json ? jsonLine({ event: 'delivered', ...line }) : text;
     await Promise.race([this.#terminal.taken(`${shown}\n`), aborted(this.#signal)]);
   }
 

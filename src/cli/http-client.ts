@@ -1,6 +1,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { resolve } from 'node:path';
+import { visible } from '../base/index.ts';
 import type { QuorumcastErrorCode } from '../node/index.ts';
 import type { Cli } from './cli.ts';
 import { CommandError, usage } from './command-error.ts';
@@ -165,7 +166,9 @@ export class NodeClient {
     }
     if (typeof problem['code'] !== 'string') return this.#stranger(new Error(`HTTP ${status}`));
     const unauthorized = status === 401 ? 'name the token file of that node with --token-file' : undefined;
-    return new CommandError(problem['code'] as QuorumcastErrorCode, String(problem['detail']), {
+    // The node may quote a topic or a key, whose line ends would look like further lines of the error.
+    const detail = visible(String(problem['detail']));
+    return new CommandError(problem['code'] as QuorumcastErrorCode, detail, {
       hint: unauthorized ?? String(problem['hint'] ?? ''),
       definite: problem['definite'] !== false,
       retryable: problem['retryable'] === true,

@@ -28,7 +28,13 @@ const STYLES = { bold: '1', dim: '2', red: '31', green: '32', yellow: '33' } as 
 /** A text style. */
 export type Style = keyof typeof STYLES;
 
-/** Data goes to stdout, messages for people to stderr. Piped output has no control characters. */
+/** The sequences that `Terminal.style` writes. */
+const OWN_STYLE = new RegExp(`(\u001b\\[(?:0|${Object.values(STYLES).join('|')})m)`);
+
+/**
+ * Data goes to stdout, messages for people to stderr. Except for `raw` and `taken`, no control character gets out but line ends
+ * and styles. Since a peer could write those too, callers pass any text that others chose through `visible`.
+ */
 export class Terminal {
   readonly json: boolean;
   readonly quiet: boolean;
@@ -52,7 +58,7 @@ export class Terminal {
 
   /** Prints a result: as a JSON object, or as text. */
   emit(value: object, text: string): void {
-    this.raw(`${this.json ? JSON.stringify(value) : text}\n`);
+    this.raw(`${this.json ? jsonLine(value) : this.#harmless('stdout', text)}\n`);
   }
 
   /**
@@ -62,9 +68,10 @@ export class Terminal {
   table(rows: readonly (readonly string[])[], right: readonly number[] = [], keys = 1): void {
     const { columns = COLUMNS } = this.#options.stdout;
     const width = this.screen ? Math.max(columns, COLUMNS) : Number.POSITIVE_INFINITY;
-    const parts = columnsWithin(rows, width, keys).map((part) =>
+    const cells = rows.map((row) => row.map(visible));
+    const parts = columnsWithin(cells, width, keys).map((part) =>
       table(
-        rows.map((row) => part.map((column) => row[column] ?? '')),
+        cells.map((row) => part.map((column) => row[column] ?? '')),
         part.flatMap((column, i) => (right.includes(column) ? [i] : [])),
       ),
     );
@@ -86,7 +93,7 @@ export class Terminal {
 
   /** Prints a message for people. */
   talk(text: string): void {
-    if (!this.json && !this.quiet) this.#options.stderr.write(`${text}\n`);
+    if (!this.json && !this.quiet) this.#options.stderr.write(`${this.#harmless('stderr', text)}\n`);
   }
 
   /** Asks a question and returns the answer, which may be empty; undefined without a terminal. */
@@ -106,19 +113,21 @@ export class Terminal {
 
   /** Prints a warning. */
   warn(text: string): void {
-    if (!this.json) this.#options.stderr.write(`${this.#style('stderr', 'yellow', 'warning')}  ${text}\n`);
+    if (this.json) return;
+    const label = this.#style('stderr', 'yellow', 'warning');
+    this.#options.stderr.write(`${label}  ${this.#harmless('stderr', text)}\n`);
   }
 
   /** Prints an error: the problem and its cause, then the remedy. */
   error(error: unknown): DescribedError {
     const described = describeError(error);
     if (this.json) {
-      this.#options.stderr.write(`${JSON.stringify({ event: 'error', ...described })}\n`);
+      this.#options.stderr.write(`${jsonLine({ event: 'error', ...described })}\n`);
     } else {
       const code = this.#style('stderr', 'red', described.code);
       // The text may come from a file, a node or another member.
       const message = described.message.split('\n').map(visible).join('\n  ');
-      const hint = described.hint === '' ? '' : `  -> ${described.hint}\n`;
+      const hint = described.hint === '' ? '' : `  -> ${this.#harmless('stderr', described.hint)}\n`;
       this.#options.stderr.write(`${code}  ${message}\n${hint}`);
     }
     return described;
@@ -130,9 +139,23 @@ export class Terminal {
   }
 
   #style(stream: 'stdout' | 'stderr', style: Style, text: string): string {
-    if (!this.#options.color || this.#options[stream].isTTY !== true) return text;
-    return `\u001b[${STYLES[style]}m${text}\u001b[0m`;
+    return this.#paints(stream) ? `\u001b[${STYLES[style]}m${text}\u001b[0m` : text;
   }
+
+  #paints(stream: 'stdout' | 'stderr'): boolean {
+    return this.#options.color && this.#options[stream].isTTY === true;
+  }
+
+  #harmless(stream: 'stdout' | 'stderr', text: string): string {
+    const parts = this.#paints(stream) ? text.split(OWN_STYLE) : [text];
+    // `split` puts the styles at the odd places.
+    return parts.map((part, i) => (i % 2 === 1 ? part : part.split('\n').map(visible).join('\n'))).join('');
+  }
+}
+
+/** A value as one line of JSON that is safe on a terminal. */
+export function jsonLine(value: object): string {
+  return visible(JSON.stringify(value));
 }
 
 /** The smallest supported width of a terminal. */

@@ -169,3 +169,16 @@ describe('values', () => {
     }
   });
 });
+
+test('no way of printing lets a control character out, and styles survive', () => {
+  const { stdout, stderr, terminal: out } = terminal({ isTTY: true });
+  const title = '\u001b]0;x\u0007';
+  const shown = '\\u001b]0;x\\u0007';
+  out.emit({}, `${out.style('bold', title)}\nnext`);
+  out.table([[`${title}\n`, 'b']]);
+  expect(stdout.text).toBe(`\u001b[1m${shown}\u001b[0m\nnext\n${shown}\\n  b\n`);
+  out.talk(title);
+  out.warn(title);
+  out.error(new CommandError('ERR_USAGE', title, { hint: title }));
+  expect(stderr.text.split(shown)).toHaveLength(5);
+});

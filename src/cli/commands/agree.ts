@@ -1,3 +1,4 @@
+import { visible } from '../../base/index.ts';
 import { VALUE_BYTES_MAX } from '../../codec/index.ts';
 import type { AgreementJson, AgreementViewJson } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
@@ -70,16 +71,16 @@ export async function run(
           ...view.decision,
           ms: Math.round(elapsedMs),
         },
-        `${decidedText(view.decision)}  ${topic}  (${when}, ${formatDuration(elapsedMs)})`,
+        `${decidedText(view.decision)}  ${visible(topic)}  (${when}, ${formatDuration(elapsedMs)})`,
       );
       return EXIT.ok;
     }
-    if (!told) terminal.talk(view.explain);
+    if (!told) terminal.talk(visible(view.explain));
     told = true;
     if (elapsedMs >= timeoutMs) {
       terminal.emit(
         { ...view, event: 'undecided', proposed: plain(proposed), ms: Math.round(elapsedMs) },
-        view.explain,
+        visible(view.explain),
       );
       terminal.talk(
         `not decided within ${formatDuration(timeoutMs)}: the proposal remains, and can still be decided`,
@@ -95,7 +96,7 @@ export async function run(
 export function decidedText(decision: AgreementJson): string {
   if ('value' in decision) return String(decision.value);
   const { text, base64 } = decision;
-  return text === undefined || /\p{Cc}/u.test(text) ? `base64:${base64}` : text;
+  return text === undefined || /\p{Cc}/u.test(text) ? `base64:${base64}` : visible(text);
 }
 
 function plain(proposed: Proposed): unknown {

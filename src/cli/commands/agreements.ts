@@ -1,3 +1,4 @@
+import { visible } from '../../base/index.ts';
 import type { AgreementViewJson } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
@@ -17,10 +18,10 @@ export async function run(cli: Cli, args: readonly string[], options: ReachOptio
   for (const view of agreements) {
     const value = view.decision === undefined ? '-' : decidedText(view.decision);
     const line = topic === undefined ? `${value}  ${view.state.padEnd(7)}  ${view.topic}` : view.explain;
-    terminal.emit({ ...view }, line);
+    terminal.emit({ ...view }, visible(line));
   }
   if (agreements.length === 0)
-    terminal.talk(topic === undefined ? 'no agreements' : `nothing is known of "${topic}"`);
+    terminal.talk(topic === undefined ? 'no agreements' : `nothing is known of "${visible(topic)}"`);
   if (topic === undefined) return EXIT.ok;
   return agreements[0]?.decision === undefined ? EXIT.unknown : EXIT.ok;
 }

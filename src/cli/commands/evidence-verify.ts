@@ -1,3 +1,4 @@
+import { visible } from '../../base/index.ts';
 import { checkProof, loadClusterDefinition, parseProof, verifySignatures } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
@@ -22,7 +23,10 @@ export async function run(cli: Cli, args: readonly string[], options: VerifyOpti
     const verdict = proven
       ? `proven: ${accused.name} signed two different batches for its instance ${instance} of cluster ${cluster.name}, epoch ${cluster.epoch}`
       : `not proven: ${complaint}`;
-    terminal.emit({ file, proven, complaint, accused: accused.name, instance }, `${file}: ${verdict}`);
+    terminal.emit(
+      { file, proven, complaint, accused: accused.name, instance },
+      visible(`${file}: ${verdict}`),
+    );
   }
   if (all) {
     terminal.talk('  -> its key was used to lie, by its operator or by another person who has the key');

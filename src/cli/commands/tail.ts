@@ -1,4 +1,4 @@
-import { onAbort } from '../../base/index.ts';
+import { onAbort, visible } from '../../base/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
@@ -123,7 +123,9 @@ class Tail {
   #remarkOn(names: readonly string[], streams: NodeStatus['streams']): void {
     const members = streams.map(({ name }) => name);
     for (const name of names.filter((sender) => !members.includes(sender)))
-      this.#terminal.warn(`no member is called "${name}" now; the members are ${members.join(', ')}`);
+      this.#terminal.warn(
+        `no member is called "${visible(name)}" now; the members are ${members.join(', ')}`,
+      );
   }
 
   readonly #isWanted = ({ senderName }: DeliveryLine): boolean =>
@@ -214,14 +216,14 @@ class Tail {
   #shown(text: string, line: DeliveryLine): Uint8Array {
     if (!this.#isWanted(line)) return NOTHING;
     if (this.#options.raw === true) return Buffer.concat([Buffer.from(line.base64, 'base64'), LINE_END]);
-    if (this.#terminal.json) return Buffer.from(`${text}\n`);
+    if (this.#terminal.json) return Buffer.from(`${visible(text)}\n`);
     const name = this.#terminal.style('bold', `${line.senderName}#${line.seq}`);
     const place = line.index === undefined ? '' : `${line.index}  `;
     return Buffer.from(`${place}${name}  ${preview(line, this.#terminal.screen)}\n`);
   }
 
   #gapText(text: string, { gap: { senderName, from, to } }: GapLine): Uint8Array {
-    if (this.#terminal.json) return Buffer.from(`${text}\n`);
+    if (this.#terminal.json) return Buffer.from(`${visible(text)}\n`);
     this.#terminal.warn(`${senderName}#${from} to #${to} were skipped by this node and never come`);
     return NOTHING;
   }

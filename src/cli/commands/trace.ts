@@ -1,3 +1,4 @@
+import { visible } from '../../base/index.ts';
 import type { InstanceView } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { usage } from '../command-error.ts';
@@ -21,7 +22,7 @@ export async function run(cli: Cli, args: readonly string[], options: ReachOptio
   // A delivered message that is no longer in memory is still in the log.
   const { delivered } = await client.json<{ delivered: boolean }>(`/v1/broadcasts/${path}`);
   const view = await client.json<InstanceView>(`/v1/trace/${path}`);
-  terminal.emit({ ...view, deliveredHere: delivered }, view.explain);
+  terminal.emit({ ...view, deliveredHere: delivered }, visible(view.explain));
   if (!delivered) terminal.talk(`picture ${client.url}/#message=${path}`);
   return delivered ? EXIT.ok : EXIT.unknown;
 }
