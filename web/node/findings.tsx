@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import { Mark } from '../common/mark.tsx';
+import { Icon } from '../common/icon.tsx';
 import { count, list } from '../common/words.ts';
 import type { Knowledge } from './watch.ts';
 
@@ -11,7 +11,7 @@ export function Stalled({ reasons }: { readonly reasons: readonly string[] }) {
   return (
     <section class="stalled" aria-labelledby="stalled">
       <h2 id="stalled">
-        <Mark kind="warning" />
+        <Icon kind="warning" />
         Stalled
       </h2>
       <ul>
@@ -40,7 +40,7 @@ function Misdeed({ entry: { name, code, count: times, last, proofs } }: { readon
   return (
     <article class="misdeed">
       <p>
-        <Mark kind="bad" />
+        <Icon kind="bad" />
         <b>{name}</b> {code} <span class="quiet number">{times === 1 ? 'once' : `${times} times`}</span>
       </p>
       <small>

@@ -1,4 +1,4 @@
-import { Mark } from '../common/mark.tsx';
+import { Icon } from '../common/icon.tsx';
 import { bytes, duration } from '../common/words.ts';
 import type { Knowledge } from './watch.ts';
 
@@ -19,7 +19,7 @@ export function Members({ knowledge: { status, peers, evidence } }: { readonly k
               <Member peer={row} lied={liars.has(row.name)} />
             ) : (
               <>
-                <Mark kind="good" />
+                <Icon kind="good" />
                 <b>{row.name}</b>
                 <span class="quiet">this node</span>
               </>
@@ -36,7 +36,7 @@ function Member({ peer, lied }: { readonly peer: Peer; readonly lied: boolean })
   const { name, connected, reason, sinceMs, rttMs, queuedBytes, exceeded } = peer;
   return (
     <>
-      <Mark kind={!connected ? 'bad' : lied ? 'warning' : 'good'} />
+      <Icon kind={!connected ? 'bad' : lied ? 'warning' : 'good'} />
       <b>{name}</b>
       <span>
         {connected ? 'connected' : 'away'}{' '}

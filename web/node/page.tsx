@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Mark, type MarkKind } from '../common/mark.tsx';
+import { Icon, type IconKind } from '../common/icon.tsx';
 import { count, duration } from '../common/words.ts';
 import { Chart } from './chart.tsx';
 import { Consumers, Epochs, Misdeeds, Stalled } from './findings.tsx';
@@ -79,7 +79,7 @@ function Top({ knowledge: { status }, link }: { readonly knowledge: Knowledge; r
         </p>
       </div>
       <p class="condition" role="status">
-        <Mark kind={link === 'lost' ? 'unknown' : kind} />
+        <Icon kind={link === 'lost' ? 'unknown' : kind} />
         {link === 'lost' ? 'The node does not answer. This is what it last said.' : sentence}
       </p>
       {neighbours.length > 1 && (
@@ -103,7 +103,7 @@ function Top({ knowledge: { status }, link }: { readonly knowledge: Knowledge; r
 export function condition({
   state,
   margin,
-}: Pick<Knowledge['status'], 'state' | 'margin'>): readonly [MarkKind, string] {
+}: Pick<Knowledge['status'], 'state' | 'margin'>): readonly [IconKind, string] {
   if (state === 'closed') return ['bad', 'Closed.'];
   if (state === 'draining') return ['warning', 'Draining: it takes no new messages.'];
   if (margin < 0) return ['bad', `Nothing is delivered: ${count(-margin, 'member')} too few.`];

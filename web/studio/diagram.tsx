@@ -66,7 +66,7 @@ export function Diagram({ scene, arrows, deeds, step, frame, label, still = fals
     return begins <= step && begins <= last && (arrived ? receivedAt : begins) >= first;
   });
   const shown = deeds.filter((deed) => deed.step <= step && deed.step >= first && deed.step <= last);
-  const marks = shown.map((deed) => asideOf(deed, shown, { at, vertical, isCompact }));
+  const shapes = shown.map((deed) => asideOf(deed, shown, { at, vertical, isCompact }));
   const current = still ? [] : visible.filter(({ receivedAt }) => receivedAt === step);
   return (
     <svg
@@ -89,10 +89,10 @@ export function Diagram({ scene, arrows, deeds, step, frame, label, still = fals
       {!still && <Now from={at(step, -0.5)} to={at(step, scene.n - 0.5)} />}
       <Crowd arrows={visible} step={step} first={first} at={at} />
       {current.map((arrow) => (
-        <Current key={arrow.id} arrow={arrow} at={at} compact={isCompact} marks={marks} />
+        <Current key={arrow.id} arrow={arrow} at={at} compact={isCompact} shapes={shapes} />
       ))}
       {shown.map((deed, index) => (
-        <Mark key={index} deed={deed} at={marks[index] ?? [0, 0]} compact={isCompact} />
+        <Shape key={index} deed={deed} at={shapes[index] ?? [0, 0]} compact={isCompact} />
       ))}
     </svg>
   );
@@ -159,14 +159,14 @@ interface CurrentProps {
   readonly at: At;
   readonly compact: boolean;
   /** Where shapes are that its words must not cover. */
-  readonly marks: readonly Point[];
+  readonly shapes: readonly Point[];
 }
 
-function Current({ arrow, at, compact, marks }: CurrentProps) {
+function Current({ arrow, at, compact, shapes }: CurrentProps) {
   const { from, to, kind, name, sentAt, receivedAt = 0 } = arrow;
   const start = at(sentAt ?? receivedAt - 1, from);
   const end = at(receivedAt, to);
-  const [x, y] = freePlace(start, end, marks);
+  const [x, y] = freePlace(start, end, shapes);
   return (
     <g class={`current value-${name}`}>
       <path class={`arrow ${kind}`} d={`M${round(start)}L${round(end)}`} />
@@ -184,12 +184,12 @@ const LABEL_WIDTH = 64;
 const LABEL_HEIGHT = 36;
 
 /** Where on an arrow its words cover no shape; the middle if there is no such place. */
-function freePlace(start: Point, end: Point, marks: readonly Point[]): Point {
+function freePlace(start: Point, end: Point, shapes: readonly Point[]): Point {
   const places = [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8].map((part) => between(start, end, part));
   const isFree = ([x, y]: Point): boolean =>
-    marks.every(
-      ([markX, markY]) =>
-        Math.abs(markX - x) > LABEL_WIDTH / 2 || Math.abs(markY - y + 10) > LABEL_HEIGHT / 2,
+    shapes.every(
+      ([shapeX, shapeY]) =>
+        Math.abs(shapeX - x) > LABEL_WIDTH / 2 || Math.abs(shapeY - y + 10) > LABEL_HEIGHT / 2,
     );
   return places.find(isFree) ?? between(start, end, 0.5);
 }
@@ -208,14 +208,14 @@ function asideOf(deed: Deed, all: readonly Deed[], { at, vertical, isCompact }: 
   return vertical ? [x + aside, y] : [x, y + aside];
 }
 
-interface MarkProps {
+interface ShapeProps {
   readonly deed: Deed;
   readonly at: Point;
   readonly compact: boolean;
 }
 
 /** A shape for each deed: ring for ECHO, diamond for READY, double square for delivery, triangle for what is wrong. */
-function Mark({ deed: { node, what, name }, at: [x, y], compact }: MarkProps) {
+function Shape({ deed: { node, what, name }, at: [x, y], compact }: ShapeProps) {
   return (
     <g class={`deed ${what} value-${name}`} transform={`translate(${x.toFixed(1)} ${y.toFixed(1)})`}>
       <title>{`p${node}: ${what} ${name}`}</title>

@@ -1,4 +1,4 @@
-import { Mark, type MarkKind } from '../common/mark.tsx';
+import { Icon, type IconKind } from '../common/icon.tsx';
 import { ledgerOf, PAYMENTS, type Payment } from './engine/ledger.ts';
 import { type MessageName, type OrderRun, type OrderView, WATCHED } from './engine/order-run.ts';
 import { nameOf } from './engine/order-sentence.ts';
@@ -72,7 +72,7 @@ function balancesOf(entries: readonly Entry[]): readonly number[] {
 
 interface ComparisonProps {
   readonly title: string;
-  readonly verdict: readonly [MarkKind, string];
+  readonly verdict: readonly [IconKind, string];
   /** By watched member. */
   readonly ledgers: readonly (readonly Entry[])[];
   /** Whether balances that are not the same are to stand out. */
@@ -86,7 +86,7 @@ function Comparison({ title, verdict: [kind, words], ledgers, differ }: Comparis
       <header>
         <h2>{title}</h2>
         <p>
-          <Mark kind={kind} />
+          <Icon kind={kind} />
           <span class={kind === 'bad' ? 'broken' : 'quiet'}>{words}</span>
         </p>
       </header>

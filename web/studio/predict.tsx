@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { Mark } from '../common/mark.tsx';
+import { Icon } from '../common/icon.tsx';
 import { list } from '../common/words.ts';
 import { ANSWERS, type Answer, type Question, questionAfter } from './engine/prediction.ts';
 import type { Scene } from './engine/scene.ts';
@@ -56,7 +56,7 @@ function Verdict({ answered: { question, answer } }: { readonly answered: Answer
   const isRight = right.includes(answer);
   return (
     <>
-      <Mark kind={isRight ? 'good' : 'bad'} />
+      <Icon kind={isRight ? 'good' : 'bad'} />
       <b>
         {isRight ? 'Right' : 'No'}: {who} {list(right.map((deed) => ANSWERS[deed]))}.
       </b>{' '}

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
 import type { PropertyName, Verdict } from '../../src/simulator/index.ts';
-import { Mark, type MarkKind } from '../common/mark.tsx';
+import { Icon, type IconKind } from '../common/icon.tsx';
 import { type Scene, verdictsAt } from './engine/scene.ts';
 
 /** What each promise says. */
@@ -22,7 +22,7 @@ export function Verdicts({ scene, step }: { readonly scene: Scene; readonly step
         const [kind, word] = wordFor(verdict, isOver);
         return (
           <li key={verdict.property} title={PROMISES[verdict.property] ?? ''} data-finding={verdict.finding}>
-            <Mark kind={kind} />
+            <Icon kind={kind} />
             {verdict.property} <span class={kind === 'bad' ? 'broken' : 'quiet'}>{word}</span>
             {kind === 'bad' && <span class="quiet note">{noteOf(scene, verdict)}</span>}
           </li>
@@ -37,7 +37,7 @@ function noteOf({ nameOf }: Scene, { note }: Verdict): string {
   return note.replaceAll(/\b[0-9a-f]{8}\b/g, nameOf).replace(/^in instance \d+ of p\d+, /, '');
 }
 
-function wordFor({ finding }: Verdict, isOver: boolean): readonly [MarkKind, string] {
+function wordFor({ finding }: Verdict, isOver: boolean): readonly [IconKind, string] {
   if (finding === 'violated') return ['bad', 'broken'];
   if (finding === 'undecided') return ['unknown', 'undecided'];
   return isOver ? ['good', 'holds'] : ['good', 'holds so far'];

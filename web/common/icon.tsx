@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
 
-/** What a mark says; the words beside it say it too. */
-export type MarkKind = 'good' | 'bad' | 'warning' | 'unknown';
+/** What an icon says; the words beside it say it too. */
+export type IconKind = 'good' | 'bad' | 'warning' | 'unknown';
 
-const SHAPES: Readonly<Record<MarkKind, JSX.Element>> = {
+const SHAPES: Readonly<Record<IconKind, JSX.Element>> = {
   good: <circle cx="6" cy="6" r="4.5" fill="currentColor" />,
   bad: <path d="M2 2l8 8M10 2l-8 8" stroke="currentColor" stroke-width="2.4" fill="none" />,
   warning: <path d="M6 1.2L11.2 10.6H0.8z" fill="currentColor" />,
@@ -11,9 +11,9 @@ const SHAPES: Readonly<Record<MarkKind, JSX.Element>> = {
 };
 
 /** A small shape that goes with a word. */
-export function Mark({ kind }: { readonly kind: MarkKind }) {
+export function Icon({ kind }: { readonly kind: IconKind }) {
   return (
-    <svg class={`mark ${kind}`} viewBox="0 0 12 12" aria-hidden="true">
+    <svg class={`icon ${kind}`} viewBox="0 0 12 12" aria-hidden="true">
       {SHAPES[kind]}
     </svg>
   );
