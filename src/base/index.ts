@@ -26,4 +26,4 @@ export { reasonOf, remedyOf } from './reason.ts';
 export { onAbort, type Signal } from './signal.ts';
 export { decodeText, parseBytes, parseDurationMs, startOfText, type TextStart } from './text.ts';
 export { decodeUtf8, encodeUtf8, utf8Bytes } from './utf8.ts';
-export { visible } from './visible.ts';
+export { type TextPart, visible, visibleParts } from './visible.ts';

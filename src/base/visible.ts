@@ -2,9 +2,14 @@
 const FLAG = '\u{1f3f4}[\u{e0030}-\u{e007a}]{3,6}\u{e007f}';
 /** Combining characters and the two joiners, which emoji and many scripts need. No script needs more than eight in a row. */
 const ATTACHED = '[\\p{M}\\u200c\\u200d]';
-/** Control and format characters (such as direction overrides), line separators, and halves of surrogate pairs. */
-const HIDDEN = '(?![\\u200c\\u200d])[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}]';
+/** Control and format characters (such as direction overrides), line separators, halves of surrogate pairs, and blank letters. */
+const HIDDEN = `(?!${ATTACHED})[\\p{Cc}\\p{Cf}\\p{Cs}\\p{Zl}\\p{Zp}\\p{Default_Ignorable_Code_Point}]`;
 const SUSPECT = new RegExp(`(${FLAG})|${HIDDEN}|${ATTACHED}(?<=${ATTACHED}{9})`, 'gu');
+/**
+ * Joiners and variation selectors change nothing amid ASCII, so there they only make texts differ that look equal. Escapes are
+ * ASCII too, so this is searched after `SUSPECT`.
+ */
+const IDLE = /(?<!\P{ASCII})\p{Default_Ignorable_Code_Point}+(?!\P{ASCII})/gu;
 const BEYOND_PRINTABLE_ASCII = /[^ -~]/;
 
 /**
@@ -14,7 +19,35 @@ const BEYOND_PRINTABLE_ASCII = /[^ -~]/;
  */
 export function visible(text: string): string {
   if (!BEYOND_PRINTABLE_ASCII.test(text)) return text;
-  return text.replace(SUSPECT, (found, flag: string | undefined) => flag ?? escaped(found));
+  return text
+    .replace(SUSPECT, (found, flag: string | undefined) => flag ?? escaped(found))
+    .replace(IDLE, escaped);
+}
+
+/** A part of a text: as it was written, or the escapes of what `visible` would not let through. */
+export interface TextPart {
+  readonly text: string;
+  readonly isEscape: boolean;
+}
+
+/** Gives the result of `visible` in parts, for a page that shows escapes in a style of their own. Lines and tabs stay as they are. */
+export function visibleParts(text: string): TextPart[] {
+  return partsBy(SUSPECT, text).flatMap((part) => (part.isEscape ? part : partsBy(IDLE, part.text)));
+}
+
+function partsBy(pattern: RegExp, text: string): TextPart[] {
+  const parts: { text: string; isEscape: boolean }[] = [];
+  let at = 0;
+  for (const { 0: found, 1: flag, index } of text.matchAll(pattern)) {
+    if (flag !== undefined || found === '\n' || found === '\t' || text.startsWith('\r\n', index)) continue;
+    if (index > at) parts.push({ text: text.slice(at, index), isEscape: false });
+    const last = parts.at(-1);
+    if (last?.isEscape === true) last.text += escaped(found);
+    else parts.push({ text: escaped(found), isEscape: true });
+    at = index + found.length;
+  }
+  if (at < text.length) parts.push({ text: text.slice(at), isEscape: false });
+  return parts;
 }
 
 function escaped(character: string): string {
