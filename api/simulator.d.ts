@@ -1556,8 +1556,8 @@ interface Turn {
 interface HostOptions {
     readonly member: MemberOptions;
     readonly epoch: number;
-    readonly keeps?: number;
-    readonly corrupt?: (honest: Member) => Participant;
+    readonly keeps?: number | undefined;
+    readonly corrupt?: ((honest: Member) => Participant) | undefined;
 }
 declare class Host {
     #private;
@@ -1815,6 +1815,112 @@ interface TrialScenario {
 }
 declare function drawTrial(seed: number, fixed?: Partial<TrialScenario>): TrialScenario;
 
+// simulator/world/attacker
+declare class SilentMember implements Participant {
+    #private;
+    constructor(honest: Member);
+    restore(): readonly MemberEffect[];
+    submit(message: Uint8Array): number;
+    handle(_from: NodeId, _message: MemberMessage): readonly MemberEffect[];
+    linkUp(_peer: NodeId): readonly MemberEffect[];
+    linkDown(_peer: NodeId): void;
+    tick(): readonly MemberEffect[];
+    flush(): readonly MemberEffect[];
+}
+interface AttackerContext {
+    readonly committee: Committee;
+    readonly limits: Limits;
+    readonly form: BroadcastForm;
+    readonly hasher: PayloadHasher;
+    readonly faulty: readonly NodeId[];
+    readonly correct: readonly NodeId[];
+    readonly prng: Prng;
+    readonly healed: () => boolean;
+    readonly sign: (from: number, instance: number, batch: Uint8Array) => void;
+    readonly send: (from: NodeId, to: NodeId, message: MemberMessage) => void;
+}
+interface Attacker {
+    observe?(from: NodeId, to: NodeId, message: MemberMessage): void;
+    act?(): void;
+    participant?(honest: Member): Participant;
+}
+type AttackerFactory = (context: AttackerContext) => Attacker;
+
+// simulator/world/base-world
+interface WorldOptions {
+    readonly scenario: Scenario;
+    readonly sha256: Sha256;
+    readonly attacker?: AttackerFactory | undefined;
+    readonly mind?: AttackerFactory | undefined;
+    readonly observe: (event: TraceEvent) => void;
+    readonly recorded: boolean;
+}
+declare abstract class BaseWorld implements FaultyWorld {
+    #private;
+    readonly scenario: Scenario;
+    readonly committee: Committee;
+    readonly prng: Prng;
+    readonly submissions: Submissions;
+    readonly faulty: readonly NodeId[];
+    readonly correct: readonly NodeId[];
+    readonly pairs: readonly (readonly [NodeId, NodeId])[];
+    injected: RunDecision[];
+    protected readonly isFaulty: readonly boolean[];
+    protected readonly isRecorded: boolean;
+    protected readonly tell: (event: TraceEvent) => void;
+    protected readonly hasher: PayloadHasher;
+    protected readonly schedule: Schedule;
+    protected abstract readonly attacker: Attacker | undefined;
+    protected clock: number;
+    protected isHealed: boolean;
+    constructor({ scenario, sha256, observe, recorded }: WorldOptions);
+    abstract linked(a: NodeId, b: NodeId): boolean;
+    abstract lose(from: NodeId, to: NodeId): void;
+    abstract isLossy(a: NodeId, b: NodeId): boolean;
+    abstract deliveredBy(id: NodeId): number;
+    protected abstract running(id: NodeId): Member | undefined;
+    protected abstract call(id: NodeId, call: () => readonly MemberEffect[]): void;
+    protected abstract submit(id: NodeId, payload: Uint8Array, numbered: (seq: number) => void): void;
+    protected abstract openLink(a: NodeId, b: NodeId): boolean;
+    protected abstract closeLink(a: NodeId, b: NodeId): void;
+    protected abstract linkChanged(id: NodeId, peer: NodeId, isUp: boolean): void;
+    protected abstract restart(id: NodeId): boolean;
+    protected abstract freeDisk(id: NodeId): boolean;
+    protected abstract send(from: NodeId, to: NodeId, message: MemberMessage): void;
+    protected abstract inject(from: NodeId, to: NodeId, hex: string): boolean;
+    get now(): number;
+    apply(decision: RunDecision, _envelope?: number): boolean;
+    act(): void;
+    broken(node: NodeId, note: string): void;
+    protected connectAll(): void;
+    protected connect(a: NodeId, b: NodeId): boolean;
+    protected disconnect(a: NodeId, b: NodeId): boolean;
+    protected makeRoom(node: NodeId): boolean;
+    protected rank(from: NodeId, to: NodeId, kind: string | undefined): number;
+    protected tellSent(from: NodeId, to: NodeId, message: MemberMessage): string;
+    protected tellReceived(from: NodeId, to: NodeId, message: MemberMessage, id: string): void;
+    protected tellHeld(node: NodeId, member: Member, sender: NodeId): void;
+    protected tellFault(node: NodeId, fault: Extract<MemberEffect, {
+        readonly kind: 'fault';
+    }>): void;
+    protected memberOptions(self: NodeId): MemberOptions;
+    protected corruptOf(id: NodeId): ((honest: Member) => Participant) | undefined;
+    protected attackerContext(): AttackerContext;
+}
+declare class MessageIds {
+    #private;
+    next(from: NodeId, to: NodeId, { kind, sender, instance, digest }: MessageLabel): string;
+}
+interface HighWaterMark {
+    readonly bytes: number;
+    readonly open: number;
+}
+declare class HighWaterMarks {
+    #private;
+    constructor(n: number);
+    raise(node: NodeId, sender: NodeId, { bytes, open }: HighWaterMark): HighWaterMark | undefined;
+}
+
 // simulator/world/frames
 declare class Frame {
     #private;
@@ -1833,6 +1939,10 @@ declare function durableEvent(t: number, node: NodeId, effect: Durable, hasher: 
 declare function orderEvent(t: number, node: NodeId, after: number, { round, segments, checkpoint }: OrderCut): TraceEvent;
 
 // simulator/world/hashing
+declare function simulatedSigning(sha256: Sha256): {
+    readonly sign: (member: number) => Sign;
+    readonly verify: Verify;
+};
 interface Cryptography {
     readonly hasher: PayloadHasher;
     readonly signatures: ReturnType<typeof simulatedSigning>;
@@ -1869,7 +1979,7 @@ declare class InFlightMessages<Message> {
     findStatus(this: InFlightMessages<Frame>): number;
 }
 
-// simulator/world/run
+// simulator/world/run-members
 interface RunOptions {
     readonly scenario: Scenario;
     readonly sha256: Sha256;
@@ -1878,6 +1988,9 @@ interface RunOptions {
     readonly observe?: (event: TraceEvent) => void;
     readonly replay?: readonly RunDecision[];
 }
+declare function run(options: RunOptions): RunResult;
+
+// simulator/world/run
 interface RunResult {
     readonly verdicts: readonly Verdict[];
     readonly violated: Verdict | undefined;
@@ -1886,7 +1999,6 @@ interface RunResult {
     readonly events: number;
     readonly decisions: readonly RunDecision[];
 }
-declare function run(options: RunOptions): RunResult;
 declare function checkContext(scenario: Scenario): CheckContext;
 
 // simulator/world/scenario
@@ -1920,6 +2032,17 @@ interface Scenario {
 declare const SMALL_LIMITS: Limits;
 declare function settingsOf({ form, limits, coded, }: Scenario): Pick<MemberOptions, 'form' | 'limits' | 'coding'>;
 declare function scenario(given?: Partial<Scenario>): Scenario;
+declare function committeeOf(n: number, f: number): Committee;
+declare class Submissions {
+    #private;
+    constructor({ broadcasts, messageBytes, senders }: Scenario, members: readonly NodeId[]);
+    get due(): readonly NodeId[];
+    has(id: NodeId): boolean;
+    next(id: NodeId): {
+        readonly text: string;
+        readonly payload: Uint8Array;
+    };
+}
 
 // simulator/world/schedule
 interface MessageRoute {
@@ -1960,19 +2083,11 @@ declare class FaultInjector {
 }
 
 // simulator/world/world
-declare class World implements FaultyWorld {
+declare class World extends BaseWorld {
     #private;
-    readonly committee: Committee;
-    readonly scenario: Scenario;
-    readonly prng: Prng;
     readonly underWay: InFlightMessages<Frame>;
-    readonly submissions: Submissions;
-    readonly faulty: readonly NodeId[];
-    readonly correct: readonly NodeId[];
-    readonly pairs: readonly (readonly [NodeId, NodeId])[];
-    injected: RunDecision[];
+    protected readonly attacker: Attacker | undefined;
     constructor(options: WorldOptions);
-    get now(): number;
     host(id: NodeId): Host;
     crashed(id: NodeId): boolean;
     linked(a: NodeId, b: NodeId): boolean;
@@ -1985,72 +2100,17 @@ declare class World implements FaultyWorld {
     apply(decision: RunDecision, envelope?: number): boolean;
     deliver(index: number): void;
     actMind(): void;
+    protected running(id: NodeId): Member | undefined;
+    protected call(id: NodeId, call: (host: Host) => readonly MemberEffect[] | undefined): void;
+    protected submit(id: NodeId, payload: Uint8Array, numbered: (seq: number) => void): void;
+    protected openLink(a: NodeId, b: NodeId): boolean;
+    protected closeLink(a: NodeId, b: NodeId): void;
+    protected linkChanged(id: NodeId, peer: NodeId, isUp: boolean): void;
+    protected restart(node: NodeId): boolean;
+    protected freeDisk(id: NodeId): boolean;
+    protected send(from: NodeId, to: NodeId, message: MemberMessage): void;
+    protected inject(from: NodeId, to: NodeId, hex: string): boolean;
 }
-declare function committeeOf(n: number, f: number): Committee;
-declare class MessageIds {
-    #private;
-    next(from: NodeId, to: NodeId, { kind, sender, instance, digest }: MessageLabel): string;
-}
-interface WorldOptions {
-    readonly scenario: Scenario;
-    readonly sha256: Sha256;
-    readonly attacker?: AttackerFactory | undefined;
-    readonly mind?: AttackerFactory | undefined;
-    readonly observe: (event: TraceEvent) => void;
-    readonly recorded: boolean;
-}
-interface HighWaterMark {
-    readonly bytes: number;
-    readonly open: number;
-}
-declare class HighWaterMarks {
-    #private;
-    constructor(n: number);
-    raise(node: NodeId, sender: NodeId, { bytes, open }: HighWaterMark): HighWaterMark | undefined;
-}
-declare class Submissions {
-    #private;
-    constructor({ broadcasts, messageBytes, senders }: Scenario, members: readonly NodeId[]);
-    get due(): readonly NodeId[];
-    has(id: NodeId): boolean;
-    next(id: NodeId): {
-        readonly text: string;
-        readonly payload: Uint8Array;
-    };
-}
-declare function simulatedSigning(sha256: Sha256): {
-    readonly sign: (member: number) => Sign;
-    readonly verify: Verify;
-};
-declare class SilentMember implements Participant {
-    #private;
-    constructor(honest: Member);
-    restore(): readonly MemberEffect[];
-    submit(message: Uint8Array): number;
-    handle(_from: NodeId, _message: MemberMessage): readonly MemberEffect[];
-    linkUp(_peer: NodeId): readonly MemberEffect[];
-    linkDown(_peer: NodeId): void;
-    tick(): readonly MemberEffect[];
-    flush(): readonly MemberEffect[];
-}
-interface AttackerContext {
-    readonly committee: Committee;
-    readonly limits: Limits;
-    readonly form: BroadcastForm;
-    readonly hasher: PayloadHasher;
-    readonly faulty: readonly NodeId[];
-    readonly correct: readonly NodeId[];
-    readonly prng: Prng;
-    readonly healed: () => boolean;
-    readonly sign: (from: number, instance: number, batch: Uint8Array) => void;
-    readonly send: (from: NodeId, to: NodeId, message: MemberMessage) => void;
-}
-interface Attacker {
-    observe?(from: NodeId, to: NodeId, message: MemberMessage): void;
-    act?(): void;
-    participant?(honest: Member): Participant;
-}
-type AttackerFactory = (context: AttackerContext) => Attacker;
 
 // stream/boundary
 interface Boundary {

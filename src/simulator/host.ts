@@ -31,9 +31,9 @@ export interface HostOptions {
   readonly member: MemberOptions;
   readonly epoch: number;
   /** How many delivered instances of each sender its disk keeps; all if it is not given. */
-  readonly keeps?: number;
+  readonly keeps?: number | undefined;
   /** Puts an adversary in the member's place. */
-  readonly corrupt?: (honest: Member) => Participant;
+  readonly corrupt?: ((honest: Member) => Participant) | undefined;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { nextTick } from 'node:process';
-import { assert, fromHex, Prng, QuorumcastError, reasonOf, toHex } from '../base/index.ts';
+import { assert, fromHex, QuorumcastError, reasonOf, toHex } from '../base/index.ts';
 import {
   FRAME_KIND,
   FrameCursor,
@@ -8,99 +8,62 @@ import {
   markOf,
   WIRE_VERSION_MAX,
 } from '../codec/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import { framesIn, type Packet, type PacketFrame, VirtualLinks, type Wire } from '../engine/index.ts';
-import { equivocationProof, type Member, type MemberEffect, type Participant } from '../member/index.ts';
+import type { NodeId } from '../committee/index.ts';
+import { framesIn, type PacketFrame, VirtualLinks, type Wire } from '../engine/index.ts';
+import type { Member, MemberEffect } from '../member/index.ts';
 import { nativeSha256 } from '../node/index.ts';
+import type { CrashPoint, RunDecision, Strike } from '../simulator/index.ts';
 import {
   type Attacker,
-  type AttackerFactory,
-  type CrashPoint,
-  committeeOf,
-  cryptographyOf,
+  BaseWorld,
+  CLUSTER,
   durableEvent,
-  type FaultyWorld,
-  HighWaterMarks,
-  labelOf,
-  MessageIds,
   orderEvent,
-  type RunDecision,
-  type Scenario,
-  type Schedule,
-  SilentMember,
-  type Strike,
-  Submissions,
-  scheduleOf,
-  settingsOf,
-  type TraceEvent,
-} from '../simulator/index.ts';
+  TICK_MS,
+  type WorldOptions,
+} from '../simulator/world/index.ts';
 import type { CrashWay } from './disk.ts';
 import { EPOCH, Machine, type MachineContext, type Process, STRIKES } from './machine.ts';
 import { Witness } from './witness.ts';
 
-/** What each virtual cluster is called. */
-const CLUSTER = new Uint8Array(32).fill(0x51);
-/** Virtual milliseconds between two ticks. */
-export const TICK_MS = 50;
 /** How fast links, processors and disks may be, compared with each other. */
 const PACES = [1, 4, 16] as const;
 
-/** How to make a world. */
-export interface WorldOptions {
-  readonly scenario: Scenario;
+/** The failures of disks that are planned for a run, besides those that its scenario leaves to chance. */
+export interface DiskPlan {
   /** What befalls the first process of member 0, its second one, and so on: each in one call to its disk, counted from 1. */
-  readonly strikes: readonly { readonly call: number; readonly how: Strike }[];
-  /** Disks say of a sync that it is done, and lose what it was about with the power. */
-  readonly lyingDisks: boolean;
-  /** Controls the liars; without it their machines are silent. */
-  readonly attacker: AttackerFactory | undefined;
-  /** Whether every message is told too. */
-  readonly recorded: boolean;
-  readonly observe: (event: TraceEvent) => void;
+  readonly strikes?: readonly { readonly call: number; readonly how: Strike }[];
+  /** Disks report a sync as done, and still lose its data with the power. No member can survive that. */
+  readonly lyingDisks?: boolean;
 }
 
-/** Whole nodes on virtual machines and links. Nothing happens but by its methods; the same steps give the same events. */
-export class World implements FaultyWorld {
-  readonly scenario: Scenario;
-  readonly prng: Prng;
-  readonly committee: Committee;
-  readonly faulty: readonly NodeId[];
-  readonly correct: readonly NodeId[];
-  readonly pairs: readonly (readonly [NodeId, NodeId])[];
-  readonly submissions: Submissions;
-  readonly machines: readonly Machine[];
-  readonly links: VirtualLinks;
-  /** What nobody asked for since the last step, as steps: what liars said, and what gets lost. */
-  unasked: RunDecision[] = [];
-  isHealed = false;
-  /** Nothing that liars say leaves their machines any more. */
+/** The back end of whole nodes, on virtual machines and links. It is the only code that knows machines and their processes. */
+export class NodeWorld extends BaseWorld {
+  /** When this is set, nothing that liars say leaves their machines. */
   areLiarsMuted = false;
-  nowMs = 0;
-  /** Processes that ended early. */
+  /** The number of processes that ended early. */
   ends = 0;
-  readonly #options: WorldOptions;
-  readonly #cryptography = cryptographyOf(nativeSha256);
-  readonly #isFaulty: readonly boolean[];
-  readonly #schedule: Schedule;
+  protected readonly attacker: Attacker | undefined;
+  readonly #machines: readonly Machine[];
+  readonly #links: VirtualLinks;
+  readonly #plan: DiskPlan;
   readonly #pace: { readonly turns: number; readonly disks: number; readonly links: number };
-  readonly #attacker: Attacker | undefined;
-  readonly #heights: HighWaterMarks;
   readonly #witness: Witness;
   readonly #cursor: FrameCursor;
-  readonly #messageIds = new MessageIds();
-  /** Whether anybody wants to know what frames say. */
+  readonly #packer = new FramePacker(EPOCH);
+  /** Whether anybody needs the decoded messages of frames. */
   readonly #isRead: boolean;
-  /** What was read last: mostly it goes to the other peers too. */
+  /** The bytes that were decoded last: mostly they go to the other peers too. */
   #read: { readonly bytes: Uint8Array; readonly frames: readonly PacketFrame[] } | undefined;
-  /** By member and sender: the next instance whose delivery is to be told. */
+  /** By member and sender: the next instance whose delivery is to be reported. */
   readonly #next: number[][];
-  /** By member and sender: the lowest instance that its log had when this was last told. */
+  /** By member and sender: the lowest instance in its log, as last reported. */
   readonly #kept: number[][];
   /** Processes that ended by themselves, and were not cleared away. */
   readonly #failed: Process[] = [];
-  #sent = 0;
+  readonly #first: Process | undefined;
   #isSettled = false;
-  /** Functions that are made once: runs wait often. */
+  /** These functions are made once, because runs wait often. */
   readonly #settle = (resolve: () => void): void => {
     this.#isSettled = this.#failed.length === 0;
     if (!this.#isSettled) for (const life of this.#failed.splice(0)) this.#clearAway(life);
@@ -108,39 +71,36 @@ export class World implements FaultyWorld {
   };
   readonly #afterAll = (resolve: () => void): void => nextTick(this.#settle, resolve);
 
-  constructor(options: WorldOptions) {
-    const { scenario } = options;
-    this.#options = options;
-    this.scenario = scenario;
-    this.committee = committeeOf(scenario.n, scenario.f);
-    const { ids } = this.committee;
-    this.prng = new Prng(scenario.seed);
-    this.#isFaulty = ids.map((id) => scenario.faulty.includes(id));
-    this.faulty = ids.filter((id) => this.#isFaulty[id]);
-    this.correct = ids.filter((id) => !this.#isFaulty[id]);
-    this.pairs = ids.flatMap((a) => ids.slice(a + 1).map((b) => [a, b] as const));
-    this.submissions = new Submissions(scenario, ids);
-    this.links = new VirtualLinks(scenario.n);
-    this.#schedule = scheduleOf(scenario, this.committee, this.prng);
-    const [turns, disks, links] = [this.prng.pick(PACES), this.prng.pick(PACES), this.prng.pick(PACES)];
-    this.#pace = { turns, disks, links };
-    this.#heights = new HighWaterMarks(scenario.n);
-    this.#cursor = new FrameCursor({ committee: this.committee, limits: this.scenario.limits, epoch: EPOCH });
-    const tell = (event: TraceEvent): void => this.#tell(event);
-    this.#witness = new Witness(this.committee, this.#cryptography.hasher, tell);
+  /** Starts all machines. */
+  constructor(options: Omit<WorldOptions, 'sha256' | 'mind'>, plan: DiskPlan) {
+    super({ ...options, sha256: nativeSha256 });
+    const { scenario, committee, prng } = this;
+    const { ids } = committee;
+    this.#plan = plan;
+    this.#links = new VirtualLinks(scenario.n);
+    this.#pace = { turns: prng.pick(PACES), disks: prng.pick(PACES), links: prng.pick(PACES) };
+    this.#cursor = new FrameCursor({ committee, limits: scenario.limits, epoch: EPOCH });
+    this.#witness = new Witness(committee, this.hasher, this.tell);
     this.#next = ids.map(() => ids.map(() => 1));
     this.#kept = ids.map(() => ids.map(() => 1));
-    // It speaks through faulty members only.
-    this.#attacker = this.faulty.length === 0 ? undefined : options.attacker?.(this.#attackerContext());
+    this.attacker = this.faulty.length === 0 ? undefined : options.attacker?.(this.attackerContext());
     this.#isRead =
-      options.recorded || this.#attacker?.observe !== undefined || scenario.schedule === 'starve-type';
+      this.isRecorded || this.attacker?.observe !== undefined || scenario.schedule === 'starve-type';
     const around = this.#around();
-    this.machines = ids.map((id) => new Machine(id, around));
+    this.#machines = ids.map((id) => new Machine(id, around));
+    for (const machine of this.#machines) machine.start();
+    this.#first = this.#machines[0]?.process;
   }
 
-  /** The next thing that is under way, by chance; undefined if nothing is. */
+  /** The number of calls that the first process of member 0 made to its disk. */
+  get diskCalls(): number {
+    return this.#first?.disk.done ?? 0;
+  }
+
+  /** Picks one of the steps that are possible without new input, or returns undefined if there is none. */
   pick(): RunDecision | undefined {
-    const { links, machines, prng } = this;
+    const links = this.#links;
+    const machines = this.#machines;
     const pace = this.#pace;
     let total = links.size * pace.links;
     for (const { process } of machines) {
@@ -149,9 +109,9 @@ export class World implements FaultyWorld {
       if (process.disk.waiting > 0) total += pace.disks;
     }
     if (total === 0) return undefined;
-    let dice = prng.below(total) - links.size * pace.links;
+    let dice = this.prng.below(total) - links.size * pace.links;
     if (dice < 0) {
-      const wire = links.at(this.#schedule.pick(links));
+      const wire = links.at(this.schedule.pick(links));
       assert(wire !== undefined, 'a schedule picks what is there');
       return ['arrive', wire.from, wire.to];
     }
@@ -167,15 +127,15 @@ export class World implements FaultyWorld {
 
   /** Under the `latency` schedule: whether a tick comes before anything arrives. */
   get isTickNext(): boolean {
-    const { links } = this;
+    const links = this.#links;
     return (
       this.scenario.schedule === 'latency' &&
       links.size > 0 &&
-      links.rankAt(links.least()) > this.nowMs + TICK_MS
+      links.rankAt(links.least()) > this.clock + TICK_MS
     );
   }
 
-  /** Whether all waits for a disk, for time or for bytes: nothing has happened since but that bytes arrived. */
+  /** Whether all code waits for a disk, for time or for bytes. Bytes that arrive are only queued, so they leave the world settled. */
   get isSettled(): boolean {
     return this.#isSettled;
   }
@@ -185,95 +145,171 @@ export class World implements FaultyWorld {
     return new Promise(this.#afterAll);
   }
 
-  /** Lets the attacker act once. */
-  act(): void {
+  override act(): void {
     this.#isSettled = false;
-    if (!this.isHealed) this.#attacker?.act?.();
+    super.act();
   }
 
   linked(a: NodeId, b: NodeId): boolean {
-    return this.links.wire(a, b) !== undefined;
+    return this.#links.wire(a, b) !== undefined;
   }
 
   lose(from: NodeId, to: NodeId): void {
-    const wire = this.links.wire(from, to);
+    const wire = this.#links.wire(from, to);
     if (wire === undefined) return;
     wire.isLossy = true;
-    if (this.#options.recorded) this.unasked.push(['lose', from, to]);
+    if (this.isRecorded) this.injected.push(['lose', from, to]);
   }
 
   isLossy(a: NodeId, b: NodeId): boolean {
-    return this.links.wire(a, b)?.isLossy === true || this.links.wire(b, a)?.isLossy === true;
+    return this.#links.wire(a, b)?.isLossy === true || this.#links.wire(b, a)?.isLossy === true;
   }
 
   deliveredBy(id: NodeId): number {
     return (this.#next[id] ?? []).reduce((sum, next) => sum + next, 0);
   }
 
-  machine(id: NodeId): Machine {
-    const machine = this.machines[id];
-    assert(machine !== undefined, 'every member has a machine');
-    return machine;
+  /** Whether a member runs and has no message of its own left to broadcast. */
+  hasSentAll(id: NodeId): boolean {
+    return this.running(id)?.pending.messages === 0 && !this.submissions.has(id);
   }
 
-  /** Carries it out. False if its moment is not there. What follows from it has happened once all is `settled`. */
-  apply(step: RunDecision): boolean {
+  /** Finds a correct member that has delivered messages which have no index yet. It may have skipped others. */
+  findUnordered(): NodeId | undefined {
+    if (this.scenario.limits.ordered !== true) return undefined;
+    return this.correct.find((id) => {
+      const { process, ordering } = this.#machine(id);
+      return this.correct.some(
+        (sender) => !ordering.has(sender, process?.running?.store.messageCount(sender) ?? 0),
+      );
+    });
+  }
+
+  /** Reports every message that a correct member accepted and has not delivered. */
+  requireAccepted(): void {
+    for (const id of this.correct) {
+      const { accepted, process } = this.#machine(id);
+      for (const seq of [...accepted, ...(process?.accepted ?? [])])
+        if (process?.running?.store.find(id, seq) === undefined)
+          this.broken(id, `message ${seq}, which it accepted, is lost`);
+    }
+  }
+
+  /** The consequences of a step have all happened once the world is `settled`. */
+  override apply(step: RunDecision): boolean {
     if (step[0] !== 'arrive') this.#isSettled = false;
     switch (step[0]) {
       case 'turn':
-        return this.#turn(this.machine(step[1]));
+        return this.#turn(this.#machine(step[1]));
       case 'disk':
-        return this.#disk(this.machine(step[1]));
+        return this.#disk(this.#machine(step[1]));
       case 'arrive':
-        return this.#arrive(this.links.wire(step[1], step[2]));
+        return this.#arrive(this.#links.wire(step[1], step[2]));
       case 'pass':
         return this.#pass();
-      case 'submit':
-        return this.#submit(step[1]);
-      case 'up':
-        return this.#connect(step[1], step[2]);
-      case 'down':
-        return this.#disconnect(step[1], step[2]);
       case 'lose':
         this.lose(step[1], step[2]);
         return true;
       case 'strike':
-        return this.#strikeNext(this.machine(step[1]), step[2]);
+        return this.#strikeNext(this.#machine(step[1]), step[2]);
       case 'full':
-      case 'room':
-        return this.#makeRoom(this.machine(step[1]), step[0] === 'full');
-      case 'restart':
-        return this.#restart(this.machine(step[1]));
-      case 'skip':
-        return this.#skip(step[1]);
-      case 'inject':
-        return this.#inject(step[1], step[2], step[3]);
-      case 'open':
-        for (const [a, b] of this.pairs) this.#connect(a, b);
-        return true;
+        return this.#setFull(step[1], true);
       case 'heal':
         return this.#heal();
       default:
-        return false;
+        return super.apply(step);
     }
+  }
+
+  #machine(id: NodeId): Machine {
+    const machine = this.#machines[id];
+    assert(machine !== undefined, 'every member has a machine');
+    return machine;
+  }
+
+  #running(id: NodeId): Process['running'] {
+    return this.#machine(id).process?.running;
+  }
+
+  protected running(id: NodeId): Member | undefined {
+    return this.#running(id)?.member;
+  }
+
+  protected call(id: NodeId, call: () => readonly MemberEffect[]): void {
+    this.#running(id)?.driver.call(call);
+  }
+
+  protected submit(id: NodeId, payload: Uint8Array, numbered: (seq: number) => void): void {
+    const driver = this.#running(id)?.driver;
+    if (driver !== undefined) numbered(driver.submit(payload));
+  }
+
+  /** As in a handshake, each member tells how long its log is, and the other compares that with what it was told before. */
+  protected openLink(a: NodeId, b: NodeId): boolean {
+    const [here, there] = [this.#machine(a).process, this.#machine(b).process];
+    if (here === undefined || there === undefined) return false;
+    if (here.failed !== undefined || there.failed !== undefined) return false;
+    for (const [one, other] of [
+      [here, there],
+      [there, here],
+    ] as const) {
+      const claimed = other.running?.store;
+      const verdict = claimed && one.running?.logs.admit(other.id, claimed.logId, claimed.position);
+      if (verdict !== 'ok') this.#accused(one.id, other.id, `${verdict}`);
+      this.#links.open(one.id, other.id, other.paused.has(one.id));
+    }
+    return true;
+  }
+
+  protected closeLink(a: NodeId, b: NodeId): void {
+    this.#links.close(a, b);
+    this.#links.close(b, a);
+  }
+
+  protected linkChanged(id: NodeId, peer: NodeId, isUp: boolean): void {
+    const driver = this.#running(id)?.driver;
+    if (isUp) driver?.linkUp(peer, WIRE_VERSION_MAX);
+    else driver?.linkDown(peer);
+  }
+
+  protected restart(node: NodeId): boolean {
+    const machine = this.#machine(node);
+    if (machine.process !== undefined) return false;
+    machine.start();
+    this.tell({ e: 'restart', t: this.clock, node });
+    return true;
+  }
+
+  protected freeDisk(id: NodeId): boolean {
+    return this.#setFull(id, false);
+  }
+
+  protected send(from: NodeId, to: NodeId, message: MemberMessage): void {
+    this.#packer.add(message);
+    this.#sendBytes(from, to, this.#packer.take());
+  }
+
+  protected inject(from: NodeId, to: NodeId, hex: string): boolean {
+    const wire = this.#links.wire(from, to);
+    const bytes = fromHex(hex);
+    if (wire === undefined || bytes === undefined) return false;
+    this.#post(wire, bytes);
+    return true;
   }
 
   #turn({ process }: Machine): boolean {
     if (process === undefined || process.due === 0) return false;
     process.turn();
-    const { running, id } = process;
-    if (running === undefined || this.#isFaulty[id] === true) return true;
-    for (const sender of this.committee.ids) {
-      const height = this.#heights.raise(id, sender, running.member.held(sender));
-      if (height !== undefined) this.#tell({ e: 'hold', t: this.nowMs, node: id, sender, ...height });
-    }
+    const member = process.running?.member;
+    if (member !== undefined)
+      for (const sender of this.committee.ids) this.tellHeld(process.id, member, sender);
     return true;
   }
 
   #disk(machine: Machine): boolean {
     const { process, id, lives } = machine;
     if (process === undefined || process.disk.waiting === 0) return false;
-    const planned = id === 0 ? this.#options.strikes[lives - 1] : undefined;
+    const planned = id === 0 ? this.#plan.strikes?.[lives - 1] : undefined;
     const strike = planned?.call === process.disk.done + 1 ? planned.how : machine.strike;
     machine.strike = undefined;
     if (strike !== undefined) this.#strike(machine, process, strike);
@@ -297,79 +333,59 @@ export class World implements FaultyWorld {
   }
 
   #arrive(wire: Wire | undefined): boolean {
-    const packet = wire && this.links.take(wire);
+    const packet = wire && this.#links.take(wire);
     if (wire === undefined || packet === undefined) return false;
     const { from, to } = wire;
-    if (this.scenario.schedule === 'latency') this.nowMs = Math.max(this.nowMs, packet.rank);
-    const driver = this.machine(to).process?.running?.driver;
+    if (this.scenario.schedule === 'latency') this.clock = Math.max(this.clock, packet.rank);
+    const driver = this.#running(to)?.driver;
     for (const { body, kind } of packet.frames) driver?.frame(from, body, kind);
-    if (packet.ids.length > 0) this.#tellArrived(wire, packet);
-    if (wire.packets.length === 0) this.machine(from).process?.running?.driver.linkDrained(to);
+    if (this.isRecorded)
+      for (const [at, message] of messagesIn(packet.frames).entries())
+        this.tellReceived(from, to, message, packet.ids[at] ?? '');
+    if (wire.packets.length === 0) this.#running(from)?.driver.linkDrained(to);
     return true;
   }
 
-  /** Time passes for everybody. Once nothing fails any more, who ended is started again, and links come back. */
+  /** Time passes for everybody. Once the world is healed, processes that ended start again, and links come back. */
   #pass(): boolean {
-    this.nowMs += TICK_MS;
-    for (const machine of this.machines) {
+    this.clock += TICK_MS;
+    for (const machine of this.#machines) {
       machine.process?.running?.driver.tick();
       // A node does so every few seconds.
       if (this.scenario.limits.ordered === true && this.prng.chance(1, 5)) void machine.ordering.save();
       if (this.scenario.keeps !== undefined && this.prng.chance(1, 5))
         void machine.process?.running?.store.trim();
-      if (this.isHealed && machine.process === undefined) this.#restart(machine);
+      if (this.isHealed) this.restart(machine.id);
     }
-    if (this.isHealed) for (const [a, b] of this.pairs) this.#connect(a, b);
+    if (this.isHealed) this.connectAll();
     return true;
   }
 
-  #submit(id: NodeId): boolean {
-    const running = this.machine(id).process?.running;
-    if (running === undefined || !this.submissions.has(id)) return false;
-    const { text, payload } = this.submissions.next(id);
-    const seq = running.driver.submit(payload);
-    this.#tell({ e: 'submit', t: this.nowMs, node: id, seq, text });
-    return true;
-  }
-
-  /** The operator of a member lets it go on wherever it waits for that. */
-  #skip(id: NodeId): boolean {
-    const running = this.machine(id).process?.running;
-    if (running === undefined) return false;
-    const { driver, member } = running;
-    const waiting = member.streams().filter(({ canSkipTo }) => canSkipTo !== undefined);
-    for (const { sender, canSkipTo = 0 } of waiting) {
-      this.#tell({ e: 'word', t: this.nowMs, node: id, sender });
-      driver.call(() => member.skip(sender, canSkipTo));
-    }
-    return waiting.length > 0;
-  }
-
-  #makeRoom(machine: Machine, isFull: boolean): boolean {
+  #setFull(id: NodeId, isFull: boolean): boolean {
+    const machine = this.#machine(id);
     if (machine.isFull === isFull) return false;
     machine.isFull = isFull;
-    if (!isFull) this.#tell({ e: 'room', t: this.nowMs, node: machine.id });
     return true;
   }
 
   #heal(): boolean {
     this.isHealed = true;
-    this.#tell({ e: 'heal', t: this.nowMs });
-    for (const machine of this.machines) {
-      this.#makeRoom(machine, false);
+    this.tell({ e: 'heal', t: this.clock });
+    for (const machine of this.#machines) {
+      this.makeRoom(machine.id);
       machine.strike = undefined;
-      if (machine.process === undefined) this.#restart(machine);
+      this.restart(machine.id);
     }
     for (const [a, b] of this.pairs) {
-      if (this.isLossy(a, b)) this.#disconnect(a, b);
-      this.#connect(a, b);
+      if (this.isLossy(a, b)) this.disconnect(a, b);
+      this.connect(a, b);
     }
     return true;
   }
 
-  /** A process that ended by itself is gone, and told why. */
+  /** Removes a process that ended by itself, and reports it unless its disk was the cause. */
   #clearAway(life: Process): void {
-    const machine = this.machine(life.id);
+    const machine = this.#machine(life.id);
     if (machine.process !== life) return;
     const { failed, running } = life;
     const code = failed instanceof QuorumcastError ? failed.code : undefined;
@@ -383,22 +399,15 @@ export class World implements FaultyWorld {
     if (process === undefined) return;
     this.ends += 1;
     machine.end(way, power);
-    for (const peer of this.committee.ids) this.#disconnect(id, peer);
-    this.#tell({ e: 'crash', t: this.nowMs, node: id, point });
+    for (const peer of this.committee.ids) this.disconnect(id, peer);
+    this.tell({ e: 'crash', t: this.clock, node: id, point });
   }
 
-  #restart(machine: Machine): boolean {
-    if (machine.process !== undefined) return false;
-    machine.start();
-    this.#tell({ e: 'restart', t: this.nowMs, node: machine.id });
-    return true;
-  }
-
-  /** What became durable in its last life, and nobody was told of, is told now. A node that comes back calls its peers. */
+  /** Reports what became durable in the last life of a member and was not reported. Then the member calls its peers. */
   async #started(life: Process): Promise<void> {
     const { id, running } = life;
     assert(running !== undefined, 'a process that started runs');
-    if (this.machine(id).lives === 1) return;
+    if (this.#machine(id).lives === 1) return;
     const { store, skippedTo } = running;
     for (const sender of this.committee.ids) {
       for (let instance = this.#next[id]?.[sender] ?? 1; ; instance += 1) {
@@ -413,66 +422,27 @@ export class World implements FaultyWorld {
         const { firstSeq, count } = entry;
         // A mark is no message either, but it is there.
         const isNothing = count === 0 && !this.#isMark(await store.payload(entry.digest));
-        const digest = isNothing ? this.#cryptography.hasher.digest(sender, instance, NOTHING) : entry.digest;
+        const digest = isNothing ? this.hasher.digest(sender, instance, NOTHING) : entry.digest;
         const about = { node: id, sender, instance, digest: toHex(digest), firstSeq, count };
         const nothing = isNothing ? ({ nothing: true } as const) : undefined;
-        this.#tell({ e: 'deliver', t: this.nowMs, ...about, ...nothing });
+        this.tell({ e: 'deliver', t: this.clock, ...about, ...nothing });
         this.#setNext(id, sender, instance + 1);
       }
     }
     this.#tellDropped(life);
-    for (const peer of this.committee.ids) this.#connect(id, peer);
+    for (const peer of this.committee.ids) this.connect(id, peer);
   }
 
   #isMark(payload: Uint8Array | undefined): boolean {
     return payload !== undefined && markOf(payload, this.committee.n) !== undefined;
   }
 
-  /** As at a handshake: each tells how far its log is, and the other remembers what it was told before. */
-  #connect(a: NodeId, b: NodeId): boolean {
-    const [here, there] = [this.machine(a).process, this.machine(b).process];
-    if (here?.running === undefined || there?.running === undefined || a === b || this.linked(a, b))
-      return false;
-    if (here.failed !== undefined || there.failed !== undefined) return false;
-    for (const [one, other] of [
-      [here, there],
-      [there, here],
-    ] as const) {
-      const claimed = other.running?.store;
-      const verdict = claimed && one.running?.logs.admit(other.id, claimed.logId, claimed.position);
-      if (verdict !== 'ok') this.#accused(one.id, other.id, `${verdict}`);
-      this.links.open(one.id, other.id, other.paused.has(one.id));
-    }
-    this.#tell({ e: 'up', t: this.nowMs, node: a, peer: b });
-    here.running.driver.linkUp(b, WIRE_VERSION_MAX);
-    there.running.driver.linkUp(a, WIRE_VERSION_MAX);
-    return true;
-  }
-
-  #disconnect(a: NodeId, b: NodeId): boolean {
-    if (!this.linked(a, b)) return false;
-    this.links.close(a, b);
-    this.links.close(b, a);
-    this.#tell({ e: 'down', t: this.nowMs, node: a, peer: b });
-    this.machine(a).process?.running?.driver.linkDown(b);
-    this.machine(b).process?.running?.driver.linkDown(a);
-    return true;
-  }
-
-  #inject(from: NodeId, to: NodeId, hex: string): boolean {
-    const wire = this.links.wire(from, to);
-    const bytes = fromHex(hex);
-    if (wire === undefined || bytes === undefined || this.#isFaulty[from] !== true) return false;
-    this.#post(wire, bytes);
-    return true;
-  }
-
-  #send(from: NodeId, to: NodeId, bytes: Uint8Array): boolean {
-    const wire = this.links.wire(from, to);
+  #sendBytes(from: NodeId, to: NodeId, bytes: Uint8Array): boolean {
+    const wire = this.#links.wire(from, to);
     if (wire === undefined) return false;
-    if (this.#isFaulty[from] === true && this.areLiarsMuted) return true;
-    if (this.#isFaulty[from] === true && this.#options.recorded)
-      this.unasked.push(['inject', from, to, toHex(bytes)]);
+    if (this.isFaulty[from] === true && this.areLiarsMuted) return true;
+    if (this.isFaulty[from] === true && this.isRecorded)
+      this.injected.push(['inject', from, to, toHex(bytes)]);
     this.#post(wire, bytes);
     return true;
   }
@@ -480,15 +450,15 @@ export class World implements FaultyWorld {
   #post(wire: Wire, bytes: Uint8Array): void {
     const { from, to } = wire;
     const frames = this.#framesOf(from, bytes);
-    const ids = this.#options.recorded ? this.#tellSent(wire, frames) : NO_IDS;
+    const ids = this.isRecorded
+      ? messagesIn(frames).map((message) => this.tellSent(from, to, message))
+      : NO_IDS;
     const first = frames[0]?.messages[0];
     const kind = first?.kind === 'instance' ? first.body.kind : (first?.kind ?? '');
-    this.#sent += 1;
-    const rank = this.#schedule.rank({ from, to, order: this.#sent, kind }, this.nowMs);
-    if (!wire.isLossy) this.links.send(wire, { frames, bytes: bytes.length, ids, rank });
-    if (this.#attacker?.observe !== undefined)
-      for (const { messages } of frames)
-        for (const message of messages) this.#attacker.observe(from, to, message);
+    const rank = this.rank(from, to, kind);
+    if (!wire.isLossy) this.#links.send(wire, { frames, bytes: bytes.length, ids, rank });
+    if (this.attacker?.observe !== undefined)
+      for (const message of messagesIn(frames)) this.attacker.observe(from, to, message);
   }
 
   /** The frames of a piece of a link's stream. What a correct member says in them binds it. */
@@ -504,7 +474,7 @@ export class World implements FaultyWorld {
   }
 
   #hear(from: NodeId, body: Uint8Array): readonly MemberMessage[] {
-    const isCorrect = this.#isFaulty[from] !== true;
+    const isCorrect = this.isFaulty[from] !== true;
     if (!isCorrect && !this.#isRead) return NO_MESSAGES;
     const cursor = this.#cursor;
     const error = cursor.open(body);
@@ -514,51 +484,25 @@ export class World implements FaultyWorld {
     }
     const messages: MemberMessage[] = [];
     while (cursor.next()) {
-      if (isCorrect) this.#witness.hear(from, cursor, this.nowMs);
+      if (isCorrect) this.#witness.hear(from, cursor, this.clock);
       const message = this.#isRead ? cursor.message() : undefined;
       if (message !== undefined) messages.push(message);
     }
     return messages;
   }
 
-  #tellSent({ from, to }: Wire, frames: readonly PacketFrame[]): readonly string[] {
-    return frames.flatMap(({ messages }) =>
-      messages.map((message) => {
-        const label = labelOf(message, this.#cryptography.hasher);
-        const id = this.#messageIds.next(from, to, label);
-        this.#tell({ e: 'send', t: this.nowMs, node: from, peer: to, id, ...label });
-        return id;
-      }),
-    );
-  }
-
-  #tellArrived({ from, to }: Wire, { frames, ids }: Packet): void {
-    const messages = frames.flatMap((frame) => frame.messages);
-    for (const [at, message] of messages.entries()) {
-      const label = labelOf(message, this.#cryptography.hasher);
-      this.#tell({ e: 'recv', t: this.nowMs, node: to, peer: from, id: ids[at] ?? '', ...label });
-    }
-  }
-
   #delivered(node: NodeId, effect: Extract<MemberEffect, { readonly kind: 'deliver' }>): void {
-    const event = durableEvent(this.nowMs, node, effect, this.#cryptography.hasher, this.committee);
+    const event = durableEvent(this.clock, node, effect, this.hasher, this.committee);
     this.#setNext(node, effect.sender, effect.instance + 1);
-    if (event !== undefined) this.#tell(event);
+    if (event !== undefined) this.tell(event);
   }
 
-  #skipped(
-    node: NodeId,
-    {
-      sender,
-      instance,
-      nextSeq,
-    }: Pick<Extract<MemberEffect, { readonly kind: 'skip' }>, 'sender' | 'instance' | 'nextSeq'>,
-  ): void {
+  #skipped(node: NodeId, { sender, instance, nextSeq }: Skip): void {
     this.#setNext(node, sender, instance);
-    this.#tell({ e: 'skip', t: this.nowMs, node, sender, instance, nextSeq });
+    this.tell({ e: 'skip', t: this.clock, node, sender, instance, nextSeq });
   }
 
-  /** Tells what a log keeps no more. */
+  /** Reports the instances that a log has dropped. */
   #tellDropped({ id: node, running }: Process): void {
     const kept = this.#kept[node];
     if (running === undefined || kept === undefined) return;
@@ -566,7 +510,7 @@ export class World implements FaultyWorld {
       const instance = running.store.firstInstance(sender);
       if (instance <= (kept[sender] ?? 1)) continue;
       kept[sender] = instance;
-      this.#tell({ e: 'drop', t: this.nowMs, node, sender, instance });
+      this.tell({ e: 'drop', t: this.clock, node, sender, instance });
     }
   }
 
@@ -575,93 +519,48 @@ export class World implements FaultyWorld {
     if (row !== undefined) row[sender] = instance;
   }
 
-  #fault(node: NodeId, fault: Extract<MemberEffect, { readonly kind: 'fault' }>): void {
-    const { accused, code, about, payloads } = fault;
-    const { hasher, signatures } = this.#cryptography;
-    const isProven =
-      about !== undefined &&
-      payloads !== undefined &&
-      equivocationProof(hasher, signatures.verify, about, payloads) !== undefined;
-    const proven = isProven ? ({ proven: true } as const) : undefined;
-    this.#tell({ e: 'fault', t: this.nowMs, node, accused, code, ...proven });
-  }
-
   #accused(node: NodeId, accused: NodeId, reason: string): void {
-    if (this.#isFaulty[node] === true || this.#isFaulty[accused] === true) return;
+    if (this.isFaulty[node] === true || this.isFaulty[accused] === true) return;
     this.broken(node, `it accuses p${accused} of ${reason}`);
   }
 
-  /** A member did what no correct one does. */
-  broken(node: NodeId, note: string): void {
-    this.#tell({ e: 'broken', t: this.nowMs, node, note });
-  }
-
-  #tell(event: TraceEvent): void {
-    this.#options.observe(event);
-  }
-
   #around(): MachineContext {
-    const { form, coding } = settingsOf(this.scenario);
-    const { hasher, signatures } = this.#cryptography;
-    const { committee } = this;
     const { keeps, limits, seed } = this.scenario;
-    const { lyingDisks } = this.#options;
     return {
-      committee,
+      committee: this.committee,
       limits,
-      hasher,
+      hasher: this.hasher,
       cluster: CLUSTER,
       seed,
-      lyingDisks,
+      lyingDisks: this.#plan.lyingDisks === true,
       keeps,
-      nowMs: () => this.nowMs,
-      memberOptions: (self) => {
-        const options = { committee, limits, hasher, self, form, sign: signatures.sign(self) };
-        return coding === undefined ? options : { ...options, coding };
-      },
-      corruptOf: (id) => (this.#isFaulty[id] === true ? (honest) => this.#corrupted(honest) : undefined),
-      send: (from, to, frames) => this.#send(from, to, frames),
-      queuedBytes: (from, to) => this.links.wire(from, to)?.bytes ?? 0,
-      drop: (from, to) => void this.#disconnect(from, to),
-      pause: (from, to, isPaused) => this.links.pause(from, to, isPaused),
+      nowMs: () => this.clock,
+      memberOptions: (self) => this.memberOptions(self),
+      corruptOf: (id) => this.corruptOf(id),
+      send: (from, to, frames) => this.#sendBytes(from, to, frames),
+      queuedBytes: (from, to) => this.#links.wire(from, to)?.bytes ?? 0,
+      drop: (from, to) => void this.disconnect(from, to),
+      pause: (from, to, isPaused) => this.#links.pause(from, to, isPaused),
       delivered: (node, effect) => this.#delivered(node, effect),
       skipped: (node, effect) => this.#skipped(node, effect),
       dropped: (life) => this.#tellDropped(life),
-      cut: (node, after, cut) => this.#tell(orderEvent(this.nowMs, node, after, cut)),
-      fault: (node, fault) => this.#fault(node, fault),
+      cut: (node, after, cut) => this.tell(orderEvent(this.clock, node, after, cut)),
+      fault: (node, fault) => this.tellFault(node, fault),
       accused: (node, accused, reason) => this.#accused(node, accused, reason),
       broken: (node, note) => this.broken(node, note),
       started: (life) => this.#started(life),
       failed: (life) => void this.#failed.push(life),
     };
   }
+}
 
-  #corrupted(honest: Member): Participant {
-    return this.#attacker?.participant?.(honest) ?? new SilentMember(honest);
-  }
+type Skip = Pick<Extract<MemberEffect, { readonly kind: 'skip' }>, 'sender' | 'instance' | 'nextSeq'>;
 
-  #attackerContext(): Parameters<AttackerFactory>[0] {
-    const packer = new FramePacker(EPOCH);
-    return {
-      committee: this.committee,
-      limits: this.scenario.limits,
-      form: this.scenario.form,
-      faulty: this.faulty,
-      correct: this.correct,
-      prng: this.prng,
-      hasher: this.#cryptography.hasher,
-      healed: () => this.isHealed,
-      sign: (from, instance, batch) => {
-        if (this.#isFaulty[from] === true)
-          this.machine(this.committee.member(from)).process?.running?.member.signBatch(instance, batch);
-      },
-      send: (from, to, message) => {
-        assert(this.#isFaulty[from] === true, 'an attacker speaks through its own members only');
-        packer.add(message);
-        this.#send(from, to, packer.take());
-      },
-    };
-  }
+function messagesIn(frames: readonly PacketFrame[]): readonly MemberMessage[] {
+  const [first] = frames;
+  return frames.length === 1 && first !== undefined
+    ? first.messages
+    : frames.flatMap(({ messages }) => messages);
 }
 
 const NOTHING = new Uint8Array(0);
@@ -669,5 +568,5 @@ const NO_IDS: readonly string[] = [];
 const NO_MESSAGES: readonly MemberMessage[] = [];
 /** How a process ends when the power fails. */
 const ENDS: readonly CrashWay[] = ['before', 'torn', 'after', 'failed'];
-/** As traces name it. */
+/** Traces name each way to end by a crash point. */
 const POINTS = { before: 'before-sync', torn: 'torn', after: 'after-sync', failed: 'disk' } as const;

@@ -1,6 +1,5 @@
-import { bytesEqual } from '../../base/index.ts';
-import { type Digest, PayloadHasher, type Sha256 } from '../../crypto/index.ts';
-import { simulatedSigning } from './world.ts';
+import { bytesEqual, concatBytes } from '../../base/index.ts';
+import { type Digest, PayloadHasher, type Sha256, type Sign, type Verify } from '../../crypto/index.ts';
 
 /** Inputs remembered at most; payloads in a run are few, every member hashes each of them, and runs are alike. */
 const REMEMBERED_MAX = 1_024;
@@ -86,8 +85,31 @@ function mixed(key: number, part: Uint8Array): number {
 
 const EMPTY = new Uint8Array(0);
 
+/** Known to the world alone: an attacker is handed signatures of its own members and nothing to make others with. */
+const SECRET = new Uint8Array(32).fill(0xa5);
+
+/**
+ * Signatures for simulations: as long and as deterministic as real ones, and a hundred times faster. The secret is enough to
+ * forge them, but no member of a simulation has it.
+ */
+function simulatedSigning(sha256: Sha256): {
+  readonly sign: (member: number) => Sign;
+  readonly verify: Verify;
+} {
+  const half = (member: number, statement: Uint8Array): Uint8Array =>
+    sha256(SECRET, Uint8Array.of(member >> 8, member & 0xff), statement);
+  const sign = (member: number, statement: Uint8Array): Uint8Array => {
+    const tag = half(member, statement);
+    return concatBytes(tag, tag);
+  };
+  return {
+    sign: (member) => (statement) => sign(member, statement),
+    verify: (member, statement, signature) => bytesEqual(sign(member, statement), signature),
+  };
+}
+
 /** The cluster digest of every simulated cluster: 32 bytes of no meaning. */
-const CLUSTER = new Uint8Array(32).fill(0x51);
+export const CLUSTER = new Uint8Array(32).fill(0x51);
 
 /** Digests and signatures of a simulated cluster. */
 export interface Cryptography {

@@ -1,5 +1,12 @@
 import type { BroadcastForm } from '../../broadcast/index.ts';
-import { faultyMax, LIMITS_DEFAULT, type Limits } from '../../committee/index.ts';
+import {
+  Committee,
+  faultyMax,
+  LIMITS_DEFAULT,
+  type Limits,
+  MEMBERS_MAX,
+  type NodeId,
+} from '../../committee/index.ts';
 import type { MemberOptions } from '../../member/index.ts';
 
 /** How the next message under way is chosen. */
@@ -125,4 +132,60 @@ export function scenario(given: Partial<Scenario> = {}): Scenario {
     ...(given.keeps === undefined ? {} : { keeps: given.keeps }),
     ...(given.coded === undefined ? {} : { coded: given.coded }),
   };
+}
+
+/** Committees by n and f: they never change, and the runs of a campaign use few. */
+const known = new Map<number, Committee>();
+
+/** The committee of a run. @throws RangeError if there is none of that size */
+export function committeeOf(n: number, f: number): Committee {
+  const key = f * (MEMBERS_MAX + 1) + n;
+  const same = known.get(key);
+  if (same?.n === n && same.f === f) return same;
+  const committee = new Committee(n, f);
+  known.set(key, committee);
+  return committee;
+}
+
+/** Messages are padded with full stops. */
+const FILLER = 0x2e;
+
+/** The messages that the applications of a run submit: a number for each member, all different. */
+export class Submissions {
+  readonly #broadcasts: number;
+  readonly #messageBytes: number;
+  readonly #submitted: number[];
+  #due: readonly NodeId[];
+
+  constructor({ broadcasts, messageBytes, senders }: Scenario, members: readonly NodeId[]) {
+    this.#broadcasts = broadcasts;
+    this.#messageBytes = messageBytes;
+    const silent = (id: NodeId): boolean => senders !== undefined && !senders.includes(id);
+    this.#submitted = members.map((id) => (silent(id) ? broadcasts : 0));
+    this.#due = broadcasts > 0 ? members.filter((id) => !silent(id)) : [];
+  }
+
+  /** Members that have messages left, in order. */
+  get due(): readonly NodeId[] {
+    return this.#due;
+  }
+
+  /** Whether this member has messages left. */
+  has(id: NodeId): boolean {
+    return (this.#submitted[id] ?? 0) < this.#broadcasts;
+  }
+
+  /** The next message of a member. */
+  next(id: NodeId): { readonly text: string; readonly payload: Uint8Array } {
+    const count = (this.#submitted[id] ?? 0) + 1;
+    this.#submitted[id] = count;
+    if (count >= this.#broadcasts) this.#due = this.#due.filter((member) => member !== id);
+    const text = `m${id}.${count}`;
+    // Where messages may be long, some are.
+    const step = Math.max(1, this.#messageBytes >> 7);
+    const filler = (step * (id * 31 + count * 17)) % Math.max(1, this.#messageBytes - text.length);
+    const payload = new Uint8Array(text.length + filler).fill(FILLER);
+    for (let at = 0; at < text.length; at += 1) payload[at] = text.charCodeAt(at);
+    return { text, payload };
+  }
 }

@@ -86,6 +86,8 @@ function relativeComplaint(path: string, specifier: string): string | undefined 
   const isEntry = path.split('/').length === 2;
   if (!isEntry && from === to) return from === 'node' ? roomComplaint(path, target) : undefined;
   if (rest.length === 0) return `${specifier} is an entry point: nothing inside imports it`;
+  // `virtual/` is the second back end of the simulator's world, whose base is no public name.
+  if (from === 'virtual' && target === 'src/simulator/world/index.ts') return undefined;
   if (rest.join('/') !== 'index.ts') return `${specifier}: import it through ${to}/index.ts`;
   if (isEntry) {
     return isCore(path) && SHELL.has(to) ? `this entry point runs anywhere and cannot hold ${to}` : undefined;
