@@ -101,7 +101,7 @@ describe('the OpenAPI document', () => {
       for (const [method, { operationId: operation, responses }] of Object.entries(methods)) {
         // It takes a whole cluster elsewhere: test/process/epochs.long.test.ts.
         if (method === 'post' && path === '/v1/epochs') continue;
-        // The same of a member that was away for long: test/node/beyond.test.ts.
+        // The same of a member that was away for long: test/node/beyond.long.test.ts.
         if (operation === 'skip') continue;
         const real = path.replace(/\{([a-z]+)\}/g, (_, name: string) => fill[name] ?? name);
         const query = path.endsWith('/ack') ? '?cursor=d1' : operation === 'getUsedKey' ? '?key=k' : '';

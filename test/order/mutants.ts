@@ -14,7 +14,7 @@ export type OrderKill =
   /** Nothing: the order is the same, and why. */
   | { readonly equivalent: string };
 
-/** Bugs of the order. `HUNT=1 npx vitest run test/order/mutants.test.ts` looks for the first seeds anew. */
+/** Bugs of the order. `HUNT=1 npx vitest run test/order/mutants.long.test.ts` looks for the first seeds anew. */
 export const ORDER_MUTANTS: readonly (Mutant & { readonly killedBy: OrderKill })[] = [
   {
     name: 'order-decides-at-f',
