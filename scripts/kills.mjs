@@ -1,61 +1,26 @@
 #!/usr/bin/env node
 /**
- * Finds, for every mutant, a seed whose run tells it from the correct code, and writes the table to
- * `src/simulator/mutants/kills.ts`. Seeds of that table that still do are kept. Needed when strategies, campaigns or the
- * core change which do: a test says so. `node scripts/kills.mjs NAME...` looks for these only, and prints.
+ * Finds a run that kills each mutant, in its recorded campaign or in any other, and writes the table of hints to
+ * `src/simulator/mutants/kills.ts`. Tests search by themselves: fresh hints make them faster, and `sim list mutants` prints them.
+ * `node scripts/kills.mjs NAME...` looks for these only, and prints.
  */
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { outcome } from '../dist/cli/sim/engine.js';
-import { engineOf } from '../dist/cli/sim/selection.js';
-import * as correct from '../dist/simulator/index.js';
+import { CAMPAIGNS, KILLS, MUTANTS } from '../dist/simulator/index.js';
+import { findKill } from './kill-search.mjs';
 
+/** Seeds of each campaign besides the recorded one. */
 const SEEDS = 500;
 const only = process.argv.slice(2);
-const { CAMPAIGNS, KILLS, MUTANTS } = correct;
-
-/** @typedef {import('../dist/cli/sim/engine.js').Engine} Engine */
-/** @typedef {import('../dist/simulator/index.js').CampaignName} CampaignName */
-
-/**
- * How a seed tells the mutant from the correct code; undefined if it does not.
- * @param {{ readonly mutant: Engine, readonly sound: Engine }} engines
- * @param {{ readonly campaign: CampaignName, readonly nodes: boolean, readonly ordered: boolean }} about
- * @param {number} seed
- */
-async function killBy({ mutant, sound }, { campaign, nodes, ordered }, seed) {
-  const drawing = { campaign, fixed: {}, nodes, ordered };
-  const property = await outcome(mutant, drawing, seed);
-  if (property === 'holds') return undefined;
-  const correct = await outcome(sound, drawing, seed);
-  if (correct === 'holds') return { campaign, seed, property, ordered };
-  console.error(`the correct code fails too: ${campaign} ${seed}: ${correct}`);
-  process.exitCode = 1;
-  return undefined;
-}
 
 /** @param {import('../dist/simulator/index.js').Mutant} mutant */
-async function findKill({ name, nodes = false }) {
-  const engines = {
-    mutant: await engineOf({ mutant: name, nodes }),
-    sound: await engineOf({ mutant: '', nodes }),
-  };
-  const known = KILLS[name];
-  const kept =
-    known &&
-    (await killBy(engines, { campaign: known.campaign, nodes, ordered: known.ordered === true }, known.seed));
-  if (kept !== undefined) return kept;
-  const all = /** @type {CampaignName[]} */ (Object.keys(CAMPAIGNS));
-  // Most likely in the campaign that killed it before. Whole nodes take longer, and only one campaign is about what they drop.
-  const likely = nodes ? 'away' : known?.campaign;
-  for (const campaigns of likely === undefined ? [all] : [[likely], all]) {
-    for (let seed = 1; seed <= SEEDS; seed += 1) {
-      for (const campaign of campaigns) {
-        for (const ordered of nodes ? [false, true] : [false]) {
-          const kill = await killBy(engines, { campaign, nodes, ordered }, seed);
-          if (kill !== undefined) return kill;
-        }
-      }
+async function findAnywhere(mutant) {
+  const known = mutant.name in KILLS ? await findKill(mutant) : undefined;
+  if (known !== undefined) return known;
+  for (const campaign of Object.keys(CAMPAIGNS)) {
+    for (const ordered of mutant.nodes ? [false, true] : [false]) {
+      const kill = await findKill(mutant, { hint: { campaign, seed: 1, ordered }, budget: SEEDS });
+      if (kill !== undefined) return kill;
     }
   }
   return undefined;
@@ -64,7 +29,7 @@ async function findKill({ name, nodes = false }) {
 const lines = [];
 for (const mutant of MUTANTS) {
   if (mutant.equivalent !== undefined || (only.length > 0 && !only.includes(mutant.name))) continue;
-  const kill = await findKill(mutant);
+  const kill = await findAnywhere(mutant);
   console.log(mutant.name, kill ?? 'SURVIVED');
   if (kill === undefined) process.exitCode = 1;
   else {
@@ -88,7 +53,7 @@ export interface Kill {
   readonly ordered?: boolean;
 }
 
-/** By mutant. Written by \`node scripts/kills.mjs\`. */
+/** By mutant. A seed is a hint: if it kills no more, tests search its campaign. Written by \`node scripts/kills.mjs\`. */
 export const KILLS: Readonly<Record<string, Kill>> = {
 ${lines.join('\n')}
 };

@@ -3,15 +3,14 @@
 import { once } from 'node:events';
 import { availableParallelism, totalmem } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import { outcome } from '../dist/cli/sim/engine.js';
 import { exploreInThread } from '../dist/cli/sim/explore.js';
-import { engineOf } from '../dist/cli/sim/selection.js';
 import { SIMULATOR_URL, sweep } from '../dist/cli/sim/sweep.js';
 import { RECORDED_EVERY } from '../dist/cli/sim/worker.js';
 import { table } from '../dist/cli/terminal.js';
 import { nativeSha256 } from '../dist/node/index.js';
 import * as simulator from '../dist/simulator/index.js';
 import { runNodes } from '../dist/virtual/index.js';
+import { findKill } from './kill-search.mjs';
 
 const { CAMPAIGNS, countedExplorations, EXPLORATIONS, KILLS, MUTANTS, RARE_PATHS, runScenario, scenario } =
   simulator;
@@ -355,28 +354,23 @@ function control() {
   });
 }
 
-/** Every mutant on the seed that is known to kill it. */
+/** Finds a run that kills each mutant. */
 function mutants() {
   const tried = async (/** @type {AbortSignal} */ signal) => {
     const lost = [];
-    for (const { name, equivalent, nodes = false } of MUTANTS) {
+    for (const mutant of MUTANTS) {
       if (signal.aborted) break;
-      const kill = KILLS[name];
-      if (kill === undefined) {
-        if (equivalent === undefined) lost.push(`${name}: neither killed nor argued to be equivalent`);
-        continue;
-      }
-      const { campaign, ordered = false } = kill;
-      const engine = await engineOf({ mutant: name, nodes });
-      const found = await outcome(engine, { campaign, fixed: {}, nodes, ordered }, kill.seed);
-      if (found !== kill.property) lost.push(`${name}: ${found}, not ${kill.property}`);
+      const { name, equivalent } = mutant;
+      if (name in KILLS) {
+        if ((await findKill(mutant, { signal })) === undefined) lost.push(`${name}: survives`);
+      } else if (equivalent === undefined) lost.push(`${name}: neither killed nor argued to be equivalent`);
     }
     const killed = Object.keys(KILLS).length;
     return { lost, text: `${killed} killed, ${MUTANTS.length - killed} argued to be equivalent` };
   };
   return part({
     name: 'mutants',
-    title: `${MUTANTS.length} mutants, each on the seed that is kept for it`,
+    title: `${MUTANTS.length} mutants`,
     units: [{ name: 'all', run: tried }],
     report: (results) => ({
       bad: results.flatMap(({ lost }) => lost),

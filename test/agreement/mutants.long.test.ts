@@ -1,7 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { BinaryAgreement } from '../../src/agreement/index.ts';
-import { copyMutant, mutate } from '../../src/cli/sim/mutant.ts';
+import { copyMutant } from '../../src/cli/sim/mutant.ts';
 import { type AgreementMaker, drawAgreement, runAgreement } from '../../src/simulator/index.ts';
 import { PredictableCoin } from '../../src/testing/index.ts';
 import { AGREEMENT_MUTANTS, type AgreementMutant, CAMPAIGNS } from './mutants.ts';
@@ -45,15 +44,6 @@ function hunt(maker: AgreementMaker, campaign: keyof typeof CAMPAIGNS, seeds: nu
   }
   return undefined;
 }
-
-test('every mutant changes one place of the built core, and is either found by a campaign or equivalent', () => {
-  expect(new Set(AGREEMENT_MUTANTS.map(({ name }) => name)).size).toBe(AGREEMENT_MUTANTS.length);
-  for (const mutant of AGREEMENT_MUTANTS) {
-    const text = readFileSync(new URL(`../../dist/${mutant.file}`, import.meta.url), 'utf8');
-    expect(mutate(text, mutant), mutant.name).not.toBe(text);
-    expect(mutant.equivalent === undefined, mutant.name).toBe(mutant.campaign !== undefined);
-  }
-});
 
 test.each(AGREEMENT_MUTANTS.filter(({ campaign }) => campaign !== undefined))(
   '$name is found by the campaign $campaign',

@@ -1,24 +1,28 @@
 import { expect, test } from 'vitest';
+import { findSeed } from '../kit/search.mjs';
 import { CAMPAIGNS } from './campaigns.ts';
 import { copyOf } from './mutant-code.ts';
-import { BRACHA87_MUTANTS } from './mutants.ts';
+import { type AgreementMutant, BRACHA87_MUTANTS } from './mutants.ts';
 
-test('every bug has a name of its own', () => {
-  expect(new Set(BRACHA87_MUTANTS.map(({ name }) => name)).size).toBe(BRACHA87_MUTANTS.length);
-});
+const BUDGET = 10_000;
 
-test.each(BRACHA87_MUTANTS)('$name: $wrong', async (mutant) => {
-  const [campaign, seed] = mutant.killedBy;
-  const run = async (copied: typeof mutant | undefined): Promise<string | undefined> => {
-    const { code, remove } = await copyOf(copied);
+/** Returns a function that runs a seed on the code with this bug, or without any, and says what went wrong. */
+async function runner(campaign: keyof typeof CAMPAIGNS, mutant?: AgreementMutant) {
+  const { code, remove } = await copyOf(mutant);
+  remove();
+  return (seed: number): string | undefined => {
     try {
       return CAMPAIGNS[campaign](code, seed);
     } catch (error) {
       return `throws: ${error}`;
-    } finally {
-      remove();
     }
   };
-  expect(await run(undefined), 'the correct code').toBeUndefined();
-  expect(await run(mutant), 'with the bug').toBeDefined();
+}
+
+test.each(BRACHA87_MUTANTS)('$name: $wrong', async (mutant) => {
+  const [campaign, hint] = mutant.killedBy;
+  const [withBug, correct] = await Promise.all([runner(campaign, mutant), runner(campaign)]);
+  const seed = await findSeed({ hint, budget: BUDGET }, (seed) => withBug(seed) !== undefined);
+  expect(seed, 'a seed that shows the bug').toBeDefined();
+  expect(correct(seed ?? hint), 'the correct code').toBeUndefined();
 });

@@ -9,7 +9,7 @@ export interface AgreementMutant {
   readonly replace: string;
   /** What is wrong with it, in one line. */
   readonly wrong: string;
-  /** The campaign that breaks, and with which seed. */
+  /** The campaign that breaks, and the seed to try first. */
   readonly killedBy: readonly [CampaignName, number];
 }
 

@@ -5,7 +5,7 @@ const ORDER = 'order/total-order.js';
 
 /** What tells a mutant from the correct order. */
 export type OrderKill =
-  /** This run of `playOrder`. */
+  /** A run of `playOrder`: this seed is tried first. */
   | { readonly seed: number }
   /** A course of events made for it, where chance does not come upon one. */
   | { readonly plot: keyof typeof PLOTS }
@@ -14,7 +14,7 @@ export type OrderKill =
   /** Nothing: the order is the same, and why. */
   | { readonly equivalent: string };
 
-/** Bugs of the order. `HUNT=1 npx vitest run test/order/mutants.long.test.ts` looks for the first seeds anew. */
+/** Bugs of the order. */
 export const ORDER_MUTANTS: readonly (Mutant & { readonly killedBy: OrderKill })[] = [
   {
     name: 'order-decides-at-f',

@@ -1,19 +1,21 @@
 /**
  * What needs built code and mutants of it, in a process of its own. Prints one JSON object a line.
- * `kills`: replays the first killing seed of every mutant, on it and on the correct code.
+ * `kills`, `nodeKills`: finds a run that kills each mutant of members, or of whole nodes.
  * `presets`: runs every preset, and shrinks those that fail.
- * `shrinks`: shortens the killing run of every mutant of a threshold.
+ * `shrinks`: finds a run that kills each mutant of a threshold, and still does when it is shortened to a few decisions.
  * `hashes`: the hash of the trace of some runs of every campaign.
  */
 import { createHash } from 'node:crypto';
-import { outcome as outcomeOf } from '../../dist/cli/sim/engine.js';
-import { engineOf, importSimulator } from '../../dist/cli/sim/selection.js';
+import { importSimulator } from '../../dist/cli/sim/selection.js';
 import { nativeSha256 } from '../../dist/node/index.js';
 import * as simulator from '../../dist/simulator/index.js';
+import { findKill } from '../../scripts/kill-search.mjs';
 
 const sha256 = nativeSha256;
 /** Where thresholds stand. */
 const THRESHOLDS = ['committee/quorum.js', 'broadcast/rules.js'];
+/** Decisions that a reader can follow. */
+const DECISIONS_MAX = 25;
 const { CAMPAIGNS, KILLS, MUTANTS, PRESETS } = simulator;
 
 /** @param {import('../../dist/simulator/index.js').RunResult} result */
@@ -21,19 +23,12 @@ function outcome({ violated, quiescent }) {
   return violated?.property ?? (quiescent ? 'holds' : 'undecided');
 }
 
-async function kills() {
-  for (const { name, equivalent, nodes = false } of MUTANTS) {
-    const kill = KILLS[name];
-    if (kill === undefined) {
-      console.log(JSON.stringify({ name, equivalent: equivalent ?? '' }));
-      continue;
-    }
-    const { campaign, seed, property, ordered = false } = kill;
-    const run = async (/** @type {string} */ mutant) => {
-      const engine = await engineOf({ mutant, nodes });
-      return outcomeOf(engine, { campaign, fixed: {}, nodes, ordered }, seed);
-    };
-    console.log(JSON.stringify({ name, property, found: await run(name), correct: await run('') }));
+/** @param {boolean} ofNodes */
+async function kills(ofNodes) {
+  for (const mutant of MUTANTS) {
+    const { name, nodes = false } = mutant;
+    if (name in KILLS && nodes === ofNodes)
+      console.log(JSON.stringify({ name, ...(await findKill(mutant)) }));
   }
 }
 
@@ -61,15 +56,17 @@ async function presets() {
 }
 
 async function shrinks() {
-  for (const { name, file } of MUTANTS) {
-    const kill = KILLS[name];
-    if (kill === undefined || !THRESHOLDS.includes(file)) continue;
-    const code = await importSimulator(name);
-    const shrunk = code.shrink(code.CAMPAIGNS[kill.campaign].draw(kill.seed), sha256);
-    const found = shrunk?.result.violated?.property ?? '';
-    console.log(
-      JSON.stringify({ name, property: kill.property, found, decisions: shrunk?.decisions.length }),
+  const accept = async (engine, scenario) => {
+    const { violated } = await engine.run(scenario);
+    const shrunk = await engine.shrink(scenario);
+    return (
+      shrunk?.result.violated?.property === violated?.property && shrunk?.decisions.length <= DECISIONS_MAX
     );
+  };
+  for (const mutant of MUTANTS) {
+    const { name, file } = mutant;
+    if (name in KILLS && THRESHOLDS.includes(file))
+      console.log(JSON.stringify({ name, ...(await findKill(mutant, { accept })) }));
   }
 }
 
@@ -89,5 +86,5 @@ function hashes() {
   }
 }
 
-const parts = { kills, presets, shrinks, hashes };
+const parts = { kills: () => kills(false), nodeKills: () => kills(true), presets, shrinks, hashes };
 await parts[/** @type {keyof typeof parts} */ (process.argv[2] ?? 'kills')]();

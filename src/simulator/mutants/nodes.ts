@@ -56,7 +56,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     nodes: true,
     file: 'node/storage/trimmer.js',
     find: 'await this.#options.sync();',
-    replace: 'void this.#options.sync();',
+    replace: 'this.#options.sync().catch(() => undefined);',
     wrong: 'a file goes before the payloads that were written again are durable',
   },
   {
