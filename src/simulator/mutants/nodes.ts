@@ -30,7 +30,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     name: 'drops-what-others-need',
     nodes: true,
     file: 'node/storage/retention.js',
-    find: 'if (mark.order > log.settledUntil)',
+    find: 'if (watermark.order > log.settledUntil)',
     replace: 'if (false)',
     wrong: 'a log lets go of messages that members behind still need',
   },
