@@ -3,6 +3,7 @@ import { decodeText, reasonOf, startOfText } from '../base/index.ts';
 import type { Cli } from './cli.ts';
 import { usage } from './command-error.ts';
 import { pathFrom } from './files.ts';
+import { isBlank } from './slips.ts';
 
 /** How to convert the bytes of a file into a message. */
 export interface PayloadOptions {
@@ -15,11 +16,23 @@ export interface PayloadOptions {
 /**
  * Reads a file, or standard input for `-`. Refuses a text with a byte order mark unless the caller chooses: unchanged,
  * readers would see an invisible character or no text; converted, its digest would differ. Refuses a pipe that gives
- * nothing: the command in front of it has probably failed. A file may be empty.
+ * nothing: the command in front of it has probably failed. A file may be empty, with a warning.
  * @throws CommandError ERR_USAGE
  */
 export async function readPayload(cli: Cli, file: string, options: PayloadOptions = {}): Promise<Uint8Array> {
   if (options.text === true && options.bytes === true) throw usage('give either --text or --bytes, not both');
+  const payload = await read(cli, file, options);
+  // An empty /dev/null is the way to say that an empty message is meant.
+  if (isBlank(payload) && options.bytes !== true && file !== '/dev/null') {
+    const name = file === '-' ? 'standard input' : file;
+    cli.terminal.warn(
+      `${name} has ${payload.length === 0 ? 'nothing' : 'only white space'} in it: did the command that wrote it fail?`,
+    );
+  }
+  return payload;
+}
+
+async function read(cli: Cli, file: string, options: PayloadOptions): Promise<Uint8Array> {
   if (file === '-') return notEmpty(asText(await readStdin(), 'standard input', options), 'standard input');
   const path = pathFrom(cli.cwd, file);
   const bytes = await readFile(path).catch((cause: unknown) => {
@@ -29,7 +42,8 @@ export async function readPayload(cli: Cli, file: string, options: PayloadOption
   if (mark === undefined) {
     const payload = asText(bytes, path, options);
     // In `--file <(command)` the file is a pipe, too.
-    return payload.length === 0 && (await stat(path)).isFIFO() ? notEmpty(payload, path) : payload;
+    const found = payload.length === 0 ? await stat(path) : undefined;
+    return found?.isFIFO() || found?.isSocket() ? notEmpty(payload, path) : payload;
   }
   throw usage(
     `${path} is a text ${mark}, which its readers may not expect`,

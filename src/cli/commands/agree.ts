@@ -7,6 +7,7 @@ import { EXIT, type ExitCode } from '../exit.ts';
 import { NodeClient } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
 import { type PayloadOptions, readPayload } from '../payload.ts';
+import { checkForFileName } from '../slips.ts';
 import type { ReachOptions } from '../surface/client.ts';
 import { formatBytes, formatDuration } from '../terminal.ts';
 
@@ -122,5 +123,10 @@ async function proposedIn(
   if (word === undefined || word === '')
     throw usage('nothing to propose', 'propose 0 or 1 (no or yes), a text, or the bytes of a --file');
   const bit = text === true ? undefined : BITS.get(word.toLowerCase());
-  return bit === undefined ? { text: word } : { value: bit };
+  if (bit !== undefined) return { value: bit };
+  if (text === true) return { text: word };
+  if (word === '-' && !cli.literal.includes(word))
+    throw usage('"-" itself would be proposed', '`--file -` proposes standard input, `--text -` the sign');
+  await checkForFileName(cli, word);
+  return { text: word };
 }

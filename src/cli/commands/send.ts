@@ -1,5 +1,4 @@
 import { isUtf8 } from 'node:buffer';
-import { randomBytes } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Cli } from '../cli.ts';
 import { CommandError, describeError, usage } from '../command-error.ts';
@@ -7,9 +6,11 @@ import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { NodeClient } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
+import { LineKeys } from '../line-keys.ts';
 import { openLines, type TextLines } from '../lines.ts';
 import { pause } from '../pause.ts';
 import { type PayloadOptions, readPayload } from '../payload.ts';
+import { checkForFileName, isBinary, isBlank } from '../slips.ts';
 import type { ReachOptions } from '../surface/client.ts';
 import { count, formatBytes, formatDuration } from '../terminal.ts';
 
@@ -53,6 +54,9 @@ interface AcceptedList extends Pick<Accepted, 'sender' | 'senderName' | 'deliver
 /** Broadcasts one message, or each line of a text. */
 export async function run(cli: Cli, args: readonly string[], options: SendOptions): Promise<ExitCode> {
   const source = sourceOf(cli, args[0], options);
+  if (/\p{Cc}/u.test(options.key ?? ''))
+    throw usage('--key has a control character', 'was it read from a file with Windows line ends?');
+  if ('text' in source) await checkForFileName(cli, source.text, options);
   const parts = { cli, options, signal: interruptSignal(), timeoutMs: options.timeout ?? 30_000 };
   if (options.lines === true) {
     const lines = await linesOf(cli, source);
@@ -115,10 +119,12 @@ function broadcast(
   const timeout = Math.max(1, Math.min(Math.ceil(waitMs), REQUEST_WAIT_MS));
   return client.json<Accepted>(`/v1/broadcasts?wait=${wait}&timeout=${timeout}ms`, {
     method: 'POST',
-    body: payload,
+    // The node takes an empty body for a slip, but not an empty text.
+    body: payload.length === 0 ? Buffer.from('{"text":""}') : payload,
     headers: {
-      'content-type': 'application/octet-stream',
-      ...(key === undefined ? {} : { 'idempotency-key': key }),
+      'content-type': payload.length === 0 ? 'application/json' : 'application/octet-stream',
+      // Node writes headers in Latin-1, and the node reads their bytes as UTF-8.
+      ...(key === undefined ? {} : { 'idempotency-key': Buffer.from(key).toString('latin1') }),
     },
     signal,
     timeoutMs: timeout + 10_000,
@@ -206,23 +212,26 @@ async function sendLines(sending: Sending, lines: TextLines): Promise<ExitCode> 
   const { cli, client, options, signal, timeoutMs } = sending;
   const { terminal } = cli;
   const began = performance.now();
-  // With a key a line can be repeated if its answer is lost.
-  const batch = {
-    key: options.key ?? randomBytes(9).toString('base64url'),
-    isNamed: options.key !== undefined,
-  };
+  const batch = new LineKeys(client, options.key);
   let [sent, blank] = [0, 0];
   let isText = true;
   let last: Accepted | undefined;
-  let lastLine: NumberedLine | undefined;
+  let lastLine: KeyedLine | undefined;
   for await (const group of groupsOf(lines)) {
-    const full = group.filter(({ line }) => !isBlank(line));
+    const full: KeyedLine[] = [];
+    for (const { line, number } of group)
+      if (!isBlank(line)) full.push({ line, number, key: await batch.next(number) });
+    if (sent === 0 && options.bytes !== true && full.some(({ line }) => isBinary(line)))
+      throw usage(
+        'the input is no text, and has no lines',
+        'without --lines it is one message; --bytes sends its lines anyway',
+      );
     blank += group.length - full.length;
     const odd: NumberedLine | undefined = isText ? full.find(({ line }) => !isUtf8(line)) : undefined;
     if (odd !== undefined)
       terminal.warn(`line ${odd.number} is not in UTF-8: its readers get bytes, no text`);
     isText &&= odd === undefined;
-    const together = full.length > 1 ? await acceptGroup(sending, full, batch.key) : undefined;
+    const together = full.length > 1 ? await acceptGroup(sending, full) : undefined;
     for (const [i, numbered] of full.entries()) {
       last = together?.[i] ?? (await acceptLine(sending, numbered, { sent, batch }));
       lastLine = numbered;
@@ -238,7 +247,7 @@ async function sendLines(sending: Sending, lines: TextLines): Promise<ExitCode> 
   const isOrdered = options.wait === 'ordered';
   if (last.duplicate || isOrdered) {
     const waitMs = timeoutMs - (performance.now() - began);
-    const key = `${batch.key}:${lastLine.number}`;
+    const { key } = lastLine;
     last = await broadcast(sending, lastLine.line, { wait: isOrdered ? 'ordered' : 'accepted', waitMs, key });
   }
   const { sender, senderName, seq, digest } = last;
@@ -264,14 +273,14 @@ async function sendLines(sending: Sending, lines: TextLines): Promise<ExitCode> 
   return EXIT.ok;
 }
 
-function isBlank(line: Uint8Array): boolean {
-  return line.every((byte) => byte === 0x20 || (byte >= 0x09 && byte <= 0x0d));
-}
-
 interface NumberedLine {
   readonly line: Uint8Array;
   /** From 1. */
   readonly number: number;
+}
+
+interface KeyedLine extends NumberedLine {
+  readonly key: string;
 }
 
 /** Groups lines that can be read without waiting. */
@@ -304,12 +313,11 @@ async function* groupsOf(lines: TextLines): AsyncGenerator<readonly NumberedLine
 /** Sends lines in one request. Undefined if the node refuses them: sent one by one, they show which line is wrong. */
 async function acceptGroup(
   { client, signal, timeoutMs }: Sending,
-  lines: readonly NumberedLine[],
-  key: string,
+  lines: readonly KeyedLine[],
 ): Promise<readonly Accepted[] | undefined> {
-  const messages = lines.map(({ line, number }) => ({
+  const messages = lines.map(({ line, key }) => ({
     base64: Buffer.from(line).toString('base64'),
-    key: `${key}:${number}`,
+    key,
   }));
   const timeout = Math.max(1, Math.min(Math.ceil(timeoutMs), REQUEST_WAIT_MS));
   try {
@@ -333,18 +341,15 @@ async function acceptGroup(
 /** Repeats a line that the node cannot accept now: its key makes that safe. */
 async function acceptLine(
   sending: Sending,
-  { line, number }: NumberedLine,
-  {
-    sent,
-    batch,
-  }: { readonly sent: number; readonly batch: { readonly key: string; readonly isNamed: boolean } },
+  { line, number, key }: KeyedLine,
+  { sent, batch }: { readonly sent: number; readonly batch: LineKeys },
 ): Promise<Accepted> {
   const { signal, timeoutMs } = sending;
   const deadline = performance.now() + timeoutMs;
   for (;;) {
     const waitMs = Math.max(1, deadline - performance.now());
     try {
-      return await broadcast(sending, line, { wait: 'accepted', waitMs, key: `${batch.key}:${number}` });
+      return await broadcast(sending, line, { wait: 'accepted', waitMs, key });
     } catch (error) {
       const { code, message, retryable, definite, hint } = describeError(error);
       const again = retryable && performance.now() < deadline;
@@ -359,9 +364,11 @@ async function acceptLine(
       const flag = batch.isNamed ? 'under this --key' : `with \`--key=${batch.key}\``;
       throw new CommandError(error.code, `line ${number} ${doubt}: ${message}; before it ${sent} were`, {
         hint:
-          definite && !batch.isNamed
-            ? `${hint === '' ? '' : `${hint}; `}${resume}`
-            : `run the same command again ${flag}: what was accepted is not sent twice`,
+          code === 'ERR_IDEMPOTENCY_CONFLICT'
+            ? 'this --key was used for other lines: a text may only grow at its end, and another text needs another key'
+            : definite && !batch.isNamed
+              ? `${hint === '' ? '' : `${hint}; `}${resume}`
+              : `run the same command again ${flag}: what was accepted is not sent twice`,
         definite,
         retryable,
         cause: error,

@@ -265,7 +265,23 @@ function answerTo(
 
 type Reading = Parameters<typeof readBody>[2];
 
-async function payloadOf({ api, incoming }: HttpConnection, share: Reading): Promise<Uint8Array> {
+const EMPTY_HINT = 'send the message as the body; an empty message is {"text":""} in application/json';
+
+/**
+ * Refuses a request that has neither a body nor a type, such as `curl -X POST`. With a type an empty file may be meant, so it is
+ * broadcast, and the log and the answer warn.
+ */
+function checkEmpty({ api, incoming, outgoing }: HttpConnection, body: Uint8Array): Uint8Array {
+  if (body.length > 0) return body;
+  if (incoming.headers['content-type'] === undefined)
+    throw new HttpProblem(400, 'the request has no body', { hint: EMPTY_HINT });
+  api.logger.warn('http.empty-body', { hint: EMPTY_HINT });
+  outgoing.setHeader('Quorumcast-Warning', 'the body is empty');
+  return body;
+}
+
+async function payloadOf(call: HttpConnection, share: Reading): Promise<Uint8Array> {
+  const { api, incoming } = call;
   const { payloadBytes } = api.limits;
   const { type, charset } = contentType(incoming.headers['content-type'] ?? BYTES);
   const encoding = incoming.headers['content-encoding'] ?? 'identity';
@@ -275,10 +291,10 @@ async function payloadOf({ api, incoming }: HttpConnection, share: Reading): Pro
       headers: { 'Accept-Encoding': 'identity' },
     });
   }
-  if (type === BYTES) return readBody(incoming, payloadBytes, share);
+  if (type === BYTES) return checkEmpty(call, await readBody(incoming, payloadBytes, share));
   if (type === 'text/plain' && charset === 'utf-8') {
     const bytes = await readBody(incoming, payloadBytes, share);
-    if (requireUtf8(bytes) !== undefined) return bytes;
+    if (requireUtf8(bytes) !== undefined) return checkEmpty(call, bytes);
     throw new HttpProblem(400, 'the body is not valid UTF-8', { hint: `send other bytes as ${BYTES}` });
   }
   if (type === 'application/json' && charset === 'utf-8') {
