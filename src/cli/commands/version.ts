@@ -1,13 +1,13 @@
-import { WIRE_VERSION } from '../../codec/index.ts';
+import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../codec/index.ts';
 import { VERSION } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 
-/** Prints the version. */
+/** Prints the version, and the wire versions that it offers to peers. */
 export async function run({ terminal }: Cli): Promise<ExitCode> {
   terminal.emit(
-    { version: VERSION, wire: WIRE_VERSION, node: process.versions.node },
-    `quorumcast ${VERSION}  wire ${WIRE_VERSION}  node ${process.versions.node}`,
+    { version: VERSION, wire: WIRE_VERSION_MAX, wireMin: WIRE_VERSION, node: process.versions.node },
+    `quorumcast ${VERSION}  wire ${WIRE_VERSION} to ${WIRE_VERSION_MAX}  node ${process.versions.node}`,
   );
   return EXIT.ok;
 }

@@ -28,7 +28,7 @@ export function toolCommands(program: Command, lazily: LoadCommand): void {
     .command('version')
     .summary('print the version')
     .description('Prints the versions of this program, the wire and Node.')
-    .addHelpText('after', jsonHelp('{"version","wire","node"}'))
+    .addHelpText('after', jsonHelp('{"version","wire","wireMin","node"}'))
     .action(lazily(() => import('../commands/version.ts')));
 }
 
