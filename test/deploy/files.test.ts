@@ -215,13 +215,17 @@ describe('deployment files', () => {
     const { serviceName, template, selector, volumeClaimTemplates } = set.spec;
     expect(template.metadata.labels).toEqual(selector.matchLabels);
     expect(items.some((item) => item.kind === 'Service' && item.metadata.name === serviceName)).toBe(true);
+    // Members are not interchangeable: nothing may balance over them.
+    expect(items.filter((item) => item.kind === 'Service' && item.spec.clusterIP !== 'None')).toEqual([]);
     const volumes = [...template.spec.volumes, ...volumeClaimTemplates.map((claim) => claim.metadata)];
     const { port: at } = await stand();
     for (const { env, volumeMounts, livenessProbe, readinessProbe } of template.spec.containers) {
       expect(env.filter(({ name }) => name !== 'POD_NAME' && !variables.has(name))).toEqual([]);
       for (const { name } of volumeMounts) expect(volumes.map((each) => each.name)).toContain(name);
       expect((await ask(at, livenessProbe.httpGet.path)).status).toBe(200);
-      expect([200, 503]).toContain((await ask(at, readinessProbe.httpGet.path)).status);
+      // A member alone has a quorum, and no margin for the next restart.
+      expect((await ask(at, '/readyz')).status).toBe(200);
+      expect((await ask(at, readinessProbe.httpGet.path)).status).toBe(503);
     }
   });
 

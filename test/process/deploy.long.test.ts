@@ -89,7 +89,11 @@ describe.runIf(CAN_CONTAIN)('a member starts, is healthy, delivers and stops on 
     await runMember(start('node', imageCommand()), (member) => {
       const [kind, ...check] = services.node.healthcheck.test;
       expect(kind).toBe('CMD');
-      expect(member.run(...check)).toMatchObject({ code: 0 });
+      // Compose fills in the variable. This member is alone, so it cannot have the default margin.
+      const withMargin = (margin: string) =>
+        check.map((word: string) => word.replace(/^\$\{MARGIN:-1\}$/, margin));
+      expect(member.run(...withMargin('0'))).toMatchObject({ code: 0 });
+      expect(member.run(...withMargin('1'))).toMatchObject({ code: 64 });
     });
 
     const { credentials_file: tokenFile } = JSON.parse(deployed('prometheus.json')).scrape_configs[0]
@@ -151,7 +155,9 @@ describe.runIf(CAN_CONTAIN)('a member starts, is healthy, delivers and stops on 
         const program = `require('node:http').get(${request}, (response) => {
           console.log(response.resume().statusCode);
         })`;
-        expect(member.run('node', '--eval', program), probe).toEqual({ code: 0, text: '200\n' });
+        // This member is alone, so it lacks the margin that readiness asks for.
+        const status = probe === 'readinessProbe' ? 503 : 200;
+        expect(member.run('node', '--eval', program), probe).toEqual({ code: 0, text: `${status}\n` });
       }
     });
   });

@@ -1,5 +1,5 @@
 import type { Cli } from '../cli.ts';
-import { CommandError } from '../command-error.ts';
+import { CommandError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { interrupted, NodeClient } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
@@ -10,6 +10,7 @@ import { formatDuration } from '../terminal.ts';
 /** Options of `wait`. */
 export interface WaitOptions extends ReachOptions {
   readonly ready?: boolean;
+  readonly margin?: number;
   readonly timeout?: number;
 }
 
@@ -24,12 +25,13 @@ interface Readiness {
   readonly reasons?: readonly string[];
 }
 
-/** Waits until a node answers and has a quorum. */
+/** Waits until a node answers and has a quorum, and with `margin` so many members more. */
 export async function run(cli: Cli, _args: readonly string[], options: WaitOptions): Promise<ExitCode> {
   const { terminal } = cli;
   const client = await NodeClient.of(cli, options);
   const signal = interruptSignal();
   const timeoutMs = options.timeout ?? 60_000;
+  const wanted = options.margin ?? 0;
   const began = performance.now();
   let last: Readiness | undefined;
   let said = '';
@@ -41,19 +43,30 @@ export async function run(cli: Cli, _args: readonly string[], options: WaitOptio
       last = { ready: false, state: error.message, margin: -1, missing: [] };
     }
     const elapsedMs = performance.now() - began;
-    if (last.ready) {
-      terminal.emit(last, `ready in ${formatDuration(elapsedMs)}${missingText(last)}`);
+    const margin = options.margin === undefined || last.margin < 0 ? '' : `, margin ${last.margin}`;
+    if (last.ready && last.margin >= wanted) {
+      terminal.emit(last, `ready in ${formatDuration(elapsedMs)}${margin}${missingText(last)}`);
       return EXIT.ok;
     }
+    if (last.state === 'ready' && last.margin < wanted) {
+      throw usage(
+        `margin ${wanted} cannot be reached: with all members connected it is ${last.margin}`,
+        'the margin is at most the number of members minus those that delivery needs',
+      );
+    }
     if (elapsedMs >= timeoutMs) break;
-    const news = `${last.state}${missingText({ ...last, missing: last.missing.map((entry) => ({ ...entry, for_s: 0 })) })}`;
+    const news = `${last.state}${margin}${missingText({ ...last, missing: last.missing.map((entry) => ({ ...entry, for_s: 0 })) })}`;
     if (news !== said) terminal.talk(news);
     said = news;
     await pause(Math.min(POLL_MS, timeoutMs - elapsedMs), signal);
   }
   if (signal.aborted) throw interrupted();
   if (last !== undefined) {
-    terminal.emit(last, `not ready within ${formatDuration(timeoutMs)}: ${last.state}${missingText(last)}`);
+    const lack = last.ready ? `margin ${last.margin}, not ${wanted},` : 'not ready';
+    terminal.emit(
+      { ...last, ready: false },
+      `${lack} within ${formatDuration(timeoutMs)}: ${last.state}${missingText(last)}`,
+    );
     if (last.missing.length === 0) for (const reason of last.reasons ?? []) terminal.talk(`  ${reason}`);
   }
   return EXIT.unknown;

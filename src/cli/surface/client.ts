@@ -26,7 +26,10 @@ function messages(program: Command, lazily: LoadCommand): void {
     )
     .argument('[text]', 'the message; - is standard input; write -- before a text that begins with "-"')
     .option('-F, --file <file>', 'send the bytes of this file, which may be empty')
-    .option('-l, --lines', 'a message for each line; --key applies to each')
+    .option(
+      '-l, --lines',
+      'a message for each line that is not blank, of --file, - or TEXT; --key applies to each',
+    )
     .option('--text', 'convert the file to UTF-8 without byte order mark')
     .option('--bytes', 'do not convert a text with a byte order mark')
     .option('-k, --key <key>', 'idempotency key: the same key and bytes broadcast once')
@@ -244,7 +247,12 @@ function operation(program: Command, lazily: LoadCommand): void {
     .command('wait')
     .summary('wait until the node is ready')
     .description('Waits until the node is connected to a quorum. Exit code 2: timeout.')
-    .option('--ready', 'the default and only condition')
+    .option('--ready', 'wait for a quorum; the default')
+    .option(
+      '--margin <members>',
+      'wait until so many more members may fail, as before the next restart',
+      integer(0, 255),
+    )
     .option('-t, --timeout <duration>', 'how long to wait; default 60s', duration)
     .addHelpText('after', jsonHelp('{"ready","state","margin","missing":[{"peer","reason","for_s"}]}'));
   reach(wait).action(lazily(() => import('../commands/wait.ts')));

@@ -1,3 +1,4 @@
+import { whole } from '../fields.ts';
 import { unauthorized } from '../guard.ts';
 import { describeApi } from '../openapi.ts';
 import { pageFile } from '../pages.ts';
@@ -24,10 +25,11 @@ export const readyz = route({
   summary: 'Whether a quorum is connected and broadcasts are taken',
   description: 'Needs no token, since probes send none: without a valid one the response names no members.',
   open: true,
+  parameters: { query: { margin: whole('ready only if so many more members may fail', 0, 255, 0) } },
   answers: { 200: jsonResponse('Readiness', 'Ready'), 503: jsonResponse('Readiness', 'Not ready, and why') },
-  handle: ({ api: { node }, authorized }) => {
+  handle: ({ api: { node }, authorized, query }) => {
     const { state, margin, reasons } = node.status();
-    const ready = (state === 'ready' || state === 'degraded') && margin >= 0;
+    const ready = (state === 'ready' || state === 'degraded') && margin >= query.margin;
     const away = authorized ? node.peers().filter(({ connected }) => !connected) : [];
     const missing = away.map(({ name, reason, sinceMs }) => {
       return { peer: name, reason, for_s: Math.floor(sinceMs / 1_000) };
