@@ -9,6 +9,7 @@ import {
   follows,
   parseClusterDefinition,
   serializeClusterDefinition,
+  withoutWeakSignatures,
 } from '../membership/cluster/index.ts';
 import { fileKind } from '../membership/identity/index.ts';
 import { writeFileDurably } from '../platform/durable-file.ts';
@@ -87,6 +88,23 @@ export class EpochDirectory {
   async renew(): Promise<void> {
     for (const name of this.#found)
       await writeFileDurably(this.dir, name, await readFile(join(this.dir, name), 'utf8'));
+  }
+
+  /**
+   * Replaces weak signatures in the stored copy of a definition by those of `given`, which the caller has checked.
+   * @throws QuorumcastError ERR_STORAGE_FAILED
+   */
+  async correctSignatures(given: ClusterDefinition): Promise<void> {
+    for (const name of this.#found) {
+      const record = await read(this.dir, name);
+      const cluster = withoutWeakSignatures(record.cluster, given);
+      if (cluster === undefined) continue;
+      const file: object = JSON.parse(await readFile(join(this.dir, name), 'utf8'));
+      const text = JSON.stringify({ ...file, cluster: serializeClusterDefinition(cluster) });
+      await writeFileDurably(this.dir, name, `${text}\n`);
+      const at = this.#records.findIndex((known) => bytesEqual(known.cluster.digest, cluster.digest));
+      this.#records[at] = { ...record, cluster };
+    }
   }
 
   /** Oldest first. */

@@ -71,6 +71,7 @@ export async function startEpochNode(
   }
   const root = dataDirOf(options);
   const directory = await EpochDirectory.open(root);
+  await directory.correctSignatures(given);
   const place = await startPointOf(directory, given, root);
   const { name } = keys.present;
   if (!place.joins && follows(place.now.cluster, given) && given.givenUp.includes(name))

@@ -25,4 +25,5 @@ export {
   type SignatureReport,
   signCluster,
   verifySignatures,
+  withoutWeakSignatures,
 } from './signatures.ts';

@@ -1,6 +1,6 @@
 import { faultyMax, type Limits } from '../../../committee/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import { type Card, verifyCard } from '../identity/index.ts';
+import { type Card, requireValidCard } from '../identity/index.ts';
 import { type BroadcastForm, type ClusterDefinition, parseClusterDefinition } from './definition.ts';
 
 /** Options of a new cluster; everything else follows from the cards. */
@@ -43,13 +43,7 @@ export function initCluster(cards: readonly Card[], options: InitClusterOptions)
 
 /** @throws QuorumcastError ERR_IDENTITY for a card whose signature is bad or that repeats a member */
 export function refuseBadCards(cards: readonly Card[]): void {
-  for (const card of cards) {
-    if (!verifyCard(card)) {
-      throw new QuorumcastError('ERR_IDENTITY', `the signature of card "${card.name}" is not valid`, {
-        hint: `the card was changed or damaged on its way: ask ${card.name} to send it again`,
-      });
-    }
-  }
+  for (const card of cards) requireValidCard(card);
   refuseDuplicates(cards);
 }
 

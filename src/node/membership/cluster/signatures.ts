@@ -1,6 +1,6 @@
 import { bytesEqual } from '../../../base/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import { type Identity, verifyBytes } from '../identity/index.ts';
+import { type Identity, isWeakKey, isWeakSignature, verifyBytes } from '../identity/index.ts';
 import type { ClusterDefinition, ClusterMember } from './definition.ts';
 
 /** The members that have signed a cluster definition and those that have not, by name, in the order of the members. */
@@ -65,6 +65,7 @@ export function verifySignatures(definition: ClusterDefinition): SignatureReport
 export function requireSignatures(definition: ClusterDefinition): void {
   const { signed, missing, invalid } = verifySignatures(definition);
   if (missing.length === 0 && invalid.length === 0) return;
+  refuseWeak(definition);
   const parts = [`cluster "${definition.name}" is signed ${signed.length}/${definition.members.length}`];
   if (missing.length > 0) parts.push(`missing: ${missing.join(', ')}`);
   if (invalid.length > 0) parts.push(`not valid: ${invalid.join(', ')}`);
@@ -76,6 +77,55 @@ export function requireSignatures(definition: ClusterDefinition): void {
           ? 'each of them runs `quorumcast cluster sign cluster.json --key NAME.key` on the same file'
           : 'each of them runs `quorumcast cluster sign FILE --key NAME.key --previous cluster.json` on this file',
   });
+}
+
+/** Earlier versions accepted these on some versions of Node, so a definition that is in force may contain them. */
+function refuseWeak({ name: cluster, epoch, members, signatures }: ClusterDefinition): void {
+  const about = `epoch ${epoch} of cluster "${cluster}"`;
+  const keys = members.filter(({ publicKey }) => isWeakKey(publicKey)).map(({ name }) => name);
+  if (keys.length > 0) {
+    throw new QuorumcastError(
+      'ERR_CLUSTER_UNSIGNED',
+      `${about} has a weak or damaged key for ${keys.join(', ')}`,
+      {
+        hint: 'no signature counts for such a key: use the file as it was signed, or make a definition with a card from `quorumcast keygen`',
+      },
+    );
+  }
+  const signers = weakSigners(signatures).join(', ');
+  if (signers === '') return;
+  throw new QuorumcastError(
+    'ERR_CLUSTER_UNSIGNED',
+    `${about} has a weak or damaged signature of ${signers}`,
+    {
+      hint:
+        `only some versions of Node accept such a signature: let ${signers} run \`quorumcast cluster sign\` on the file of epoch ${epoch} ` +
+        'again, and start with that file, which also replaces the copy in the data directory',
+    },
+  );
+}
+
+/** The names of the members whose signatures, or approvals, are weak. */
+function weakSigners(signatures: ReadonlyMap<string, Uint8Array>): readonly string[] {
+  return [...signatures].filter(([, signature]) => isWeakSignature(signature)).map(([name]) => name);
+}
+
+/**
+ * Returns `stored` with the signatures and approvals of `given` in the place of weak ones, or undefined if there is nothing to
+ * replace. The caller has checked the signatures of `given`.
+ */
+export function withoutWeakSignatures(
+  stored: ClusterDefinition,
+  given: ClusterDefinition,
+): ClusterDefinition | undefined {
+  if (!bytesEqual(stored.digest, given.digest)) return undefined;
+  const weakApprovers = weakSigners(stored.approvals);
+  if (weakApprovers.length === 0 && weakSigners(stored.signatures).length === 0) return undefined;
+  let corrected = given;
+  for (const [name, approval] of stored.approvals)
+    if (!weakApprovers.includes(name) || !given.approvals.has(name))
+      corrected = corrected.withApproval(name, approval);
+  return corrected;
 }
 
 function signedBytes(definition: ClusterDefinition): Uint8Array {

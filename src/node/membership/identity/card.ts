@@ -11,9 +11,9 @@ import {
   keyField,
   nameField,
   signatureField,
-  verifyBytes,
   writeNewFile,
 } from './identity.ts';
+import { isWeakKey, verifyBytes } from './signature.ts';
 
 /**
  * The public data of a member, for the others that make a cluster with it. Signed with its own key, so that damage is
@@ -54,6 +54,22 @@ export function verifyCard(card: Card): boolean {
   return verifyBytes(publicKey, signedBytes(card), signature);
 }
 
+/** @throws QuorumcastError ERR_IDENTITY for a weak key or a signature that is not valid */
+export function requireValidCard(card: Card, fileName?: string): void {
+  if (verifyCard(card)) return;
+  const { name } = card;
+  const where = fileName === undefined ? '' : `${fileName}: `;
+  const publicKey = fromHex(card.publicKey);
+  if (publicKey !== undefined && isWeakKey(publicKey)) {
+    throw new QuorumcastError('ERR_IDENTITY', `${where}the key of card "${name}" is weak or damaged`, {
+      hint: `\`quorumcast keygen\` makes no such key: ask ${name} for a card that it made`,
+    });
+  }
+  throw new QuorumcastError('ERR_IDENTITY', `${where}the signature of card "${name}" is not valid`, {
+    hint: `the card was changed or damaged on its way: ask ${name} to send it again`,
+  });
+}
+
 /** The contents of a card file. */
 export function serializeCard(card: Card): string {
   const { name, publicKey, addresses, signature } = card;
@@ -68,11 +84,7 @@ export function parseCard(text: string, fileName: string): Card {
     hint: 'a card is made by `quorumcast keygen NAME --address HOST:PORT`',
   });
   const card: Card = { name, publicKey, addresses, signature };
-  if (!verifyCard(card)) {
-    throw new QuorumcastError('ERR_IDENTITY', `${fileName}: the signature of card "${name}" is not valid`, {
-      hint: `the file was changed or damaged on its way: ask ${name} to send it again`,
-    });
-  }
+  requireValidCard(card, fileName);
   return card;
 }
 

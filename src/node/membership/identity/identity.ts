@@ -1,4 +1,4 @@
-import { createPrivateKey, createPublicKey, type KeyObject, randomBytes, sign, verify } from 'node:crypto';
+import { createPrivateKey, createPublicKey, type KeyObject, randomBytes, sign } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import * as v from 'valibot';
@@ -8,11 +8,7 @@ import { syncFile } from '../../platform/durable-file.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { readTextFile } from '../../platform/file-kind.ts';
 import { parseStrictJson } from '../../platform/strict-json.ts';
-
-/** Length of a raw Ed25519 public key, and of the seed of a secret key (RFC 8032). */
-export const KEY_BYTES = 32;
-/** Bytes of an Ed25519 signature. */
-export const SIGNATURE_BYTES = 64;
+import { KEY_BYTES, SIGNATURE_BYTES } from './signature.ts';
 
 // RFC 8410: the bytes before the 32-byte key in PKCS#8 and SubjectPublicKeyInfo.
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
@@ -44,13 +40,6 @@ function publicKeyDer(publicKey: Uint8Array): Uint8Array {
 /** 64 bytes. */
 function signBytes(key: KeyObject, message: Uint8Array): Uint8Array {
   return new Uint8Array(sign(null, message, key));
-}
-
-/** Whether `signature` is a signature of `message` by this raw public key. False for any malformed input. */
-export function verifyBytes(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
-  if (publicKey.length !== KEY_BYTES || signature.length !== SIGNATURE_BYTES) return false;
-  const key = createPublicKey({ key: Buffer.from(publicKeyDer(publicKey)), format: 'der', type: 'spki' });
-  return verify(null, message, key, signature);
 }
 
 /** Names of members and clusters: valid in file names, metric labels and certificates. */

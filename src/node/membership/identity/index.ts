@@ -1,4 +1,13 @@
-export { type Card, loadCard, makeCard, parseCard, serializeCard, verifyCard, writeCard } from './card.ts';
+export {
+  type Card,
+  loadCard,
+  makeCard,
+  parseCard,
+  requireValidCard,
+  serializeCard,
+  verifyCard,
+  writeCard,
+} from './card.ts';
 export {
   addressesField,
   addressField,
@@ -8,15 +17,13 @@ export {
   fileKind,
   generateIdentity,
   Identity,
-  KEY_BYTES,
   keyField,
   loadIdentity,
   nameField,
   rawPublicKey,
   readSecretFile,
-  SIGNATURE_BYTES,
   signatureField,
-  verifyBytes,
   writeIdentity,
   writeNewFile,
 } from './identity.ts';
+export { isWeakKey, isWeakSignature, KEY_BYTES, SIGNATURE_BYTES, verifyBytes } from './signature.ts';
