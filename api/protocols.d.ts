@@ -640,7 +640,22 @@ type CatchUpMessage =
     readonly digests: Uint8Array;
     readonly bytes: number;
 };
+type ClosingMessage =
+{
+    readonly kind: 'closed';
+}
+ | {
+    readonly kind: 'all-closed';
+}
+ | {
+    readonly kind: 'ending';
+};
 type MemberMessage = {
+    readonly kind: 'closing';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly body: ClosingMessage;
+} | {
     readonly kind: 'catch-up';
     readonly sender: NodeId;
     readonly instance: number;
@@ -1014,6 +1029,7 @@ interface MemberOptions {
     readonly sign?: Sign;
     readonly givenUp?: readonly NodeId[];
     readonly defersEnds?: boolean;
+    readonly endsTogether?: boolean;
     readonly validate?: (candidate: Candidate) => boolean;
 }
 interface MemberMemory {
@@ -1039,6 +1055,7 @@ interface StreamStatus {
     readonly nextSeq: number;
     readonly ended: Uint8Array | undefined;
     readonly ends: readonly Uint8Array[];
+    readonly holdsUpEnd?: boolean;
     readonly broken: boolean;
     readonly open: number;
     readonly openSinceTick: number | undefined;

@@ -390,7 +390,22 @@ type CatchUpMessage =
     readonly digests: Uint8Array;
     readonly bytes: number;
 };
+type ClosingMessage =
+{
+    readonly kind: 'closed';
+}
+ | {
+    readonly kind: 'all-closed';
+}
+ | {
+    readonly kind: 'ending';
+};
 type MemberMessage = {
+    readonly kind: 'closing';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly body: ClosingMessage;
+} | {
     readonly kind: 'catch-up';
     readonly sender: NodeId;
     readonly instance: number;
@@ -779,6 +794,7 @@ interface MemberOptions {
     readonly sign?: Sign;
     readonly givenUp?: readonly NodeId[];
     readonly defersEnds?: boolean;
+    readonly endsTogether?: boolean;
     readonly validate?: (candidate: Candidate) => boolean;
 }
 interface MemberMemory {
@@ -804,6 +820,7 @@ interface StreamStatus {
     readonly nextSeq: number;
     readonly ended: Uint8Array | undefined;
     readonly ends: readonly Uint8Array[];
+    readonly holdsUpEnd?: boolean;
     readonly broken: boolean;
     readonly open: number;
     readonly openSinceTick: number | undefined;
@@ -1325,7 +1342,7 @@ declare class SimulatedDisk {
 // simulator/event
 declare const TRACE_VERSION = 1;
 interface MessageLabel {
-    readonly kind: CodedMessage['kind'] | SkipMessage['kind'] | CatchUpMessage['kind'] | 'status';
+    readonly kind: (CodedMessage | SkipMessage | CatchUpMessage | ClosingMessage)['kind'] | 'status';
     readonly sender?: NodeId;
     readonly instance?: number;
     readonly digest?: string;

@@ -549,7 +549,22 @@ type CatchUpMessage =
     readonly digests: Uint8Array;
     readonly bytes: number;
 };
+type ClosingMessage =
+{
+    readonly kind: 'closed';
+}
+ | {
+    readonly kind: 'all-closed';
+}
+ | {
+    readonly kind: 'ending';
+};
 type MemberMessage = {
+    readonly kind: 'closing';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly body: ClosingMessage;
+} | {
     readonly kind: 'catch-up';
     readonly sender: NodeId;
     readonly instance: number;
@@ -837,6 +852,7 @@ interface MemberOptions {
     readonly sign?: Sign;
     readonly givenUp?: readonly NodeId[];
     readonly defersEnds?: boolean;
+    readonly endsTogether?: boolean;
     readonly validate?: (candidate: Candidate) => boolean;
 }
 interface MemberMemory {
@@ -862,6 +878,7 @@ interface StreamStatus {
     readonly nextSeq: number;
     readonly ended: Uint8Array | undefined;
     readonly ends: readonly Uint8Array[];
+    readonly holdsUpEnd?: boolean;
     readonly broken: boolean;
     readonly open: number;
     readonly openSinceTick: number | undefined;

@@ -184,6 +184,8 @@ export function decodeMessages(
   return { ok: true, value: messages };
 }
 
+const CLOSING_KINDS = ['closed', 'all-closed', 'ending'] as const;
+
 function readMessage(reader: ByteReader, tag: number, bounds: MessageBounds): MemberMessage | undefined {
   if (tag === TAG.status) return readStatus(reader, bounds.committee);
   const sender = bounds.committee.node(reader.u16());
@@ -194,6 +196,8 @@ function readMessage(reader: ByteReader, tag: number, bounds: MessageBounds): Me
   }
   const skip = readSkip(reader, tag);
   if (skip !== undefined) return { kind: 'history', sender, instance, body: skip };
+  const closing = CLOSING_KINDS.find((kind) => TAG[kind] === tag);
+  if (closing !== undefined) return { kind: 'closing', sender, instance, body: { kind: closing } };
   const catchUp = readCatchUp(reader, tag, instance);
   if (catchUp !== undefined) return { kind: 'catch-up', sender, instance, body: catchUp };
   const body = readBody(reader, tag, bounds);

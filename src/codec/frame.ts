@@ -6,8 +6,10 @@ export const WIRE_VERSION = 3;
 export const WIRE_VERSION_RANGES = 4;
 /** The first version with requests about past epochs. */
 export const WIRE_VERSION_HISTORY = 5;
+/** The first version in which members close their streams before they end them. */
+export const WIRE_VERSION_CLOSING = 6;
 /** The highest version that HELLO offers. It is used if both ends support it. */
-export const WIRE_VERSION_MAX = WIRE_VERSION_HISTORY;
+export const WIRE_VERSION_MAX = WIRE_VERSION_CLOSING;
 
 /** Bytes before a frame's body: length (u32, of all that follows it), version (u8), kind (u8). */
 export const FRAME_HEADER_BYTES = 6;
@@ -58,6 +60,9 @@ export const TAG = {
   count: 19,
   fetch: 20,
   digests: 21,
+  closed: 22,
+  'all-closed': 23,
+  ending: 24,
 } as const;
 
 /** The votes by tag. Consecutive votes of one kind, for consecutive instances of one sender, share their header. */

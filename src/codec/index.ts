@@ -64,6 +64,7 @@ export {
   RANGE_INSTANCES_MAX,
   versionOf,
   WIRE_VERSION,
+  WIRE_VERSION_CLOSING,
   WIRE_VERSION_HISTORY,
   WIRE_VERSION_MAX,
   WIRE_VERSION_RANGES,
@@ -83,6 +84,7 @@ export {
 export { type EncodedMark, encodeMark, markBytes, markOf, markPayloadBytesMax } from './mark.ts';
 export type {
   CatchUpMessage,
+  ClosingMessage,
   CodedMessage,
   InstanceMessage,
   MemberMessage,

@@ -176,6 +176,7 @@ export function encodeFrame(epoch: number, message: MemberMessage): Uint8Array {
 /** Length of `message` in a frame; for a vote, including the header of a new run. */
 export function encodedBytes(message: MemberMessage): number {
   if (message.kind === 'status') return 1 + 1 + 2 + 8 * message.bases.length;
+  if (message.kind === 'closing') return 11;
   if (message.kind === 'history') return message.body.kind === 'count' ? 19 : 11;
   if (message.kind === 'catch-up')
     return 17 + (message.body.kind === 'fetch' ? 0 : message.body.digests.length);
@@ -205,6 +206,7 @@ function writeMessage(writer: ByteWriter, message: MemberMessage): void {
     return;
   }
   writeHead(writer, message);
+  if (message.kind === 'closing') return;
   if (message.kind === 'history') {
     if (message.body.kind === 'count') writer.u64(message.body.messages);
     return;

@@ -73,8 +73,26 @@ export type CatchUpMessage =
    */
   | { readonly kind: 'digests'; readonly digests: Uint8Array; readonly bytes: number };
 
+/**
+ * Messages with which members agree to end an epoch. Only on links whose ends both support `WIRE_VERSION_CLOSING`. The sender of
+ * such a message is its author, and the instance is the author's next one, or that of its first END.
+ */
+export type ClosingMessage =
+  /** "I have delivered all my messages of this epoch, and take no more." */
+  | { readonly kind: 'closed' }
+  /** "All members that are not given up have closed." */
+  | { readonly kind: 'all-closed' }
+  /** "My END is in this instance." */
+  | { readonly kind: 'ending' };
+
 /** All messages that members exchange once a link is up. */
 export type MemberMessage =
+  | {
+      readonly kind: 'closing';
+      readonly sender: NodeId;
+      readonly instance: number;
+      readonly body: ClosingMessage;
+    }
   | {
       readonly kind: 'catch-up';
       readonly sender: NodeId;

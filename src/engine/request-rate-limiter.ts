@@ -103,6 +103,8 @@ export class RequestRateLimiter {
       if (message.resync) this.told(peer, bytesTo(peer, effects), nowMs);
     } else if (message.kind === 'history') {
       if (message.body.kind === 'ask') this.asked(peer, 1, nowMs);
+    } else if (message.kind === 'closing') {
+      this.asked(peer, NEWS, nowMs);
     } else if (message.kind === 'catch-up') {
       if (message.body.kind === 'fetch' && !this.#goesOn(this.#peer(peer), effects))
         this.asked(peer, 1, nowMs);

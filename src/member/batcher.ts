@@ -43,6 +43,8 @@ export class Batcher {
   #submittedSeq: number;
   /** Messages may only enter instances below this one: too many earlier messages have no place in the total order yet. */
   #closedFrom = Number.POSITIVE_INFINITY;
+  /** Whether it takes no more messages. */
+  #isClosed: boolean;
   /** The next mark, until it is sent. */
   #mark: Uint8Array | undefined;
   /** The next END, until it is sent. */
@@ -62,6 +64,7 @@ export class Batcher {
     ends: readonly Uint8Array[] = [],
   ) {
     this.#ends = [...ends];
+    this.#isClosed = ends.length > 0;
     this.#limits = limits;
     this.#sign = sign;
     this.#nextInstance = next.nextInstance;
@@ -97,7 +100,13 @@ export class Batcher {
 
   /** Holds back messages from this instance on, until the next call. */
   closeFrom(instance: number): void {
-    if (this.#ends.length === 0) this.#closedFrom = instance;
+    if (!this.#isClosed) this.#closedFrom = instance;
+  }
+
+  /** Takes no more messages. Those that it has are no longer held back: at the end of an epoch all messages are ordered. */
+  close(): void {
+    this.#isClosed = true;
+    this.#closedFrom = Number.POSITIVE_INFINITY;
   }
 
   /**
@@ -109,8 +118,7 @@ export class Batcher {
     if (last !== undefined && (claims.length === 0 || bytesEqual(last, successor))) return;
     this.#ends.push(successor);
     this.#mark = undefined;
-    // At the end of an epoch all messages get their place in the order.
-    this.#closedFrom = Number.POSITIVE_INFINITY;
+    this.close();
     this.#ending = encodeEnd(successor, claims);
   }
 
@@ -161,7 +169,7 @@ export class Batcher {
   }
 
   #check(message: Uint8Array): void {
-    if (this.#ends.length > 0) {
+    if (this.#isClosed) {
       throw new UsageError('this member has ended its stream: its next message belongs to the next epoch');
     }
     if (message.length > this.#limits.payloadBytes) {

@@ -1,6 +1,7 @@
 import { assert, UsageError } from '../base/index.ts';
 import { type BroadcastForm, rulesOf } from '../broadcast/index.ts';
 import {
+  type ClosingMessage,
   type CodedMessage,
   type EncodedMark,
   type InstanceMessage,
@@ -8,6 +9,7 @@ import {
   type StreamClaim,
   type VoteAt,
   WIRE_VERSION,
+  WIRE_VERSION_CLOSING,
   WIRE_VERSION_RANGES,
 } from '../codec/index.ts';
 import type { Committee, Limits, NodeId } from '../committee/index.ts';
@@ -24,6 +26,7 @@ import {
 } from '../stream/index.ts';
 import { Batcher, endsSaid, lengthsInFlight } from './batcher.ts';
 import { CatchUp } from './catch-up.ts';
+import { Closing } from './closing.ts';
 import { type MemberCoding, storedOf, streamCodingOf } from './coding.ts';
 import type { MemberEffect } from './effect.ts';
 import { batchSigner } from './proof.ts';
@@ -51,6 +54,11 @@ export class Member {
   readonly #stalls: readonly StallClock[];
   readonly #skipAhead: SkipAhead;
   readonly #catchUp: CatchUp;
+  readonly #closing: Closing;
+  /** The END that waits until the other members have closed. `isFrozen`: the given-up streams have stopped. */
+  #awaitedEnd: (EndRequest & { isFrozen: boolean }) | undefined;
+  /** With `endsTogether`: the instance of this member's first END, once that is pending or sent. */
+  #endAt: number | undefined;
   #tick = 0;
 
   /** `memory` is what the store restored; undefined on the first start. */
@@ -75,7 +83,9 @@ export class Member {
       standsFor: storedOf(options).standsFor,
       sink: (sender, effects) => this.#collector.begin(sender, effects),
     });
-    this.#giveUp(options.givenUp ?? []);
+    this.#closing = new Closing(committee, self, (id) => this.#stream(id).hasEnded);
+    if (options.endsTogether !== true || this.isEnding) this.#giveUp(options.givenUp ?? []);
+    if (options.endsTogether === true && this.isEnding) this.#limitStreams(ends.length);
     if (options.defersEnds === true && !this.isEnding) for (const stream of this.#streams) stream.deferEnd();
   }
 
@@ -141,18 +151,77 @@ export class Member {
   /**
    * Closes this member's stream after everything submitted, with an END that names `successor` (32 bytes). May be called
    * again only to give up more members. The streams of these stall until `settle`. `delivered`: what the store knows of their
-   * deliveries. Returns what can be delivered now.
+   * deliveries. Returns what can be delivered now. With `endsTogether` the first END, and the stall, wait for the other members.
    */
   end(
     successor: Uint8Array,
     givenUp: readonly NodeId[] = [],
     delivered: DeliveredDigest = () => undefined,
   ): readonly MemberEffect[] {
+    if (this.#options.endsTogether === true && !this.isEnding) {
+      this.#batcher.close();
+      if (this.#awaitedEnd === undefined || givenUp.length > 0)
+        this.#awaitedEnd = { successor, givenUp, delivered, isFrozen: false };
+      return NOTHING;
+    }
     const effects = this.#giveUp(givenUp);
+    this.#queueEnd({ successor, givenUp, delivered });
+    return effects;
+  }
+
+  #queueEnd({ successor, givenUp, delivered }: EndRequest): void {
     const { window } = this.#options.limits;
     const settled = (sender: NodeId): number => this.settled(sender);
     this.#batcher.end(successor, claimsFor(this.#streams, givenUp, window, settled, delivered));
-    return effects;
+  }
+
+  /** Tells the peers how far this member is with closing, and queues its END once `Closing` allows it. */
+  #advanceClosing(end: EndRequest & { isFrozen: boolean }): readonly MemberEffect[] {
+    if (this.#stream(this.self).nextSeq <= this.lastSeq) return NOTHING;
+    const effects = this.#toPeers(this.#closing.advance(end.givenUp), this.#peers);
+    if (!this.#closing.mayEnd) return effects;
+    if (end.givenUp.length > 0 && !end.isFrozen) {
+      // The claims are read from the store, which gets the deliveries of this turn only after it.
+      end.isFrozen = true;
+      return [...effects, ...this.#giveUp(end.givenUp)];
+    }
+    this.#awaitedEnd = undefined;
+    this.#limitStreams(0);
+    this.#queueEnd(end);
+    return [...effects, ...this.#toPeers([{ kind: 'ending' }], this.#peers)];
+  }
+
+  /** This member ends, or has sent `endsSent` ENDs before a restart: its log keeps all that it vouches for from now on. */
+  #limitStreams(endsSent: number): void {
+    this.#endAt = this.#batcher.nextInstance - endsSent;
+    for (const stream of this.#streams) stream.limitToFinalAllowance();
+  }
+
+  /** Sends these statements to those of `peers` that understand them. */
+  #toPeers(bodies: readonly ClosingMessage[], peers: readonly PeerState[]): readonly MemberEffect[] {
+    const instance = this.#endAt ?? this.#batcher.nextInstance;
+    return bodies.flatMap((body) => {
+      const message = { kind: 'closing', sender: this.self, instance, body } as const;
+      return peers.flatMap(({ id, synced, wireVersion }) =>
+        synced && wireVersion >= WIRE_VERSION_CLOSING ? [{ kind: 'send', to: id, message } as const] : [],
+      );
+    });
+  }
+
+  /** This member's statements about closing, for a peer that may have missed them. Its END implies the others. */
+  get #closingSaid(): readonly ClosingMessage[] {
+    if (this.#endAt === undefined) return this.#closing.said;
+    return [{ kind: 'closed' }, { kind: 'all-closed' }, { kind: 'ending' }];
+  }
+
+  #onClosing(
+    from: NodeId,
+    { sender, instance, body }: Extract<MemberMessage, { readonly kind: 'closing' }>,
+  ): readonly MemberEffect[] {
+    if (sender !== from) return [{ kind: 'fault', accused: from, code: 'not-the-sender' }];
+    if (body.kind === 'ending') this.#stream(from).announceEnd(instance);
+    else this.#closing.heard(from, body.kind);
+    return NOTHING;
   }
 
   /** Ends the stream of a given-up member as `boundary` determines. */
@@ -182,6 +251,7 @@ export class Member {
     if (message.kind === 'status') return this.#onStatus(this.#peer(from), message.bases, message.resync);
     if (message.kind === 'history') return this.#onSkipMessage(from, message);
     if (message.kind === 'catch-up') return this.#onCatchUp(from, message);
+    if (message.kind === 'closing') return this.#onClosing(from, message);
     const { sender, instance, body } = message;
     const stream = this.#stream(sender);
     if (body.kind === 'payload' && stream.catchingUp) {
@@ -218,7 +288,7 @@ export class Member {
     this.linkDown(peer);
     const state = this.#peer(peer);
     state.up = true;
-    state.answersRanges = wireVersion >= WIRE_VERSION_RANGES;
+    state.wireVersion = wireVersion;
     for (const stream of this.#streams) stream.linkReset(peer);
     return [{ kind: 'send', to: peer, message: this.#status(true) }];
   }
@@ -259,10 +329,11 @@ export class Member {
 
   /** Ends a turn: opens instances for submitted messages, as far as the window allows, and reports progress. */
   flush(): readonly MemberEffect[] {
+    const closing = this.#awaitedEnd === undefined ? NOTHING : this.#advanceClosing(this.#awaitedEnd);
     const opens = this.#batcher.hasPending;
     // The most frequent case is a vote that crosses no threshold. It allocates nothing.
-    if (!opens && !this.#progress.much) return NOTHING;
-    const effects: MemberEffect[] = [];
+    if (!opens && !this.#progress.much) return closing;
+    const effects: MemberEffect[] = closing.length === 0 ? [] : [...closing];
     if (this.isEnding)
       for (const id of this.#options.committee.ids)
         this.#stream(id).releaseEnd(this.#collector.begin(id, effects));
@@ -293,6 +364,10 @@ export class Member {
         nextSeq,
         ended: ends.at(-1),
         ends: [...ends],
+        holdsUpEnd:
+          this.isEnding || this.#options.endsTogether !== true
+            ? ends.length === 0
+            : !this.#closing.isClosed(sender),
         broken,
         open: begunCount,
         openSinceTick: begunSinceTick,
@@ -498,6 +573,7 @@ export class Member {
     peer.synced = true;
     peer.repeatFrom = undefined;
     peer.resyncedTick = this.#tick;
+    effects.push(...this.#toPeers(this.#closingSaid, [peer]));
     for (const sender of this.#options.committee.ids) {
       peer.bases[sender] = bases[sender] ?? 1;
       this.#sendOwed(peer, sender, peer.bases[sender] ?? 1, effects);
@@ -593,6 +669,13 @@ const FRESH: MemberMemory['streams'][number] = { base: 1, nextSeq: 1 };
 /** The digest that was delivered in an instance; undefined if that was skipped. */
 export type DeliveredDigest = (sender: NodeId, instance: number) => Digest | undefined;
 
+/** The arguments of `Member.end`. */
+interface EndRequest {
+  readonly successor: Uint8Array;
+  readonly givenUp: readonly NodeId[];
+  readonly delivered: DeliveredDigest;
+}
+
 /**
  * This member's progress in the streams of members that are given up, for its END. `settled`: below this instance f+1
  * correct members have delivered, and digests are not needed.
@@ -625,8 +708,8 @@ export class PeerState {
   readonly id: NodeId;
   /** Whether the link is up. */
   up = false;
-  /** Whether it supports requests for ranges of delivered instances. */
-  answersRanges = false;
+  /** The highest version that both ends of the link support. */
+  wireVersion = WIRE_VERSION;
   /** Whether its STATUS has arrived over the present link: before that, it gets only our STATUS. */
   synced = false;
   /**
@@ -646,6 +729,11 @@ export class PeerState {
     this.id = id;
     this.bases = new Array<number>(committee.n).fill(1);
     this.horizon = new Array<number>(committee.n).fill(1);
+  }
+
+  /** Whether it supports requests for ranges of delivered instances. */
+  get answersRanges(): boolean {
+    return this.wireVersion >= WIRE_VERSION_RANGES;
   }
 
   /** Whether to send it a statement about this instance now: it is in its window, and not delivered there. */
@@ -899,6 +987,11 @@ export interface MemberOptions {
    * ends its stream early fills it. Default: false.
    */
   readonly defersEnds?: boolean;
+  /**
+   * Sends its END only once all members have closed their streams, and vouches for little after it. Otherwise a faulty member
+   * that withholds its END fills the log. Pass the wire version to `linkUp` with it. Default: false.
+   */
+  readonly endsTogether?: boolean;
   /** Whether to vouch for a message. Deterministic, the same at every member. Default: all. */
   readonly validate?: (candidate: Candidate) => boolean;
 }
@@ -935,6 +1028,11 @@ export interface StreamStatus {
   readonly ended: Uint8Array | undefined;
   /** The definitions named in all its ENDs, which are its last instances: the last one is at `base` - 1. Usually one. */
   readonly ends: readonly Uint8Array[];
+  /**
+   * Whether the end of the epoch waits for this sender: for its END, or, while this member holds back its own END, for its word
+   * that it has closed.
+   */
+  readonly holdsUpEnd?: boolean;
   /** Whether its stream has broken off because something other than an END followed an END: `base` no longer changes. */
   readonly broken: boolean;
   /** Undelivered instances that the sender has certainly begun: it sent a message in them, or f+1 members did. */

@@ -1,4 +1,4 @@
-import type { CatchUpMessage, CodedMessage, SkipMessage } from '../codec/index.ts';
+import type { CatchUpMessage, ClosingMessage, CodedMessage, SkipMessage } from '../codec/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { Statement } from '../member/index.ts';
 import type { FaultCode } from '../protocol/index.ts';
@@ -8,7 +8,7 @@ export const TRACE_VERSION = 1;
 
 /** The subject of a message, as far as a trace contains it. */
 export interface MessageLabel {
-  readonly kind: CodedMessage['kind'] | SkipMessage['kind'] | CatchUpMessage['kind'] | 'status';
+  readonly kind: (CodedMessage | SkipMessage | CatchUpMessage | ClosingMessage)['kind'] | 'status';
   /** Absent for `status`. */
   readonly sender?: NodeId;
   readonly instance?: number;

@@ -32,6 +32,7 @@ import {
 } from '../crypto/index.ts';
 import { type Effect, type Effects, NOTHING, type Protocol } from '../protocol/index.ts';
 import type { Boundary } from './boundary.ts';
+import { FinalAllowance } from './final-allowance.ts';
 import { RingBuffer } from './ring-buffer.ts';
 
 type Asked = Effects<CodedMessage, BrachaOutput>;
@@ -80,6 +81,10 @@ export class Stream {
   broken = false;
   /** From this instance on nothing is said or delivered, until the boundary is known. */
   #frozenFrom = Number.POSITIVE_INFINITY;
+  /** Limits new payloads once this member has ended its own stream. */
+  #allowance: FinalAllowance | undefined;
+  /** The instance that the sender announced for its END. */
+  #endAt: number | undefined;
   readonly #held = new HeldAnswers();
   #delivering = false;
   /** By instance beyond the window: the digest that the boundary certifies. */
@@ -176,7 +181,7 @@ export class Stream {
       this.#onForwardedShard(from, instance, body, sink);
       return;
     }
-    if (!this.#admits(from, instance, body, known?.machine)) {
+    if (!this.#admits(from, instance, body, known?.machine) || !this.#isAllowed(from, instance, body)) {
       this.dropped.overBudget += 1;
       this.missed = true;
       return;
@@ -225,6 +230,14 @@ export class Stream {
     return this.#memory.admits(instance, body.payload.length, lowest, this.#catchingUp ? 1 / 2 : 1);
   }
 
+  /** Whether the final allowance, if there is one, covers a payload of the sender. After its first END only f more can follow. */
+  #isAllowed(from: NodeId, instance: number, body: CodedMessage): boolean {
+    if (this.#allowance === undefined || from !== this.#options.sender || this.ends.length > 0) return true;
+    if (body.kind !== 'initial' && body.kind !== 'dispersal' && body.kind !== 'shard') return true;
+    const bytes = body.kind === 'initial' ? body.payload.length : body.length;
+    return this.#allowance.admits(instance, bytes, this.base, this.#endAt);
+  }
+
   /**
    * Handles a shard that another member passes on. It counts against the sender's budget only if the sender named its code
    * word, or if that is decided. In any case it counts as an ECHO; the shard can be requested later.
@@ -270,6 +283,22 @@ export class Stream {
   /** Votes for an END, but does not deliver it before `releaseEnd`. */
   deferEnd(): void {
     this.#defersEnd = true;
+  }
+
+  /** Whether the sender's END is delivered, or decided and next. */
+  get hasEnded(): boolean {
+    const head = this.#fifo.head();
+    return this.ends.length > 0 || (head !== undefined && successorOf(head.payload) !== undefined);
+  }
+
+  /** From now on this member vouches only for what a correct sender can still have under way. */
+  limitToFinalAllowance(): void {
+    this.#allowance ??= new FinalAllowance(this.#options.committee, this.#options.limits, this.base);
+  }
+
+  /** The sender has announced the instance of its END. Only the first announcement counts. */
+  announceEnd(instance: number): void {
+    this.#endAt ??= instance;
   }
 
   /** Delivers an END as soon as it is decided. */

@@ -235,7 +235,7 @@ test('every message has a vector and a row in docs/wire.md', () => {
   expect([...new Set(kinds)].sort()).toEqual(Object.keys(TAG).sort());
 
   const docs = readFileSync(new URL('../../docs/wire.md', import.meta.url), 'utf8');
-  const rows = [...docs.matchAll(/^\| ([\d, ]+) \| ([A-Z, ]+) \|/gm)].flatMap(([, tags = '', names = '']) =>
+  const rows = [...docs.matchAll(/^\| ([\d, ]+) \| ([A-Z, -]+) \|/gm)].flatMap(([, tags = '', names = '']) =>
     names.split(', ').map((name, i) => [name.toLowerCase(), Number(tags.split(', ')[i])]),
   );
   expect(Object.fromEntries(rows)).toEqual(TAG);

@@ -87,6 +87,10 @@ export const VECTORS: readonly Vector[] = [
     bytes: 31,
   }),
   range('digests of nothing', 0, 1, { kind: 'digests', digests: new Uint8Array(), bytes: 0 }),
+  ...(['closed', 'all-closed', 'ending'] as const).map((kind) => ({
+    name: kind,
+    messages: [{ kind: 'closing', sender: p(2), instance: 9, body: { kind } } as const],
+  })),
   one('initial', 0, 1, { kind: 'initial', payload: hello }),
   one('initial with a signature', 3, 2, {
     kind: 'initial',

@@ -19,6 +19,7 @@ import { generateIdentity, makeCard } from '../../src/node/membership/identity/i
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import type { EpochNode } from '../../src/node/reconfiguration/index.ts';
 import { until } from '../node/kit.ts';
+import { endAlone } from './closing-lies.ts';
 import { EpochCluster, freePorts, moved, scene } from './kit.ts';
 
 // One member of four lies about the change of epochs. It is an honest one whose hands are led.
@@ -29,7 +30,7 @@ const inEpoch = (nodes: readonly EpochNode[], epoch: number): Promise<number> =>
 test('a member that ended for another definition no longer delays the change, and takes part in it', async () => {
   const { stage, nodes } = await scene();
   const [p0, , , p3] = nodes;
-  p3.current.end(new Uint8Array(32).fill(7));
+  endAlone(p3, new Uint8Array(32).fill(7));
   await p0.changeEpoch(moved(stage));
   await inEpoch(nodes, 2);
   await p3.broadcast('after', { waitFor: 'delivered' });
@@ -46,7 +47,7 @@ test.each([
     const start = () => Promise.all(['p0', 'p1', 'p2'].map((name) => stage.start(name, { retention })));
     const [before, p3] = await Promise.all([start(), stage.start('p3')]);
     await until(() => [...before, p3].every(({ state }) => state === 'ready'));
-    p3.current.end(new Uint8Array(32).fill(7));
+    endAlone(p3, new Uint8Array(32).fill(7));
     for (let i = 0; i < 24; i += 1)
       await before[0]?.broadcast('x'.repeat(1_000_000), { waitFor: 'delivered' });
     await until('logs shrink', () => before.every(({ current }) => current.store.firstNumber > 8));
@@ -64,8 +65,8 @@ test.each([
 test('if too many members ended for another definition, none switches, and all say why', async () => {
   const { stage, nodes } = await scene();
   const [p0, p1, p2, p3] = nodes;
-  p2.current.end(new Uint8Array(32).fill(7));
-  p3.current.end(new Uint8Array(32).fill(8));
+  endAlone(p2, new Uint8Array(32).fill(7));
+  endAlone(p3, new Uint8Array(32).fill(8));
   await p0.changeEpoch(moved(stage));
   const why = 'only 2 members ended for this definition, it takes 3: others were handed another one';
   await until(() => [p0, p1].every((node) => node.epochs().next?.reasons.includes(why) === true));

@@ -12,6 +12,7 @@ import { generateIdentity, type Identity, makeCard } from '../../src/node/member
 import { type EpochNode, readEpochsOnDisk } from '../../src/node/reconfiguration/index.ts';
 import { Links } from '../../src/node/transport/index.ts';
 import { errorOf, until } from '../node/kit.ts';
+import { hearClosing } from './closing-lies.ts';
 import { addressesOf, EpochCluster, LINK_TIMES, moved, NAMES, scene } from './kit.ts';
 
 // Members that are gone, and a change that does without them.
@@ -188,7 +189,10 @@ test('a member that received only the later definition says why ENDs wait, and a
   const [p0, p1, p2, p3] = nodes;
   const [first, later] = [moved(stage), stage.next({ givenUp: ['p2'] })];
   for (const node of nodes) Object.assign(node.current, { send: nothing });
-  for (const node of [p0, p1, p2]) await node.changeEpoch(first);
+  for (const node of [p0, p1, p2]) {
+    hearClosing(node, 'closed', [p3.id]);
+    await node.changeEpoch(first);
+  }
   await until('it says why', () =>
     p3.status().reasons.some((why) => why.startsWith('p2 has ended its stream.')),
   );

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Member } from '../../src/member/index.ts';
 import { until } from '../node/kit.ts';
+import { hearClosing } from './closing-lies.ts';
 import { EpochCluster, moved } from './kit.ts';
 
 test('the messages of a member that marks a far round get their places when the epoch ends', async () => {
@@ -19,6 +20,8 @@ test('the messages of a member that marks a far round get their places when the 
   await until(() => orders().every((order) => order?.ordered === 1));
   for (const order of orders()) expect(order?.waiting).toBe(0);
 
+  // The liar says CLOSED although its message waits behind the mark. Otherwise it would have to be given up.
+  for (const node of correct) hearClosing(node, 'closed', [liar.id]);
   await correct[0]?.changeEpoch(moved(stage));
   await until(() => correct.every(({ cluster }) => cluster.epoch === 2), 20_000);
   for (const order of orders()) expect(order).toMatchObject({ ordered: 2, waiting: 0, reasons: [] });

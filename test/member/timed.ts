@@ -1,7 +1,13 @@
 import { type MemberMessage, WIRE_VERSION_MAX } from '../../src/codec/index.ts';
 import { Committee, faultyMax, LIMITS_DEFAULT, type Limits, type NodeId } from '../../src/committee/index.ts';
 import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import type { MemberCoding, MemberEffect, Participant } from '../../src/member/index.ts';
+import type {
+  Member,
+  MemberCoding,
+  MemberEffect,
+  MemberOptions,
+  Participant,
+} from '../../src/member/index.ts';
 import { Host, type Turn } from '../../src/simulator/index.ts';
 import { InFlightMessages, Links } from '../../src/simulator/world/index.ts';
 
@@ -20,6 +26,8 @@ export interface TimedOptions {
   readonly bend?: (message: MemberMessage, from: NodeId, to: NodeId) => readonly MemberMessage[];
   /** How many delivered instances of each sender disks keep; by default all. */
   readonly keeps?: number;
+  /** Further options of each member. */
+  readonly member?: (self: NodeId) => Partial<MemberOptions>;
   /** Members that only say what the test has them say. */
   readonly liars?: readonly number[];
 }
@@ -59,7 +67,14 @@ export class Timed {
     this.received = committee.ids.map(() => 0);
     this.#links = new Links(n);
     this.#hosts = committee.ids.map((self) => {
-      const member = { committee, self, form: 'early', limits: this.limits, hasher } as const;
+      const member = {
+        committee,
+        self,
+        form: 'early',
+        limits: this.limits,
+        hasher,
+        ...options.member?.(self),
+      } as const;
       const kept = keeps === undefined ? {} : { keeps };
       return new Host({ member: coding === undefined ? member : { ...member, coding }, epoch: 1, ...kept });
     });
@@ -82,6 +97,11 @@ export class Timed {
       for (const message of messages) member.submit(message);
       return [];
     });
+  }
+
+  /** A turn in which the test calls a member. */
+  call(id: NodeId, calls: (member: Member) => readonly MemberEffect[]): void {
+    this.#turn(id, () => calls(this.host(id).member));
   }
 
   /** A liar says something to a member, which hears it at once. */

@@ -86,6 +86,7 @@ export class Names {
       const { sender, instance, body } = message;
       return `${body.kind} ${sender}:${instance}${body.kind === 'count' ? ` is ${body.messages}` : ''}`;
     }
+    if (message.kind === 'closing') return `${message.body.kind} ${message.sender}:${message.instance}`;
     if (message.kind === 'catch-up') {
       const { sender, instance, body } = message;
       const count = body.kind === 'fetch' ? body.count : body.digests.length / 32;

@@ -169,7 +169,9 @@ export class EpochTransition {
     return this.cluster.members.map(({ id, name }) => {
       const bases = node.member.basesOf(id);
       const told = goals?.every((goal, sender) => (bases[sender] ?? 0) >= goal) === true;
-      const ended = this.#endOf(streams[id]) !== undefined;
+      // ENDs wait until all members have closed, so only a member that has not closed is to blame until then.
+      const isClosed = streams[id]?.ends.length === 0 && streams[id].holdsUpEnd === false;
+      const ended = isClosed || this.#endOf(streams[id]) !== undefined;
       const drained =
         id === node.id ? this.drained(node) : told || this.met.has(name) || this.begun.has(name);
       const givenUp = this.givenUp.includes(id);

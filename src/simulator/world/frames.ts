@@ -137,7 +137,7 @@ export function kindOf(message: MemberMessage): MessageLabel['kind'] {
 /** The label of a message in a trace. */
 export function labelOf(message: MemberMessage, hasher: PayloadHasher): MessageLabel {
   if (message.kind === 'status') return { kind: 'status' };
-  if (message.kind === 'history' || message.kind === 'catch-up') {
+  if (message.kind !== 'instance') {
     const { sender, instance, body } = message;
     return { kind: body.kind, sender, instance };
   }

@@ -1,0 +1,41 @@
+import { batchBytesMax, markPayloadBytesMax } from '../codec/index.ts';
+import type { Committee, Limits } from '../committee/index.ts';
+
+/**
+ * Limits what a member vouches for in one stream after its own END, when its log can no longer shrink. The allowance covers
+ * all that a correct sender can still have under way: one window, one byte budget, and its END. See "Bounded logs" in
+ * `docs/protocols/epochs.md`.
+ */
+export class FinalAllowance {
+  readonly #window: number;
+  /** Marks are no longer than this, and cost no bytes: only the number of instances limits them. */
+  readonly #freeBytes: number;
+  readonly #until: number;
+  /** By instance: the bytes that were charged for it. */
+  readonly #charged = new Map<number, number>();
+  #bytesLeft: number;
+
+  /** `base` is the lowest undelivered instance of the stream now. */
+  constructor({ n }: Committee, limits: Limits, base: number) {
+    this.#window = limits.window;
+    this.#freeBytes = markPayloadBytesMax(n);
+    this.#until = base + limits.window;
+    this.#bytesLeft = limits.bytesPerSender + 2 * batchBytesMax(limits);
+  }
+
+  /**
+   * Whether this member may vouch for a payload of this length. Charges it, once for each instance. `endAt` is the instance that
+   * the sender announced for its END, or 0.
+   */
+  admits(instance: number, bytes: number, base: number, endAt = 0): boolean {
+    // A correct sender announces an instance within its own window, so the base comes this near without further votes.
+    const isAnnounced = instance <= endAt && endAt <= base + this.#window;
+    if (instance >= this.#until && !isAnnounced) return false;
+    const more = bytes - (this.#charged.get(instance) ?? 0);
+    if (bytes <= this.#freeBytes || more <= 0) return true;
+    if (more > this.#bytesLeft) return false;
+    this.#bytesLeft -= more;
+    this.#charged.set(instance, bytes);
+    return true;
+  }
+}
