@@ -44,6 +44,7 @@ export {
   NodeState,
   NodeStatus,
   OrderView,
+  OrderWait,
   OrderedDelivery,
   PeerLimit,
   PeerView,
@@ -330,6 +331,12 @@ interface OrderView {
     readonly waiting: number;
     readonly waitingMs: number;
     readonly reasons: readonly string[];
+    readonly waitsFor: readonly OrderWait[];
+}
+interface OrderWait {
+    readonly code: 'leader' | 'expected-message' | 'marks' | 'far-mark' | 'named-instance' | 'checkpoint' | 'epoch-start';
+    readonly members: readonly string[];
+    readonly text: string;
 }
 interface ClusterInfo {
     readonly name: string;

@@ -51,6 +51,7 @@ export {
   nextCluster,
   type OrderedDelivery,
   type OrderView,
+  type OrderWait,
   type PeerLimit,
   type PeerView,
   parseClusterDefinition,

@@ -54,6 +54,7 @@ export type {
   NodeStatus,
   OrderedDelivery,
   OrderView,
+  OrderWait,
   PeerLimit,
   PeerView,
   ProofDocument,

@@ -312,6 +312,33 @@ export interface OrderView {
   readonly waitingMs: number;
   /** What it waits for, in sentences; empty if all messages are ordered and no stream is blocked. */
   readonly reasons: readonly string[];
+  /** The same reasons with codes, for programs. */
+  readonly waitsFor: readonly OrderWait[];
+}
+
+/** One thing that the total order waits for. */
+export interface OrderWait {
+  /**
+   * - `leader`: the mark of the round's leader.
+   * - `expected-message`: a message of this member that the leader expects.
+   * - `marks`: the marks of these members.
+   * - `far-mark`: the round that this member has marked too early. Only its own stream waits.
+   * - `named-instance`: an instance that this member's mark names. Only its own stream waits.
+   * - `checkpoint`: a checkpoint of f+1 peers, since messages of these members were skipped.
+   * - `epoch-start`: the number of messages that were ordered before this epoch.
+   */
+  readonly code:
+    | 'leader'
+    | 'expected-message'
+    | 'marks'
+    | 'far-mark'
+    | 'named-instance'
+    | 'checkpoint'
+    | 'epoch-start';
+  /** The names of the members that the code speaks of. */
+  readonly members: readonly string[];
+  /** The sentence in `OrderView.reasons`. */
+  readonly text: string;
 }
 
 export interface ClusterInfo {

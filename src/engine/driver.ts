@@ -35,6 +35,27 @@ export const WRITTEN_BYTES_MAX = 8_388_608;
 /** Approximate memory of an effect in addition to its payload. */
 const EFFECT_BYTES = 256;
 
+/** What a frame counts for in the rate limits of its peer. */
+interface FrameCost {
+  readonly messages: number;
+  readonly faults: number;
+  readonly questions: number;
+}
+
+const ONE_MESSAGE: FrameCost = { messages: 1, faults: 0, questions: 0 };
+const ONE_QUESTION: FrameCost = { messages: 1, faults: 0, questions: 1 };
+
+/** Handles a frame, and adds to the effects of the turn. Returns undefined if the frame is ignored or ends its link. */
+type FrameHandler = (from: NodeId, body: Uint8Array, effects: MemberEffect[]) => FrameCost | undefined;
+
+/** Makes the handler for a kind of frames that all cost the same. */
+function costing(cost: FrameCost, handle?: (from: NodeId, body: Uint8Array) => void): FrameHandler {
+  return (from, body) => {
+    handle?.(from, body);
+    return cost;
+  };
+}
+
 /** Turns that one sync makes durable. */
 class Group {
   readonly turns: Turn[] = [];
@@ -53,7 +74,7 @@ class Turn {
   /** READYs are apart from the other messages, so that votes of a kind leave together. */
   readonly sends: Send[] = [];
   readonly readies: Send[] = [];
-  /** For the observer, and answers from the log. */
+  /** These effects go to the observer, or are answered from the log. */
   readonly reports: MemberEffect[] = [];
   /** Its approximate memory. */
   bytes: number;
@@ -92,6 +113,7 @@ export class Driver {
   /** Limits the messages of peers. */
   readonly #messageLimiter: MessageRateLimiter;
   readonly #cursor: FrameCursor;
+  readonly #handlers: ReadonlyMap<number, FrameHandler>;
   /** Calls on the member for the next turn, in order: links, ticks. */
   #calls: (() => readonly MemberEffect[])[] = [];
   readonly #outgoing: FrameBatcher;
@@ -103,12 +125,12 @@ export class Driver {
   #scheduled = false;
   /** The group that is being synced. */
   #syncing: Group | undefined;
-  /** Turns since then. */
+  /** The turns that were written since that sync began. */
   #written = new Group();
   /** By peer: the number of turns when its link last went down. Messages of these turns were for the old link. */
   readonly #downAt = new Map<NodeId, number>();
-  /** Called when nothing is being synced any more. */
-  #onIdle: (() => void) | undefined;
+  /** These calls of `stop` wait for the end of the sync. */
+  readonly #stopping: (() => void)[] = [];
   #tickDue = false;
   /** When the clock was last written to the log. */
   #clockMs = Number.NEGATIVE_INFINITY;
@@ -136,6 +158,7 @@ export class Driver {
     const { committee, limits } = bounds;
     const { n } = committee;
     this.#cursor = new FrameCursor(bounds);
+    this.#handlers = this.#handlersByKind();
     this.#outgoing = new FrameBatcher(bounds.epoch, links);
     this.requestLimiter = new RequestRateLimiter({
       committee,
@@ -243,13 +266,7 @@ export class Driver {
     this.#pulls.clear();
     for (const server of this.#catchUpServers.values()) server.reset();
     if (this.#syncing === undefined) return;
-    await new Promise<void>((resolve) => {
-      const others = this.#onIdle;
-      this.#onIdle = () => {
-        others?.();
-        resolve();
-      };
-    });
+    await new Promise<void>((resolve) => this.#stopping.push(resolve));
   }
 
   #call(call: () => readonly MemberEffect[]): void {
@@ -331,7 +348,7 @@ export class Driver {
     );
   }
 
-  /** The disk continues with what was written meanwhile, if that binds; else it leaves at once, behind this group. */
+  /** Called after a sync. Starts the next sync if later turns need one; otherwise releases them too. */
   #durable(group: Group): void {
     this.#syncing = undefined;
     const { binds } = this.#written;
@@ -344,8 +361,7 @@ export class Driver {
 
   /** Nothing is being synced. */
   #idle(): void {
-    this.#onIdle?.();
-    this.#onIdle = undefined;
+    for (const resolve of this.#stopping.splice(0)) resolve();
   }
 
   /** The node closes, and nothing leaves any more. Durable messages are accepted all the same. */
@@ -402,41 +418,39 @@ export class Driver {
     }
   }
 
+  /** Passes a frame to the handler of its kind, and charges its cost to the peer's rate limits. */
   #handleFrame({ from, body, kind }: InboundFrame, effects: MemberEffect[]): void {
-    if (kind === FRAME_KIND.epoch) {
-      this.#messageLimiter.heard(from, 1, body.length, this.#clock.nowMs());
-      this.#options.onFile?.(from, body);
-      return;
-    }
-    if (kind === FRAME_KIND.pastEpoch) {
-      this.#messageLimiter.heard(from, 1, body.length, this.#clock.nowMs());
-      this.requestLimiter.asked(from, 1, this.#clock.nowMs());
-      this.#options.onHistory?.(from, body);
-      return;
-    }
-    if (kind === FRAME_KIND.order) {
-      this.#messageLimiter.heard(from, 1, body.length, this.#clock.nowMs());
-      this.#options.order?.frame(from, body);
-      return;
-    }
-    if (kind === FRAME_KIND.agreement) {
-      const heard = this.#options.agreements?.frame(from, body);
-      if (heard === undefined) return;
-      this.#messageLimiter.heard(from, heard.messages, body.length, this.#clock.nowMs());
-      this.#blame(from, heard.faults);
-      if (heard.questions > 0) this.requestLimiter.asked(from, heard.questions, this.#clock.nowMs());
-      return;
-    }
+    const cost = this.#handlers.get(kind)?.(from, body, effects);
+    if (cost === undefined) return;
+    const nowMs = this.#clock.nowMs();
+    this.#messageLimiter.heard(from, cost.messages, body.length, nowMs);
+    if (cost.faults > 0 && this.#inbound.blame(from, cost.faults, nowMs))
+      this.#options.observer.exceeded(from, 'faults');
+    if (cost.questions > 0) this.requestLimiter.asked(from, cost.questions, nowMs);
+  }
+
+  #handlersByKind(): ReadonlyMap<number, FrameHandler> {
+    const { agreements, order, onFile, onHistory } = this.#options;
+    return new Map<number, FrameHandler>([
+      [FRAME_KIND.messages, (from, body, effects) => this.#handleMessages(from, body, effects)],
+      [FRAME_KIND.agreement, (from, body) => agreements?.frame(from, body)],
+      [FRAME_KIND.epoch, costing(ONE_MESSAGE, onFile)],
+      [FRAME_KIND.pastEpoch, costing(ONE_QUESTION, onHistory)],
+      [FRAME_KIND.order, costing(ONE_MESSAGE, (from, body) => order?.frame(from, body))],
+    ]);
+  }
+
+  #handleMessages(from: NodeId, body: Uint8Array, effects: MemberEffect[]): FrameCost | undefined {
     const cursor = this.#cursor;
     const error = cursor.open(body);
     if (error !== undefined) {
       this.counters.malformedFrames += 1;
       effects.push({ kind: 'fault', accused: from, code: 'malformed-message' });
       this.#options.links.drop(from, `malformed message: ${error}`);
-      return;
+      return undefined;
     }
-    this.counters.messagesIn += cursor.count;
-    this.#messageLimiter.heard(from, cursor.count, body.length, this.#clock.nowMs());
+    const messages = cursor.count;
+    this.counters.messagesIn += messages;
     const before = effects.length;
     while (cursor.next()) {
       const heard = this.#handleMessage(from, effects);
@@ -448,7 +462,8 @@ export class Driver {
       const effect = effects[i];
       if (effect?.kind === 'fault' && effect.accused === from) faults += 1;
     }
-    this.#blame(from, faults);
+    // Whether a request among these messages counts as a question depends on its effects: `#handle` reports those.
+    return { messages, faults, questions: 0 };
   }
 
   /** Handles the cursor's present message. Adds the effects to `effects` and returns it, or returns them alone. */
@@ -475,13 +490,7 @@ export class Driver {
     return heard;
   }
 
-  #blame(peer: NodeId, faults: number): void {
-    if (faults > 0 && this.#inbound.blame(peer, faults, this.#clock.nowMs())) {
-      this.#options.observer.exceeded(peer, 'faults');
-    }
-  }
-
-  /** Appends what binds, in order. True if there was anything: then a sync comes before all else. */
+  /** Appends the binding effects in order. Returns whether there were any, so that the turn needs a sync. */
   #append(effects: readonly MemberEffect[]): boolean {
     const { store, peerLogs, keyRecords } = this.#options;
     let binding = false;
@@ -603,7 +612,7 @@ export class Driver {
     }
   }
 
-  /** For what is said outside a turn: all that one event-loop turn reads from the store leaves together. */
+  /** Sends answers that are made outside a turn. All that one turn of the event loop reads from the store leaves together. */
   #flushSoon(): void {
     if (this.#flushScheduled) return;
     this.#flushScheduled = true;

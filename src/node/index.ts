@@ -49,6 +49,7 @@ export type {
   NodeStatus,
   OrderedDelivery,
   OrderView,
+  OrderWait,
   PeerLimit,
   PeerView,
   ProofDocument,

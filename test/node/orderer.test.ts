@@ -67,8 +67,14 @@ async function ordererOf({
     endTurn();
   };
   /** A mark is delivered in the present turn. */
-  const deliverMark = (sender: typeof self, instance: number, round: number, seen: number[]): void => {
-    const payload = encodeMark({ round, seen, decided: 0, ordered: 0 });
+  const deliverMark = (
+    sender: typeof self,
+    instance: number,
+    round: number,
+    seen: number[],
+    expected: number[] = [],
+  ): void => {
+    const payload = encodeMark({ round, seen, expected, decided: 0, ordered: 0 });
     const firstSeq = store.messageCount(sender) + 1;
     const about = { sender, instance, digest: hasher.digest(sender, instance, payload), firstSeq, count: 0 };
     orderer.take({ kind: 'deliver', ...about, payload });
@@ -182,11 +188,11 @@ test('a cut with an instance that the store has forgotten gives no places: the o
   const { orderer, log, p1, p2 } = stage;
   runWithLateMessage(stage, 150);
   expect(log.length).toBeLessThanOrEqual(15_000);
-  expect(orderer.view().reasons.join()).toContain('messages of p3 were skipped here');
+  expect(orderer.view().waitsFor[0]).toMatchObject({ code: 'checkpoint', members: ['p3'] });
 
   const checkpoint = { round: 200, cut: [200, 400, 200, 2], resting: [], marks: [] };
   for (const peer of [p1, p2]) orderer.frame(peer, frameOf({ ordered: 20_001, checkpoint }));
-  expect(orderer.view()).toMatchObject({ ordered: 20_001, reasons: [] });
+  expect(orderer.view()).toMatchObject({ ordered: 20_001, waitsFor: [] });
 });
 
 test('the end of an epoch counts the messages that the store has forgotten', async () => {
@@ -204,7 +210,7 @@ test('a mark whose payload is dropped before it is read counts as skipped', asyn
   deliverMark(p1, 4_200, 2, [0, 4_199, 1, 0]);
   deliver(p2, 1, 20);
   await turns();
-  expect(orderer.view().reasons.join()).toContain('messages of p1 were skipped here');
+  expect(orderer.view().waitsFor[0]).toMatchObject({ code: 'checkpoint', members: ['p1'] });
 });
 
 test('a checkpoint of the others is saved only when the skip before it is durable', async () => {
@@ -273,8 +279,24 @@ test('a cut without messages lets the log drop its instances, and the member is 
 test('a mark of a far round that was delivered after all is named, and starts no rounds', async () => {
   const { orderer, deliverMark, p3 } = await ordererOf();
   for (let instance = 1; instance <= 40; instance += 1) deliverMark(p3, instance, 1e9, [0, 0, 0, 0]);
-  expect(orderer.view().reasons).toEqual(['p3 is blocked by its mark of a round that has not begun here']);
+  expect(orderer.view().waitsFor).toMatchObject([{ code: 'far-mark', members: ['p3'] }]);
   expect(orderer.isDue).toBe(false);
+});
+
+test('the status says with a code and a sentence what a round waits for', async () => {
+  const { orderer, deliver, deliverMark, p0, p1, p2, p3 } = await ordererOf({ joined: true });
+  const waits = () => orderer.view().waitsFor.map(({ code, members }) => [code, ...members].join(' '));
+  expect(waits()).toEqual(['epoch-start']);
+  deliver(p2, 1);
+  expect(waits()).toEqual(['epoch-start', 'leader p1']);
+  deliverMark(p1, 1, 1, [0, 0, 0, 0], [1, 0, 0, 1]);
+  deliver(p0, 1);
+  expect(waits()).toEqual(['epoch-start', 'expected-message p3']);
+  deliver(p3, 1);
+  deliverMark(p3, 2, 1, [0, 0, 9, 0]);
+  expect(waits()).toEqual(['epoch-start', 'marks p0 p2 p3', 'named-instance p3']);
+  const { reasons, waitsFor } = orderer.view();
+  expect(reasons).toEqual(waitsFor.map(({ text }) => text));
 });
 
 test('a member that restarts before it has a checkpoint after its skip marks no round twice', async () => {

@@ -4,7 +4,7 @@ import type { Committee, Limits, NodeId } from '../../committee/index.ts';
 import type { Sha256 } from '../../crypto/index.ts';
 import type { OrderCheckpoint } from '../../order/index.ts';
 
-/** The order right after a cut, and how many messages have a place by then. The same at every correct member. */
+/** The order right after a cut, and how many messages are ordered by then. Every correct member has the same. */
 export interface OrderedCheckpoint {
   readonly ordered: number;
   readonly checkpoint: OrderCheckpoint;

@@ -8,7 +8,10 @@ import type { Store, StoreMemory } from '../../store/index.ts';
 import { type Coroutine, parked, resultOf, run, wait } from '../coroutine.ts';
 import { Checkpoints, type OrderedCheckpoint, type OrderedCluster } from './checkpoints.ts';
 import { type DeferredMark, DeferredMarks } from './deferred-marks.ts';
+import { waitsOf } from './explain.ts';
+import { Joining } from './joining.ts';
 import type { OrderedInstance, OrderLog } from './order-log.ts';
+import { Resuming } from './resuming.ts';
 
 type Delivered = Extract<MemberEffect, { readonly kind: 'deliver' }>;
 
@@ -17,18 +20,19 @@ const PATIENCE_TICKS = 10;
 const PATIENCE_DOUBLINGS_MAX = 8;
 /** How long an instance may take that a leader expects: usually it is here before the leader's mark. */
 const EXPECTED_TICKS = 2;
-/** Instances of one stream that wait in memory for what their marks name; more are read again from the log. */
+/** At most this many instances of a blocked stream wait in memory. Later ones are read again from the log. */
 const WAITING_MAX = 4_096;
-const WHILE_RESTORING = 512;
-/** Windows of own instances that may wait for a place: if the order is stalled, so does `broadcast`. */
+/** One read from the log takes at most this many instances of a stream. */
+const READ_MAX = 512;
+/** This many windows of own instances may be unordered. After that a stalled order stalls `broadcast` too. */
 const UNORDERED_WINDOWS = 16;
-/** A store in memory holds its index for the order: this many windows a member, far more than may wait for a place. */
+/** A store in memory holds its index for the order: this many windows a member, far more than may be unordered. */
 const HELD_WINDOWS = 16 * UNORDERED_WINDOWS;
-/** A member votes for no mark that is further ahead of its own round: so none blocks its stream for longer. */
+/** A member votes for no mark that is more rounds ahead than this, so no mark blocks its stream for longer. */
 const AHEAD_ROUNDS = 8;
-/** So many unordered instances of a stream start a round, even without messages: logs keep all that is unordered. */
+/** Start a round at this many unordered instances of a stream, even without messages, so that the log can be trimmed. */
 const IDLE_INSTANCES_MAX = 32;
-/** So do this many turns in which agreements wrote to the log, behind the marks that follow the last cut. */
+/** Start a round after this many turns in which agreements wrote to the log, for the same reason. */
 const IDLE_WRITES_MAX = 256;
 
 /** An instance as the order takes it. */
@@ -38,37 +42,35 @@ interface OrderInput {
   readonly messages: boolean;
 }
 
-/** A cut as the store has it: its instances with messages, and by sender of any the number after its last message. */
+/** A cut as the store has it. `placed`: its instances with messages. `nextSeqs`: by sender, the number after its last message. */
 interface StoredCut {
   readonly cut: OrderCut;
   readonly placed: readonly OrderedInstance[];
   readonly nextSeqs: ReadonlyMap<NodeId, number>;
 }
 
-interface JoinState {
-  /** Cuts that cannot be placed yet, and how many messages there are up to each, by its round. */
-  readonly cuts: { readonly placed: readonly OrderedInstance[]; readonly floor: number }[];
-  readonly counts: Map<number, number>;
-  /** By member: how many messages it says were ordered before this epoch's first one. */
-  readonly claims: Map<NodeId, number>;
+/** A member says that `ordered` messages of all epochs lie in the cuts up to that of `round`. */
+interface Claim {
+  readonly sender: NodeId;
+  readonly round: number;
+  readonly ordered: number;
 }
 
-/** What follows from a turn for the places of messages. It happens once the turn is durable. */
+/** A step gives messages their indexes. It is carried out once its turn is durable. */
 interface Step {
-  /** In which turn it was computed. */
+  /** The turn that computed it. */
   readonly turn: number;
   readonly cuts: readonly OrderCut[];
   /** Where the order continues behind these cuts. */
   readonly checkpoint?: OrderCheckpoint;
-  /** Of a member that says how many messages were ordered by then. */
-  readonly claim?: { readonly sender: NodeId; readonly mark: EncodedMark };
+  readonly claim?: Claim;
 }
 
 export interface OrdererOptions {
   readonly cluster: OrderedCluster;
   readonly self: NodeId;
   readonly member: Pick<Member, 'mark' | 'pending' | 'closeFrom' | 'isEnding'>;
-  /** Of this epoch. */
+  /** The store of this epoch. */
   readonly store: Pick<
     Store,
     | 'entry'
@@ -80,13 +82,13 @@ export interface OrdererOptions {
     | 'firstInstance'
     | 'holdIndex'
   >;
-  /** Of the previous incarnation. */
+  /** What the store held at the start. */
   readonly memory: Pick<StoreMemory, 'streams' | 'open'>;
   readonly log: OrderLog;
   readonly sha256: Sha256;
   /** Runs it after the present turn of the member. Default: when the microtask queue comes to it. */
   readonly soon?: (run: () => void) => void;
-  /** Called for each cut that comes behind that of round `after`; after a restart of some once more. */
+  /** Reports each cut, and the round `after` which it comes. A restart reports the cuts since the last checkpoint again. */
   readonly onCut?: ((after: number, cut: OrderCut) => void) | undefined;
   /** Sends a frame about checkpoints to a peer. */
   readonly send: (peer: NodeId, frame: Uint8Array) => void;
@@ -99,11 +101,11 @@ export interface OrdererOptions {
 }
 
 /**
- * Puts what one epoch delivers into the order: takes it in, in the order of the streams, sends this member's marks, and notes
- * which place each message gets. `TotalOrder` decides; this class feeds it.
+ * Orders the deliveries of one epoch: feeds them to `TotalOrder` stream by stream, sends this member's marks, and records
+ * the index of each message.
  *
  * It is part of the node's turns: what a turn delivers can be in the mark that leaves with the same sync. Messages get their
- * places once the turn is durable.
+ * indexes once the turn is durable.
  */
 export class Orderer {
   readonly #options: OrdererOptions;
@@ -120,12 +122,12 @@ export class Orderer {
   #awaited: { readonly round: number; readonly member: NodeId; readonly tick: number } | undefined;
   #isReading = false;
   readonly #afterReading: (() => void)[] = [];
-  /** Of a member that joined, until it knows how many messages were ordered before it. */
-  #joining: JoinState | undefined;
-  /** By sender with skipped messages: the instance after them. The order resumes at a cut beyond it. */
-  readonly #skipped = new Map<NodeId, number>();
-  /** Where the others say that it resumes, and the turn that has to be durable first. */
-  #agreed: { readonly turn: number; readonly at: OrderedCheckpoint } | undefined;
+  /** Defined until this member knows how many messages were ordered before this epoch. */
+  #joining: Joining | undefined;
+  readonly #resuming = new Resuming(() => ({
+    decided: this.#order.decided.round,
+    delivered: this.#streams.map(({ last }) => last),
+  }));
   #over = false;
   /** The last own instance with messages. */
   #sent = 0;
@@ -138,9 +140,9 @@ export class Orderer {
   /** Turns so far, and those of them that are durable. */
   #turns = 0;
   #durableTurns = 0;
-  /** What is decided and not durable. */
+  /** These steps wait for their turns to become durable. */
   #steps: Step[] = [];
-  /** Right after the last cut whose messages have their places. */
+  /** The checkpoint of the last cut whose messages have their indexes. */
   #placed: OrderCheckpoint;
 
   private constructor(options: OrdererOptions) {
@@ -150,7 +152,7 @@ export class Orderer {
     this.#deferred = new DeferredMarks(cluster.limits.window);
     const state = log.state?.epoch === cluster.epoch ? log.state : undefined;
     this.#over = state?.over === true;
-    if (!log.begun) this.#joining = { cuts: [], counts: new Map([[0, 0]]), claims: new Map() };
+    if (!log.begun) this.#joining = new Joining(cluster.committee);
     const from = state?.checkpoint;
     this.#order = orderOf(cluster, self, from);
     this.#placed = from ?? this.#order.checkpoint();
@@ -164,7 +166,7 @@ export class Orderer {
     store.holdIndex?.((sender) => (this.#placed.cut[sender] ?? 0) + 1, heldMax);
   }
 
-  /** Goes on where the log says: takes in again what was delivered since. */
+  /** Continues at the last saved checkpoint, and orders again what was delivered after it. */
   static open(options: OrdererOptions): Orderer | Promise<Orderer> {
     return resultOf(Orderer.#open(options));
   }
@@ -187,7 +189,7 @@ export class Orderer {
     if (stream === undefined || this.#over) return;
     const isNext = instance === stream.fed + stream.waiting.length + 1;
     stream.last = instance;
-    // Else it is read from the log when its turn comes.
+    // Other instances are read from the log when the order needs them.
     if (isNext && stream.waiting.length < WAITING_MAX) {
       const mark = count === 0 ? markFor(this.#options.cluster, payload) : undefined;
       stream.waiting.push({ instance, mark, messages: count > 0 });
@@ -222,7 +224,7 @@ export class Orderer {
 
   /** After a skip, or with streams given up, this member may never reach the round of the others, who still need its votes. */
   get #roundMax(): number {
-    const mayStall = this.#over || this.#skipped.size > 0 || this.#options.member.isEnding;
+    const mayStall = this.#over || this.#resuming.isPaused || this.#options.member.isEnding;
     return mayStall ? Number.POSITIVE_INFINITY : this.#order.round + AHEAD_ROUNDS;
   }
 
@@ -247,51 +249,35 @@ export class Orderer {
     this.#turns += 1;
   }
 
-  /** The oldest turn that was not durable is: messages get the places that follow from it. */
+  /** One more turn is durable: messages get the indexes that follow from it. */
   durable(): void {
     this.#durableTurns += 1;
     while (this.#steps[0] !== undefined && this.#steps[0].turn <= this.#durableTurns) this.#step();
-    this.#continueIfDurable();
+    this.#resumeIfDurable();
   }
 
-  /** Messages of this sender before `instance` are missing here for good: their places, and all after them, the others have to tell. */
+  /** Records a skip up to before `instance`. Ordering pauses until f+1 peers send the same checkpoint. */
   skip(sender: NodeId, instance: number): void {
-    this.#skipped.set(sender, Math.max(instance, this.#skipped.get(sender) ?? 0));
+    this.#resuming.skip(sender, instance);
   }
 
   /** A frame about checkpoints came from a peer. */
   frame(from: NodeId, body: Uint8Array): void {
     const agreed = this.#checkpoints.take(from, body, this.#ticks, () => this.#now());
-    if (this.#skipped.size === 0) return;
-    const [first] = agreed.filter((one) => this.#isUsable(one)).sort((a, b) => a.ordered - b.ordered);
-    if (first !== undefined) this.#agreed ??= { turn: this.#turns, at: first };
-    this.#continueIfDurable();
+    this.#resuming.offer(agreed, this.#turns);
+    this.#resumeIfDurable();
   }
 
-  #isUsable({ checkpoint: { round, cut } }: OrderedCheckpoint): boolean {
-    const isBeyond = [...this.#skipped].every(([sender, instance]) => (cut[sender] ?? 0) >= instance - 1);
-    // Else messages would arrive later that are ordered already.
-    const isHere = this.#streams.every(({ last }, sender) => {
-      const skipped = this.#skipped.get(this.#options.cluster.committee.member(sender)) ?? 1;
-      return (cut[sender] ?? 0) <= Math.max(last, skipped - 1);
-    });
-    return isBeyond && isHere && round >= this.#order.decided.round;
+  #resumeIfDurable(): void {
+    const at = this.#resuming.resume(this.#durableTurns);
+    if (at !== undefined) this.#continueAt(at);
   }
 
-  /** The order has a file of its own: after a crash it must not be ahead of the skips and deliveries in the log. */
-  #continueIfDurable(): void {
-    if (this.#agreed === undefined || this.#agreed.turn > this.#durableTurns) return;
-    const { at } = this.#agreed;
-    this.#agreed = undefined;
-    // More may have been skipped meanwhile.
-    if (this.#isUsable(at)) this.#continueAt(at);
-  }
-
-  /** Continues right after a cut of the others: what they ordered before it has no place here. */
+  /** Continues at a checkpoint of the others. Messages before it cannot be read here. */
   #continueAt({ ordered, checkpoint }: OrderedCheckpoint): void {
     const { cluster, self, log, store } = this.#options;
     this.#order = orderOf(cluster, self, checkpoint);
-    // It marked earlier rounds, and says nothing about them again.
+    // This member must not mark a round twice.
     this.#order.marked(this.#said);
     for (const [sender, stream] of this.#streams.entries()) {
       const fed = checkpoint.cut[sender] ?? 0;
@@ -299,18 +285,16 @@ export class Orderer {
       const nextSeq = before === undefined ? stream.nextSeq : before + 1;
       this.#streams[sender] = { waiting: [], fed, last: stream.last, nextSeq };
     }
-    this.#skipped.clear();
     this.#steps = [];
     this.#placed = checkpoint;
     this.#joining = undefined;
     log.begin(ordered);
-    for (const [sender, { nextSeq }] of this.#streams.entries())
-      this.#options.onOrdered(cluster.committee.member(sender), 0, nextSeq);
+    this.#reportAllOrdered();
     this.#feed();
     void this.save();
   }
 
-  /** Undefined while this member does not know how many messages were ordered before it joined. */
+  /** Returns the present checkpoint, or undefined while this member is joining. */
   #now(): OrderedCheckpoint | undefined {
     const { log } = this.#options;
     return log.begun ? { ordered: log.length, checkpoint: this.#placed } : undefined;
@@ -327,13 +311,13 @@ export class Orderer {
   /** Fifty milliseconds have passed. */
   tick(): void {
     this.#ticks += 1;
-    if (this.#skipped.size > 0) this.#checkpoints.ask(this.#up, this.#ticks);
+    if (this.#resuming.isPaused) this.#checkpoints.ask(this.#up, this.#ticks);
   }
 
   /** Whether `speak` has something to say. */
   get isDue(): boolean {
-    // What it has seen of the others would be wrong.
-    if (this.#over || this.#skipped.size > 0) return false;
+    // After a skip the mark would misstate what this member has seen.
+    if (this.#over || this.#resuming.isPaused) return false;
     const { member, self } = this.#options;
     if ((this.#streams[self]?.fed ?? 0) < this.#restoredUntil) return false;
     // A mark covers all that this member has sent, whether it is delivered yet or not.
@@ -364,7 +348,7 @@ export class Orderer {
     member.mark({ ...mark, decided: this.#placed.round, ordered });
   }
 
-  /** How far the log may let go of this stream: what is ordered after the last durable state is needed to continue from there. */
+  /** Retention may drop only instances below this one: a restart orders the later ones again. */
   settled(sender: NodeId): number {
     const { log, cluster } = this.#options;
     if (this.#over) return Number.POSITIVE_INFINITY;
@@ -386,14 +370,14 @@ export class Orderer {
     await resultOf(this.#catchUp());
     this.#placeAll();
     const { log } = this.#options;
-    // In the next epoch it learns how far the order is, as one that joins.
-    if (this.#skipped.size > 0) log.begin(undefined);
+    // After a skip this member learns the number of ordered messages in the next epoch, like one that joins.
+    if (this.#resuming.isPaused) log.begin(undefined);
     else {
       const total = log.begun ? log.length + this.#waiting() : undefined;
       this.#decided(this.#order.finish(this.#streams.map(({ last }) => last)));
       this.#placeAll();
       // The others may have forgotten the same. The last cut takes all that waits, so its end is known without them.
-      if (this.#skipped.size > 0) log.begin(total);
+      if (this.#resuming.isPaused) log.begin(total);
     }
     await this.#write(true);
     this.#over = true;
@@ -403,51 +387,27 @@ export class Orderer {
     const { cluster, log, self } = this.#options;
     const { round, decided } = this.#order;
     const waiting = this.#over ? 0 : this.#waiting();
-    const nameOf = (id: NodeId): string => cluster.member(id).name;
-    const reasons: string[] = [];
-    if (this.#skipped.size > 0) {
-      const names = [...this.#skipped.keys()].map(nameOf).join(', ');
-      reasons.push(
-        `messages of ${names} were skipped here: waiting for f+1 members to report where the order continues`,
-      );
-    }
-    if (this.#joining !== undefined)
-      reasons.push(
-        'waits to learn from f+1 members how many messages were ordered before this member joined',
-      );
-    const awaited = waiting === 0 ? undefined : this.#order.awaits();
-    if (awaited !== undefined && awaited !== self)
-      reasons.push(
-        awaited === this.#order.leader(round)
-          ? `waiting for ${nameOf(awaited)}, the leader of round ${round}`
-          : `waiting for a message of ${nameOf(awaited)} that the leader of round ${round} expects`,
-      );
-    else if (waiting > 0) {
-      const missing = this.#order.unmarked().map(nameOf);
-      if (missing.length > 0) reasons.push(`round ${round} lacks the marks of ${missing.join(', ')}`);
-    }
-    for (const sender of cluster.committee.ids) {
-      if (!this.#order.isBlocked(sender)) continue;
-      const by = this.#order.blockedBy(sender);
-      reasons.push(
-        by === undefined
-          ? `${nameOf(sender)} is blocked by its mark of a round that has not begun here`
-          : `${nameOf(sender)} names instance ${by.instance} of ${nameOf(by.sender)}, which is not here`,
-      );
-    }
+    const waitsFor = waitsOf(this.#order, {
+      cluster,
+      self,
+      skipped: cluster.committee.ids.filter((sender) => this.#resuming.hasSkipped(sender)),
+      isJoining: this.#joining !== undefined,
+      hasWaiting: waiting > 0,
+    });
     const sinceMs = this.#pendingSince === undefined ? 0 : (this.#ticks - this.#pendingSince) * 50;
     return {
       round,
       decided: decided.round,
       ordered: log.length,
       waiting,
-      reasons,
+      reasons: waitsFor.map(({ text }) => text),
+      waitsFor,
       waitingMs: waiting === 0 ? 0 : sinceMs,
       first: log.begun ? log.first : undefined,
     };
   }
 
-  /** Whether sender#seq has a place. */
+  /** Whether sender#seq has an index. */
   isOrdered(sender: NodeId, seq: number): boolean {
     return this.#joining === undefined && seq < (this.#streams[sender]?.nextSeq ?? 0);
   }
@@ -478,7 +438,7 @@ export class Orderer {
 
   /** Hands over what waits, as far as no stream is blocked: each that moves may unblock others. */
   #feed(): void {
-    if (this.#skipped.size > 0) return;
+    if (this.#resuming.isPaused) return;
     for (let moved = true; moved; ) {
       moved = false;
       for (const sender of this.#options.cluster.committee.ids) {
@@ -502,8 +462,9 @@ export class Orderer {
   #note(sender: NodeId, mark: EncodedMark): void {
     this.#marked.set(sender, mark.round);
     if (sender === this.#options.self) this.#remember(mark);
-    if (this.#joining !== undefined && mark.ordered !== undefined)
-      this.#steps.push({ turn: this.#turns + 1, cuts: [], claim: { sender, mark } });
+    const { decided: round, ordered } = mark;
+    if (this.#joining !== undefined && ordered !== undefined)
+      this.#steps.push({ turn: this.#turns + 1, cuts: [], claim: { sender, round, ordered } });
   }
 
   /** Whether something of this stream has to be read again from the log now. */
@@ -527,7 +488,7 @@ export class Orderer {
     }
   }
 
-  /** Not before what this turn delivers is in the index. */
+  /** Reads from the log after this turn, when its deliveries are in the store. */
   #readSoon(): void {
     if (this.#isReading) return;
     this.#isReading = true;
@@ -561,7 +522,7 @@ export class Orderer {
     for (const sender of cluster.committee.ids) {
       const stream = this.#streams[sender];
       if (stream === undefined || !this.#lacks(sender)) continue;
-      const until = Math.min(stream.last, stream.fed + WHILE_RESTORING);
+      const until = Math.min(stream.last, stream.fed + READ_MAX);
       for (let instance = stream.fed + 1; instance <= until; instance += 1) {
         const entry = store.entry(sender, instance);
         if (entry === undefined) {
@@ -594,21 +555,21 @@ export class Orderer {
     this.#order.marked(this.#said);
   }
 
-  /** A member that joined learns from f+1 others, a correct one among them, how many messages were ordered before it. */
-  #learn(sender: NodeId, mark: EncodedMark): void {
-    const before = this.#joining?.counts.get(mark.decided);
-    if (this.#joining === undefined || mark.ordered === undefined || before === undefined) return;
-    const { claims, cuts } = this.#joining;
-    const claim = mark.ordered - before;
-    claims.set(sender, claim);
-    const { cluster, log } = this.#options;
-    const alike = [...claims.values()].filter((other) => other === claim).length;
-    if (claim < 0 || alike < cluster.committee.quorums.adopt) return;
-    log.begin(claim);
+  /** A member says how many messages were ordered up to the cut of a round. This may end the joining. */
+  #learn({ sender, round, ordered }: Claim): void {
+    const joining = this.#joining;
+    const before = joining?.claim(sender, round, ordered);
+    if (joining === undefined || before === undefined) return;
+    const { log } = this.#options;
+    log.begin(before);
     this.#joining = undefined;
-    for (const { placed, floor } of cuts) log.place(placed, floor);
-    for (const [id, { nextSeq }] of this.#streams.entries())
-      this.#options.onOrdered(cluster.committee.member(id), 0, nextSeq);
+    for (const { placed, floor } of joining.cuts) log.place(placed, floor);
+    this.#reportAllOrdered();
+  }
+
+  #reportAllOrdered(): void {
+    const { cluster, onOrdered } = this.#options;
+    for (const sender of cluster.committee.ids) onOrdered(sender, 0, this.#streams[sender]?.nextSeq ?? 1);
   }
 
   #decided(cuts: readonly OrderCut[]): void {
@@ -617,24 +578,24 @@ export class Orderer {
     this.#steps.push({ turn: this.#turns + 1, cuts, checkpoint: this.#order.checkpoint() });
   }
 
-  /** All that was delivered is durable. */
+  /** Carries out all steps. Call it only when all deliveries are durable. */
   #placeAll(): void {
     while (this.#steps.length > 0) this.#step();
   }
 
   #step(): void {
     const step = this.#steps.shift();
-    if (step?.claim !== undefined) this.#learn(step.claim.sender, step.claim.mark);
-    // With a skip the store forgets the earlier instances of that stream: without them, all later places would be too low.
-    if (step?.checkpoint === undefined || this.#skipped.size > 0) return;
-    // All or none: the number of places has to fit the checkpoint.
+    if (step?.claim !== undefined) this.#learn(step.claim);
+    // With a skip the store forgets the earlier instances of that stream: without them, all later indexes would be too low.
+    if (step?.checkpoint === undefined || this.#resuming.isPaused) return;
+    // All cuts are recorded or none, since the number of indexes has to fit the checkpoint.
     const cuts = step.cuts.map((cut) => this.#lookUp(cut));
     if (!cuts.every((cut) => cut !== undefined)) return;
     this.#place(cuts);
     this.#placed = step.checkpoint;
   }
 
-  /** Undefined if the store has forgotten one of its instances: that counts as a skip. */
+  /** Returns undefined if the store has forgotten an instance of the cut, which counts as a skip. */
   #lookUp(cut: OrderCut): StoredCut | undefined {
     const { store } = this.#options;
     const placed: OrderedInstance[] = [];
@@ -668,9 +629,7 @@ export class Orderer {
       }
       this.#bound();
       if (this.#joining !== undefined) {
-        this.#joining.cuts.push({ placed, floor: this.#floor() });
-        const before = Math.max(...this.#joining.counts.values());
-        this.#joining.counts.set(round, before + placed.reduce((sum, { count }) => sum + count, 0));
+        this.#joining.hold(round, placed, this.#floor());
         continue;
       }
       log.place(placed, this.#floor());
@@ -680,6 +639,7 @@ export class Orderer {
     }
   }
 
+  /** Limits how many own instances may be unordered. */
   #bound(): void {
     const { cluster, self, member } = this.#options;
     const ordered = this.#order.decided.cut[self] ?? 0;

@@ -33,6 +33,7 @@ export type {
   NodeStatus,
   OrderedDelivery,
   OrderView,
+  OrderWait,
   PeerLimit,
   PeerView,
   ProofDocument,

@@ -111,6 +111,7 @@ const status = v.object({
         waiting: count,
         waitingMs: milliseconds,
         reasons: v.array(v.string()),
+        waitsFor: v.array(v.object({ code: v.string(), members: v.array(memberName), text: v.string() })),
       }),
       v.description('how far the one order of all messages is; left out where there is none'),
     ),
