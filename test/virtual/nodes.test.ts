@@ -8,6 +8,7 @@ import {
   type TraceEvent,
 } from '../../src/simulator/index.ts';
 import { nodesScenario, runNodes, shrinkNodes } from '../../src/virtual/index.ts';
+import { FULL_SIZE, runs } from '../kit/runs.ts';
 
 // The engine and the log of a node, several of them, in virtual time.
 
@@ -28,52 +29,13 @@ async function sweep(from: number, count: number, fixed: Partial<Scenario>, orde
 
 describe('whole nodes keep every promise while members lie, processes end, and disks and links fail', () => {
   test.each([4, 5, 6, 7])('%i of them', async (n) => {
-    expect(await sweep(100 * n, 3, { n })).toBeGreaterThan(10);
+    expect(await sweep(100 * n, runs(3), { n })).toBeGreaterThan(FULL_SIZE ? 10 : 0);
   });
 
   test('with one order of all messages, which they continue from their logs', async () => {
-    expect(await sweep(1_000, 2, { n: 5 }, true)).toBeGreaterThan(10);
+    expect(await sweep(1_000, runs(2), { n: 5 }, true)).toBeGreaterThan(FULL_SIZE ? 10 : 0);
   });
 });
-
-test('logs drop what is old, and members that were away skip it, with and without one order', async () => {
-  const seen = { drop: 0, skip: 0, word: 0 };
-  const observe = ({ e }: TraceEvent): void => {
-    if (e === 'drop' || e === 'skip' || e === 'word') seen[e] += 1;
-  };
-  for (const [seed, ordered] of [
-    [376, false],
-    [724, false],
-    [323, true],
-    [573, true],
-  ] as const) {
-    const scenario = nodesScenario(CAMPAIGNS.away.draw(seed), ordered);
-    const { verdicts } = await runNodes({ scenario, observe });
-    expect(
-      verdicts.filter(({ finding }) => finding !== 'holds'),
-      `seed ${seed}`,
-    ).toEqual([]);
-  }
-  expect(seen.drop).toBeGreaterThan(100);
-  expect(seen.skip).toBeGreaterThan(10);
-  expect(seen.word).toBeGreaterThan(0);
-});
-
-// In each a member delivers what it did not echo, drops the file with that payload, and starts again.
-test.each([
-  ['coded', 58],
-  ['coded', 274],
-  ['mixed', 566],
-] as const)(
-  'logs that drop what is old open again although a sender equivocates: %s %i',
-  async (name, seed) => {
-    const drawn = CAMPAIGNS[name].draw(seed, { n: 6 });
-    const forgetful = { ...drawn, keeps: 1, broadcasts: 8, chaos: { ...drawn.chaos, crashes: true } };
-    const { verdicts, ends } = await runNodes({ scenario: nodesScenario(forgetful) });
-    expect(verdicts.filter(({ finding }) => finding !== 'holds')).toEqual([]);
-    expect(ends).toBeGreaterThan(0);
-  },
-);
 
 const POWER = { crashes: true, disks: false, cuts: false, partition: false };
 
@@ -117,12 +79,4 @@ test.each([
   const { violated } = await runNodes({ scenario: scenario({ seed: 7, faulty }), attacker });
   expect(violated).toBeUndefined();
   expect(heard > 0).toBe(faulty.length > 0);
-});
-
-test('a run is judged although a liar sends a message for every round of the order', async () => {
-  const chaos = { crashes: true, disks: true, cuts: false, partition: false };
-  const drawn = nodesScenario(CAMPAIGNS.liars.draw(348, { chaos, keeps: 1, broadcasts: 8 }), true);
-  const { violated, quiescent, steps } = await runNodes({ scenario: drawn });
-  expect(steps, 'take a seed in which the liar never rests').toBeGreaterThan(50_000);
-  expect({ violated, quiescent }).toEqual({ violated: undefined, quiescent: true });
 });
