@@ -7,6 +7,9 @@ const TESTS = new URL('test/', import.meta.url);
 const isLong = (file: string): boolean => file.endsWith('.long.test.ts');
 /** These measure time or rates, which busy neighbours would change. */
 const isTimed = (file: string): boolean => file.endsWith('.timed.long.test.ts');
+/** These folders only compute, in virtual time, so `.ci/run` runs them at a low priority beside the others. */
+const isSimulation = (file: string): boolean =>
+  /^(agreement|attacker|bracha87|explorer|order|simulator|subset|virtual)\//.test(file);
 const hasRandomLoops = (file: string): boolean =>
   readFileSync(new URL(file, TESTS), 'utf8').includes("/kit/runs.ts'");
 
@@ -45,6 +48,7 @@ function builtProgram(): Plugin {
 
 export default defineConfig(({ mode }) => {
   const files = filesOf(mode);
+  const those = (wanted: (file: string) => boolean) => files.filter(wanted).map((file) => `test/${file}`);
   return {
     plugins: [builtProgram()],
     test: {
@@ -52,24 +56,25 @@ export default defineConfig(({ mode }) => {
       server: { deps: { external: [/\/(dist|quorumcast-[^/]+)\/.*\.js$/] } },
       globalSetup: ['test/house/build.setup.ts'],
       reporters: ['./scripts/closing-line.mjs', 'default'],
-      env: mode === 'short' ? { RUNS_FACTOR: '0.05' } : {},
-      // Two cores are the smallest machine this must pass on.
-      maxWorkers: 2,
-      testTimeout: mode === 'short' ? 120_000 : 900_000,
+      env: mode === 'short' ? { RUNS_FACTOR: '0.02' } : {},
+      // Two cores are the smallest machine that the tiers must pass on.
+      ...(mode === 'short' || mode === 'long' ? { maxWorkers: 2 } : {}),
+      testTimeout: 180_000,
       hookTimeout: 120_000,
       projects: [
         {
           extends: true,
-          test: {
-            name: 'together',
-            include: files.filter((file) => !isTimed(file)).map((file) => `test/${file}`),
-          },
+          test: { name: 'others', include: those((file) => !isSimulation(file) && !isTimed(file)) },
+        },
+        {
+          extends: true,
+          test: { name: 'simulations', include: those(isSimulation), testTimeout: 3_600_000 },
         },
         {
           extends: true,
           test: {
             name: 'timed',
-            include: files.filter(isTimed).map((file) => `test/${file}`),
+            include: those(isTimed),
             // One file at a time, after everything else, so that they measure their cluster and not its neighbours.
             fileParallelism: false,
             sequence: { groupOrder: 1 },

@@ -8,9 +8,9 @@ const script = fileURLToPath(new URL('../../scripts/build.mjs', import.meta.url)
  * knows what is stale: an unchanged tree costs it well under a second.
  */
 export default function build(): void {
-  // Every project inherits this setup; once a run is enough.
-  if (process.env['QUORUMCAST_BUILT'] === String(process.pid)) return;
-  process.env['QUORUMCAST_BUILT'] = String(process.pid);
+  // Every project inherits this setup, and `.ci/run` starts several runs at a time: one build is enough.
+  if (process.env['QUORUMCAST_BUILT'] !== undefined) return;
+  process.env['QUORUMCAST_BUILT'] = '1';
   const result = spawnSync(process.execPath, [script], { encoding: 'utf8' });
   if (result.status === 0) return;
   const report = `the build failed:\n${result.stdout}${result.stderr}`;

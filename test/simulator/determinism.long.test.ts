@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { lab } from './lab.ts';
 
-test('a seed gives the same trace in every process, locale and heap', { timeout: 240_000 }, async () => {
+test('a seed gives the same trace in every process, locale and heap', async () => {
   const here = await lab('hashes');
   const there = await lab('hashes', {
     env: { LC_ALL: 'tr_TR.UTF-8', TZ: 'Asia/Kathmandu' },

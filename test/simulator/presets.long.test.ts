@@ -14,9 +14,7 @@ interface PresetLine {
 /** Decisions that a reader can follow. */
 const DECISIONS_MAX = 25;
 
-test('every preset has its documented result, and violations shrink to a short explanation', {
-  timeout: 240_000,
-}, async () => {
+test('every preset has its documented result, and violations shrink to a short explanation', async () => {
   const lines = await lab<PresetLine>('presets');
   expect(lines.map(({ name }) => name)).toEqual(Object.keys(PRESETS));
   for (const { name, verdict, found, held, decisions, story } of lines) {

@@ -24,7 +24,6 @@ const seen = new Map<RarePath, number>();
 describe('the correct code', () => {
   test.each(Object.keys(CAMPAIGNS) as CampaignName[])(
     'keeps every property in the campaign %s',
-    { timeout: 600_000 },
     async (campaign) => {
       const seeds = { from: 1, to: runs(RUNS[campaign]) };
       const state = await sweep({ url: SIMULATOR_URL, campaign, fixed: {}, seeds, jobs: 2 });
