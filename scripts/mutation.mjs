@@ -32,7 +32,11 @@ const FIRST = [
   'test/mutation',
 ];
 /** What those leave alive meets the suites that take long. */
-const LAST = ['test/broadcast/short.test.ts', 'test/coded/conformance.test.ts', 'test/conformance.test.ts'];
+const LAST = [
+  'test/broadcast/short.test.ts',
+  'test/coded/conformance.long.test.ts',
+  'test/conformance.test.ts',
+];
 /** Agreements of members, which are no streams. */
 const NOT = ['test/member/agreements.test.ts'];
 

@@ -21,6 +21,7 @@ import {
   verifySignatures,
 } from '../src/node/membership/cluster/index.ts';
 import { generateIdentity, Identity, makeCard } from '../src/node/membership/identity/index.ts';
+import { runs } from './kit/runs.ts';
 
 const NAMES = ['umbrella', 'acme', 'initech', 'globex'];
 /** Keys that are the same in every run. */
@@ -288,7 +289,7 @@ describe('a cluster file', () => {
           expect(error).toMatchObject({ code: 'ERR_CLUSTER_INVALID' });
         }
       }),
-      { numRuns: 300 },
+      { numRuns: runs(300) },
     );
   });
 

@@ -9,14 +9,15 @@ import {
   runAgreement,
 } from '../../src/simulator/index.ts';
 import { PredictableCoin } from '../../src/testing/index.ts';
+import { runs } from '../kit/runs.ts';
 import { MAKER, SCOPE } from './subject.ts';
 
 const SIZES = [4, 5, 6, 7, 10];
 const CALM = { staggered: false, late: undefined, restarts: false, silent: false } as const;
 
 /** Runs so many seeds; a violation ends the test with the seed that shows it. */
-function campaign(runs: number, fixed: Partial<AgreementScenario>, maker = MAKER): AgreementResult[] {
-  return Array.from({ length: runs }, (_, index) => {
+function campaign(count: number, fixed: Partial<AgreementScenario>, maker = MAKER): AgreementResult[] {
+  return Array.from({ length: count }, (_, index) => {
     const scenario = drawAgreement(index + 1, fixed);
     const result = runAgreement(maker, scenario);
     expect(result.violated, JSON.stringify(scenario)).toBeUndefined();
@@ -29,7 +30,7 @@ const mean = (values: readonly number[]): number => values.reduce((a, b) => a + 
 
 describe.each(SIZES)('n=%d', (n) => {
   test.each(AGREEMENT_PLANS)('plan %s: every run decides, and all halt', (plan) => {
-    campaign(n === 10 ? 60 : 200, { n, plan });
+    campaign(runs(n === 10 ? 60 : 200), { n, plan });
   });
 });
 
@@ -39,15 +40,15 @@ test.each([
   [8, 1],
   [9, 2],
 ])('n=%d with f=%d, less than the maximum', (n, f) => {
-  campaign(150, { n, f });
+  campaign(runs(150), { n, f });
 });
 
 test('every run decides if members start one after another and f are silent', () => {
-  campaign(500, { silent: true, staggered: true, late: undefined });
+  campaign(runs(500), { silent: true, staggered: true, late: undefined });
 });
 
 test('a member that received nothing decides after all others have halted', () => {
-  for (const n of SIZES) campaign(60, { n, late: 0, faulty: faulty(n), silent: false });
+  for (const n of SIZES) campaign(runs(60), { n, late: 0, faulty: faulty(n), silent: false });
 });
 
 test('a member far behind catches up when the others cannot decide without it', () => {

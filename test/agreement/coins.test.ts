@@ -7,6 +7,7 @@ import { Committee, type NodeId } from '../../src/committee/index.ts';
 import { portableSha256 } from '../../src/crypto/index.ts';
 import { type AgreementMaker, drawAgreement, ROUNDS_LIMIT, runAgreement } from '../../src/simulator/index.ts';
 import { randomOf } from '../coin/kit.ts';
+import { runs } from '../kit/runs.ts';
 import { SCOPE } from './subject.ts';
 
 const sha256 = portableSha256;
@@ -52,7 +53,7 @@ function dealtCoins(rounds: number) {
 
 test('agreement with dealt coins', () => {
   const maker = makerOf(dealtCoins(ROUNDS_LIMIT));
-  for (let seed = 1; seed <= 60; seed += 1) {
+  for (let seed = 1; seed <= runs(60); seed += 1) {
     const scenario = drawAgreement(seed);
     expect(runAgreement(maker, scenario).violated, JSON.stringify(scenario)).toBeUndefined();
   }

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { drawTrial, runTrial, TRIAL_LIARS } from '../../src/simulator/index.ts';
+import { FULL_SIZE, seeds } from '../kit/runs.ts';
 import { agreementSubject } from './subject.ts';
 
-const SEEDS = Array.from({ length: 250 }, (_, index) => index + 1);
+const SEEDS = seeds(250);
 
 test('binary agreement holds under every liar, schedule and restart', () => {
   const seen = new Set<string>();
@@ -12,5 +13,5 @@ test('binary agreement holds under every liar, schedule and restart', () => {
     expect({ seed, violated, ended }).toEqual({ seed, violated: undefined, ended: true });
     if (scenario.faulty.length > 0) seen.add(scenario.liars);
   }
-  expect([...seen].toSorted()).toEqual([...TRIAL_LIARS].toSorted());
+  if (FULL_SIZE) expect([...seen].toSorted()).toEqual([...TRIAL_LIARS].toSorted());
 });

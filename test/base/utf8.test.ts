@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { decodeUtf8, encodeUtf8, utf8Bytes } from '../../src/base/index.ts';
+import { runs } from '../kit/runs.ts';
 
 const platformDecoder = new TextDecoder('utf-8', { ignoreBOM: true });
 const platformEncoder = new TextEncoder();
@@ -49,7 +50,7 @@ test('any code units encode as on the platform', () => {
       expect(utf8Bytes(text)).toBe(platformEncoder.encode(text).length);
       expect(encodeUtf8(text)).toEqual(platformEncoder.encode(text));
     }),
-    { numRuns: 2_000 },
+    { numRuns: runs(2_000) },
   );
 });
 
@@ -61,6 +62,6 @@ test('any bytes decode as on the platform', () => {
       const given = Uint8Array.from(bytes);
       expect(decodeUtf8(given)).toBe(platformDecoder.decode(given));
     }),
-    { numRuns: 5_000 },
+    { numRuns: runs(5_000) },
   );
 });

@@ -12,6 +12,7 @@ import {
   modelled,
 } from '../../src/simulator/agreement/index.ts';
 import { drawTrial, runTrial, TRIAL_LIARS } from '../../src/simulator/index.ts';
+import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { farBehind } from './far-behind.ts';
 import { mean } from './phases.ts';
 import { bracha87Subject } from './subject.ts';
@@ -19,19 +20,19 @@ import { bracha87Subject } from './subject.ts';
 describe('under every liar, schedule and restart', () => {
   test('every run decides one value that a member proposed', () => {
     const seen = new Set<string>();
-    for (let seed = 1; seed <= 250; seed += 1) {
+    for (let seed = 1; seed <= runs(250); seed += 1) {
       const scenario = drawTrial(seed);
       const { violated, ended } = runTrial(bracha87Subject(), { scenario });
       expect({ seed, violated, ended }).toEqual({ seed, violated: undefined, ended: true });
       if (scenario.faulty.length > 0) seen.add(scenario.liars);
     }
-    expect([...seen].toSorted()).toEqual([...TRIAL_LIARS].toSorted());
+    if (FULL_SIZE) expect([...seen].toSorted()).toEqual([...TRIAL_LIARS].toSorted());
   });
 
   test.each(['zeros', 'ones'] as const)(
     'all correct members propose %s: decided in the first phase',
     (inputs) => {
-      for (let seed = 1; seed <= 60; seed += 1) {
+      for (let seed = 1; seed <= runs(60); seed += 1) {
         const { violated, ended } = runTrial(bracha87Subject({ inputs }), { scenario: drawTrial(seed) });
         expect({ seed, violated, ended }).toEqual({ seed, violated: undefined, ended: true });
       }

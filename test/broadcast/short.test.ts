@@ -4,6 +4,7 @@ import { type Rules, rulesOf, ShortBroadcast, type ShortMessage } from '../../sr
 import { Committee, faultyMax, type NodeId } from '../../src/committee/index.ts';
 import { drawTrial, runTrial, type TrialProperty, type TrialSubject } from '../../src/simulator/index.ts';
 import { CONFORMANCE, type ConformanceSubject } from '../../src/testing/index.ts';
+import { runs } from '../kit/runs.ts';
 
 const VALUES = 4;
 const FORMS = ['early', 'classic'] as const;
@@ -77,7 +78,7 @@ function subject(
 }
 
 test.each(FORMS)('its %s form keeps all properties under every liar, schedule and restart', (form) => {
-  for (let seed = 1; seed <= 3_000; seed += 1) {
+  for (let seed = 1; seed <= runs(3_000); seed += 1) {
     const { violated, ended } = runTrial(subject(form), { scenario: drawTrial(seed) });
     expect({ seed, violated, ended }).toEqual({ seed, violated: undefined, ended: true });
   }
@@ -85,7 +86,7 @@ test.each(FORMS)('its %s form keeps all properties under every liar, schedule an
 
 test('a wrong threshold is detected', () => {
   const broken = (wrong: Partial<Rules>): boolean => {
-    for (let seed = 1; seed <= 2_000; seed += 1)
+    for (let seed = 1; seed <= runs(2_000); seed += 1)
       if (runTrial(subject('early', wrong), { scenario: drawTrial(seed) }).violated !== undefined)
         return true;
     return false;

@@ -18,9 +18,10 @@ import {
 } from '../../src/codec/index.ts';
 import { Committee, LIMITS_DEFAULT, MEMBERS_MAX } from '../../src/committee/index.ts';
 import { asDigest, type Digest, proofHashes } from '../../src/crypto/index.ts';
+import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { BOUNDS, bodyOf, frameOf, VECTORS } from './vectors.ts';
 
-const INPUTS = 200_000;
+const INPUTS = runs(200_000);
 const CORPUS = VECTORS.map(({ messages }) => bodyOf(frameOf(messages)));
 const INTERESTING = [0, 1, 2, 4, 5, 6, 15, 16, 17, 0x20, 0x7f, 0x80, 0xfe, 0xff];
 
@@ -79,6 +80,7 @@ describe('messages', () => {
       expect(elements(decoded.value)).toBeLessThanOrEqual(body.length);
     }
     // The loop is of use only as long as it meets every way out.
+    if (!FULL_SIZE) return;
     expect([...seen.keys()].sort()).toEqual([
       'accepted',
       'not-canonical',
@@ -97,7 +99,7 @@ describe('messages', () => {
         const decoded = decodeMessages(body, BOUNDS);
         if (decoded.ok) expect(bytesEqual(bodyOf(frameOf(decoded.value)), body)).toBe(true);
       }),
-      { numRuns: 3_000 },
+      { numRuns: runs(3_000) },
     );
   });
 
@@ -107,7 +109,7 @@ describe('messages', () => {
         const bounds = { ...BOUNDS, committee: new Committee(n, 0) };
         expect(decodeMessages(bodyOf(frameOf(messages)), bounds)).toEqual({ ok: true, value: messages });
       }),
-      { numRuns: 1_000 },
+      { numRuns: runs(1_000) },
     );
   });
 
@@ -193,7 +195,7 @@ describe('batches', () => {
       expect(bytesEqual(encodeBatch(decoded.value, sealOf(input)), input)).toBe(true);
       expect(decoded.value.length).toBeLessThanOrEqual(BOUNDS.limits.messagesPerInstance);
     }
-    expect(accepted).toBeGreaterThan(100);
+    expect(accepted).toBeGreaterThan(runs(100));
   });
 
   test('the longest batch is one message of full length', () => {
@@ -228,7 +230,7 @@ describe('frames', () => {
           expect(packer.take().length).toBe(0);
         },
       ),
-      { numRuns: 50 },
+      { numRuns: runs(50) },
     );
   });
 

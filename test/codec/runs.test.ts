@@ -7,6 +7,7 @@ import {
   FramePacker,
   type MemberMessage,
 } from '../../src/codec/index.ts';
+import { runs } from '../kit/runs.ts';
 import { BOUNDS, bodyOf, digest, frameOf, VECTORS } from './vectors.ts';
 
 function echoes(from: number, count: number): MemberMessage[] {
@@ -78,7 +79,7 @@ test('a reused cursor reads the same messages as a decoder, and votes in place',
         });
       }
     }),
-    { numRuns: 300 },
+    { numRuns: runs(300) },
   );
 });
 

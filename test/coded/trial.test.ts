@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { drawTrial, runTrial, TRIAL_LIARS } from '../../src/simulator/index.ts';
+import { seeds } from '../kit/runs.ts';
 import { codedSubject } from './subject.ts';
 
-const SEEDS = Array.from({ length: 1_500 }, (_, index) => index + 1);
+const SEEDS = seeds(1_500);
 
 test('coded broadcast holds under every liar, schedule and restart', () => {
   const seen = new Set<string>();

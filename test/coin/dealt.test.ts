@@ -11,6 +11,7 @@ import {
 } from '../../src/coin/index.ts';
 import { Committee } from '../../src/committee/index.ts';
 import { portableSha256, shamirCombine, shamirDeal } from '../../src/crypto/index.ts';
+import { runs } from '../kit/runs.ts';
 import { COMMITTEES, id, randomOf } from './kit.ts';
 
 const sha256 = portableSha256;
@@ -139,6 +140,6 @@ test('any threshold of the shares of a secret gives it, in any order', () => {
       expect(String(shamirCombine(shares.slice(n - threshold)))).toBe(secret);
       expect(String(shamirCombine(shares.toReversed()))).toBe(secret);
     }),
-    { numRuns: 40 },
+    { numRuns: runs(40) },
   );
 });

@@ -9,6 +9,7 @@ import {
   type Shard,
   type WebAssemblyLike,
 } from '../../src/crypto/index.ts';
+import { runs } from '../kit/runs.ts';
 
 const engine = (globalThis as { readonly WebAssembly?: WebAssemblyLike }).WebAssembly;
 
@@ -84,7 +85,7 @@ describe.each(Object.entries(PRODUCTS))('the %s product', (_name, product) => {
         const given = [matrix, rows, columns, shards, length] as const;
         expect(product(...given)).toEqual(slowProduct(...given));
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     );
   });
 
@@ -116,7 +117,7 @@ describe.each(Object.entries(PRODUCTS))('the %s product', (_name, product) => {
         const chosen = some.flatMap((shard) => shard ?? []);
         expect(code.decode(chosen, length)).toEqual(data);
       }),
-      { numRuns: 150 },
+      { numRuns: runs(150) },
     );
   });
 });

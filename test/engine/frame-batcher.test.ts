@@ -10,6 +10,7 @@ import {
 import { Committee, LIMITS_DEFAULT, type NodeId } from '../../src/committee/index.ts';
 import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
 import { FrameBatcher } from '../../src/engine/driver.ts';
+import { runs } from '../kit/runs.ts';
 
 const committee = new Committee(5, 1);
 const [sender, ...peers] = committee.ids as [NodeId, ...NodeId[]];
@@ -112,7 +113,7 @@ test('every peer gets its messages exactly once, whatever others get', () => {
       for (const peer of peers)
         expect(sink.heard(peer).map(shown).sort()).toEqual(expected.get(peer)?.sort());
     }),
-    { numRuns: 150 },
+    { numRuns: runs(150) },
   );
 });
 

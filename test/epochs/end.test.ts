@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../src/base/index.ts';
 import { countBatch, decodeBatch, encodeEnd, messagesOf, successorOf } from '../../src/codec/index.ts';
 import { faultyMax } from '../../src/committee/index.ts';
+import { runs } from '../kit/runs.ts';
 import { EpochSimulation, LIMITS } from './epoch-simulation.ts';
 
 const [GOOD, OTHER] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)];
@@ -34,7 +35,7 @@ const endsAt = (cluster: EpochSimulation, at: number): (number | undefined)[] =>
 
 describe.each([1, 2, 4, 5, 6, 7])('n = %i', (n) => {
   test('all correct members cut every stream at the same place, despite reordering, crashes and liars', () => {
-    for (let seed = 1; seed <= 6; seed += 1) {
+    for (let seed = 1; seed <= runs(6); seed += 1) {
       const cluster = clusterOf(n, 1_000 * n + seed);
       const { correct, committee } = cluster;
       for (const at of cluster.hosts.keys()) {

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { messagesOf, successorOf } from '../../src/codec/index.ts';
 import type { NodeId } from '../../src/committee/index.ts';
+import { runs } from '../kit/runs.ts';
 import { type Change, EpochSimulation, LIMITS, type WorldOptions } from './epoch-simulation.ts';
 
 // Members that are given up: what all others deliver of them is the same, whatever was on its way and whoever lies.
 
-/** `LAB_FACTOR=10` runs ten times as many. */
-const SEEDS = 4 * Number(process.env['LAB_FACTOR'] ?? '1');
+const SEEDS = runs(4);
 
 /** Definitions that follow, each of which gives up more than the one before; the first may give up nobody. */
 function changesOf(world: EpochSimulation): Change[] {
@@ -97,7 +97,7 @@ describe.each(COMMITTEES)('n = %i, %i given up, %i that lie', (n, givenUp, liars
   );
 
   test('in shards: all other members deliver the same messages of every sender', () => {
-    for (let seed = 1; seed <= SEEDS / 2; seed += 1) {
+    for (let seed = 1; seed <= runs(2); seed += 1) {
       const options = { n, givenUp, liars, form: 'early' as const, coded: true, seed: 5_000 * n + seed };
       expectSame(run(options), options);
     }

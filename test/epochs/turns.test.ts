@@ -12,13 +12,11 @@ import {
   EpochTransition,
   type TransitionView,
 } from '../../src/node/reconfiguration/epoch-transition.ts';
+import { runs } from '../kit/runs.ts';
 import { EpochSimulation, LIMITS } from './epoch-simulation.ts';
 
 // Members die one after the other while all go over, and each time the others are handed a definition that gives up one more.
 // Some may have gone over by an earlier one, and nobody can tell: in the end all have gone over by the same.
-
-/** `LAB_FACTOR=10` runs ten times as many. */
-const FACTOR = Number(process.env['LAB_FACTOR'] ?? '1');
 
 /** The definition of n members, and those that may follow it: the k-th gives up the last k members. */
 function definitions(n: number, gone: number): readonly [ClusterDefinition, ...ClusterDefinition[]] {
@@ -164,7 +162,7 @@ describe.each([
   [7, 2, 1],
 ])('n = %i, %i die', (n, gone, seeds) => {
   test('all live members switch by the same definition, with the same deliveries', async () => {
-    for (let seed = 1; seed <= seeds * FACTOR; seed += 1) {
+    for (let seed = 1; seed <= runs(seeds); seed += 1) {
       const trip = await travel(n, gone, 100 * n + seed);
       const { correct } = trip.world;
       const by = correct.map((at) => trip.turned.get(at)?.next.cluster.givenUp.length);

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { Committee } from '../../src/committee/index.ts';
 import { nativeSha256 } from '../../src/node/index.ts';
 import { CAMPAIGNS, type CampaignName, runScenario } from '../../src/simulator/index.ts';
+import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { Followed } from './followed.ts';
 
 /** Runs in which everything happens that a search by counts knows of, but that a sender is given up. */
@@ -9,7 +10,7 @@ const CAMPAIGNS_SEEN: readonly CampaignName[] = ['liars', 'equivocation', 'hindr
 
 test.each(CAMPAIGNS_SEEN)('whole members only take steps that the search by counts knows: %s', (campaign) => {
   const total = { steps: 0, instances: 0 };
-  for (let seed = 1; seed <= 25; seed += 1) {
+  for (let seed = 1; seed <= runs(25); seed += 1) {
     const scenario = CAMPAIGNS[campaign].draw(seed, {});
     const followed = new Followed(scenario);
     const { violated } = runScenario(scenario, {
@@ -20,7 +21,7 @@ test.each(CAMPAIGNS_SEEN)('whole members only take steps that the search by coun
     total.steps += followed.steps;
     total.instances += followed.instances;
   }
-  expect(total.instances).toBeGreaterThan(100);
+  expect(total.instances).toBeGreaterThan(FULL_SIZE ? 100 : 0);
   expect(total.steps).toBeGreaterThan(3 * total.instances);
 });
 

@@ -1,6 +1,7 @@
 import { connect } from 'node:net';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { runs } from '../kit/runs.ts';
 import { afterwards, ask, openEvents, stand, until } from './harness.ts';
 
 /** Everything that the server says to these bytes, until it or the client ends. */
@@ -121,7 +122,7 @@ describe('whatever a client sends', () => {
           expect(answer).not.toMatch(/node:internal|\.ts:\d+|at \w+ \(/);
         }
       }),
-      { numRuns: 150 },
+      { numRuns: runs(150) },
     );
     expect((await ask(port, '/livez')).status).toBe(200);
     expect(logged.filter(({ level }) => level === 'error')).toEqual([]);

@@ -11,6 +11,7 @@ import {
   type HandshakeMessage,
   REJECT_REASONS,
 } from '../../src/codec/index.ts';
+import { runs } from '../kit/runs.ts';
 
 const GOLDEN = new URL('../golden/handshake.json', import.meta.url);
 
@@ -87,7 +88,7 @@ describe('untrusted bytes', () => {
         if (!decoded.ok) return;
         expect(encodeHandshake(decoded.value).subarray(FRAME_HEADER_BYTES)).toEqual(new Uint8Array(body));
       }),
-      { numRuns: 2_000 },
+      { numRuns: runs(2_000) },
     );
   });
 
@@ -100,7 +101,7 @@ describe('untrusted bytes', () => {
         const decoded = decodeHandshake(frame[5] ?? 0, body);
         if (decoded.ok) expect(encodeHandshake(decoded.value).subarray(FRAME_HEADER_BYTES)).toEqual(body);
       }),
-      { numRuns: 2_000 },
+      { numRuns: runs(2_000) },
     );
   });
 

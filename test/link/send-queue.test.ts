@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { FRAME_KIND, HANDSHAKE_FRAME_BYTES_MAX } from '../../src/codec/index.ts';
 import { FrameReader } from '../../src/node/transport/frame-reader.ts';
 import { SendQueue, WRITE_BYTES_MAX } from '../../src/node/transport/send-queue.ts';
+import { runs } from '../kit/runs.ts';
 import { frame, rawFrame } from './harness.ts';
 
 /** Takes bytes and says when each write is through. */
@@ -124,7 +125,7 @@ describe('send queue', () => {
         expect(Math.max(0, ...pipe.writes.map(({ length }) => length))).toBeLessThanOrEqual(WRITE_BYTES_MAX);
         expect(queue.queuedBytes).toBe(0);
       }),
-      { numRuns: 100 },
+      { numRuns: runs(100) },
     );
   });
 });

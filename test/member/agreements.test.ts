@@ -5,6 +5,7 @@ import { Committee, faultyMax } from '../../src/committee/index.ts';
 import { Agreements, type AgreementsOptions, type TopicValue } from '../../src/member/index.ts';
 import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator/index.ts';
 import { PredictableCoin } from '../../src/testing/index.ts';
+import { runs } from '../kit/runs.ts';
 import { AgreementCluster, SURROUNDINGS, shown } from './agreements-cluster.ts';
 
 const TOPICS = ['deploy 7', 'ä/ö', 'x'];
@@ -15,7 +16,7 @@ const CASES = AGREEMENT_FORMS.flatMap((form) => [4, 5, 6, 7].map((n) => ({ form,
 
 describe.each(CASES)('$n members, $form', ({ form, n }) => {
   test('decide the same value in every topic, despite lost links and crashes', () => {
-    for (let seed = 1; seed <= SEEDS[form]; seed += 1) {
+    for (let seed = 1; seed <= runs(SEEDS[form]); seed += 1) {
       const cluster = new AgreementCluster(n, seed * 10 + n, form);
       const { prng, committee } = cluster;
       const proposals = new Map<string, Set<string>>();
@@ -92,7 +93,7 @@ const LIES = (Object.keys(AGREEMENT_LIARS) as AgreementLiarName[]).flatMap((liar
 test.each(LIES)('decide the same value with liars: $liar, $n members, $form', ({ liar, form, n }) => {
   // Seven members have agreements of seven agreements of broadcasts: once is enough.
   const seeds = form === 'value' && n > 5 ? 1 : LIAR_SEEDS[form];
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (let seed = 1; seed <= runs(seeds); seed += 1) {
     const f = faultyMax(n);
     const liars = new Map(Array.from({ length: f }, (_, k) => [(seed + 2 * k) % n, liar]));
     const cluster = new AgreementCluster(n, seed, form, {}, liars);

@@ -1,12 +1,12 @@
 import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
+import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { AwayWorld, unfold } from './away.ts';
 
 // What no correct member has dropped is never skipped, whatever f members say and however long links are down; and members
 // get on again when nothing stands in their way.
 
-/** `LAB_FACTOR=10` runs ten times as many. */
-const SEEDS = 2 * Number(process.env['LAB_FACTOR'] ?? '1');
+const SEEDS = runs(2);
 
 let skips = 0;
 
@@ -94,7 +94,7 @@ describe.each([
   [11, 3],
   [12, 3],
 ])('n = %i, f = %i, of which f were away at the same time', (n, f) => {
-  const seeds = Array.from({ length: 6 * SEEDS }, (_, index) => index + 1);
+  const seeds = Array.from({ length: runs(12) }, (_, index) => index + 1);
 
   test.each([
     ['the sender is there', false],
@@ -110,5 +110,5 @@ describe.each([
 });
 
 test('control: some of these runs did skip messages', () => {
-  expect(skips).toBeGreaterThan(100);
+  expect(skips).toBeGreaterThan(FULL_SIZE ? 100 : 0);
 });

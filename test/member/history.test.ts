@@ -8,6 +8,7 @@ import {
   SkipAhead,
   type SkipStep,
 } from '../../src/member/skip-ahead.ts';
+import { runs } from '../kit/runs.ts';
 
 const HOUR = 72_000;
 
@@ -123,7 +124,7 @@ describe.each(COMMITTEES)('of %i members, %i of them faulty', (n, f) => {
         // And it does go on where there is such an instance.
         expect(goOn === undefined).toBe(dropped(1) < need);
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     );
   });
 
@@ -152,7 +153,7 @@ describe.each(COMMITTEES)('of %i members, %i of them faulty', (n, f) => {
         });
         expect(goOn).toEqual({ instance: 12, nextSeq: 37 });
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     );
   });
 

@@ -20,6 +20,7 @@ import { PayloadHasher, portableSha256, type Sign, type Verify } from '../../src
 import { type Batch, type Draft, sealed } from '../../src/member/batcher.ts';
 import { equivocationProof, proves } from '../../src/member/index.ts';
 import { batchSigner } from '../../src/member/proof.ts';
+import { runs } from '../kit/runs.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32).fill(9));
 const SELF = 2;
@@ -123,7 +124,7 @@ describe('signatures of the batches of one turn', () => {
           else expect(signatureOf(batch.payload)).toEqual(new Uint8Array(64));
         }
       }),
-      { numRuns: 60 },
+      { numRuns: runs(60) },
     );
   });
 

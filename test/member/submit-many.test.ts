@@ -4,6 +4,7 @@ import { UsageError } from '../../src/base/index.ts';
 import { decodeBatch, encodeBatch } from '../../src/codec/index.ts';
 import { LIMITS_DEFAULT } from '../../src/committee/index.ts';
 import { Batcher } from '../../src/member/batcher.ts';
+import { runs } from '../kit/runs.ts';
 
 const LIMITS = { ...LIMITS_DEFAULT, payloadBytes: 6_000, messagesPerInstance: 300, window: 8 };
 
@@ -65,7 +66,7 @@ test('messages submitted together are sent like single ones: each once, in order
       expect(left.map(({ firstSeq }) => firstSeq)).toEqual(expected.map((_, i) => i + 1));
       expect(batcher.pending).toEqual({ messages: 0, bytes: 0 });
     }),
-    { numRuns: 60 },
+    { numRuns: runs(60) },
   );
 });
 

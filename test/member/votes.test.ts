@@ -4,6 +4,7 @@ import { encodeBatch, type MemberMessage, type VoteKind } from '../../src/codec/
 import { Committee, faultyMax, LIMITS_DEFAULT } from '../../src/committee/index.ts';
 import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
 import { Member, type MemberEffect, type MemberOptions } from '../../src/member/index.ts';
+import { runs } from '../kit/runs.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));
 const WINDOW = 4;
@@ -70,6 +71,6 @@ test('a vote that is read in place has the same effect as a decoded one', () => 
         return { kind: 'instance', sender, instance, body };
       }
     }),
-    { numRuns: 400 },
+    { numRuns: runs(400) },
   );
 });

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
 import { Committee } from '../../src/committee/index.ts';
 import { type Mark, type OrderCut, TotalOrder } from '../../src/order/index.ts';
+import { runs } from '../kit/runs.ts';
 import { playOrder } from './ideal-streams.ts';
 import { isOneOrder, isReleased, isWholeAfterCheckpoint } from './plots.ts';
 
-const SEEDS = 1_000;
+const SEEDS = runs(1_000);
 
 test('all correct members compute the same order, whatever f members send', () => {
   const wrong: string[] = [];

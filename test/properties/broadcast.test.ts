@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { type BroadcastForm, type Rules, rulesOf } from '../../src/broadcast/index.ts';
 import { Committee, faultyMax, type NodeId } from '../../src/committee/index.ts';
 import { drawTrial, runTrial } from '../../src/simulator/index.ts';
+import { runs } from '../kit/runs.ts';
 import { brachaSubject } from '../simulator/bracha-subject.ts';
 import { plannedLies } from './lies.ts';
 
@@ -45,7 +46,7 @@ function violatedIn({
 }
 
 /** Any committee of 4 to 10 members with any f it tolerates, and anything that may happen to it. */
-const runs = fc
+const anyRun = fc
   .record({
     n: fc.integer({ min: 4, max: 10 }),
     below: fc.nat({ max: 2 }),
@@ -62,16 +63,16 @@ const runs = fc
 describe('with at most f liars', () => {
   test('all properties hold under any schedule, with crashes and broken links', () => {
     fc.assert(
-      fc.property(runs, (run) => {
+      fc.property(anyRun, (run) => {
         expect(violatedIn(run)).toBeUndefined();
       }),
-      { numRuns: 2_000 },
+      { numRuns: runs(2_000) },
     );
   });
 
   test.each([1, 2, 3, 4, 7])('%d correct members deliver', (n) => {
     for (const form of FORMS)
-      for (let seed = 0; seed < 50; seed += 1)
+      for (let seed = 0; seed < runs(50); seed += 1)
         expect(violatedIn({ n, liars: 0, senderLies: false, restarts: true, form, seed })).toBeUndefined();
   });
 });
@@ -187,7 +188,7 @@ const MUTANTS: readonly Mutant[] = [
 ];
 
 const SEEDS_MAX = 1_500;
-const SEEDS_EQUIVALENT = 150;
+const SEEDS_EQUIVALENT = runs(150);
 
 /** The properties that are violated first in some run, until all `expected` are among them. */
 function found(run: Omit<Run, 'seed' | 'senderLies'>, expected: readonly string[], seeds: number): string[] {

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { faultyMax, LIMITS_DEFAULT } from '../../src/committee/index.ts';
 import { portableSha256 } from '../../src/crypto/index.ts';
 import { type AttackerFactory, run, type Scenario, STRATEGIES, scenario } from '../../src/simulator/index.ts';
+import { runs } from '../kit/runs.ts';
 import { Chaos } from './chaos.ts';
 
 const TROUBLE = { crashes: true, disks: false, cuts: true, partition: false };
@@ -64,14 +65,14 @@ describe('streams of whole members, with f of them faulty', () => {
     (_, attacker) => {
       fc.assert(
         fc.property(scenarios, (drawn) => expectNothingWrong(drawn, attacker)),
-        { numRuns: 50 },
+        { numRuns: runs(50) },
       );
     },
     120_000,
   );
 
   test.each([1, 2, 3])('%d members without faults deliver equal streams', (n) => {
-    for (let seed = 0; seed < 10; seed += 1) {
+    for (let seed = 0; seed < runs(10); seed += 1) {
       const limits = {
         ...LIMITS_DEFAULT,
         window: 4,

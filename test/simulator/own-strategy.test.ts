@@ -2,10 +2,11 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { portableSha256 } from '../../src/crypto/index.ts';
 import { run, scenario } from '../../src/simulator/index.ts';
+import { runs } from '../kit/runs.ts';
 import { halfReady } from './own-strategy.ts';
 
 test('the example strategy of ten lines runs without a violation', () => {
-  for (let seed = 1; seed <= 20; seed += 1) {
+  for (let seed = 1; seed <= runs(20); seed += 1) {
     const options = { scenario: scenario({ seed, faulty: [3], adversary: 'mine' }), sha256: portableSha256 };
     const { violated, quiescent } = run({ ...options, attacker: halfReady });
     expect({ violated, quiescent }).toEqual({ violated: undefined, quiescent: true });

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Ranks, removeAt } from '../../src/simulator/world/schedule.ts';
+import { runs } from '../kit/runs.ts';
 
 type Step =
   | { readonly kind: 'add' | 'set'; readonly rank: number; readonly place: number }
@@ -41,6 +42,6 @@ it('Ranks finds the first place of the lowest rank, like a linear search', () =>
       expect(all.map((_, index) => ranks.at(index))).toEqual(all);
       if (all.length > 0) expect(ranks.least()).toBe(all.indexOf(Math.min(...all)));
     }),
-    { numRuns: 1_000, seed: 1 },
+    { numRuns: runs(1_000), seed: 1 },
   );
 });

@@ -6,9 +6,10 @@ import {
   TRIAL_LIARS,
   type TrialSubject,
 } from '../../src/simulator/index.ts';
+import { FULL_SIZE, seeds } from '../kit/runs.ts';
 import { brachaSubject } from './bracha-subject.ts';
 
-const SEEDS = Array.from({ length: 1_500 }, (_, index) => index + 1);
+const SEEDS = seeds(1_500);
 
 test('broadcast holds under every liar, schedule and restart', () => {
   const seen = new Set<string>();
@@ -18,7 +19,7 @@ test('broadcast holds under every liar, schedule and restart', () => {
     expect({ seed, violated, ended }).toEqual({ seed, violated: undefined, ended: true });
     if (scenario.faulty.length > 0) seen.add(scenario.liars);
   }
-  expect([...seen].toSorted()).toEqual([...TRIAL_LIARS].toSorted());
+  if (FULL_SIZE) expect([...seen].toSorted()).toEqual([...TRIAL_LIARS].toSorted());
 });
 
 test.each(['two-faced', 'two-lives', 'babbles', 'everything'] as const)(

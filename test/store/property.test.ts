@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { openMemoryStore } from '../../src/node/storage/index.ts';
 import { MemoryLog, type StoreRecord } from '../../src/store/index.ts';
+import { runs } from '../kit/runs.ts';
 import { DumbStore } from './dumb-store.ts';
 import { HASTY_DISK } from './images.ts';
 import { COMMITTEE, legible, openStore, Script, SELF, type Step, temporaryDirectory, told } from './kit.ts';
@@ -64,6 +65,6 @@ test('after any sequence of writes and restarts the store equals a plain list', 
       }
       await store.close();
     }),
-    { numRuns: 60 },
+    { numRuns: runs(60) },
   );
 });

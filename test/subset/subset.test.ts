@@ -12,6 +12,7 @@ import {
 import { type Choice, choose, type Proposal } from '../../src/subset/index.ts';
 import { CONFORMANCE, type ConformanceSubject } from '../../src/testing/index.ts';
 import { Machines } from '../kit/machines.ts';
+import { runs } from '../kit/runs.ts';
 import {
   arbitrary,
   choiceOf,
@@ -142,7 +143,7 @@ const SUBSET: Record<string, TrialProperty<Uint8Array, readonly Proposal[]>> = {
 };
 
 test('a common subset holds under every liar, schedule and restart', () => {
-  for (let seed = 1; seed <= 60; seed += 1) {
+  for (let seed = 1; seed <= runs(60); seed += 1) {
     const scenario = drawTrial(seed, { n: 4 + (seed % 2) });
     const { violated, ended } = runTrial(subjectOf('subset', subsetOf, SUBSET), { scenario });
     expect({ seed, violated, ended }).toEqual({ seed, violated: undefined, ended: true });
@@ -156,7 +157,7 @@ test('a multi-valued agreement decides what all correct members propose, and onl
   };
   const properties = { ...common(({ value }: Choice) => toHex(value)), validity };
   const subject = subjectOf('choice', choiceOf, properties, () => Uint8Array.of(7));
-  for (let seed = 1; seed <= 40; seed += 1) {
+  for (let seed = 1; seed <= runs(40); seed += 1) {
     const scenario = drawTrial(seed, { n: 4 });
     const { violated, ended } = runTrial(subject, { scenario });
     expect({ seed, violated, ended }).toEqual({ seed, violated: undefined, ended: true });

@@ -6,6 +6,7 @@ import * as subset from '../../src/subset/index.ts';
 import { ValueAgreement, type ValueDecision, type ValueMessage } from '../../src/subset/index.ts';
 import { CONFORMANCE, type ConformanceSubject } from '../../src/testing/index.ts';
 import { Machines } from '../kit/machines.ts';
+import { runs } from '../kit/runs.ts';
 import { CAMPAIGNS, type SubsetCampaign } from './campaigns.ts';
 import { contradicts, optionsOf } from './subject.ts';
 import { VALUE_CODEC } from './value-codec.ts';
@@ -64,8 +65,8 @@ describe('an agreement on a value', () => {
     'own-coins-restarts': 4,
   };
 
-  test.each(Object.entries(SEEDS))('holds in %s, with seeds 1 to %i', (name, seeds) => {
-    for (let seed = 1; seed <= seeds; seed += 1)
+  test.each(Object.entries(SEEDS))('holds in %s', (name, seeds) => {
+    for (let seed = 1; seed <= runs(seeds); seed += 1)
       expect(CAMPAIGNS[name as SubsetCampaign](subset, seed), `seed ${seed}`).toBeUndefined();
   });
 });

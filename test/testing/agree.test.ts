@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createTestCluster, QuorumcastError, type TestCluster } from '../../src/testing/index.ts';
+import { runs } from '../kit/runs.ts';
 
 const text = ({ value }: { readonly value: Uint8Array }): string => Buffer.from(value).toString();
 const codeOf = async (act: () => Promise<unknown>): Promise<string> => {
@@ -17,7 +18,7 @@ const bits = (cluster: TestCluster, topic: string, values: readonly (0 | 1)[], m
 
 describe('agree in virtual time', () => {
   test('decides one of the proposals at every node, and a common proposal if there is one', async () => {
-    for (let seed = 1; seed <= 20; seed += 1) {
+    for (let seed = 1; seed <= runs(20); seed += 1) {
       const cluster = await createTestCluster({ n: 4, seed });
       const mixed = await bits(cluster, 'x', [0, 1, 0, 1]);
       expect(new Set(mixed.map(({ value }) => value)).size).toBe(1);
@@ -50,7 +51,7 @@ describe('agree in virtual time', () => {
 
   test('holds with liars, and with a member that crashes and comes back with what it said', async () => {
     for (const liar of ['equivocate', 'silent', 'withhold'] as const)
-      for (let seed = 1; seed <= 10; seed += 1) {
+      for (let seed = 1; seed <= runs(10); seed += 1) {
         const cluster = await createTestCluster({ n: 4, seed, byzantine: { 3: liar } });
         const early = cluster.node(0).agree('x', 1);
         for (let i = 0; i < 5; i += 1) cluster.step();
