@@ -15,6 +15,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { noticesComment } from './notices.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const dist = join(root, 'dist');
@@ -38,9 +39,17 @@ function filesIn(folder) {
 
 function inputsHash() {
   const hash = createHash('sha256');
-  const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  hash.update(JSON.stringify(devDependencies));
-  const files = [...filesIn('web'), ...filesIn('src'), 'scripts/build-web.mjs'];
+  const { version, dependencies, devDependencies } = JSON.parse(
+    readFileSync(join(root, 'package.json'), 'utf8'),
+  );
+  hash.update(JSON.stringify([version, dependencies, devDependencies]));
+  const files = [
+    ...filesIn('web'),
+    ...filesIn('src'),
+    'scripts/build-web.mjs',
+    'scripts/notices.mjs',
+    'LICENSE',
+  ];
   for (const path of files.sort())
     hash
       .update(`${path}\0`)
@@ -59,6 +68,17 @@ function classicScript() {
       html
         .replaceAll(/<script type="module" crossorigin/g, '<script defer')
         .replaceAll(/<link rel="stylesheet" crossorigin/g, '<link rel="stylesheet"'),
+  };
+}
+
+/** Appends the licence notices to each script once it is minified. @returns {import('vite').Plugin} */
+function withNotices() {
+  return {
+    name: 'with-notices',
+    generateBundle(_options, files) {
+      for (const file of Object.values(files))
+        if (file.type === 'chunk') file.code += noticesComment(file.moduleIds);
+    },
   };
 }
 
@@ -90,7 +110,7 @@ export async function buildWeb() {
         root: join(root, 'web'),
         base: './',
         logLevel: 'warn',
-        plugins: [classicScript()],
+        plugins: [classicScript(), withNotices()],
         oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
         build: {
           outDir: fresh,

@@ -20,6 +20,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { build } from 'esbuild-wasm';
 import { fetched } from './fetched.mjs';
+import { noticesComment } from './notices.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -58,9 +59,13 @@ const withPages = {
   },
 };
 
+/** Takes the place of `import.meta.url`, by which modules find other files of the package. The program has no other files. */
+const OWN_URL = 'URL_OF_A_FILE_OF_THE_PACKAGE';
+const PROM_CLIENT = 'dist/bundled/prom-client.mjs';
+
 /** @param {string} output */
 async function bundle(output) {
-  await build({
+  const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints: ['dist/cli/main.js'],
     outfile: output,
@@ -71,7 +76,29 @@ async function bundle(output) {
     format: 'cjs',
     plugins: [withoutLaboratory, withPages],
     logLevel: 'warning',
+    define: { 'import.meta.url': OWN_URL },
+    metafile: true,
+    write: false,
   });
+  const code = outputFiles[0].text;
+  const lines = code.split('\n').filter((line) => line.includes(OWN_URL));
+  if (lines.length > 0)
+    throw new Error(
+      `the program would look for files of the package, so a plugin must replace this code:\n${lines.join('\n')}`,
+    );
+  const inputs = Object.keys(metafile.inputs);
+  // The scripts of the pages carry their own notices.
+  const more = inputs.includes(PROM_CLIENT)
+    ? [readFileSync(join(root, 'dist/bundled/LICENSES.md'), 'utf8')]
+    : [];
+  writeFileSync(
+    output,
+    code +
+      noticesComment(
+        inputs.map((path) => resolve(root, path)),
+        more,
+      ),
+  );
   chmodSync(output, 0o755);
 }
 

@@ -210,6 +210,15 @@ function imageCommand(): readonly string[] {
   });
 }
 
+test('Containerfile: the compiler leaves the image, and nothing that the program needs', () => {
+  const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
+  // npm removes a package that is `devOptional` only if both kinds are omitted.
+  expect(packages['node_modules/typescript'].devOptional).toBe(true);
+  expect(deployed('Containerfile')).toMatch(/npm prune --omit=dev --omit=optional /);
+  const optional = Object.keys(packages).filter((path) => packages[path].optional && !packages[path].dev);
+  expect(optional.filter((path) => !path.includes('typescript'))).toEqual([]);
+});
+
 test('Containerfile: the copied files are enough to build the program, and contain no secret', () => {
   const image = temporaryFolder();
   const [, stage = ''] = deployed('Containerfile').split(/\nFROM .*\n/);
@@ -228,5 +237,6 @@ test('Containerfile: the copied files are enough to build the program, and conta
   expect(`${built.stdout}${built.stderr}`).toBe('');
   const told = spawnSync(join(image, 'dist/cli/main.js'), ['version'], { encoding: 'utf8' });
   expect(told.stdout).toContain(`quorumcast ${VERSION} `);
-  for (const kept of ['examples/demo.txt', 'package.json']) expect(existsSync(join(image, kept))).toBe(true);
+  for (const kept of ['examples/demo.txt', 'package.json', 'LICENSE'])
+    expect(existsSync(join(image, kept))).toBe(true);
 });

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { pageText } from './page-text.ts';
 
 /**
  * The content security policy of all files, since workers use the policy of their own file. Allows only scripts of this
@@ -37,17 +37,4 @@ export async function pageFile(name: string): Promise<Response | undefined> {
       'Cache-Control': name.startsWith('assets/') ? 'private, max-age=31536000, immutable' : 'no-cache',
     },
   });
-}
-
-/**
- * The text of a file in `dist/web/`, which `npm run build` creates; undefined if it does not exist. `scripts/program.mjs`
- * replaces this module in bundled programs.
- */
-export async function pageText(name: string): Promise<string | undefined> {
-  try {
-    // `src/node/server/http/` and `dist/node/server/http/` have the same depth.
-    return await readFile(new URL(`../../../../dist/web/${name}`, import.meta.url), 'utf8');
-  } catch {
-    return undefined;
-  }
 }
