@@ -1,4 +1,5 @@
 import { Validator } from '@seriousme/openapi-schema-validator';
+import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
 import { ROUTES } from '../../src/node/server/http/routes/index.ts';
@@ -63,6 +64,61 @@ describe('the OpenAPI document', () => {
     const { paths } = document as { paths: Record<string, Record<string, unknown>> };
     expect(required(paths['/v1/consumers/{consumer}/ack']?.['post'])).toEqual(['consumer', 'cursor']);
     expect(required(paths['/v1/deliveries']?.['get'])).toEqual([]);
+  });
+
+  test('allows the bodies that the server takes, and no others', async () => {
+    const { port } = await stand();
+    const document = (await ask(port, '/openapi.json')).json();
+    const ajv = new Ajv2020({ strict: false, validateFormats: false });
+    const base64 = ['', 'YQ==', 'YWI=', 'YWJj', 'YQ', 'YR==', 'YWJ=', 'a b!', '-_-_'].map((text) => ({
+      base64: text,
+    }));
+    const texts = [
+      {},
+      { text: '' },
+      { text: 'a' },
+      { text: 1 },
+      { text: 'a', base64: 'YQ==' },
+      { text: 'a', more: 1 },
+    ];
+    const keyed = (...keys: (string | undefined)[]) => ({
+      messages: keys.map((key) => ({ text: 'a', key })),
+    });
+    const bodies = {
+      '/v1/broadcasts': [...base64, ...texts],
+      '/v1/broadcasts/list': [
+        ...[...base64, ...texts].map((message) => ({ messages: [message] })),
+        ...[
+          keyed(),
+          keyed('a', 'b'),
+          keyed('c', undefined),
+          keyed(''),
+          keyed('k'.repeat(256)),
+          keyed('k'.repeat(257)),
+        ],
+      ],
+      '/v1/agreements': [
+        ...[
+          ...base64,
+          ...texts,
+          { value: 1 },
+          { value: 2 },
+          { text: 'x'.repeat(1_024) },
+          { text: 'x'.repeat(1_025) },
+        ].map((value, i) => ({ topic: `t${i}`, ...value })),
+        ...['', 't'.repeat(128), 't'.repeat(129)].map((topic) => ({ topic, value: 1 })),
+      ],
+      '/v1/epochs': [{ name: 'test', epoch: 2, previous: '0'.repeat(64) }],
+    };
+    for (const [path, all] of Object.entries(bodies)) {
+      const { schema } = document.paths[path].post.requestBody.content['application/json'];
+      const allows = ajv.compile({ ...schema, components: document.components });
+      for (const body of all.map((each) => JSON.stringify(each))) {
+        const { status } = await ask(port, path, { method: 'POST', headers: LIST.headers, body });
+        expect(allows(JSON.parse(body)), `${path} ${body.slice(0, 80)}: ${status}`).toBe(status < 300);
+      }
+    }
+    expect(document.paths['/v1/consumers/{consumer}/ack'].post.responses).toHaveProperty('404');
   });
 
   test('describes every route, and nothing else', async () => {

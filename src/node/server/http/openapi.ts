@@ -56,6 +56,9 @@ function componentSchemas(): Record<string, unknown> {
   return toJsonSchemaDefs(SCHEMAS, {
     target: 'draft-2020-12',
     ignoreActions: ['check'],
+    // Rules that code checks are given to readers of the document as metadata in JSON Schema.
+    overrideAction: ({ valibotAction, jsonSchema }) =>
+      'metadata' in valibotAction ? Object.assign({}, jsonSchema, valibotAction.metadata) : undefined,
     overrideRef: ({ referenceId }) => `#/components/schemas/${referenceId}`,
   });
 }

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { PEER_LIMITS } from '../../../api/index.ts';
+import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../codec/index.ts';
 import { FAULT_CODES } from '../../../protocol/index.ts';
 import { ERROR_CODES } from '../../platform/errors.ts';
 
@@ -20,10 +21,14 @@ function wellFormed(description: string) {
   );
 }
 
+/** Padded base64 whose unused bits are zero, as `isBase64` demands. */
+const BASE64 = '^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/][AQgw]==|[A-Za-z0-9+/]{2}[AEIMQUYcgkosw048]=)?$';
+
 const bytesInBase64 = v.pipe(
   v.string('"base64" must be a string'),
   v.check(isBase64, '"base64" must be padded base64'),
   v.description('the message in base64'),
+  v.metadata({ pattern: BASE64 }),
 );
 
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
@@ -37,7 +42,12 @@ const seq = v.pipe(
 );
 const memberName = v.pipe(v.string(), v.description("the member's name in the cluster definition"));
 const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/), v.description('SHA-256, hexadecimal'));
-const cursor = v.pipe(v.string(), v.description("a place in this node's own delivery order"));
+const cursor = v.pipe(
+  v.string(),
+  v.description(
+    'where to continue: d17-NAME at the member of that name, or o17 in the one order at any member',
+  ),
+);
 const nodeState = v.picklist(['joining', 'ready', 'degraded', 'draining', 'closed']);
 
 const cluster = v.object({
@@ -248,6 +258,7 @@ const index = v.pipe(count, v.description('its place in the one order of all mes
 const newTopic = v.pipe(
   v.string('"topic" must be a string'),
   v.description('1 to 128 bytes of UTF-8: one question for as long as the epoch lasts'),
+  v.metadata({ minLength: 1, maxLength: TOPIC_BYTES_MAX }),
 );
 
 /** All JSON values of the HTTP API, by their names in the OpenAPI document. */
@@ -307,13 +318,23 @@ export const SCHEMAS = {
   NewMessages: v.strictObject({
     messages: v.pipe(
       v.array(
-        v.strictObject({
-          text: v.optional(wellFormed('the message, sent as UTF-8')),
-          base64: v.optional(bytesInBase64),
-          key: v.optional(v.pipe(v.string(), v.description('an idempotency key; all have one, or none'))),
-        }),
+        v.pipe(
+          v.strictObject({
+            text: v.optional(wellFormed('the message, sent as UTF-8')),
+            base64: v.optional(bytesInBase64),
+            key: v.optional(
+              v.pipe(
+                v.string(),
+                v.description('an idempotency key; all have one, or none'),
+                v.metadata({ minLength: 1, maxLength: 256 }),
+              ),
+            ),
+          }),
+          v.metadata({ oneOf: [{ required: ['text'] }, { required: ['base64'] }] }),
+        ),
       ),
       v.minLength(1, 'there is no message'),
+      v.metadata({ anyOf: [{ items: { required: ['key'] } }, { items: { not: { required: ['key'] } } }] }),
     ),
   }),
   Broadcasts: v.object({
@@ -330,7 +351,8 @@ export const SCHEMAS = {
     text: v.pipe(
       v.string('"text" must be a string'),
       v.check(isWellFormed, '"text" contains half a surrogate pair, which cannot be encoded'),
-      v.description('the value, proposed as UTF-8'),
+      v.description('the value, proposed as UTF-8: 1 to 1,024 bytes'),
+      v.metadata({ minLength: 1, maxLength: VALUE_BYTES_MAX }),
     ),
   }),
   NewBytesAgreement: v.strictObject({
@@ -339,6 +361,7 @@ export const SCHEMAS = {
       v.string('"base64" must be a string'),
       v.check(isBase64, '"base64" must be padded base64'),
       v.description('the value in base64: 1 to 1,024 bytes'),
+      v.metadata({ pattern: BASE64, minLength: 4, maxLength: 4 * Math.ceil(VALUE_BYTES_MAX / 3) }),
     ),
   }),
   Epochs: v.object({
@@ -364,7 +387,20 @@ export const SCHEMAS = {
     ),
   }),
   Definition: v.pipe(
-    v.looseObject({ name: v.string(), epoch: count, previous: v.string() }),
+    v.looseObject({
+      quorumcast: v.literal('cluster'),
+      version: v.literal(1),
+      name: v.string(),
+      epoch: count,
+      previous: digest,
+      faulty: count,
+      members: v.pipe(
+        v.array(v.object({ name: memberName, publicKey: v.string(), addresses: v.array(v.string()) })),
+        v.minLength(1),
+      ),
+      signatures: v.record(v.string(), v.string()),
+      approvals: v.record(v.string(), v.string()),
+    }),
     v.description('a cluster definition: docs/cluster.md'),
   ),
   Acknowledged: v.object({ consumer: v.string(), cursor }),
