@@ -114,9 +114,9 @@ export class DeliveryClient {
   }
 }
 
-/** The number in a cursor: 17 for `d17`. */
+/** The number in a cursor: 17 for `d17-acme` and `o17`. */
 export function numberOf(cursor: string): number {
-  return Number(cursor.slice(1));
+  return Number.parseInt(cursor.slice(1), 10);
 }
 
 /** A message in one line: complete in a pipe, shortened on a terminal. */

@@ -63,7 +63,7 @@ describe('deliveries as lines', () => {
     // Its key is known all the same.
     const again = await ask(port, '/v1/broadcasts', order);
     expect(again.json()).toMatchObject({ seq: 1, duplicate: true, delivered: true });
-    expect(lines((await ask(port, '/v1/deliveries')).text)[0]).toMatchObject({ cursor: `d${first}` });
+    expect(lines((await ask(port, '/v1/deliveries')).text)[0]).toMatchObject({ cursor: `d${first}-p0` });
   });
 
   test('are returned in base64 only if they are not text', async () => {
@@ -162,7 +162,7 @@ describe('deliveries as events', () => {
         const event = await events.next();
         expect(event?.event).toBe('delivery');
         const delivery = v.parse(SCHEMAS.Delivery, event?.data);
-        expect(event?.id).toBe(delivery.cursor);
+        expect(`${event?.id}-p0`).toBe(delivery.cursor);
         last = delivery.cursor;
         seen.push(delivery.text);
       }

@@ -2,12 +2,14 @@ import type { NodeId } from '../../../committee/index.ts';
 import type { Delivery, NodeStatus, OrderedDelivery, QuorumcastNode } from '../../client/api.ts';
 import { notBegun } from '../../platform/errors.ts';
 import { requireUtf8 } from './body.ts';
+import { namedCursor } from './cursors.ts';
 import { HttpProblem } from './problem.ts';
 import type { JsonOf } from './schemas.ts';
 
 /** A delivery as JSON: its payload in base64, and as text if it is valid UTF-8. */
-export function deliveryView(delivery: Delivery): JsonOf<'Delivery'> {
-  const { sender, senderName, seq, digest, cursor, payload } = delivery;
+export function deliveryView(delivery: Delivery, member: string): JsonOf<'Delivery'> {
+  const { sender, senderName, seq, digest, payload } = delivery;
+  const cursor = namedCursor(delivery.cursor, member);
   const base64 = Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength).toString('base64');
   const text = requireUtf8(payload);
   const at = delivery.deliveredAt?.toISOString();
@@ -17,8 +19,8 @@ export function deliveryView(delivery: Delivery): JsonOf<'Delivery'> {
 }
 
 /** Like `deliveryView`, with its place in the total order. */
-export function orderedView(delivery: OrderedDelivery): JsonOf<'OrderedDelivery'> {
-  return { index: delivery.index, ...deliveryView(delivery) };
+export function orderedView(delivery: OrderedDelivery, member: string): JsonOf<'OrderedDelivery'> {
+  return { index: delivery.index, ...deliveryView(delivery, member) };
 }
 
 /** The status of a node that has streams. @throws QuorumcastError ERR_CLOSED while it waits for its first epoch */

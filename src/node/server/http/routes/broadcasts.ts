@@ -5,6 +5,7 @@ import { monotonicMs } from '../../../platform/clock.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
 import { messageDigest } from '../../../platform/sha256.ts';
 import { parseJson, readBody, readJson, requireUtf8, sliced } from '../body.ts';
+import { namedCursor } from '../cursors.ts';
 import { choice, duration, headerText, text } from '../fields.ts';
 import { jsonBodyBytesMax, listBodyBytesMax } from '../limits.ts';
 import { HttpProblem } from '../problem.ts';
@@ -257,7 +258,9 @@ function answerTo(
   const base = { sender, senderName, seq, digest, duplicate, delivered: delivery !== undefined };
   const place = index === undefined ? {} : { index };
   const view: JsonOf<'Broadcast'> =
-    delivery?.cursor === undefined ? base : { ...base, cursor: delivery.cursor, ...place };
+    delivery?.cursor === undefined
+      ? base
+      : { ...base, cursor: namedCursor(delivery.cursor, senderName), ...place };
   return respond('Broadcast', view, duplicate || view.delivered ? 200 : 202, {
     Location: `/v1/broadcasts/${senderName}/${seq}`,
   });
@@ -359,7 +362,13 @@ export const message = route({
       });
     }
     if (delivery !== undefined)
-      return respond('Message', { delivered: true, message: deliveryView(delivery) }, 200, {}, share);
+      return respond(
+        'Message',
+        { delivered: true, message: deliveryView(delivery, node.name) },
+        200,
+        {},
+        share,
+      );
     const ref = refNow();
     const trace = node.inspect(ref);
     if (trace === undefined) throw unknownMessage(node.status(), ref.sender, path.seq);

@@ -1,3 +1,4 @@
+import { namedCursor } from '../cursors.ts';
 import { HttpProblem } from '../problem.ts';
 import { jsonResponse, respond, route } from '../route.ts';
 import { CONSUMER } from './deliveries.ts';
@@ -8,7 +9,10 @@ export const consumers = route({
   operationId: 'getConsumers',
   summary: 'Named consumers, and how far each of them is',
   answers: { 200: jsonResponse('Consumers', 'All consumers that have acknowledged a message') },
-  handle: ({ api: { node } }) => respond('Consumers', { consumers: [...node.consumers()] }),
+  handle: ({ api: { node } }) =>
+    respond('Consumers', {
+      consumers: node.consumers().map((each) => ({ ...each, cursor: namedCursor(each.cursor, node.name) })),
+    }),
 });
 
 export const deleteConsumer = route({

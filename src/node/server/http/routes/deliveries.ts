@@ -8,6 +8,7 @@ import type {
   QuorumcastNode,
 } from '../../../client/api.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
+import { ownCursor } from '../cursors.ts';
 import { duration, optional, required, whole } from '../fields.ts';
 import { Deadline, type HttpConnection, jsonResponse, respond, route } from '../route.ts';
 import { EVENT_STREAM, roomyReader, serverSentEvent, streamed } from '../stream.ts';
@@ -32,7 +33,7 @@ interface Sequence {
   readonly first: (node: QuorumcastNode) => number;
   /** Opens a reader, and converts each delivery to JSON. */
   readonly read: (node: QuorumcastNode, options: DeliveriesOptions) => AsyncIterableIterator<Delivery>;
-  readonly view: (delivery: Delivery) => object;
+  readonly view: (delivery: Delivery, member: string) => object;
 }
 
 const DELIVERED: Sequence = {
@@ -48,7 +49,7 @@ const ORDERED: Sequence = {
   count: (node) => orderOf(node).ordered,
   first: (node) => orderOf(node).first ?? 1,
   read: (node, options) => node.ordered(options),
-  view: (delivery) => orderedView(delivery as OrderedDelivery),
+  view: (delivery, member) => orderedView(delivery as OrderedDelivery, member),
 };
 
 /** @throws QuorumcastError ERR_USAGE if the cluster has no total order */
@@ -159,7 +160,8 @@ function linesOf(
   });
   return new DeliveryLines(roomyReader(call, reader), deadline, limit, {
     end: () => sequence.count(node),
-    sequence,
+    view: (delivery) => sequence.view(delivery, node.name),
+    letter: sequence.letter,
     gaps,
   });
 }
@@ -168,7 +170,8 @@ function linesOf(
 class DeliveryLines implements AsyncIterator<string> {
   readonly #reader: AsyncIterableIterator<Delivery>;
   readonly #deadline: Deadline;
-  readonly #sequence: Sequence;
+  readonly #view: (delivery: Delivery) => object;
+  readonly #letter: string;
   /** The last number at present. */
   readonly #endNow: () => number;
   /** Gaps that are not written yet. */
@@ -180,10 +183,16 @@ class DeliveryLines implements AsyncIterator<string> {
     reader: AsyncIterableIterator<Delivery>,
     deadline: Deadline,
     limit: number,
-    about: { readonly end: () => number; readonly sequence: Sequence; readonly gaps: DeliveryGap[] },
+    about: {
+      readonly end: () => number;
+      readonly view: (delivery: Delivery) => object;
+      readonly letter: string;
+      readonly gaps: DeliveryGap[];
+    },
   ) {
     this.#gaps = about.gaps;
-    this.#sequence = about.sequence;
+    this.#view = about.view;
+    this.#letter = about.letter;
     this.#endNow = about.end;
     this.#reader = reader;
     this.#deadline = deadline;
@@ -198,9 +207,9 @@ class DeliveryLines implements AsyncIterator<string> {
       if (done === true) break;
       this.#deadline.stopClock();
       this.#end ??= this.#endNow();
-      lines += `${JSON.stringify(this.#sequence.view(value))}\n`;
+      lines += `${JSON.stringify(this.#view(value))}\n`;
       this.#left -= 1;
-      const number = numberOf(value.cursor, Number.MAX_SAFE_INTEGER, this.#sequence.letter);
+      const number = numberOf(value.cursor, Number.MAX_SAFE_INTEGER, this.#letter);
       if (number >= this.#end) this.#left = 0;
     }
     return lines === '' ? { done: true, value: undefined } : { done: false, value: lines };
@@ -229,7 +238,7 @@ function placeOf(node: QuorumcastNode, sequence: Sequence, { from, consumer }: D
       : node.consumers().find(({ name, cursor }) => name === consumer && cursor.startsWith(letter));
   const left = from ?? known?.cursor ?? 'start';
   if (left === 'start') return first - 1;
-  const place = left === 'now' ? delivered : positionOf(left, delivered, letter);
+  const place = left === 'now' ? delivered : positionOf(ownCursor(left, node.name), delivered, letter);
   if (place >= first - 1) return place;
   throw dropped(`deliveries after ${left} have been dropped`, `${letter}${first}`);
 }
@@ -253,13 +262,13 @@ export const deliveriesStream = route({
   operationId: 'streamDeliveries',
   summary: 'Past and future deliveries, as server-sent events',
   description: [
-    'Events are called `delivery`; their id is the cursor, so that a client that reconnects with `Last-Event-ID`',
+    'Events are called `delivery`; their id is the cursor without the name of the member, so that a client that reconnects with `Last-Event-ID`',
     'misses none and gets none twice. An event `gap` reports messages that were skipped and will never be delivered. An event `problem` gives the reason if the node ends the stream.',
   ].join(' '),
   parameters: STREAM,
   answers: { 200: { description: 'Events', content: { 'text/event-stream': 'text' } } },
   problems: [410, 503],
-  handle: (call) => follow(call, DELIVERED, call.header['Last-Event-ID'] || call.query.from),
+  handle: (call) => follow(call, DELIVERED, call.query.from, call.header['Last-Event-ID']),
 });
 
 export const orderedStream = route({
@@ -272,11 +281,19 @@ export const orderedStream = route({
   parameters: STREAM,
   answers: { 200: { description: 'Events', content: { 'text/event-stream': 'text' } } },
   problems: [410, 503],
-  handle: (call) => follow(call, ORDERED, call.header['Last-Event-ID'] || call.query.from),
+  handle: (call) => follow(call, ORDERED, call.query.from, call.header['Last-Event-ID']),
 });
 
-function follow(call: HttpConnection, sequence: Sequence, from: string | undefined): Response {
+function follow(
+  call: HttpConnection,
+  sequence: Sequence,
+  first: string | undefined,
+  lastId: string | undefined,
+): Response {
   const { node } = call.api;
+  // Ids of events name no member. A client that reconnects repeats its first request, whose cursor does.
+  if (first !== undefined) ownCursor(first, node.name);
+  const from = lastId || first;
   const start = cursorOf(placeOf(node, sequence, from === undefined ? {} : { from }), sequence.letter);
   return streamed(call, {
     ...EVENT_STREAM,
@@ -285,7 +302,11 @@ function follow(call: HttpConnection, sequence: Sequence, from: string | undefin
     open: (signal) => {
       const gaps: DeliveryGap[] = [];
       const onGap = (gap: DeliveryGap): number => gaps.push(gap);
-      return eventsOf(roomyReader(call, sequence.read(node, { from: start, signal, onGap })), gaps, sequence);
+      return eventsOf(
+        roomyReader(call, sequence.read(node, { from: start, signal, onGap })),
+        gaps,
+        (delivery) => sequence.view(delivery, node.name),
+      );
     },
   });
 }
@@ -294,7 +315,7 @@ function follow(call: HttpConnection, sequence: Sequence, from: string | undefin
 function eventsOf(
   reader: AsyncIterableIterator<Delivery>,
   gaps: DeliveryGap[],
-  { view }: Sequence,
+  view: (delivery: Delivery) => object,
 ): AsyncIterator<string> {
   return {
     async next() {
@@ -321,11 +342,12 @@ export const acknowledge = route({
     query: { cursor: required('the cursor of the last delivery dealt with', /^[A-Za-z0-9_-]{1,64}$/, 'd17') },
   },
   answers: { 200: jsonResponse('Acknowledged', 'It is past this delivery') },
-  problems: [409, 410],
-  handle: async ({ api: { node }, path: { consumer }, query: { cursor } }) => {
+  problems: [404, 409, 410],
+  handle: async ({ api: { node }, path: { consumer }, query }) => {
+    const cursor = ownCursor(query.cursor, node.name);
     const sequence = cursor.startsWith(ORDERED.letter) ? ORDERED : DELIVERED;
     const number = numberOf(cursor, sequence.count(node), sequence.letter);
-    if (number === 0) return respond('Acknowledged', { consumer, cursor });
+    if (number === 0) return respond('Acknowledged', { consumer, cursor: query.cursor });
     const first = sequence.first(node);
     if (number < first)
       throw dropped(`the delivery at ${cursor} has been dropped`, `${sequence.letter}${first}`);
@@ -339,7 +361,7 @@ export const acknowledge = route({
         throw new QuorumcastError('ERR_CURSOR', `the delivery at "${cursor}" has been dropped`);
       }
       await value.ack();
-      return respond('Acknowledged', { consumer, cursor });
+      return respond('Acknowledged', { consumer, cursor: query.cursor });
     } finally {
       await reader.return?.();
     }
