@@ -1,6 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
+import {
+  approveCluster,
+  loadClusterDefinition,
+  loadIdentity,
+  nextCluster,
+  parseClusterDefinition,
+} from '../../src/node/index.ts';
 import { jsonLines, quorumcast, type Result, temporaryFolder } from './harness.ts';
 
 // p1 to p4 run epoch 1. In epoch 2 p4 is gone, p3 has a new key, p2 another address, and p5 joins.
@@ -45,10 +52,10 @@ describe('cluster next', () => {
     expect(next.members[1].addresses).toEqual(['elsewhere.example:9', '[::1]:9']);
     expect(next.members[2].publicKey).toBe(JSON.parse(text('new/p3.card.json')).publicKey);
     for (const line of [
-      'members.p2.addresses differs: p2.example:7402 and elsewhere.example:9, [::1]:9',
-      'members.p3.publicKey differs',
-      'members.p4 is only in the first',
-      'members.p5 is only in the second',
+      'p2 moves from p2.example:7402 to elsewhere.example:9, [::1]:9',
+      'p3 gets a new key',
+      'p4 leaves',
+      'p5 joins at p5.example:7405',
     ]) {
       expect(stderr).toContain(`  ${line}\n`);
     }
@@ -58,6 +65,17 @@ describe('cluster next', () => {
     const { code, stderr } = await run('cluster', 'next', '--ordered');
     expect(code).toBe(64);
     expect(stderr).toContain('gets one only in a pause\n  -> ');
+  });
+
+  test('the library refuses to add or remove the order too, and an edited file is refused for that cause', async () => {
+    const unordered = await loadClusterDefinition(join(dir, 'cluster.json'));
+    const withOrder = (file: object) =>
+      parseClusterDefinition(JSON.stringify({ ...file, ordered: true }), 'edited');
+    expect(() => nextCluster(unordered, { ordered: true })).toThrow(/only in a pause/);
+    expect(() => nextCluster(withOrder(unordered.toJSON()), { ordered: false })).toThrow(/only in a pause/);
+    const edited = withOrder(nextCluster(unordered, { ordered: false }).toJSON());
+    const identity = await loadIdentity(join(dir, 'p1.key'));
+    expect(() => approveCluster(unordered, edited, identity)).toThrow(/adds the order of all messages/);
   });
 
   test('refuses unknown names, a member that both leaves and joins, and too many faulty members', async () => {
@@ -144,7 +162,7 @@ describe('cluster sign of a definition that follows another', () => {
   test('a key may approve a later successor only if it gives up more members', async () => {
     const made = await run('cluster', 'next', '--give-up', 'p4', '-o', 'gone.json');
     expect(made.stderr).toContain('p4 is given up: see that it is stopped for good');
-    expect(made.stderr).toContain('givenUp differs: nobody and p4');
+    expect(made.stderr).toContain('  p4 is given up\n');
     const { code, stdout } = await run('cluster', 'sign', 'gone.json', '-k', 'p2.key');
     expect([code, stdout]).toEqual([0, expect.stringMatching(/^p2 signed and approved/)]);
     expect(text('p2.key.approved')).toMatch(/^\{"[0-9a-f]{64}":"[0-9a-f]{64} p4"\}\n$/);

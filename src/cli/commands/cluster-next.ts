@@ -1,20 +1,24 @@
 import {
-  diffClusters,
+  type ClusterDefinition,
   loadCard,
   loadClusterDefinition,
+  loadConfig,
   nextCluster,
+  readEpochsOnDisk,
   serializeClusterDefinition,
 } from '../../node/index.ts';
 import { remarkOnMembers, requireAddress } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
+import { describeChanges } from '../cluster-changes.ts';
 import { clusterObject, describeCluster } from '../cluster-text.ts';
-import { usage } from '../command-error.ts';
+import { CommandError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
 
 /** Options of `cluster next`. */
 export interface ClusterNextOptions {
   readonly cluster: string;
+  readonly dataDir?: string;
   readonly without?: readonly string[];
   readonly giveUp?: readonly string[];
   readonly address?: readonly string[];
@@ -27,11 +31,7 @@ export interface ClusterNextOptions {
 export async function run(cli: Cli, args: readonly string[], options: ClusterNextOptions): Promise<ExitCode> {
   const { terminal, cwd } = cli;
   const current = await loadClusterDefinition(pathFrom(cwd, options.cluster));
-  if (options.ordered === true && !current.ordered)
-    throw usage(
-      'a cluster without an order of all messages gets one only in a pause',
-      'docs/operations.md tells how under "A change with a pause"; its definition is made with `cluster init --ordered`',
-    );
+  await refuseStale(cli, current, options);
   const cards = await Promise.all(args.map((path) => loadCard(pathFrom(cwd, path))));
   const next = nextCluster(current, {
     cards,
@@ -41,7 +41,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
     ...(options.faulty === undefined ? {} : { faulty: options.faulty }),
     ...(options.ordered === undefined ? {} : { ordered: options.ordered }),
   });
-  const changes = diffClusters(current, next).filter((line) => !/^(epoch|previous) differs/.test(line));
+  const changes = describeChanges(current, next);
   if (options.out === undefined) {
     terminal.raw(terminal.json ? `${JSON.stringify(next)}\n` : serializeClusterDefinition(next));
   } else {
@@ -68,7 +68,40 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
     'next: send this file to all members of both epochs; each compares the digest by telephone and runs',
   );
   terminal.talk('      `quorumcast cluster sign FILE --key NAME.key --previous cluster.json`');
+  const joining = next.members.filter(({ name }) => current.memberNamed(name) === undefined);
+  if (joining.length > 0)
+    terminal.talk(`      without --previous at ${joining.map(({ name }) => name).join(', ')}`);
   return EXIT.ok;
+}
+
+/**
+ * After a change of epoch `cluster.json` stays as it was until somebody replaces it. All members would sign its successor in vain.
+ * @throws CommandError ERR_CLUSTER_MISMATCH if the node of this folder has begun a later epoch
+ */
+async function refuseStale(
+  { cwd, env }: Cli,
+  current: ClusterDefinition,
+  options: ClusterNextOptions,
+): Promise<void> {
+  const present = await (async () => {
+    const { config } = await loadConfig({ cwd, env, flags: { dataDir: options.dataDir } });
+    if (config.dataDir === false) return undefined;
+    // The folder's node may belong to another cluster than the file.
+    const own = options.dataDir === undefined ? await loadClusterDefinition(config.cluster) : current;
+    return own.name === current.name ? (await readEpochsOnDisk(config.dataDir)).present : undefined;
+  })().catch((error: unknown) => {
+    // A definition can be made in a folder that has no usable node.
+    if (options.dataDir !== undefined) throw error;
+    return undefined;
+  });
+  if (present === undefined || present.epoch <= current.epoch) return;
+  throw new CommandError(
+    'ERR_CLUSTER_MISMATCH',
+    `${options.cluster} is of epoch ${current.epoch}, and this member is in epoch ${present.epoch} (${present.digest})`,
+    {
+      hint: 'replace it with the file of the last `quorumcast cluster switch`, or name that one with --cluster',
+    },
+  );
 }
 
 /** Parses "p3=HOST:PORT", repeated for each address. */

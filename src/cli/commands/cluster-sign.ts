@@ -123,6 +123,8 @@ function whatNext(signed: ClusterDefinition, before: ClusterDefinition | undefin
     return `next: send this file back\n${MERGE}`;
   }
   if (signed.previous !== undefined && before === undefined) {
+    if (signed.approvals.size > 0)
+      return 'next: send this file back; a member of the epoch before checks it with\n      `quorumcast cluster verify FILE --previous cluster.json`';
     return 'next: members of the epoch before approve it: `quorumcast cluster sign FILE --key NAME.key --previous cluster.json`';
   }
   if (signed.previous !== undefined) {

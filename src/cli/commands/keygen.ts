@@ -63,5 +63,8 @@ export async function run(cli: Cli, args: readonly string[], options: KeygenOpti
     `next: the first member runs \`quorumcast cluster init --name NAME ${own} --out cluster.json\``,
   );
   terminal.talk(`      and passes that file on; the others run \`quorumcast cluster join ${own}\``);
+  terminal.talk(
+    `      to join a cluster that runs, send the card to a member for \`quorumcast cluster next\``,
+  );
   return EXIT.ok;
 }

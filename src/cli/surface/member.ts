@@ -139,6 +139,10 @@ function clusterNext(group: Command, lazily: LoadCommand): void {
     )
     .argument('[cards...]', 'cards of members that join or change their key or address')
     .option('--cluster <file>', 'the present definition', 'cluster.json')
+    .option(
+      '--data-dir <dir>',
+      'of your node, to check that the definition is in force; default: as for `run`',
+    )
     .option('--without <name>', 'a member that leaves; repeatable', collect)
     .option('--give-up <name>', 'a member that is gone or lost its log; repeatable, at most f', collect)
     .option('--address <name=host:port>', 'new address of a member; repeatable, also for one name', collect)

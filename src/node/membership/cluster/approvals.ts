@@ -90,6 +90,8 @@ function whyNot(before: ClusterDefinition, next: ClusterDefinition): string | un
   const without = whyNotWithout(before, next);
   if (without !== undefined) return `${about} cannot be: ${without.why}`;
   if (next.name !== before.name) return `${about} has another name, "${next.name}": "${before.name}" stays`;
+  if (next.ordered !== before.ordered)
+    return `${about} ${next.ordered ? 'adds' : 'removes'} the order of all messages, which needs a pause: docs/operations.md`;
   const same = next.form === before.form && JSON.stringify(next.limits) === JSON.stringify(before.limits);
   return same ? undefined : `${about} changes limits or broadcast, which needs a pause: docs/operations.md`;
 }

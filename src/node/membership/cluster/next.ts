@@ -23,7 +23,7 @@ export interface NextClusterOptions {
   readonly addresses?: ReadonlyMap<string, readonly string[]>;
   /** Default: the maximum for the new number of members. */
   readonly faulty?: number;
-  /** Whether all messages have a total order from then on. Default: unchanged. */
+  /** `true` takes the newest rules of the order. A cluster cannot gain or lose its order while it runs. */
   readonly ordered?: boolean;
 }
 
@@ -31,11 +31,19 @@ export interface NextClusterOptions {
  * Makes an unsigned definition of the epoch after `current`. Everything that is not named stays the same. Members are in the
  * order of their names, so the same files and options give the same digest.
  * @throws QuorumcastError ERR_IDENTITY for a card whose signature is bad or that is repeated, ERR_CLUSTER_INVALID for an
- * impossible cluster, ERR_USAGE for an unknown name, or for members that cannot be given up.
+ * impossible cluster, ERR_USAGE for an unknown name, for members that cannot be given up, and for adding or removing the order.
  */
 export function nextCluster(current: ClusterDefinition, options: NextClusterOptions): ClusterDefinition {
   const { cards = [], without = [], givenUp = [], addresses = new Map() } = options;
   refuseBadCards(cards);
+  if (options.ordered !== undefined && options.ordered !== current.ordered) {
+    const change = current.ordered
+      ? 'a cluster loses its order of all messages only in a pause'
+      : 'a cluster without an order of all messages gets one only in a pause';
+    throw new QuorumcastError('ERR_USAGE', change, {
+      hint: 'docs/operations.md tells how under "A change with a pause"; its definition is made with `cluster init`, with or without --ordered',
+    });
+  }
   const leaving = new Set(without);
   for (const name of [...leaving, ...givenUp, ...addresses.keys()]) {
     if (current.memberNamed(name) !== undefined) continue;

@@ -1,0 +1,32 @@
+import { bytesEqual } from '../base/index.ts';
+import type { ClusterDefinition } from '../node/index.ts';
+
+/** What the next epoch changes, one sentence each. */
+export function describeChanges(now: ClusterDefinition, next: ClusterDefinition): readonly string[] {
+  const changes: string[] = [];
+  for (const { name, publicKey, addresses } of next.members) {
+    const before = now.memberNamed(name);
+    const at = addresses.join(', ');
+    if (before === undefined) {
+      changes.push(`${name} joins at ${at}`);
+      continue;
+    }
+    if (next.givenUp.includes(name)) changes.push(`${name} is given up, and returns with a new key`);
+    else if (!bytesEqual(before.publicKey, publicKey)) changes.push(`${name} gets a new key`);
+    const was = before.addresses.join(', ');
+    if (was !== at) changes.push(`${name} moves from ${was} to ${at}`);
+  }
+  for (const { name } of now.members) {
+    if (next.memberNamed(name) === undefined)
+      changes.push(next.givenUp.includes(name) ? `${name} is given up` : `${name} leaves`);
+  }
+  if (now.committee.f !== next.committee.f)
+    changes.push(
+      `the number of members that may be faulty goes from ${now.committee.f} to ${next.committee.f}`,
+    );
+  if (now.orderVersion !== next.orderVersion)
+    changes.push(`the rules of the order go from version ${now.orderVersion} to ${next.orderVersion}`);
+  if (now.coinKeys !== undefined)
+    changes.push('the common coin ends: `quorumcast cluster deal` deals a new one');
+  return changes;
+}
