@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto';
+import { Committee } from '../committee/index.ts';
 import {
   type Card,
   type ClusterDefinition,
+  type ClusterInfo,
   loadCard,
   QuorumcastError,
   shortDigest,
@@ -83,8 +85,8 @@ export function thresholds(definition: ClusterDefinition): readonly string[] {
 }
 
 /** The thresholds in short form. */
-export function quorumText({ committee, form }: ClusterDefinition): string {
-  const { f, quorums } = committee;
+export function quorumText({ n, f, form }: Pick<ClusterInfo, 'n' | 'f' | 'form'>): string {
+  const { quorums } = new Committee(n, f);
   const echo =
     form === 'classic' || f === 0
       ? `echo ${quorums.echo}`

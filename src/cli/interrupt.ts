@@ -50,14 +50,13 @@ export async function unlessAborted<Result>(
   // It may still fail after the signal, when nobody waits for it.
   work.catch(() => undefined);
   if (signal.aborted) return undefined;
-  let stop: () => void = () => undefined;
-  const aborted = new Promise<undefined>((resolve) => {
-    stop = () => resolve(undefined);
-    signal.addEventListener('abort', stop, { once: true });
+  const done = new AbortController();
+  const stopped = new Promise<undefined>((resolve) => {
+    signal.addEventListener('abort', () => resolve(undefined), { signal: done.signal });
   });
   try {
-    return await Promise.race([work, aborted]);
+    return await Promise.race([work, stopped]);
   } finally {
-    signal.removeEventListener('abort', stop);
+    done.abort();
   }
 }

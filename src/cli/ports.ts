@@ -114,9 +114,7 @@ async function busy(
   self?: string,
 ): Promise<CommandError> {
   const setting = settings.find((entry) => entry.setting.key === key);
-  // The address comes from the cluster definition, so only the caller knows which one was used.
-  const tried = parseAddress(listen) === undefined ? cause?.message.replace(/ is in use.*/, '') : listen;
-  const address = parseAddress(tried ?? '');
+  const address = parseAddress(listen);
   const [origin, flag] =
     key === 'http.listen'
       ? [setting?.origin ?? 'default', '--http']
@@ -124,9 +122,10 @@ async function busy(
   const details = { retryable: true, ...(cause === undefined ? {} : { cause }) };
   const from = `it comes from ${origin} (${key})`;
   if (address === undefined) {
-    const what = tried ?? 'the address';
+    // The address comes from the cluster definition, so only the cause knows which one was used.
+    const what = cause?.message ?? 'the address is in use';
     const hint = `${cause?.hint ?? 'end the other program'}: ${flag} HOST:PORT`;
-    return new CommandError('ERR_ADDRESS_IN_USE', `${what} is in use; ${from}`, { ...details, hint });
+    return new CommandError('ERR_ADDRESS_IN_USE', `${what}; ${from}`, { ...details, hint });
   }
   const holder = await holderOf(address.host, address.port, key === 'listen' ? 'peers' : 'http');
   const free = await freeRow(address.port + 1, 1, address.host);
@@ -136,7 +135,7 @@ async function busy(
     holder === ` by member ${self}`
       ? `${self} runs already. If that is the one of another cluster,`
       : 'end the other program, or';
-  return new CommandError('ERR_ADDRESS_IN_USE', `${tried} is in use${holder}; ${from}`, {
+  return new CommandError('ERR_ADDRESS_IN_USE', `${listen} is in use${holder}; ${from}`, {
     ...details,
     hint: `${remedy} choose another address: ${flag} ${other}`,
   });

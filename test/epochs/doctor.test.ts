@@ -46,7 +46,9 @@ test('doctor examines the peers that a stopped member will meet: those of its ep
   const late = await doctor(stage, 'p3', stage.before);
   expect(late).toContain(`port       ${addressesOf(stage, 'p3')[0]} is free`);
   expect(late).toMatch(new RegExp(`ok +p2 +127.0.0.1:${moves} answers`));
-  expect(late).toMatch(/^ works, with warnings: 0 failures, 2 warnings; 4 members up, 4 needed, margin 0$/m);
+  expect(late).toMatch(
+    /^ works, with warnings: 0 failures, 2 warnings; 3 members up, 4 needed, margin -1; this one is stopped, with it the margin is 0$/m,
+  );
 });
 
 test('doctor says why a drained member refuses broadcasts', async () => {

@@ -125,14 +125,16 @@ describe('four organisations become a cluster', () => {
 describe('the cluster works', () => {
   test('the first member learns which others it waits for', async () => {
     const examined = await run('acme', 'doctor', '--http', url('acme').slice('http://'.length));
-    expect(examined.stdout).toMatch(/ ready, 3 others are not up yet: 0 failures, .*; 1 member up, 3 needed/);
+    expect(examined.stdout).toMatch(
+      / ready, 3 others are not up yet: 0 failures, .*; 0 members up, 3 needed/,
+    );
     expect(examined.code).toBe(2);
     start('acme');
     await until('it says so', async () =>
       (running.get('acme') as Running).output.stderr.includes('messages are delivered once 3 of the 4'),
     );
     const { stdout } = await run('acme', 'doctor', '--http', url('acme').slice('http://'.length), '--json');
-    expect(jsonLines(stdout).at(-1)).toMatchObject({ works: false, waits: true, up: 1, needed: 3 });
+    expect(jsonLines(stdout).at(-1)).toMatchObject({ works: false, waits: true, up: 0, needed: 3 });
   });
 
   test('three of four start, and doctor shows the fourth what it would find', async () => {
@@ -143,7 +145,7 @@ describe('the cluster works', () => {
     expect(findings.filter(({ check }) => check === 'peer')).toMatchObject(
       NAMES.slice(0, 3).map((subject) => ({ subject, level: 'ok' })),
     );
-    expect(findings.at(-1)).toMatchObject({ event: 'verdict', works: true, up: 4, needed: 3, margin: 1 });
+    expect(findings.at(-1)).toMatchObject({ event: 'verdict', works: true, up: 3, needed: 3, margin: 0 });
     expect(code).toBe(0);
   });
 

@@ -40,9 +40,9 @@ export async function run(
   let told = '';
   while (view.epoch < next.epoch && view.left !== true && performance.now() - began < timeoutMs) {
     const reasons = (view.next?.reasons ?? []).join('\n');
-    // How long a member has been away is no news.
-    const news = reasons.replaceAll(/ for \d+ s\b/g, '');
-    if (news !== told && news !== '') terminal.talk(reasons);
+    // The sentences change every second, since they say how long a member has been away.
+    const news = JSON.stringify([view.next?.members, view.next?.reasons.length]);
+    if (news !== told && reasons !== '') terminal.talk(reasons);
     told = news;
     await pause(POLL_MS, undefined, { signal }).catch(() => undefined);
     view = await client.json<EpochsView>('/v1/epochs', { signal, timeoutMs: 10_000 });

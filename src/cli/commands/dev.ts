@@ -213,7 +213,9 @@ function introduce(
 ): void {
   const { n, f } = definition.committee;
   terminal.talk(`quorumcast dev  ${count(n, 'member')}  digest ${definition.shortDigest}`);
-  terminal.talk(`  ${quorumText(definition)}`);
+  terminal.talk(
+    `  ${quorumText({ n: definition.committee.n, f: definition.committee.f, form: definition.form })}`,
+  );
   terminal.talk(`  data ${dir}${temporary ? ' (removed at the end)' : ''}`);
   for (const { name, http, address } of members) {
     const lie = byzantine.get(name);

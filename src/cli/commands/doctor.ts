@@ -19,7 +19,7 @@ import {
 } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';
-import { examineRunningEpoch, examineStoppedEpoch, hasLeft, isJoining } from '../doctor/epochs.ts';
+import { examineRunningEpoch, examineStoppedEpoch, isJoining } from '../doctor/epochs.ts';
 import { type DoctorFinding, failed, ok, warn } from '../doctor/finding.ts';
 import {
   examineCluster,
@@ -97,8 +97,9 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
 }
 
 interface Members {
-  /** Including this one. */
+  /** Including this one if it runs. */
   readonly up: number;
+  readonly isRunning: boolean;
   /** The number needed for delivery. */
   readonly needed: number;
   /** Number of peers without a listening process. */
@@ -156,14 +157,19 @@ class Report {
 
   conclude(): ExitCode {
     const { warn: warnings, fail: failures } = this.#counts;
-    const { up, needed, down } = this.#members ?? { up: 0, needed: 0, down: 0 };
+    const { up, needed, down, isRunning } = this.#members ?? { up: 0, needed: 0, down: 0, isRunning: true };
     const margin = up - needed;
-    const works = failures === 0 && margin >= 0 && !this.#begins;
+    // The verdict on a stopped member is about what happens when it starts.
+    const marginRunning = isRunning ? margin : margin + 1;
+    const works = failures === 0 && marginRunning >= 0 && !this.#begins;
     // Normal for the first members that start, and for new ones before a change of epoch.
-    const waits = failures === 0 && !works && (this.#begins || margin + down >= 0);
+    const waits = failures === 0 && !works && (this.#begins || marginRunning + down >= 0);
     const exit = works && warnings === 0 ? EXIT.ok : works || waits ? EXIT.unknown : EXIT.failed;
+    const stopped = isRunning ? '' : `; this one is stopped, with it the margin is ${marginRunning}`;
     const members =
-      this.#members === undefined ? '' : `; ${count(up, 'member')} up, ${needed} needed, margin ${margin}`;
+      this.#members === undefined
+        ? ''
+        : `; ${count(up, 'member')} up, ${needed} needed, margin ${margin}${stopped}`;
     const well = this.#complete ? 'all well' : 'no problems found; more can be checked while the node runs';
     const others = this.#begins
       ? 'its epoch has not begun yet'
@@ -259,7 +265,7 @@ function examineLive(
   );
   for (const finding of examineRunningEpoch(status, epochs, cluster)) report.add(finding);
   if (isJoining(status)) report.begins();
-  if (isJoining(status) || hasLeft(status)) return;
+  if (isJoining(status) || epochs?.left === true) return;
   for (const peer of peers) report.add(peerFinding(peer));
   if (status.stalled > 0) {
     report.add(
@@ -280,7 +286,7 @@ function examineLive(
     );
   }
   const up = status.peers.up + 1;
-  report.members({ up, needed: up - margin, down: peers.filter(isDown).length });
+  report.members({ up, isRunning: true, needed: up - margin, down: peers.filter(isDown).length });
 }
 
 async function examineAddresses(
@@ -309,13 +315,13 @@ async function examinePeers(member: StartingMember, timeoutMs: number, report: R
     if (!sure) report.incomplete();
   }
   const { echo, deliver } = cluster.committee.quorums;
-  const up = 1 + findings.filter(({ finding }) => finding.level === 'ok').length;
+  const up = findings.filter(({ finding }) => finding.level === 'ok').length;
   const needed = Math.max(echo, deliver);
-  if (joins && up < needed) {
+  if (joins && up + 1 < needed) {
     report.add(warn('epoch', `epoch ${cluster.epoch} has perhaps not begun`, JOIN_HINT));
     report.begins();
     return;
   }
   const down = findings.filter((peer) => peer.isDown).length;
-  report.members({ up, needed, down });
+  report.members({ up, isRunning: false, needed, down });
 }

@@ -76,7 +76,6 @@ export async function run(cli: Cli, _args: readonly string[], options: RunComman
 
 interface RunningMember {
   readonly loaded: LoadedConfig;
-  readonly cluster: ClusterDefinition;
   readonly node: EpochNode;
   readonly http: HttpServer | undefined;
   readonly logger: ClosableLogger;
@@ -137,7 +136,7 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
     const { tokenFile } = config.http;
     if (http !== undefined && tokenFile !== undefined && token !== undefined)
       void node.closed.then(watchToken(tokenFile, token, http, logger));
-    return { loaded, cluster, node, http, logger };
+    return { loaded, node, http, logger };
   } catch (error) {
     await node.close();
     throw error;
@@ -280,11 +279,13 @@ function logListening({ node, http, logger }: RunningMember): void {
   });
 }
 
-function describe({ node, http, loaded, cluster }: RunningMember): string {
+/** The node may run a later epoch than the file that it was started with. */
+function describe({ node, http, loaded }: RunningMember): string {
+  const { cluster } = node;
   const { dataDir } = loaded.config;
   return [
-    `${node.name}  cluster ${cluster.name}  epoch ${node.cluster.epoch}  digest ${node.cluster.digest}`,
-    `  ${count(cluster.committee.n, 'member')}, ${quorumText(cluster)}`,
+    `${node.name}  cluster ${cluster.name}  epoch ${cluster.epoch}  digest ${cluster.digest}`,
+    `  ${count(cluster.n, 'member')}, ${quorumText(cluster)}`,
     `  peers ${node.address}   http ${http === undefined ? 'off' : `http://${http.address}`}   data ${dataDir === false ? 'in memory only' : dataDir}`,
   ].join('\n');
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { NodeStatus } from '../../node/index.ts';
+import type { NodeStatus, PeerView } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, describeError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
@@ -113,26 +113,46 @@ interface Answer {
   readonly error?: string;
 }
 
+/** A member whose HTTP address is not known, as another member sees it. */
+interface NotAsked {
+  readonly name: string;
+  readonly connected: boolean;
+  readonly seenBy: string;
+}
+
 async function askAll(
   cli: Cli,
   client: NodeClient,
   urls: readonly string[],
   dir: string | undefined,
-): Promise<readonly Answer[]> {
+): Promise<readonly (Answer | NotAsked)[]> {
   if (dir !== undefined)
     return Promise.all((await urlsOf(pathFrom(cli.cwd, dir))).map((url) => ask(client.other(url))));
   if (urls.length > 0) return Promise.all(urls.map((url) => ask(client.other(url))));
   const first = await ask(client);
   if (first.status === undefined) throw unreachable(first);
-  // By convention, the nodes of a cluster on one machine have consecutive ports.
-  const { n, digest } = first.status.cluster;
+  return findOthers(client, first.status);
+}
+
+/**
+ * No member knows the HTTP addresses of the others. `dev` gives them ports in a row, so those are tried on this machine; silence
+ * there says nothing about a member.
+ */
+async function findOthers(client: NodeClient, own: NodeStatus): Promise<readonly (Answer | NotAsked)[]> {
   const base = new URL(client.url);
-  const others = Array.from({ length: n - 1 }, (_, index) => {
-    base.port = String(Number(new URL(client.url).port || 80) + index + 1);
-    return base.origin;
+  const firstPort = Number(base.port || 80) - own.id;
+  const isLocal = /^(localhost|127\.[0-9.]+|\[::1\])$/.test(base.hostname);
+  const { peers } = await client.json<{ peers: readonly PeerView[] }>('/v1/peers');
+  const others = peers.map(async ({ id, name, connected }) => {
+    const port = firstPort + id;
+    if (isLocal && port >= 1 && port <= 65_535) {
+      const answer = await ask(client.other(`${base.protocol}//${base.hostname}:${port}`));
+      if (answer.status?.name === name && answer.status.cluster.digest === own.cluster.digest) return answer;
+    }
+    return { name, connected, seenBy: own.name };
   });
-  const answers = await Promise.all(others.map((url) => ask(client.other(url))));
-  return [first, ...answers.filter(({ status }) => status === undefined || status.cluster.digest === digest)];
+  const answers = await Promise.all(others);
+  return answers.toSpliced(own.id, 0, { url: client.url, status: own });
 }
 
 async function ask(client: NodeClient): Promise<Answer> {
@@ -161,11 +181,14 @@ async function urlsOf(dir: string): Promise<readonly string[]> {
   }
 }
 
-function showAll(terminal: Terminal, answers: readonly Answer[]): ExitCode {
+function showAll(terminal: Terminal, all: readonly (Answer | NotAsked)[]): ExitCode {
+  const answers = all.filter((entry) => 'url' in entry);
+  const notAsked = all.filter((entry) => 'seenBy' in entry);
   const statuses = answers.flatMap(({ status }) => (status === undefined ? [] : [status]));
   if (terminal.json) {
     for (const { url, status, error } of answers)
       terminal.emit(status === undefined ? { url, error } : { url, ...status }, '');
+    for (const member of notAsked) terminal.emit(member, '');
   } else {
     const head = [
       'MEMBER',
@@ -183,6 +206,15 @@ function showAll(terminal: Terminal, answers: readonly Answer[]): ExitCode {
       status === undefined ? [url, 'no answer'] : rowOf(status),
     );
     terminal.table([head, ...rows], [5, 6, 7, 8]);
+    for (const { name, connected, seenBy } of notAsked)
+      terminal.emit(
+        {},
+        `${name} was not asked; ${seenBy} ${connected ? 'is connected to it' : 'has no link to it'}`,
+      );
+    if (notAsked.length > 0)
+      terminal.talk(
+        '  -> name their HTTP addresses: `quorumcast status --all URL...`, or --dir of `quorumcast dev`',
+      );
   }
   const digests = new Set(statuses.map(({ cluster }) => cluster.digest));
   if (digests.size > 1)

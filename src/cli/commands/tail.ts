@@ -1,4 +1,4 @@
-import { onAbort, visible } from '../../base/index.ts';
+import { visible } from '../../base/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
@@ -12,7 +12,7 @@ import {
 } from '../delivery-log.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { NodeClient } from '../http-client.ts';
-import { interruptSignal } from '../interrupt.ts';
+import { interruptSignal, unlessAborted } from '../interrupt.ts';
 import { pause } from '../pause.ts';
 import type { ReachOptions } from '../surface/client.ts';
 import type { Terminal } from '../terminal.ts';
@@ -202,13 +202,8 @@ class Tail {
   async #write(bytes: Uint8Array): Promise<boolean> {
     const { signal } = this.#log;
     if (signal.aborted) return false;
-    let release: () => void = () => undefined;
-    const stopped = new Promise<'stopped'>((resolve) => {
-      release = onAbort(signal, () => resolve('stopped'));
-    });
-    const taken = await Promise.race([this.#terminal.taken(bytes), stopped]);
-    release();
-    this.isStuck = taken === 'stopped';
+    const taken = await unlessAborted(this.#terminal.taken(bytes), signal);
+    this.isStuck = taken === undefined;
     if (taken === false) this.#left = 0;
     return taken === true;
   }

@@ -15,27 +15,23 @@ const FILE_HINT =
 
 const LEFT_HINT = 'stop its node for good; what it delivered remains in its data directory';
 
-/** Whether the cluster goes on without this member: then its peers need not be examined. */
-export function hasLeft({ reasons }: Pick<NodeStatus, 'reasons'>): boolean {
-  return (reasons[0] ?? '').startsWith('this member left the cluster');
-}
-
-/** Whether the node waits for its first epoch: its peers do not know it before. */
-export function isJoining({ state, reasons }: Pick<NodeStatus, 'state' | 'reasons'>): boolean {
-  return state === 'joining' && (reasons[0] ?? '').startsWith('joining:');
+/** Whether the node waits for its first epoch, before which it has no streams and its peers do not know it. */
+export function isJoining({ state, streams }: NodeStatus): boolean {
+  return state === 'joining' && streams.length === 0;
 }
 
 /** Examines the epoch of a running node, a pending change, and what it waits for. `view`: undefined if the node reports none. */
 export function examineRunningEpoch(
-  { state, reasons, cluster: running, storage }: NodeStatus,
+  status: NodeStatus,
   view: EpochsView | undefined,
   file: ClusterDefinition | undefined,
 ): readonly DoctorFinding[] {
-  const { epoch, digest } = running;
+  const { reasons, storage } = status;
+  const { epoch, digest } = status.cluster;
   const next = view?.next;
   const findings: DoctorFinding[] = [];
-  if (hasLeft({ reasons })) return [fail('epoch', reasons[0] ?? '', LEFT_HINT)];
-  if (isJoining({ state, reasons })) {
+  if (view?.left === true) return [fail('epoch', reasons[0] ?? '', LEFT_HINT)];
+  if (isJoining(status)) {
     findings.push(warn('epoch', [`epoch ${epoch} has not begun here`, ...reasons].join('\n'), JOIN_HINT));
   } else if (next === undefined) {
     findings.push(ok('epoch', `epoch ${epoch} runs, digest ${digest}; no change is under way`));

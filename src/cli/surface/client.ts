@@ -151,7 +151,9 @@ function knowledge(program: Command, lazily: LoadCommand): void {
     .option('--watch', 'repeat every two seconds')
     .addHelpText(
       'after',
-      jsonHelp('the answer of GET /v1/status, and with --all {"url",…} or {"url","error"} for each node'),
+      jsonHelp(
+        'the answer of GET /v1/status, and with --all {"url",…}, {"url","error"} or, if its address is not known, {"name","connected","seenBy"} for each node',
+      ),
     );
   reach(status).action(lazily(() => import('../commands/status.ts')));
 
