@@ -213,10 +213,10 @@ describe('tail', () => {
     const first = jsonLines((await read()).stdout);
     expect(jsonLines((await read()).stdout)).toEqual(first);
     const acked = await to('p0', 'consumers', 'ack', 'careful', String(first[0]?.['cursor']));
-    expect(acked).toMatchObject({ code: 0, stdout: 'careful is past d1\n' });
+    expect(acked).toMatchObject({ code: 0, stdout: 'careful is past d1-p0\n' });
     expect(jsonLines((await read()).stdout)[0]).toEqual(first[1]);
     const listed = jsonLines((await to('p0', 'consumers', '--json')).stdout);
-    expect(listed).toContainEqual(expect.objectContaining({ name: 'careful', cursor: 'd1' }));
+    expect(listed).toContainEqual(expect.objectContaining({ name: 'careful', cursor: 'd1-p0' }));
     expect((await to('p0', 'consumers', 'delete', 'careful')).code).toBe(0);
     expect((await to('p0', 'consumers')).stdout).not.toContain('careful');
   });

@@ -134,7 +134,7 @@ describe('the cluster works', () => {
       (running.get('acme') as Running).output.stderr.includes('messages are delivered once 3 of the 4'),
     );
     const { stdout } = await run('acme', 'doctor', '--http', url('acme').slice('http://'.length), '--json');
-    expect(jsonLines(stdout).at(-1)).toMatchObject({ works: false, waits: true, up: 0, needed: 3 });
+    expect(jsonLines(stdout).at(-1)).toMatchObject({ works: false, waits: true, up: 1, needed: 3 });
   });
 
   test('three of four start, and doctor shows the fourth what it would find', async () => {
