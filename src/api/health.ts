@@ -16,6 +16,18 @@ export interface HealthListener {
   warn(warning: NodeEvents['warning']): void;
 }
 
+/** The error for a wait for a quorum whose signal fired. After a timeout it names the members without a link. */
+function notReady(signal: Signal, missing: readonly string[]): QuorumcastError {
+  const error = abortError(signal, 'waiting for a quorum');
+  if (error.code !== 'ERR_TIMEOUT') return error;
+  return new QuorumcastError(error.code, `${error.message}: there is no link to ${missing.join(', ')}`, {
+    hint: 'start them, or check their addresses and firewalls: `peers()` says why each is away',
+    definite: false,
+    retryable: true,
+    cause: signal.reason,
+  });
+}
+
 /** The health of a node: its state, the reasons for it, and when it must stop. */
 export class Health {
   readonly #f: number;
@@ -28,6 +40,7 @@ export class Health {
   #state: NodeState = 'joining';
   #beforeDraining: NodeState = 'joining';
   #quorum = false;
+  #missing: readonly string[] = [];
   #successor: Health | undefined;
 
   constructor(f: number, reporter: HealthListener) {
@@ -68,6 +81,7 @@ export class Health {
     const had = this.#quorum;
     this.#quorum = margin >= 0;
     const missing = peers.filter(({ connected }) => !connected).map(({ name }) => name);
+    this.#missing = missing;
     if (had && !this.#quorum && this.refusal() === undefined) this.#reporter.warn(quorumLost(missing));
     if (missing.length === 0) this.set('ready', 'all members connected');
     else if (this.#quorum || this.#state !== 'joining') this.set('degraded', `missing ${missing.join(', ')}`);
@@ -108,7 +122,7 @@ export class Health {
         }
         if (this.#successor !== undefined) return await this.#successor.whenReady(options);
         if (this.#quorum) return;
-        if (signal?.aborted === true) throw abortError(signal, 'waiting for a quorum');
+        if (signal?.aborted === true) throw notReady(signal, this.#missing);
         await this.#wake.wait();
       }
     } finally {

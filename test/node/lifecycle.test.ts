@@ -175,6 +175,7 @@ describe('a state', () => {
     const stage = new TestCluster();
     const node = await stage.start(0);
     const late = await errorOf(() => node.whenReady({ signal: AbortSignal.timeout(20) }));
+    expect(late.message).toMatch(/no link to p1, p2, p3$/);
     expect(late).toMatchObject({ code: 'ERR_TIMEOUT', definite: false });
     expect(await errorOf(() => node.whenReady({ signal: AbortSignal.abort() }))).toMatchObject({
       code: 'ERR_ABORTED',
