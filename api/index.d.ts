@@ -222,6 +222,7 @@ interface PeerView {
     readonly connected: boolean;
     readonly sinceMs: number;
     readonly reason: string;
+    readonly reasonCode?: string;
     readonly reconnects: number;
     readonly rttMs: number | undefined;
     readonly queuedBytes: number;

@@ -176,6 +176,8 @@ export interface PeerView {
   readonly sinceMs: number;
   /** Why it is disconnected; empty while connected. */
   readonly reason: string;
+  /** The same as a code, such as `connection-refused`. Missing while it is connected, and before the first failure. */
+  readonly reasonCode?: string;
   readonly reconnects: number;
   readonly rttMs: number | undefined;
   readonly queuedBytes: number;

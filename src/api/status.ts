@@ -107,6 +107,7 @@ export function peerView(
     connected: view.connected,
     sinceMs: view.sinceMs,
     reason: view.connected ? '' : awayReason(view.lastFailure),
+    ...(view.connected || view.lastFailure === undefined ? {} : { reasonCode: view.lastFailure.reason }),
     reconnects: view.reconnects,
     rttMs: view.rttMs,
     queuedBytes: view.queuedBytes,

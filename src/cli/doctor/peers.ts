@@ -58,8 +58,8 @@ export function remedy(reason: string, name: string): string {
 const DOWN = 'connection-refused';
 
 /** Whether no process listens at the peer, as far as this node knows. */
-export function isDown({ connected, reason }: PeerView): boolean {
-  return !connected && reason.includes(DOWN);
+export function isDown({ reasonCode }: PeerView): boolean {
+  return reasonCode === DOWN;
 }
 
 /**
@@ -122,11 +122,10 @@ export function peerFinding(view: PeerView): DoctorFinding {
     const rtt = view.rttMs === undefined ? '' : `, round trip ${formatDuration(view.rttMs)}`;
     return ok('peer', `${view.address} connected for ${since}${rtt}`, view.name);
   }
-  const reason = Object.keys(REMEDIES).find((known) => view.reason.includes(known)) ?? '';
   return warn(
     'peer',
     `${view.address} away for ${since}: ${view.reason}`,
-    remedy(reason, view.name),
+    remedy(view.reasonCode ?? '', view.name),
     view.name,
   );
 }

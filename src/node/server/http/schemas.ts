@@ -136,6 +136,9 @@ const peer = v.object({
   connected: v.boolean(),
   sinceMs: milliseconds,
   reason: v.string(),
+  reasonCode: v.exactOptional(
+    v.pipe(v.string(), v.description('why it is away, such as connection-refused')),
+  ),
   reconnects: count,
   rttMs: v.optional(milliseconds),
   queuedBytes: count,
