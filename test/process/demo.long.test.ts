@@ -75,19 +75,11 @@ test('four members agree while one equivocates, and the output shows its lies', 
 });
 
 test('a member accepts a broadcast before it has finished starting', async () => {
-  const { dir, clusterFile, members } = await makeClusterFolder(join(folder, 'early'), { members: 4 });
-  const [first] = members;
-  if (first === undefined) throw new Error(`no member in ${dir}`);
-  const { name, keyFile, dataDir } = first;
-  const member = new MemberHandle(
-    0,
-    name,
-    { clusterFile, keyFile, dataDir, adversary: undefined },
-    () => undefined,
-  );
+  const cluster = await makeClusterFolder(join(folder, 'early'), { members: 4 });
+  const member = new MemberHandle(cluster, 0, { demo: 'broadcast' });
   try {
     expect(await member.broadcast(new TextEncoder().encode('early'))).toBe(1);
-    const { reasons } = await member.report();
+    const { reasons } = await member.call('report');
     expect(reasons).toContain('too few members are connected: nothing can be delivered');
   } finally {
     await member.stop();

@@ -7,16 +7,16 @@ import { LIMITS_DEFAULT } from '../../committee/index.ts';
 import { FileStore, QuorumcastError } from '../../node/index.ts';
 import { ADVERSARIES } from '../../simulator/index.ts';
 import type { Cli } from '../cli.ts';
-import { type ClusterFolder, type MemberFolder, makeClusterFolder } from '../cluster-folder.ts';
+import { type ClusterFolder, makeClusterFolder } from '../cluster-folder.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
-import { interruptSignal } from '../interrupt.ts';
+import { interruptSignal, unlessAborted } from '../interrupt.ts';
 import { openLines, type TextLines } from '../lines.ts';
 import { inTemporaryFolder } from '../temporary-folder.ts';
 import { count } from '../terminal.ts';
+import type { MemberReport } from './member-process.ts';
 import { MemberHandle, type Seen } from './members.ts';
 import { type DemoOptions, type DemoPlan, planDemo } from './options.ts';
-import type { MemberReport } from './protocol.ts';
 import { showLies, showMembers, showVerdict } from './report.ts';
 import { judge, type MemberLog, type SubmittedMessage } from './verdict.ts';
 
@@ -75,7 +75,7 @@ class Demo {
     const cluster = await makeClusterFolder(this.#dir, { name: 'demo', members: n, faulty: f });
     this.#introduce(cluster);
     try {
-      this.#members = cluster.members.map((folder, id) => this.#start(cluster, folder, id));
+      this.#members = cluster.members.map((_, id) => this.#start(cluster, id));
       await this.#allReady(signal);
       if (signal.aborted) return this.#giveUp();
       terminal.talk(
@@ -85,7 +85,7 @@ class Demo {
       if (signal.aborted && this.#submitted.length === 0) return this.#giveUp();
       await this.#settle(signal);
       const reports = await Promise.all(
-        this.#members.map((member) => this.#unlessEnded(member, member.report())),
+        this.#members.map((member) => this.#unlessEnded(member, member.call('report'))),
       );
       await this.#stop();
       const logs = new Map<number, MemberLog>();
@@ -186,11 +186,9 @@ class Demo {
     }
   }
 
-  #start({ clusterFile }: ClusterFolder, { name, keyFile, dataDir }: MemberFolder, id: number): MemberHandle {
+  #start(cluster: ClusterFolder, id: number): MemberHandle {
     const adversary = this.#plan.adversaries.get(id);
-    return new MemberHandle(id, name, { clusterFile, keyFile, dataDir, adversary }, (seen) =>
-      this.#seen.push(seen),
-    );
+    return new MemberHandle(cluster, id, { demo: 'broadcast', adversary }, (seen) => this.#seen.push(seen));
   }
 
   /**
@@ -203,7 +201,7 @@ class Demo {
     try {
       for (let waitedMs = 0; waitedMs < READY_MS_MAX; waitedMs += READY_TELL_MS) {
         const later = pause(READY_TELL_MS, false, { signal: patience.signal }).catch(() => false);
-        await untilAborted(Promise.race([ready, later]), signal);
+        await unlessAborted(Promise.race([ready, later]), signal);
         if (signal.aborted || (await Promise.race([ready, Promise.resolve(false)]))) return;
         for (const line of await this.#unready()) this.#cli.terminal.talk(`  waiting for ${line}`);
       }
@@ -218,7 +216,7 @@ class Demo {
 
   async #unready(): Promise<readonly string[]> {
     const waiting = new Map<string, string[]>();
-    const reports = await Promise.all(this.#members.map((member) => member.report()));
+    const reports = await Promise.all(this.#members.map((member) => member.call('report')));
     for (const [id, { reasons }] of reports.entries()) {
       for (const reason of reasons) {
         waiting.set(reason, [...(waiting.get(reason) ?? []), this.#members[id]?.name ?? '']);
@@ -253,7 +251,7 @@ class Demo {
         bar?.update(this.#submitted.length);
         while (inFlight.size >= IN_FLIGHT_MAX) await Promise.race(inFlight);
       }
-      await untilAborted(Promise.all(inFlight), signal);
+      await unlessAborted(Promise.all(inFlight), signal);
     } finally {
       bar?.stop();
     }
@@ -276,7 +274,7 @@ class Demo {
     let calm = 0;
     while (!signal.aborted && performance.now() - since < PATIENCE_MS) {
       const reports = await Promise.all(
-        this.#alive.map((member) => this.#unlessEnded(member, member.report())),
+        this.#alive.map((member) => this.#unlessEnded(member, member.call('report'))),
       );
       const counts = reports.map((report) => report?.deliveredBySender.join() ?? '');
       if (counts.length === 0) return;
@@ -372,19 +370,4 @@ function track(inFlight: Set<Promise<unknown>>, work: Promise<unknown>): void {
   const tracked = work.finally(() => inFlight.delete(tracked));
   inFlight.add(tracked);
   tracked.catch(() => undefined);
-}
-
-/** Resolves with `work`, or when `signal` fires. */
-async function untilAborted(work: Promise<unknown>, signal: AbortSignal): Promise<void> {
-  if (signal.aborted) return;
-  let onAbort: () => void = () => undefined;
-  const aborted = new Promise<void>((resolve) => {
-    onAbort = resolve;
-    signal.addEventListener('abort', onAbort, { once: true });
-  });
-  try {
-    await Promise.race([work, aborted]);
-  } finally {
-    signal.removeEventListener('abort', onAbort);
-  }
 }

@@ -1,108 +1,78 @@
+// The process of one member in any of the demos. The demo that forked it controls it, and it ends with that demo.
+
+import { reasonOf } from '../../base/index.ts';
 import { PayloadHasher } from '../../crypto/index.ts';
 import type { Member, Participant } from '../../member/index.ts';
 import {
+  type Agreement,
   type ClusterDefinition,
+  coinToss,
   loadClusterDefinition,
   nativeSha256,
   QuorumcastError,
+  type Replicated,
   type RunningNode,
+  replicate,
   startNode,
 } from '../../node/index.ts';
-import { ADVERSARIES, type AdversaryName } from '../../simulator/index.ts';
-import {
-  type CommonReply,
-  type MemberCommand,
-  type MemberReply,
-  type MemberReport,
-  type MemberSetup,
-  reply,
-  reportFailure,
-  runCommands,
-} from './protocol.ts';
+import { ADVERSARIES, type AdversaryName, AGREEMENT_LIARS } from '../../simulator/index.ts';
+import { AgreementStory, type PhaseStory } from './agree/index.ts';
+import { asDelivered, type Books, ledgerAt } from './ledger/books.ts';
+import type { Accounts, Payment } from './ledger/rules.ts';
+import type { Command, MemberFiles, MemberSetup, Reply } from './protocol.ts';
 
 /** Most latencies that are kept: the latest ones. */
 const LATENCIES_MAX = 100_000;
 
-/** One member in a separate process, controlled by the demo that forked it. Ends with the demo. */
-class MemberProcess {
+/** The progress of a member. */
+export interface MemberReport {
+  readonly delivered: number;
+  /** By sender: messages delivered here. */
+  readonly deliveredBySender: readonly number[];
+  /** Own broadcasts, from the call to the delivery here, milliseconds, sorted. */
+  readonly latenciesMs: readonly number[];
+  readonly messagesSent: number;
+  readonly bytesSent: number;
+  readonly syncs: number;
+  readonly linksUp: number;
+  /** Why it is not ready, one sentence each; empty if it is. */
+  readonly reasons: readonly string[];
+}
+
+/** The methods that a demo may call, also while the member starts. Arguments and results travel as JSON. */
+export type MemberMethods = Pick<DemoMember, 'broadcast' | 'report' | 'agree' | 'story' | 'pay' | 'books'>;
+
+class DemoMember {
+  readonly #closing = new AbortController();
   readonly #latenciesMs: number[] = [];
+  readonly #started: Promise<RunningNode>;
+  readonly #ready: Promise<void>;
   #node: RunningNode | undefined;
-  /** Settles when the member has started. Commands may arrive before. */
-  #started: Promise<void> = Promise.resolve();
+  #ledger: Replicated<Accounts, Payment, number> | undefined;
+  #story: AgreementStory | undefined;
 
-  async run(command: MemberCommand): Promise<void> {
-    switch (command.kind) {
-      case 'start':
-        this.#started = this.#start(command.setup);
-        return this.#started.then(() => this.#tellReady());
-      case 'broadcast':
-        await this.#started;
-        return this.#broadcast(command.id, Buffer.from(command.base64, 'base64'));
-      case 'report':
-        return reply<MemberReply>({ kind: 'report', id: command.id, report: this.#report() });
-      case 'stop':
-        await this.#node?.close();
-        process.disconnect();
-    }
-  }
-
-  async #start(setup: MemberSetup): Promise<void> {
-    const cluster = await loadClusterDefinition(setup.clusterFile);
-    const name = (id: number): string => cluster.members[id]?.name ?? '?';
-    const { adversary } = setup;
-    const node = await startNode(
-      { cluster, identity: setup.keyFile, dataDir: setup.dataDir },
-      adversary === undefined ? {} : { participant: (honest) => corrupt(honest, adversary, cluster) },
+  constructor(setup: MemberSetup & MemberFiles) {
+    this.#started = this.#start(setup);
+    this.#ready = this.#started.then((node) => this.#getReady(node, setup));
+    this.#ready.then(
+      () => reply({ kind: 'ready' }),
+      (error: unknown) => this.#closing.signal.aborted || end(error),
     );
-    this.#node = node;
-    node.addEventListener('evidence', ({ detail: { name: peer, code, about, proofs } }) =>
-      reply<MemberReply>({
-        kind: 'evidence',
-        peer,
-        code,
-        about: about && `${name(about.sender)}:${about.instance}`,
-        proven: proofs.length > 0,
-      }),
-    );
-    node.closed.then(({ error }) => error && reportFailure(error), reportFailure);
-    reply<MemberReply>({ kind: 'listening', address: node.address });
   }
 
-  /** Reports when the links to all others are up. */
-  async #tellReady(): Promise<void> {
-    const node = this.#node;
-    if (node === undefined) return;
-    if (node.state !== 'ready') {
-      await new Promise<void>((resolve) => {
-        node.addEventListener('state', ({ detail: { to } }) => {
-          if (to === 'ready') resolve();
-        });
-      });
-    }
-    reply({ kind: 'ready' });
-  }
-
-  async #broadcast(id: number, payload: Uint8Array): Promise<void> {
-    const node = this.#node;
-    if (node === undefined) return;
+  /** Resolves with the number of the message once it is durable here. */
+  async broadcast(base64: string): Promise<number> {
+    const node = await this.#started;
     const began = performance.now();
-    try {
-      const broadcast = await node.broadcast(payload);
-      reply<MemberReply>({ kind: 'accepted', id, seq: broadcast.seq });
-      await broadcast.delivered();
-      if (this.#latenciesMs.length === LATENCIES_MAX) this.#latenciesMs.shift();
-      this.#latenciesMs.push(performance.now() - began);
-    } catch (error) {
-      if (error instanceof QuorumcastError && error.code === 'ERR_CLOSED') return;
-      reply<CommonReply>({
-        kind: 'refused',
-        id,
-        error: error instanceof Error ? error.message : String(error),
-      });
-    }
+    const broadcast = await node.broadcast(Buffer.from(base64, 'base64'));
+    const measure = (): void => {
+      if (this.#latenciesMs.push(performance.now() - began) > LATENCIES_MAX) this.#latenciesMs.shift();
+    };
+    broadcast.delivered().then(measure, () => undefined);
+    return broadcast.seq;
   }
 
-  #report(): MemberReport {
+  report(): MemberReport {
     const node = this.#node;
     const status = node?.status();
     const peers = node?.peers() ?? [];
@@ -117,6 +87,83 @@ class MemberProcess {
       reasons: status?.reasons ?? ['still starting'],
     };
   }
+
+  /** Proposes a value. Resolves with undefined if there is no decision in time. */
+  async agree(topic: string, value: 0 | 1, withinMs: number): Promise<Agreement | undefined> {
+    const node = await this.#started;
+    const signal = AbortSignal.any([this.#closing.signal, AbortSignal.timeout(withinMs)]);
+    return node.agree(topic, value, { signal }).catch(() => undefined);
+  }
+
+  story(): readonly PhaseStory[] {
+    return this.#story?.phases ?? [];
+  }
+
+  /** Resolves with whether the ledger accepted the payment. A call without an answer may be repeated with the same key. */
+  async pay(payment: Payment, idempotencyKey: string): Promise<boolean> {
+    await this.#ready;
+    try {
+      return (await this.#ledger?.submit(payment, { idempotencyKey })) !== undefined;
+    } catch (error) {
+      if (error instanceof QuorumcastError && error.code !== 'ERR_REFUSED') throw error;
+      return false;
+    }
+  }
+
+  async books(): Promise<Books> {
+    await this.#ready;
+    const ledger = this.#ledger;
+    if (ledger === undefined) throw new Error('this member keeps no ledger');
+    await ledger.sync();
+    return { ordered: ledger.state, delivered: await asDelivered(await this.#started), index: ledger.index };
+  }
+
+  async stop(): Promise<void> {
+    this.#closing.abort();
+    await this.#ledger?.close();
+    await this.#node?.close();
+    process.disconnect();
+  }
+
+  async #start({
+    demo,
+    id,
+    clusterFile,
+    keyFile,
+    dataDir,
+    adversary,
+    liar,
+  }: MemberSetup & MemberFiles): Promise<RunningNode> {
+    const cluster = await loadClusterDefinition(clusterFile);
+    const story = demo === 'agree' ? new AgreementStory(cluster.committee, id) : undefined;
+    const node = await startNode(
+      { cluster, identity: keyFile, dataDir },
+      {
+        ...(adversary && { participant: (honest) => corrupt(honest, adversary, cluster) }),
+        ...(story && {
+          agreeing: (honest) =>
+            story.listen(liar === undefined ? honest : AGREEMENT_LIARS[liar].make(honest)),
+          toss: (phase) => story.tossed(phase, coinToss()),
+        }),
+      },
+    );
+    this.#node = node;
+    this.#story = story;
+    node.addEventListener('evidence', ({ detail: { name: peer, code, about, proofs } }) => {
+      const instance = about && `${cluster.members[about.sender]?.name ?? '?'}:${about.instance}`;
+      reply({ kind: 'evidence', peer, code, about: instance, proven: proofs.length > 0 });
+    });
+    node.closed.then(({ error }) => error && fail(error), fail);
+    return node;
+  }
+
+  async #getReady(node: RunningNode, { demo }: MemberSetup): Promise<void> {
+    await node.whenReady({ signal: this.#closing.signal });
+    // A liar that connects late could not deceive anyone, so this demo waits for all links.
+    while (demo === 'broadcast' && node.state !== 'ready')
+      await new Promise((resolve) => node.addEventListener('state', resolve, { once: true }));
+    if (demo === 'ledger') this.#ledger = await replicate(node, ledgerAt(node));
+  }
 }
 
 function corrupt(honest: Member, name: AdversaryName, cluster: ClusterDefinition): Participant {
@@ -125,12 +172,49 @@ function corrupt(honest: Member, name: AdversaryName, cluster: ClusterDefinition
     self: honest.self,
     hasher: new PayloadHasher(nativeSha256, cluster.digest),
     honest,
-    report: ({ text, about }) => {
-      const sender = about && cluster.member(about.sender).name;
-      reply<MemberReply>({ kind: 'lie', text, instance: about && `${sender}:${about.instance}` });
-    },
+    report: ({ text, about }) =>
+      reply({
+        kind: 'lie',
+        text,
+        instance: about && `${cluster.member(about.sender).name}:${about.instance}`,
+      }),
   });
 }
 
-const member = new MemberProcess();
-runCommands((command: MemberCommand) => member.run(command));
+function reply(message: Reply): void {
+  if (process.connected) process.send?.(message);
+}
+
+/** Reports that the call with this id has failed, or without an id that the member has. */
+function fail(error: unknown, id?: number): void {
+  const { code = 'ERR_INTERNAL', hint = '' } = error instanceof QuorumcastError ? error : {};
+  // The demo learns of a closed node by the failure or the exit of the member, which ends all its calls.
+  if (id === undefined || code !== 'ERR_CLOSED')
+    reply({ kind: 'failed', id, code, message: reasonOf(error), hint });
+}
+
+function end(error: unknown): void {
+  fail(error);
+  process.exitCode = 1;
+  if (process.connected) process.disconnect();
+}
+
+async function call(methods: MemberMethods, name: string, args: readonly unknown[]): Promise<unknown> {
+  return Reflect.apply(Reflect.get(methods, name), methods, args);
+}
+
+let member: DemoMember | undefined;
+process.on('message', (command: Command) => {
+  if (command.kind === 'start') member = new DemoMember(command.setup);
+  else if (command.kind === 'stop') member?.stop().catch(end);
+  else if (member !== undefined) {
+    const { id, method, args } = command;
+    call(member, method, args).then(
+      (value) => reply({ kind: 'result', id, value }),
+      (error: unknown) => fail(error, id),
+    );
+  }
+});
+// The demo stops its members itself. Ctrl-C in the terminal reaches them, too, and must be ignored.
+process.on('SIGINT', () => undefined);
+process.on('disconnect', () => process.exit());

@@ -1,6 +1,6 @@
 import { count, formatBytes, type Terminal } from '../terminal.ts';
+import type { MemberReport } from './member-process.ts';
 import type { MemberHandle, Seen } from './members.ts';
-import type { MemberReport } from './protocol.ts';
 import { type DemoVerdict, type MemberLog, sequenceDigest } from './verdict.ts';
 
 /** One row of the closing table. */

@@ -11,10 +11,7 @@ import { EXIT, type ExitCode } from '../../exit.ts';
 import { interruptSignal, unlessAborted } from '../../interrupt.ts';
 import { inTemporaryFolder } from '../../temporary-folder.ts';
 import { COLUMNS, fold } from '../../terminal.ts';
-import { DemoProcess } from '../child.ts';
-import type { AgreeCommand, AgreeReply } from './protocol.ts';
-
-type Member = DemoProcess<AgreeCommand, AgreeReply>;
+import { MemberHandle } from '../members.ts';
 
 const TOPIC = 'demo';
 /** How long members may take to connect, and to decide. */
@@ -38,7 +35,7 @@ export async function run(cli: Cli, _args: readonly string[], options: DemoAgree
 class DemoAgree {
   readonly #cli: Cli;
   readonly #plan: DemoAgreePlan;
-  #members: Member[] = [];
+  #members: MemberHandle[] = [];
 
   constructor(cli: Cli, plan: DemoAgreePlan) {
     this.#cli = cli;
@@ -47,19 +44,21 @@ class DemoAgree {
 
   async run(cluster: ClusterFolder): Promise<ExitCode> {
     const { terminal } = this.#cli;
-    const { proposals } = this.#plan;
+    const { liars, proposals } = this.#plan;
     const interrupted = interruptSignal();
     this.#introduce(cluster);
     let decisions: readonly (Agreement | undefined)[] = [];
     let stories: readonly (readonly PhaseStory[])[] = [];
     try {
-      this.#members = [...cluster.members.keys()].map((id) => this.#start(cluster, id));
+      this.#members = cluster.members.map(
+        (_, id) => new MemberHandle(cluster, id, { demo: 'agree', liar: liars.get(id) }),
+      );
       await this.#allReady(AbortSignal.any([interrupted, AbortSignal.timeout(READY_MS_MAX)]));
       if (interrupted.aborted) return this.#giveUp();
       decisions = (await unlessAborted(this.#decide(), interrupted)) ?? [];
-      stories = await Promise.all(this.#members.map(storyOf));
+      stories = await Promise.all(this.#members.map((member) => member.call('story')));
     } finally {
-      await Promise.all(this.#members.map((member) => member.stop({ kind: 'stop' })));
+      await Promise.all(this.#members.map((member) => member.stop()));
     }
     this.#tell(decisions, stories);
     const correct = [...proposals.keys()];
@@ -95,14 +94,6 @@ class DemoAgree {
     terminal.talk(`  ${n - f} proposals are needed; each step waits for ${n - f} valid values`);
   }
 
-  #start({ clusterFile, members }: ClusterFolder, id: number): Member {
-    const { keyFile = '', dataDir = '', name = '' } = members[id] ?? {};
-    const member: Member = new DemoProcess(name, 'cli/demo/agree/member-process.js', () => undefined);
-    const setup = { clusterFile, keyFile, dataDir, self: id, liar: this.#plan.liars.get(id) };
-    member.send({ kind: 'start', setup });
-    return member;
-  }
-
   /** Waits until all members are connected, up to a limit. */
   async #allReady(signal: AbortSignal): Promise<void> {
     const late = new Set(this.#members.map(({ name }) => name));
@@ -121,17 +112,8 @@ class DemoAgree {
   /** The decisions of the correct members; undefined for those without one in time. */
   async #decide(): Promise<readonly (Agreement | undefined)[]> {
     const { liars, proposals } = this.#plan;
-    const agree = async (number: number, value: 0 | 1): Promise<Agreement | undefined> => {
-      const withinMs = DECIDE_MS_MAX;
-      const reply = await this.#members[number]?.ask((id) => ({
-        kind: 'agree',
-        id,
-        topic: TOPIC,
-        value,
-        withinMs,
-      }));
-      return reply?.kind === 'decided' ? reply.decision : undefined;
-    };
+    const agree = async (id: number, value: 0 | 1): Promise<Agreement | undefined> =>
+      this.#members[id]?.call('agree', TOPIC, value, DECIDE_MS_MAX);
     // Faulty members propose, too, but no member waits for them.
     for (const id of liars.keys()) agree(id, 1).catch(() => undefined);
     return Promise.all([...proposals].map(([id, value]) => agree(id, value)));
@@ -171,11 +153,6 @@ class DemoAgree {
     }
     terminal.talk('\n  each phase lists the values of steps 1, 2 and 3; (d,1): more than half said 1');
   }
-}
-
-async function storyOf(member: Member): Promise<readonly PhaseStory[]> {
-  const reply = await member.ask((id) => ({ kind: 'story', id }));
-  return reply.kind === 'story' ? reply.phases : [];
 }
 
 function exitCodeOf(verdict: AgreementVerdict, interrupted: boolean): ExitCode {
@@ -272,9 +249,10 @@ export class AgreementStory {
     return this.#said.map((said, index) => ({ phase: index + 1, said, coin: this.#coins[index] }));
   }
 
-  /** Records a coin at the end of `phase`. */
-  tossed(phase: number, coin: 0 | 1): void {
+  /** Records a coin at the end of `phase`, and returns it. */
+  tossed(phase: number, coin: 0 | 1): 0 | 1 {
     this.#coins[phase - 1] = coin;
+    return coin;
   }
 
   /** Observes the messages of a member without changing them. */

@@ -5,11 +5,9 @@ import { interruptSignal } from '../../interrupt.ts';
 import { orderLink } from '../../sim/studio-link.ts';
 import { inTemporaryFolder } from '../../temporary-folder.ts';
 import { table } from '../../terminal.ts';
-import { DemoProcess } from '../child.ts';
-import type { Books, LedgerCommand, LedgerReply } from './protocol.ts';
+import { MemberHandle, type Seen } from '../members.ts';
+import type { Books } from './books.ts';
 import { BEGINNING, type Payment } from './rules.ts';
-
-type Member = DemoProcess<LedgerCommand, LedgerReply>;
 
 const MEMBERS = 4;
 const LIAR = 3;
@@ -34,7 +32,7 @@ class LedgerDemo {
   readonly #cli: Cli;
   readonly #cluster: ClusterFolder;
   readonly #interrupted: AbortSignal;
-  readonly #members: Member[] = [];
+  readonly #members: MemberHandle[] = [];
   readonly #counts = { submitted: 0, paid: 0, refused: 0, lies: 0 };
 
   constructor(cli: Cli, cluster: ClusterFolder, interrupted: AbortSignal) {
@@ -57,7 +55,7 @@ class LedgerDemo {
       for (const id of this.#cluster.members.keys()) this.#members.push(this.#start(id));
       await Promise.all(this.#correct.map((member) => member.ready));
       for (let round = 0; round < ROUNDS; round += 1) await this.#round(round);
-      const books = await Promise.all(this.#correct.map(booksOf));
+      const books = await Promise.all(this.#correct.map((member) => member.call('books')));
       return this.#conclude(books);
     } catch (error) {
       if (!this.#interrupted.aborted) throw error;
@@ -69,21 +67,16 @@ class LedgerDemo {
     }
   }
 
-  get #correct(): readonly Member[] {
+  get #correct(): readonly MemberHandle[] {
     return this.#members.filter((_, id) => id !== LIAR);
   }
 
-  #start(id: number): Member {
-    const { keyFile = '', dataDir = '', name = '' } = this.#cluster.members[id] ?? {};
-    const member: Member = new DemoProcess(name, 'cli/demo/ledger/member-process.js', (reply) =>
-      this.#hear(reply),
-    );
-    const { clusterFile } = this.#cluster;
-    member.send({ kind: 'start', setup: { clusterFile, keyFile, dataDir, lies: id === LIAR } });
-    return member;
+  #start(id: number): MemberHandle {
+    const adversary = id === LIAR ? 'equivocate' : undefined;
+    return new MemberHandle(this.#cluster, id, { demo: 'ledger', adversary }, (seen) => this.#hear(seen));
   }
 
-  #hear(reply: LedgerReply): void {
+  #hear(reply: Seen): void {
     if (reply.kind !== 'lie') return;
     this.#counts.lies += 1;
     const { terminal } = this.#cli;
@@ -118,16 +111,12 @@ class LedgerDemo {
     const to = `p${(id + 1 + ((round + k) % (MEMBERS - 1))) % MEMBERS}`;
     const payment: Payment = { to, amount: 25 + ((round * 37 + k * 53 + id * 29) % 110) };
     const key = `${round}-${k}`;
-    const asked = this.#members[id]?.ask((number) => ({ kind: 'pay', id: number, payment, key }));
-    if (id === LIAR) {
-      asked?.catch(() => undefined);
-      return undefined;
-    }
-    const reply = await asked?.catch(() => undefined);
-    if (reply?.kind !== 'paid') return undefined;
+    const asked = this.#members[id]?.call('pay', payment, key).catch(() => undefined);
+    const isPaid = id === LIAR ? undefined : await asked;
+    if (isPaid === undefined) return undefined;
     this.#counts.submitted += 1;
-    this.#counts[reply.left === undefined ? 'refused' : 'paid'] += 1;
-    return reply.left !== undefined;
+    this.#counts[isPaid ? 'paid' : 'refused'] += 1;
+    return isPaid;
   }
 
   #conclude(books: readonly Books[]): ExitCode {
@@ -172,14 +161,8 @@ class LedgerDemo {
   }
 
   async #stop(): Promise<void> {
-    await Promise.all(this.#members.map((member) => member.stop({ kind: 'stop' })));
+    await Promise.all(this.#members.map((member) => member.stop()));
   }
-}
-
-async function booksOf(member: Member): Promise<Books> {
-  const reply = await member.ask((id) => ({ kind: 'books', id }));
-  if (reply.kind !== 'books') throw new TypeError(`${member.name} answered something else`);
-  return reply.books;
 }
 
 function indented(heads: readonly string[], rows: readonly string[][]): string {
