@@ -78,6 +78,22 @@ export async function seriousFindings(page: Page): Promise<readonly string[]> {
   });
 }
 
+/** A text with a direction override, a pile of accents, control characters and invisible ones. */
+export const HOSTILE = `pay \u202e0001\u202c EUR e${'\u0301'.repeat(240)} \u001b[2J\u200b\u3164`;
+
+/** Checks that `HOSTILE` is shown in each of these parts of the page, and that the page nowhere has its characters. */
+export async function expectDefused(page: Page, selectors: readonly string[]): Promise<void> {
+  for (const selector of selectors)
+    await page
+      .locator(selector, { hasText: /pay \\u202e0001\\u202c EUR/i })
+      .first()
+      .waitFor();
+  const all = `${await page.title()}${await page.locator('body').textContent()}`;
+  expect(all).not.toMatch(/[\u202e\u202c\u200b\u3164]|\p{M}{9}/u);
+  expect(all).not.toContain('\u001b');
+  await expectNoSidewaysScrolling(page);
+}
+
 /** Whether the page is wider than its window. */
 export async function expectNoSidewaysScrolling(page: Page): Promise<void> {
   const [content = 0, window = 0] = await page.evaluate<number[]>(

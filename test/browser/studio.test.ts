@@ -11,7 +11,7 @@ import { runOf } from '../../web/studio/engine/run.ts';
 import { sceneOfRun } from '../../web/studio/engine/scene.ts';
 import { SETUP } from '../../web/studio/engine/setup.ts';
 import { quorumcast, temporaryFolder } from '../cli/harness.ts';
-import { expectNoSidewaysScrolling, seriousFindings, useBrowser } from './harness.ts';
+import { expectDefused, expectNoSidewaysScrolling, HOSTILE, seriousFindings, useBrowser } from './harness.ts';
 
 const WEB = new URL('../../dist/web/', import.meta.url);
 const TYPES: Readonly<Record<string, string>> = {
@@ -153,6 +153,58 @@ describe('the studio', () => {
     const [, link = ''] = /^picture (file:\S+)$/m.exec(stdout) ?? [];
     const { page } = await open(link);
     await page.getByText(hash).waitFor();
+  });
+
+  test('defuses the texts of a trace', async () => {
+    const { page } = await open(url, { viewport: { width: 360, height: 740 } });
+    const choose = (lines) => {
+      const buffer = Buffer.from(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+      return page
+        .getByLabel('Open traces')
+        .setInputFiles({ name: 'a.trace', mimeType: 'text/plain', buffer });
+    };
+    const header = {
+      v: 1,
+      source: 'node',
+      node: 0,
+      n: 4,
+      f: 1,
+      window: 256,
+      bytesMax: 1_024,
+      cluster: HOSTILE,
+    };
+    const about = { t: 1, node: 0, sender: 1, instance: 1, digest: '\u202eabcdefg' };
+    await choose([
+      header,
+      { e: 'fault', t: 0, node: 0, accused: 1, code: HOSTILE },
+      { e: 'recv', ...about, peer: 1, id: '1', kind: HOSTILE },
+      { e: 'broken', t: 2, node: 0, note: HOSTILE },
+    ]);
+    await page.getByText('All steps in words').click();
+    await expectDefused(page, ['.sentence', '.events', '.diagram', '.verdicts']);
+    await choose([header, { e: HOSTILE, t: 0 }]);
+    await expectDefused(page, ['[role=alert]']);
+  });
+
+  test.each([
+    { width: 360, height: 640 },
+    { width: 1_440, height: 900 },
+  ])('opens with a legend, and shows the picture beside every lesson, at $width pixels', async (viewport) => {
+    const { page } = await open(url, { viewport });
+    const legend = await page.getByRole('list', { name: 'Legend' }).boundingBox();
+    expect(legend.y + legend.height).toBeLessThan(viewport.height);
+    await page.getByRole('button', { name: 'Take the tour' }).click();
+    for (let lesson = 1; lesson <= 8; lesson += 1) {
+      await page.getByText(`${lesson}/8`, { exact: true }).waitFor();
+      const [picture, tour] = [
+        await page.locator('.picture').boundingBox(),
+        await page.locator('.tour').boundingBox(),
+      ];
+      const end = tour.y > picture.y ? tour.y : viewport.height;
+      expect(Math.min(picture.y + picture.height, end) - Math.max(picture.y, 0)).toBeGreaterThan(180);
+      await expectNoSidewaysScrolling(page);
+      await page.getByRole('button', { name: lesson < 8 ? 'Next' : 'Finish', exact: true }).click();
+    }
   });
 
   test('opens from a file, without any server', async () => {

@@ -1,15 +1,25 @@
-/** One line over the last two minutes. */
-export interface ChartProps {
+import { Icon, type IconKind } from '../common/icon.tsx';
+import { duration } from '../common/words.ts';
+
+/** A value at one time; undefined if nothing was measured then. */
+export interface Point {
+  readonly agoMs: number;
+  readonly value: number | undefined;
+}
+
+interface ChartProps {
   readonly title: string;
-  /** What it shows, in a few words. */
+  /** Says what it shows, in a few words. */
   readonly note: string;
-  /** The newest value as people read it. */
-  readonly value: string;
-  /** Oldest first; undefined where nothing was measured. */
-  readonly points: readonly (number | undefined)[];
-  /** How many points the width has room for. */
-  readonly room: number;
-  /** Steps instead of slopes: for what is counted in whole numbers. */
+  /** The present value; undefined if there is none. */
+  readonly value: number | undefined;
+  /** Judges the present value. */
+  readonly icon?: IconKind;
+  /** Oldest first. */
+  readonly points: readonly Point[];
+  /** The time that the width stands for. */
+  readonly spanMs: number;
+  /** Draws steps instead of slopes, for whole numbers. */
   readonly steps?: boolean;
   readonly format: (value: number) => string;
 }
@@ -18,67 +28,73 @@ const WIDTH = 240;
 const HEIGHT = 56;
 const EDGE = 3;
 
-/** A small chart with its newest value in words. The scale begins at zero, or below it where there is less. */
-export function Chart({ title, note, value, points, room, steps = false, format }: ChartProps) {
-  const known = points.filter((point) => point !== undefined);
-  const highest = Math.max(...known, 1e-9);
-  const lowest = Math.min(...known, 0);
-  const x = (index: number): number => WIDTH - ((points.length - 1 - index) * WIDTH) / (room - 1);
-  const y = (point: number): number =>
-    HEIGHT - EDGE - ((point - lowest) / (highest - lowest)) * (HEIGHT - 2 * EDGE);
-  const peak = known.length === 0 ? '' : `, at most ${format(highest)}`;
+/** A small chart with its present value in words. The scale includes zero, and values below zero have a colour of their own. */
+export function Chart({ title, note, value, icon, points, spanMs, steps = false, format }: ChartProps) {
+  const known = points.flatMap((point) => point.value ?? []);
+  const top = roundUp(Math.max(...known, 1));
+  const bottom = Math.min(...known, 0);
+  const x = (agoMs: number): number => WIDTH * (1 - agoMs / spanMs);
+  const y = (of: number): number => HEIGHT - EDGE - ((of - bottom) / (top - bottom)) * (HEIGHT - 2 * EDGE);
+  const now = value === undefined ? '–' : format(value);
+  const peak = known.length === 0 ? '' : `, at most ${format(Math.max(...known))}`;
+  const pieces = piecesOf(points, { x, y, steps });
+  const path = (isBelow: boolean): string =>
+    pieces.flatMap((piece) => (piece.value < 0 === isBelow ? piece.path : [])).join('');
   return (
     <figure class="chart">
       <figcaption>
         <h2>{title}</h2>
-        <p class="value number">{value}</p>
+        <p class="value number">
+          {icon !== undefined && <Icon kind={icon} />}
+          {now}
+        </p>
       </figcaption>
-      <svg
-        viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
-        preserveAspectRatio="none"
-        role="img"
-        aria-label={`${title} over the last two minutes: now ${value}${peak}`}
-      >
-        <line class="zero" x1="0" x2={WIDTH} y1={y(0)} y2={y(0)} />
-        {lines(points).map(({ from, run }) => (
-          <path key={from} class="run" d={pathOf(run, from, { x, y, steps })} />
-        ))}
-      </svg>
+      <div class="plot">
+        <p class="scale number" aria-hidden="true">
+          <span>{format(top)}</span>
+          <span>{bottom === 0 ? '0' : format(bottom)}</span>
+        </p>
+        <svg
+          viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
+          preserveAspectRatio="none"
+          role="img"
+          aria-label={`${title} over the last ${duration(spanMs)}: now ${now}${peak}`}
+        >
+          <line x1="0" x2={WIDTH} y1={y(top)} y2={y(top)} />
+          <line class="zero" x1="0" x2={WIDTH} y1={y(0)} y2={y(0)} />
+          <path class="run" d={path(false)} />
+          <path class="run below" d={path(true)} />
+        </svg>
+        <p class="times" aria-hidden="true">
+          <span>{duration(spanMs)} ago</span>
+          <span>now</span>
+        </p>
+      </div>
       <small>{note}</small>
     </figure>
   );
 }
 
-interface Run {
-  readonly from: number;
-  readonly run: readonly number[];
-}
-
-/** The parts without a gap. */
-function lines(points: readonly (number | undefined)[]): Run[] {
-  const runs: { from: number; run: number[] }[] = [];
-  for (const [index, point] of points.entries()) {
-    if (point === undefined) continue;
-    if (index > 0 && points[index - 1] !== undefined) runs.at(-1)?.run.push(point);
-    else runs.push({ from: index, run: [point] });
-  }
-  return runs;
+/** Gives the next of 1, 2, 5, 10, 20 and so on, so that the scale does not change with every sample. */
+function roundUp(value: number): number {
+  const power = 10 ** Math.floor(Math.log10(value));
+  return power * ([1, 2, 5].find((factor) => factor * power >= value) ?? 10);
 }
 
 interface Scale {
-  readonly x: (index: number) => number;
-  readonly y: (point: number) => number;
+  readonly x: (agoMs: number) => number;
+  readonly y: (value: number) => number;
   readonly steps: boolean;
 }
 
-function pathOf(run: readonly number[], from: number, { x, y, steps }: Scale): string {
-  const at = (value: number): string => value.toFixed(1);
-  const [first = 0, ...rest] = run;
-  // A lone point is a short dash, or nothing would show.
-  if (rest.length === 0) return `M${at(x(from) - 2)} ${at(y(first))}h2`;
-  const to = rest.map((point, index) => {
-    const place = x(from + index + 1);
-    return steps ? `H${at(place)}V${at(y(point))}` : `L${at(place)} ${at(y(point))}`;
+/** Gives each known point the line that leads to it. A point after a gap is a short dash, or nothing would show. */
+function piecesOf(points: readonly Point[], { x, y, steps }: Scale): { value: number; path: string }[] {
+  return points.flatMap(({ agoMs, value }, index) => {
+    if (value === undefined) return [];
+    const [toX, toY] = [x(agoMs).toFixed(1), y(value).toFixed(1)];
+    const before = points[index - 1];
+    if (before?.value === undefined) return { value, path: `M${toX} ${toY}h-1` };
+    const from = `M${x(before.agoMs).toFixed(1)} ${y(before.value).toFixed(1)}`;
+    return { value, path: steps ? `${from}V${toY}H${toX}` : `${from}L${toX} ${toY}` };
   });
-  return `M${at(x(from))} ${at(y(first))}${to.join('')}`;
 }

@@ -1,25 +1,42 @@
 import type { ComponentChildren } from 'preact';
 import { Icon } from '../common/icon.tsx';
+import { Text } from '../common/text.tsx';
 import { count, list } from '../common/words.ts';
 import type { Knowledge } from './watch.ts';
 
 type Evidence = Knowledge['evidence'][number];
 
-/** What does not go on, and why. */
-export function Stalled({ reasons }: { readonly reasons: readonly string[] }) {
+/** Lists what does not go on, and why. */
+export function Troubles({ knowledge: { status, peers } }: { readonly knowledge: Knowledge }) {
+  const reasons = [...status.reasons, ...(status.order?.reasons ?? [])];
   if (reasons.length === 0) return null;
+  const isStalled = status.margin < 0 || status.stalled > 0;
+  // Every sentence that names an absent member repeats why its link is down. The list of members says that once.
+  const causes = peers.flatMap(({ connected, reason }) => (connected ? [] : `: ${reason}`));
+  const shortened = (reason: string): string =>
+    causes
+      .toSorted((a, b) => b.length - a.length)
+      .reduce((text, cause) => text.replaceAll(cause, ''), reason);
   return (
-    <section class="stalled" aria-labelledby="stalled">
-      <h2 id="stalled">
-        <Icon kind="warning" />
-        Stalled
+    <section class="troubles" aria-labelledby="troubles">
+      <h2 id="troubles">
+        <Icon kind={isStalled ? 'bad' : 'warning'} />
+        {isStalled ? 'Stalled' : 'Warnings'}
       </h2>
-      <ul>
-        {reasons.map((reason) => (
-          <li key={reason}>{reason}</li>
-        ))}
-      </ul>
+      <Reasons reasons={reasons.map(shortened)} />
     </section>
+  );
+}
+
+function Reasons({ reasons }: { readonly reasons: readonly string[] }) {
+  return (
+    <ul>
+      {[...new Set(reasons)].map((reason) => (
+        <li key={reason}>
+          <Text>{reason}</Text>
+        </li>
+      ))}
+    </ul>
   );
 }
 
@@ -28,7 +45,7 @@ export function Misdeeds({ evidence }: { readonly evidence: readonly Evidence[] 
   return (
     <Section id="evidence" title="Evidence">
       {evidence.length === 0 ? (
-        <p class="quiet">No member has broken the protocol.</p>
+        <p class="quiet">No violation of the protocol was seen here.</p>
       ) : (
         evidence.map((entry) => <Misdeed key={`${entry.name} ${entry.code}`} entry={entry} />)
       )}
@@ -100,7 +117,10 @@ export function Consumers({ consumers }: { readonly consumers: Knowledge['consum
             {consumers.map(({ name, lag, reading }) => (
               <tr key={name}>
                 <th scope="row">
-                  <b>{name}</b> <span class="quiet">{reading ? 'reading' : 'away'}</span>
+                  <b>
+                    <Text>{name}</Text>
+                  </b>{' '}
+                  <span class="quiet">{reading ? 'reading' : 'away'}</span>
                 </th>
                 <td class="number">{lag === 0 ? 'has everything' : `${count(lag, 'message')} behind`}</td>
               </tr>
@@ -124,11 +144,7 @@ export function Epochs({ epochs: { epoch, digest, next } }: { readonly epochs: K
           <p>
             {next.epoch} <span class="quiet">is next, definition</span> <code>{next.digest}</code>
           </p>
-          <ul>
-            {next.reasons.map((reason) => (
-              <li key={reason}>{reason}</li>
-            ))}
-          </ul>
+          <Reasons reasons={next.reasons} />
           {next.givenUp.length > 0 && <p class="quiet">It does without {list(next.givenUp)}.</p>}
         </>
       )}

@@ -1,11 +1,18 @@
 import { Icon } from '../common/icon.tsx';
+import { Text } from '../common/text.tsx';
 import { bytes, duration } from '../common/words.ts';
 import type { Knowledge } from './watch.ts';
 
 type Peer = Knowledge['peers'][number];
 
-/** Every member as this node sees it. */
-export function Members({ knowledge: { status, peers, evidence } }: { readonly knowledge: Knowledge }) {
+interface MembersProps {
+  readonly knowledge: Knowledge;
+  /** Whether the node answers. If not, nobody is known to be up. */
+  readonly isLive: boolean;
+}
+
+/** Lists every member as this node sees it. */
+export function Members({ knowledge: { status, peers, evidence }, isLive }: MembersProps) {
   const liars = new Set(evidence.filter(({ proofs }) => proofs.length > 0).map(({ name }) => name));
   const self = { id: status.id, name: status.name };
   const rows = [...peers, self].sort((a, b) => a.id - b.id);
@@ -16,12 +23,11 @@ export function Members({ knowledge: { status, peers, evidence } }: { readonly k
         {rows.map((row) => (
           <li key={row.id}>
             {'connected' in row ? (
-              <Member peer={row} lied={liars.has(row.name)} />
+              <Member peer={row} lied={liars.has(row.name)} isLive={isLive} />
             ) : (
               <>
-                <Icon kind="good" />
-                <b>{row.name}</b>
-                <span class="quiet">this node</span>
+                <Icon kind={isLive ? 'good' : 'bad'} />
+                <b>{row.name}</b> <span class="quiet">{isLive ? 'this node' : 'this node, no answer'}</span>
               </>
             )}
           </li>
@@ -31,14 +37,22 @@ export function Members({ knowledge: { status, peers, evidence } }: { readonly k
   );
 }
 
-/** `lied`: this node can prove it. */
-function Member({ peer, lied }: { readonly peer: Peer; readonly lied: boolean }) {
+interface MemberProps {
+  readonly peer: Peer;
+  /** Whether this node can prove a lie of the peer. */
+  readonly lied: boolean;
+  readonly isLive: boolean;
+}
+
+function Member({ peer, lied, isLive }: MemberProps) {
   const { name, connected, reason, sinceMs, rttMs, queuedBytes, exceeded } = peer;
+  const kind = !connected ? 'bad' : lied ? 'warning' : 'good';
   return (
     <>
-      <Icon kind={!connected ? 'bad' : lied ? 'warning' : 'good'} />
-      <b>{name}</b>
+      <Icon kind={isLive ? kind : 'unknown'} />
+      <b>{name}</b>{' '}
       <span>
+        {!isLive && 'was '}
         {connected ? 'connected' : 'away'}{' '}
         <span class="quiet number">
           {connected
@@ -48,7 +62,11 @@ function Member({ peer, lied }: { readonly peer: Peer; readonly lied: boolean })
             : `for ${duration(sinceMs)}`}
         </span>
         {lied && <span class="reason">has lied, which this node can prove</span>}
-        {!connected && <span class="reason">{reason}</span>}
+        {!connected && (
+          <span class="reason">
+            <Text>{reason}</Text>
+          </span>
+        )}
         {queuedBytes > QUEUED_WORTH_TELLING && (
           <span class="reason">{bytes(queuedBytes)} wait to be sent</span>
         )}

@@ -1,21 +1,26 @@
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
+import { Icon } from '../common/icon.tsx';
+import { Text } from '../common/text.tsx';
 import { bytes } from '../common/words.ts';
-import { ask } from './server.ts';
-import type { Delivery, Gap, Line } from './watch.ts';
+import type { Delivery, Gap, Line, Recent } from './recent.ts';
+import { type Accepted, Send } from './send.tsx';
 
 interface MessagesProps {
-  readonly lines: readonly Line[];
-  /** Of this member. */
+  readonly recent: Recent;
+  /** The name of this member. */
   readonly name: string;
   /** Whether they come in one order that all members share. */
   readonly ordered: boolean;
+  /** Whether the node answers. */
+  readonly isLive: boolean;
 }
 
-/** What was delivered here, newest first, as it comes. */
-export function Messages({ lines, name, ordered }: MessagesProps) {
+/** Lists what was delivered here, newest first, below the messages of this page that still wait. */
+export function Messages({ recent: { lines, ownSeq }, name, ordered, isLive }: MessagesProps) {
   const [held, setHeld] = useState<readonly Line[]>();
+  const [accepted, setAccepted] = useState<readonly Accepted[]>([]);
+  const waiting = accepted.filter(({ seq }) => seq > ownSeq);
   const shown = held ?? lines;
-  const newer = held === undefined ? 0 : Math.max(0, lines.indexOf(held[0] as Line));
   return (
     <section class="messages" aria-labelledby="messages">
       <header>
@@ -25,10 +30,28 @@ export function Messages({ lines, name, ordered }: MessagesProps) {
           aria-pressed={held !== undefined}
           onClick={() => setHeld(held === undefined ? lines : undefined)}
         >
-          {held === undefined ? 'Pause' : `Paused${newer === 0 ? '' : `, ${newer} newer`}`}
+          {held === undefined ? 'Pause' : pausedText(held, lines)}
         </button>
       </header>
-      <Send name={name} />
+      <Send name={name} isLive={isLive} onAccepted={(message) => setAccepted([message, ...waiting])} />
+      {waiting.length > 0 && (
+        <ul class="waiting" aria-label="Accepted messages that wait">
+          {waiting.map(({ seq, text }) => (
+            <li key={seq}>
+              <article>
+                <From name={name} seq={seq} />
+                <p class="time quiet">
+                  <Icon kind="unknown" />
+                  not {ordered ? 'ordered' : 'delivered'} yet
+                </p>
+                <div class="text">
+                  <Text>{text}</Text>
+                </div>
+              </article>
+            </li>
+          ))}
+        </ul>
+      )}
       {shown.length === 0 ? (
         <p class="quiet empty">Nothing was delivered yet.</p>
       ) : (
@@ -41,6 +64,20 @@ export function Messages({ lines, name, ordered }: MessagesProps) {
         </ol>
       )}
     </section>
+  );
+}
+
+function pausedText(held: readonly Line[], lines: readonly Line[]): string {
+  const newer = lines.findIndex(({ key }) => key === held[0]?.key);
+  if (newer === 0 || lines.length === 0) return 'Paused';
+  return newer > 0 ? `Paused, ${newer} newer` : `Paused, at least ${lines.length} newer`;
+}
+
+function From({ name, seq }: { readonly name: string; readonly seq: number }) {
+  return (
+    <p class="from">
+      <b>{name}</b> <span class="quiet number">#{seq}</span>
+    </p>
   );
 }
 
@@ -57,25 +94,22 @@ function Message({ delivery }: { readonly delivery: Delivery }) {
   const { senderName, seq, index, text, bytes: length, deliveredAt, base64 } = delivery;
   const [open, setOpen] = useState(false);
   const words = text ?? hexOf(base64);
-  const most = text === undefined ? HEX_CHARS : TEXT_CHARS;
-  const isLong = words.length > most;
+  const beginning = text === undefined ? words.slice(0, HEX_CHARS) : beginningOf(text);
+  const isLong = beginning.length < words.length;
   return (
     <article>
-      <p class="from">
-        <b>{senderName}</b>
-        <span class="quiet number">#{seq}</span>
-      </p>
+      <From name={senderName} seq={seq} />
       <p class="time quiet number">
         {index !== undefined && (
           <>
-            <span class="visually-hidden">place </span>
+            <span class="visually-hidden">index </span>
             {`${index} · `}
           </>
         )}
         {deliveredAt === undefined ? '' : timeOf(deliveredAt)}
       </p>
       <div class={text === undefined ? 'text mono quiet' : 'text'}>
-        <bdi>{isLong && !open ? `${words.slice(0, most)}…` : words}</bdi>
+        <Text>{isLong && !open ? `${beginning}…` : words}</Text>
         {length === 0 && <span class="quiet">an empty message</span>}
         {isLong && (
           <button type="button" class="plain" aria-expanded={open} onClick={() => setOpen(!open)}>
@@ -89,9 +123,16 @@ function Message({ delivery }: { readonly delivery: Delivery }) {
 
 /** What is shown of a message before somebody asks for all of it. */
 const TEXT_CHARS = 400;
+const TEXT_LINES = 8;
 const HEX_CHARS = 95;
 /** Bytes of a message that is no text, as many as are worth a look. */
 const HEX_BYTES = 1_024;
+
+/** Shortens a text, but not in the middle of a surrogate pair. */
+function beginningOf(text: string): string {
+  const lines = text.slice(0, TEXT_CHARS).split('\n', TEXT_LINES);
+  return lines.join('\n').replace(/\p{Surrogate}$/u, '');
+}
 
 function hexOf(base64: string): string {
   const binary = atob(base64.slice(0, Math.ceil(HEX_BYTES / 3) * 4));
@@ -102,50 +143,4 @@ function timeOf(iso: string): string {
   const date = new Date(iso);
   const today = new Date().toDateString() === date.toDateString();
   return today ? date.toLocaleTimeString() : date.toLocaleString();
-}
-
-/** Broadcasts a line in the name of this member. */
-function Send({ name }: { readonly name: string }) {
-  const [text, setText] = useState('');
-  const [said, setSaid] = useState('');
-  const field = useRef<HTMLInputElement>(null);
-  const send = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    if (text === '') return;
-    try {
-      const headers = { 'Content-Type': 'text/plain' };
-      const response = await ask('/v1/broadcasts', { method: 'POST', headers, body: text });
-      const { seq } = (await response.json()) as { seq: number };
-      setSaid(`${name}#${seq} is accepted.`);
-      setText('');
-    } catch (error) {
-      setSaid(error instanceof Error ? error.message : String(error));
-    }
-    field.current?.focus();
-  };
-  useEffect(() => {
-    const timer = setTimeout(() => setSaid(''), 5_000);
-    return () => clearTimeout(timer);
-  }, [said]);
-  return (
-    <form class="send" onSubmit={send}>
-      <label class="visually-hidden" for="say">
-        A message of {name} to all members
-      </label>
-      <input
-        id="say"
-        ref={field}
-        value={text}
-        autocomplete="off"
-        placeholder={`Broadcast as ${name}`}
-        onInput={({ currentTarget }) => setText(currentTarget.value)}
-      />
-      <button type="submit" disabled={text === ''}>
-        Broadcast
-      </button>
-      <p class="quiet" role="status">
-        {said}
-      </p>
-    </form>
-  );
 }

@@ -1,16 +1,15 @@
 import { useEffect, useState } from 'preact/hooks';
 import { Icon, type IconKind } from '../common/icon.tsx';
+import { Text } from '../common/text.tsx';
 import { count, duration } from '../common/words.ts';
 import { Chart } from './chart.tsx';
-import { Consumers, Epochs, Misdeeds, Stalled } from './findings.tsx';
+import { Consumers, Epochs, Misdeeds, Troubles } from './findings.tsx';
 import { Members } from './members.tsx';
 import { Messages } from './messages.tsx';
 import { neighboursIn } from './neighbours.ts';
 import { token } from './server.ts';
 import { Traced } from './traced.tsx';
-import { type Knowledge, type Link, MEASURES_MAX, type Measure, type Shown, watch } from './watch.ts';
-
-const NOTHING: Shown = { link: 'connecting', knowledge: undefined, measures: [], lines: [] };
+import { type Knowledge, type Link, NOTHING, watch } from './watch.ts';
 
 /** What one node knows, as it changes. */
 export function Page() {
@@ -22,10 +21,12 @@ export function Page() {
     void watch(setShown, end.signal);
     return () => end.abort();
   }, [tries]);
-  const { link, knowledge, measures, lines } = shown;
+  const { link, knowledge, recent } = shown;
+  const isLive = link === 'live';
   useEffect(() => {
-    if (knowledge !== undefined) document.title = `${knowledge.status.name}: ${knowledge.status.state}`;
-  }, [knowledge?.status.state]);
+    if (knowledge === undefined) return;
+    document.title = `${knowledge.status.name}: ${isLive ? knowledge.status.state : 'no answer'}`;
+  }, [knowledge?.status.state, isLive]);
   if (link === 'locked') return <Lock again={tries > 0} onToken={() => setTries(tries + 1)} />;
   if (knowledge === undefined) {
     return (
@@ -40,14 +41,14 @@ export function Page() {
   return (
     <>
       <Top knowledge={knowledge} link={link} />
-      <main>
-        <Stalled reasons={[...new Set([...status.reasons, ...(status.order?.reasons ?? [])])]} />
+      <main class={isLive ? undefined : 'stale'}>
+        <Troubles knowledge={knowledge} />
         <Traced status={status} />
-        <Charts measures={measures} />
+        <Charts knowledge={knowledge} isLive={isLive} />
         <div class="columns">
-          <Messages lines={lines} name={status.name} ordered={status.order !== undefined} />
+          <Messages recent={recent} name={status.name} ordered={status.order !== undefined} isLive={isLive} />
           <div class="side">
-            <Members knowledge={knowledge} />
+            <Members knowledge={knowledge} isLive={isLive} />
             <Misdeeds evidence={evidence} />
             <Consumers consumers={consumers} />
             <Epochs epochs={epochs} />
@@ -75,11 +76,11 @@ function Top({ knowledge: { status }, link }: { readonly knowledge: Knowledge; r
       <div>
         <h1>{name}</h1>
         <p class="quiet">
-          one of {cluster.n} members of {cluster.name}
+          one of {cluster.n} members of <Text>{cluster.name}</Text>
         </p>
       </div>
       <p class="condition" role="status">
-        <Icon kind={link === 'lost' ? 'unknown' : kind} />
+        <Icon kind={link === 'lost' ? 'bad' : kind} />
         {link === 'lost' ? 'The node does not answer. This is what it last said.' : sentence}
       </p>
       {neighbours.length > 1 && (
@@ -112,37 +113,38 @@ export function condition({
   return ['good', `Delivering. ${count(margin, 'more member')} may fail.`];
 }
 
-function Charts({ measures }: { readonly measures: readonly Measure[] }) {
-  const newest = measures.at(-1);
-  const latencies = measures.map(({ latencyMs }) => latencyMs);
-  const latency = latencies.findLast((value) => value !== undefined);
-  const perSecond = (value: number): string =>
-    value === 0 || value >= 10 ? Math.round(value).toLocaleString('en') : value.toFixed(1);
+function Charts({ knowledge, isLive }: { readonly knowledge: Knowledge; readonly isLive: boolean }) {
+  const { samples, spanMs } = knowledge.samples;
+  const { margin } = knowledge.status;
+  const pointsOf = (name: 'margin' | 'rate' | 'latencyMs') =>
+    samples.map((sample) => ({ agoMs: sample.agoMs, value: sample[name] }));
+  const marginIcon = margin < 0 ? 'bad' : margin === 0 ? 'warning' : 'good';
   return (
     <div class="charts">
       <Chart
         title="Margin"
         note="members that may still fail"
-        value={String(newest?.margin ?? 0).replace('-', '−')}
-        points={measures.map(({ margin }) => margin)}
-        room={MEASURES_MAX}
+        value={margin}
+        icon={isLive ? marginIcon : 'unknown'}
+        points={pointsOf('margin')}
+        spanMs={spanMs}
         steps
-        format={String}
+        format={(value) => String(value).replace('-', '−')}
       />
       <Chart
         title="Rate"
         note="messages delivered here per second"
-        value={newest?.rate === undefined ? '–' : perSecond(newest.rate)}
-        points={measures.map(({ rate }) => rate)}
-        room={MEASURES_MAX}
-        format={perSecond}
+        value={samples.at(-1)?.rate}
+        points={pointsOf('rate')}
+        spanMs={spanMs}
+        format={(value) => value.toLocaleString('en', { maximumFractionDigits: value < 10 ? 1 : 0 })}
       />
       <Chart
         title="Latency"
-        note="from accepting a message of this node to delivering it"
-        value={latency === undefined ? '–' : duration(latency)}
-        points={latencies}
-        room={MEASURES_MAX}
+        note="from accepting a message over HTTP to delivering it"
+        value={samples.findLast(({ latencyMs }) => latencyMs !== undefined)?.latencyMs}
+        points={pointsOf('latencyMs')}
+        spanMs={spanMs}
         format={duration}
       />
     </div>

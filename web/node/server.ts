@@ -1,4 +1,3 @@
-import { createParser } from 'eventsource-parser';
 import type { JsonOf, SchemaName } from '../../src/node/server/http/schemas.ts';
 
 /** The paths that this page reads, and what each gives. */
@@ -8,6 +7,7 @@ const PATHS = {
   '/v1/evidence': 'Evidence',
   '/v1/consumers': 'Consumers',
   '/v1/epochs': 'Epochs',
+  '/v1/samples': 'Samples',
 } as const satisfies Readonly<Record<string, SchemaName>>;
 
 type Path = keyof typeof PATHS;
@@ -23,7 +23,6 @@ export class Refusal extends Error {
 }
 
 const TOKEN = 'quorumcast-token';
-const RETRY_MS = 1_000;
 
 /** The token of this tab; it is gone when the tab is. */
 export const token = {
@@ -50,46 +49,6 @@ export async function read<Of extends Path>(
 ): Promise<JsonOf<(typeof PATHS)[Of]>> {
   const response = await ask(path, { signal });
   return (await response.json()) as JsonOf<(typeof PATHS)[Of]>;
-}
-
-/** One stream of server-sent events. */
-export interface Following {
-  readonly path: string;
-  readonly signal: AbortSignal;
-  /** After which event to go on, as the server named it. */
-  readonly after?: string;
-  onEvent(kind: string, data: string): void;
-  /** Told of the place of every event that has one. */
-  onPlace?(id: string): void;
-}
-
-/**
- * Follows a stream and takes it up again where it broke, until the signal. `EventSource` does the same, but cannot carry a
- * token. @throws Refusal if the server will not give it
- */
-export async function follow({ path, signal, after, onEvent, onPlace }: Following): Promise<void> {
-  let place = after;
-  const parser = createParser({
-    onEvent: ({ id, event = 'message', data }) => {
-      if (id !== undefined) {
-        place = id;
-        onPlace?.(id);
-      }
-      onEvent(event, data);
-    },
-  });
-  while (!signal.aborted) {
-    try {
-      const headers = place === undefined ? {} : { 'Last-Event-ID': place };
-      const { body } = await ask(path, { signal, headers });
-      const reader = (body ?? new ReadableStream()).pipeThrough(new TextDecoderStream()).getReader();
-      for (let next = await reader.read(); !next.done; next = await reader.read()) parser.feed(next.value);
-    } catch (error) {
-      if (error instanceof Refusal && error.status < 500) throw error;
-    }
-    parser.reset();
-    await pause(RETRY_MS, signal);
-  }
 }
 
 /** Waits so long, or until the signal. */

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { JsonOf } from '../../src/node/server/http/schemas.ts';
+import { Text } from '../common/text.tsx';
 import { list } from '../common/words.ts';
 import { ask } from './server.ts';
 import type { Knowledge } from './watch.ts';
@@ -34,7 +35,9 @@ export function Traced({ status }: { readonly status: Status }) {
   return (
     <section class="traced" aria-labelledby="traced">
       <h2 id="traced">{message.replace('/', '#')}</h2>
-      <p>{problem === '' ? (trace?.explain ?? 'Asking the node.') : `${problem}.`}</p>
+      <p>
+        <Text>{problem === '' ? (trace?.explain ?? 'Asking the node.') : `${problem}.`}</Text>
+      </p>
       {(trace?.values ?? []).length > 0 && (
         <table>
           <thead>

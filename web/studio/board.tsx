@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { Diagram, type Frame } from './diagram.tsx';
+import { Diagram, DiagramLegend, type Frame } from './diagram.tsx';
 import type { Letter } from './engine/run.ts';
 import { arrowsOf, deedsOf, knowledgeAt, type Scene } from './engine/scene.ts';
 import { Card, Inbox } from './member.tsx';
@@ -19,20 +19,18 @@ const ROOMY_MEMBERS_MAX = 7;
 const NARROW = 640;
 const LANE = 92;
 const LANE_COMPACT = 24;
-/** How tall the picture is where time runs downward. */
-const TALL = 420;
 
 /** One run: members, the picture of their messages, and what is under way. */
 export function Board({ scene, step, title, steer }: BoardProps) {
   const place = useRef<HTMLDivElement>(null);
-  const width = useWidth(place);
+  const { width, height } = useSize(place);
   const arrows = useMemo(() => arrowsOf(scene), [scene]);
   const deeds = useMemo(() => deedsOf(scene), [scene]);
   const knowledge = useMemo(() => knowledgeAt(scene, step), [scene, step]);
   const compact = scene.n > ROOMY_MEMBERS_MAX;
-  const narrow = window.innerWidth < NARROW;
+  const narrow = window.innerWidth <= NARROW;
   const frame: Frame = narrow
-    ? { length: TALL, lane: width / scene.n, vertical: true }
+    ? { length: height, lane: width / scene.n, vertical: true }
     : { length: width, lane: compact ? LANE_COMPACT : LANE, vertical: false };
   const underWay = steer === undefined ? [] : scene.underWay(step);
   const classes = [
@@ -47,6 +45,7 @@ export function Board({ scene, step, title, steer }: BoardProps) {
         <h2>{title}</h2>
         <Verdicts scene={scene} step={step} />
       </header>
+      <DiagramLegend />
       <div class="lanes">
         <div class="picture" ref={place}>
           {width > 0 && (
@@ -79,15 +78,18 @@ export function Board({ scene, step, title, steer }: BoardProps) {
   );
 }
 
-/** How wide an element is, as it changes; 0 before it is there. */
-export function useWidth(place: { readonly current: HTMLElement | null }): number {
-  const [width, setWidth] = useState(0);
+/** Gives the size of an element, as it changes; zeros before it is there. */
+export function useSize(place: { readonly current: HTMLElement | null }) {
+  const [size, setSize] = useState({ width: 0, height: 0 });
   useEffect(() => {
     const element = place.current;
     if (element === null) return;
-    const watcher = new ResizeObserver(([entry]) => setWidth(Math.floor(entry?.contentRect.width ?? 0)));
+    const watcher = new ResizeObserver(([entry]) => {
+      const { width = 0, height = 0 } = entry?.contentRect ?? {};
+      setSize({ width: Math.floor(width), height: Math.floor(height) });
+    });
     watcher.observe(element);
     return () => watcher.disconnect();
   }, []);
-  return width;
+  return size;
 }

@@ -1,3 +1,4 @@
+import { visible } from '../../src/base/index.ts';
 import type { Arrow, Deed, Scene } from './engine/scene.ts';
 
 /** How large everything is, in pixels. */
@@ -58,7 +59,7 @@ export function Diagram({ scene, arrows, deeds, step, frame, label, still = fals
   const [width, height] = vertical ? [across, length] : [length, across];
   const { first, last, at } = scaleOf(scene, step, frame);
   const isCompact = lane < ROOMY_LANE;
-  const visible = arrows.filter(({ sentAt, receivedAt }) => {
+  const drawn = arrows.filter(({ sentAt, receivedAt }) => {
     const begins = sentAt ?? receivedAt ?? 0;
     const arrived = receivedAt !== undefined && receivedAt <= step;
     // Of many messages under way the numbers beside the picture tell more.
@@ -67,7 +68,7 @@ export function Diagram({ scene, arrows, deeds, step, frame, label, still = fals
   });
   const shown = deeds.filter((deed) => deed.step <= step && deed.step >= first && deed.step <= last);
   const shapes = shown.map((deed) => asideOf(deed, shown, { at, vertical, isCompact }));
-  const current = still ? [] : visible.filter(({ receivedAt }) => receivedAt === step);
+  const current = still ? [] : drawn.filter(({ receivedAt }) => receivedAt === step);
   return (
     <svg
       class={isCompact ? 'diagram compact' : 'diagram'}
@@ -87,7 +88,7 @@ export function Diagram({ scene, arrows, deeds, step, frame, label, still = fals
           </text>
         ))}
       {!still && <Now from={at(step, -0.5)} to={at(step, scene.n - 0.5)} />}
-      <Crowd arrows={visible} step={step} first={first} at={at} />
+      <Crowd arrows={drawn} step={step} first={first} at={at} />
       {current.map((arrow) => (
         <Current key={arrow.id} arrow={arrow} at={at} compact={isCompact} shapes={shapes} />
       ))}
@@ -173,7 +174,7 @@ function Current({ arrow, at, compact, shapes }: CurrentProps) {
       <circle cx={end[0]} cy={end[1]} r="4" />
       {!compact && (
         <text x={x} y={y - 6} text-anchor="middle">
-          {`${kind.toUpperCase()} ${name}`}
+          {`${visible(kind.toUpperCase())} ${name}`}
         </text>
       )}
     </g>
@@ -226,6 +227,43 @@ function Shape({ deed: { node, what, name }, at: [x, y], compact }: ShapeProps) 
         </text>
       )}
     </g>
+  );
+}
+
+const LINES = [
+  ['initial', 'INITIAL'],
+  ['echo', 'ECHO'],
+  ['ready', 'READY'],
+] as const;
+const DEEDS = [
+  ['echo', 'says ECHO'],
+  ['ready', 'says READY'],
+  ['deliver', 'delivers'],
+  ['fault', 'accuses'],
+] as const;
+
+/** Explains the lines and shapes of a diagram, with the same styles. */
+export function DiagramLegend() {
+  return (
+    <ul class="diagram-legend quiet" aria-label="Legend">
+      {LINES.map(([kind, word]) => (
+        <li key={word}>
+          <svg width="22" height="18" aria-hidden="true">
+            <path class={`arrow ${kind}`} d="M0 9h22" />
+          </svg>
+          {word}
+        </li>
+      ))}
+      {DEEDS.map(([what, words]) => (
+        <li key={words}>
+          <svg class="deed" width="18" height="18" viewBox="-9 -9 18 18" aria-hidden="true">
+            <path d={SHAPES[what](5)} />
+          </svg>
+          {words}
+        </li>
+      ))}
+      <li>A, B: payloads</li>
+    </ul>
   );
 }
 

@@ -1,4 +1,5 @@
 import { useState } from 'preact/hooks';
+import { Text } from '../common/text.tsx';
 import type { Scene } from './engine/scene.ts';
 import { sentenceAt } from './engine/sentence.ts';
 
@@ -26,7 +27,7 @@ export function Events({ scene, step, onStep }: EventsProps) {
               <button type="button" class="plain" onClick={() => onStep(at)}>
                 {at}
               </button>
-              {sentenceAt(scene, at)}
+              <Text>{sentenceAt(scene, at)}</Text>
             </li>
           ))}
         </ol>

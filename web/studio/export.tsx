@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { visible } from '../../src/base/index.ts';
 import theme from '../common/theme.css?raw';
 import diagram from './diagram.css?raw';
 import { mermaidOf } from './engine/mermaid.ts';
@@ -57,7 +58,7 @@ export function SceneExport({ scene, step }: { readonly scene: Scene; readonly s
   return (
     <Export
       svg={(shade, styles) =>
-        scenePictureOf({ scene, step, label: sentenceAt(scene, step), still: false }, shade, styles)
+        scenePictureOf({ scene, step, label: visible(sentenceAt(scene, step)), still: false }, shade, styles)
       }
       mermaid={() => mermaidOf(scene, step)}
     />

@@ -38,6 +38,7 @@ export function Play({ opener }: { readonly opener: ComponentChildren }) {
   const onLetter = (letter: Letter): void => setPlace(moved({ setup, step }, verb, letter));
   const onLesson = (at: number | undefined): void => {
     setLesson(at);
+    scrollTo(0, 0);
     const next = at === undefined ? undefined : LESSONS[at];
     const begun = next === undefined ? undefined : setupOf(next);
     if (begun !== undefined) onSetup(begun);

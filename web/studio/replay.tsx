@@ -1,4 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
+import { Text } from '../common/text.tsx';
 import { useAddressBar } from './address-bar.ts';
 import { Board } from './board.tsx';
 import { Controls } from './controls.tsx';
@@ -30,7 +31,7 @@ export function Replay({ recording }: { readonly recording: Recording }) {
         onStep={setStep}
       />
       <p class="sentence" aria-live="polite">
-        {sentenceAt(scene, step)}
+        <Text>{sentenceAt(scene, step)}</Text>
       </p>
       <Board
         scene={scene}

@@ -1,5 +1,5 @@
 import { useRef } from 'preact/hooks';
-import { useWidth } from './board.tsx';
+import { useSize } from './board.tsx';
 import type { Instance, OrderRun, OrderView } from './engine/order-run.ts';
 
 const LANE = 40;
@@ -18,7 +18,7 @@ interface StreamsProps {
 /** The streams as one member has received them: a lane each, an instance a column, and the cuts across them. */
 export function Streams({ run, view, step, onSender }: StreamsProps) {
   const place = useRef<HTMLDivElement>(null);
-  const width = useWidth(place);
+  const { width } = useSize(place);
   const { member } = view;
   const next = run.next[step] ?? [];
   return (

@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { Text } from '../common/text.tsx';
 import { openTraces, type Recording, Unreadable } from './engine/recorded.ts';
 import { namesRecording, openFromAddress } from './open.ts';
 import { OneOrder } from './order.tsx';
@@ -55,7 +56,9 @@ export function Studio() {
     <>
       <header class="top">
         <h1>Studio</h1>
-        <p class="title">{titleOf(shown)}</p>
+        <p class="title">
+          <Text>{titleOf(shown)}</Text>
+        </p>
         <button
           type="button"
           onClick={() => {
@@ -69,7 +72,11 @@ export function Studio() {
       </header>
       {shown.what === 'order' && <OneOrder />}
       {shown.what === 'opening' && <p role="status">Opening.</p>}
-      {shown.what === 'failed' && <p role="alert">{shown.why}</p>}
+      {shown.what === 'failed' && (
+        <p role="alert">
+          <Text>{shown.why}</Text>
+        </p>
+      )}
       {shown.what === 'recording' && <Replay key={shown.recording.title} recording={shown.recording} />}
     </>
   );

@@ -47,7 +47,7 @@ export const LESSONS: readonly Lesson[] = [
   },
   {
     title: 'Be the network',
-    text: 'Messages may arrive in any order and take any time. Click one on the right to deliver it next.',
+    text: 'Messages may arrive in any order and take any time. Click one beside a member to deliver it next.',
     task: 'Try to have two members deliver different payloads. You cannot.',
     preset: 'split',
     goal: 'agreement',
@@ -103,6 +103,11 @@ export function Tour({ at, broken, onLesson, children }: TourProps) {
         </p>
       </div>
       <div class="ways">
+        {!isLast && (
+          <button type="button" onClick={() => onLesson(undefined)}>
+            Close
+          </button>
+        )}
         <button type="button" disabled={at === 0} onClick={() => onLesson(at - 1)}>
           Previous
         </button>

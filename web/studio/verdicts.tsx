@@ -1,6 +1,7 @@
 import { useMemo } from 'preact/hooks';
 import type { PropertyName, Verdict } from '../../src/simulator/index.ts';
 import { Icon, type IconKind } from '../common/icon.tsx';
+import { Text } from '../common/text.tsx';
 import { type Scene, verdictsAt } from './engine/scene.ts';
 
 /** What each promise says. */
@@ -24,7 +25,11 @@ export function Verdicts({ scene, step }: { readonly scene: Scene; readonly step
           <li key={verdict.property} title={PROMISES[verdict.property] ?? ''} data-finding={verdict.finding}>
             <Icon kind={kind} />
             {verdict.property} <span class={kind === 'bad' ? 'broken' : 'quiet'}>{word}</span>
-            {kind === 'bad' && <span class="quiet note">{noteOf(scene, verdict)}</span>}
+            {kind === 'bad' && (
+              <span class="quiet note">
+                <Text>{noteOf(scene, verdict)}</Text>
+              </span>
+            )}
           </li>
         );
       })}

@@ -1,3 +1,4 @@
+import { visible } from '../../../src/base/index.ts';
 import { Committee, portableSha256, rulesOf } from '../../../src/protocols.ts';
 import {
   checkTraces,
@@ -181,7 +182,7 @@ function recordingOf(
             ),
           ),
         ),
-        nameOf: (digest) => names.get(digest.slice(0, 8)) ?? digest.slice(0, 8),
+        nameOf: (digest) => names.get(digest.slice(0, 8)) ?? visible(digest.slice(0, 8)),
         underWay: () => [],
       };
     },
