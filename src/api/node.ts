@@ -316,6 +316,16 @@ export interface OrderView {
   readonly reasons: readonly string[];
   /** The same reasons with codes, for programs. */
   readonly waitsFor: readonly OrderWait[];
+  /** The name of the member that leads the current round. */
+  readonly leader: string;
+  /** All members. One that misses the deadline of its round is suspended: it does not lead for 50 rounds. */
+  readonly leaders: readonly {
+    readonly name: string;
+    /** The round in which its suspension ends; undefined if it is not suspended. */
+    readonly suspendedUntil: number | undefined;
+    /** Its suspensions in this epoch, since this node started. */
+    readonly suspensions: number;
+  }[];
 }
 
 /** One thing that the total order waits for. */

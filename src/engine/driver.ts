@@ -226,7 +226,7 @@ export class Driver {
       this.#tickDue = false;
       this.#pulls.tick();
       this.#options.agreements?.tick();
-      this.#options.order?.tick();
+      this.#options.order?.tick(this.#clock.nowMs());
       return this.#options.member.tick();
     });
   }
@@ -395,7 +395,7 @@ export class Driver {
         this.#handle(sender, { kind: 'instance', sender, instance, body: { kind: 'initial', payload } }),
       );
     this.#order(order, effects, 0);
-    order.speak();
+    order.speak(startedMs);
     const before = effects.length;
     append(effects, member.flush());
     this.#order(order, effects, before);

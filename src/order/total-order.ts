@@ -16,6 +16,12 @@ export interface Mark {
   readonly expected?: readonly number[];
 }
 
+/** The rules of a cluster's order. `docs/protocols/order.md` lists what each version adds. */
+export type OrderVersion = 1 | 2 | 3;
+
+/** New clusters get these rules. */
+export const ORDER_VERSION = 3;
+
 /** Instances `from <= instance < until` of one stream. */
 export interface StreamRange {
   readonly sender: NodeId;
@@ -39,6 +45,9 @@ interface Vote {
   readonly expected?: readonly number[];
 }
 
+/** By member: the mark of the previous round that a proposal has seen. */
+type Basis = readonly (Vote | undefined)[];
+
 /** A valid proposal of a round, and the cut that it makes. */
 interface Proposal {
   readonly round: number;
@@ -58,6 +67,8 @@ export interface OrderCheckpoint {
   /** By member: the last instance that is ordered. */
   readonly cut: readonly number[];
   readonly resting: readonly SuspendedLeader[];
+  /** The member that proposed the cut. Only version 3 states it, from the first cut on. */
+  readonly leader?: number;
   /** Marks within the cut, of its round and later ones. */
   readonly marks: readonly { readonly round: number; readonly member: number; readonly vote: Vote }[];
 }
@@ -65,6 +76,8 @@ export interface OrderCheckpoint {
 export interface OrderOptions {
   readonly committee: Committee;
   readonly self: NodeId;
+  /** All members must have the same. Default: 1. */
+  readonly version?: OrderVersion;
   /** Count marks as soon as their INITIAL is heard: one message delay less. Default: true. */
   readonly early?: boolean;
   /** Where to continue. Default: the beginning of the epoch. */
@@ -75,7 +88,7 @@ export interface OrderOptions {
 
 /** A leader that misses its round does not lead again for this number of rounds. */
 const REST_ROUNDS = 50;
-/** For so many rounds leaders expect nothing of a member after one was not decided because of it. */
+/** After a sender has stalled a round, leaders propose only its delivered instances for this many rounds. */
 const DOUBT_ROUNDS = 1_000;
 const CHECKPOINT_ROUNDS = 64;
 /** Marks of undelivered instances are remembered for this many rounds per member beyond the present one. */
@@ -96,6 +109,7 @@ const NOTHING: readonly OrderCut[] = Object.freeze([]);
 export class TotalOrder {
   readonly #committee: Committee;
   readonly #self: NodeId;
+  readonly #version: OrderVersion;
   readonly #early: boolean;
   readonly #checkpointRounds: number;
   /** By member: the last instance taken in, and the last one of those that carries messages. */
@@ -131,14 +145,23 @@ export class TotalOrder {
   #round = 1;
   /** The last round that this member marked. */
   #said = 0;
-  /** Whether this member's marks may name expected instances: only if all members know of them. */
-  expects = false;
+  /** In version 3, the member that proposed the last cut. `leader` cannot tell, since that cut may have changed the turns. */
+  #proposer: number | undefined;
 
   constructor(options: OrderOptions) {
-    const { committee, self, early = true, from, checkpointRounds = CHECKPOINT_ROUNDS } = options;
+    const {
+      committee,
+      self,
+      version = 1,
+      early = true,
+      from,
+      checkpointRounds = CHECKPOINT_ROUNDS,
+    } = options;
     const { n } = committee;
     this.#committee = committee;
     this.#self = self;
+    this.#version = version;
+    this.#proposer = from?.leader;
     this.#early = early;
     this.#checkpointRounds = checkpointRounds;
     const cut = from?.cut ?? new Array<number>(n).fill(0);
@@ -191,7 +214,12 @@ export class TotalOrder {
     const { ids } = this.#committee;
     const leading =
       resting.length === 0 ? ids : ids.filter((id) => resting.every(({ member }) => member !== id));
-    return this.#committee.member(leading[round % leading.length] ?? 0);
+    if (this.#version < 3) return this.#committee.member(leading[round % leading.length] ?? 0);
+    // A suspension changes only the turns of that member. If it moved all turns, leaders would miss rounds that they had
+    // not known to be theirs, and be suspended one after the other.
+    const due = this.#committee.member(round % ids.length);
+    if (leading.includes(due)) return due;
+    return this.#committee.member(leading[Math.floor(round / ids.length) % leading.length] ?? 0);
   }
 
   /**
@@ -252,8 +280,21 @@ export class TotalOrder {
     const leader = this.leader(this.#round);
     if (!speaking && !this.pending && (leader !== this.#self || this.#expectation() === undefined))
       return undefined;
+    // A decided round needs no leader any more, only enough marks to end.
+    if (this.#version >= 3 && this.#round <= this.#decided.round) return this.#self;
     const proposal = this.#votes.get(this.#round)?.[leader];
     return proposal === undefined ? leader : (this.#missing(proposal) ?? this.#self);
+  }
+
+  /** The first member of which the present leader expects an instance that is not here. */
+  lacking(): NodeId | undefined {
+    const proposal = this.#votes.get(this.#round)?.[this.leader(this.#round)];
+    return proposal === undefined ? undefined : this.#missing(proposal);
+  }
+
+  /** A leader's expectation of this sender was slow to come true: as a leader this member expects nothing of it for a while. */
+  doubt(sender: NodeId): void {
+    this.#doubted[sender] = this.#round + DOUBT_ROUNDS;
   }
 
   /** Members whose marks of the present round are missing. */
@@ -281,7 +322,7 @@ export class TotalOrder {
 
   /** What this member may expect of the others as a leader; undefined if there is nothing. */
   #expectation(): readonly number[] | undefined {
-    if (!this.expects) return undefined;
+    if (this.#version < 2) return undefined;
     const expected = this.#expected.map((instance, member) => {
       const isDoubted = (this.#doubted[member] ?? 0) > this.#round;
       return member === this.#self || isDoubted || instance <= (this.#taken[member] ?? 0) ? 0 : instance;
@@ -310,7 +351,7 @@ export class TotalOrder {
    * the last cut.
    */
   finish(last: readonly number[]): readonly OrderCut[] {
-    const cut = this.#cutTo(this.#decided.round, last);
+    const cut = this.#cutTo(this.#decided.round, last, undefined);
     return cut.segments.length === 0 ? NOTHING : [cut];
   }
 
@@ -322,6 +363,7 @@ export class TotalOrder {
       round,
       cut: [...cut],
       resting: [...resting],
+      ...(this.#proposer === undefined ? {} : { leader: this.#proposer }),
       marks: marks.flatMap(([of, votes]) =>
         votes.flatMap((vote, member) =>
           vote !== undefined && of >= round && vote.at <= (cut[member] ?? 0)
@@ -397,19 +439,25 @@ export class TotalOrder {
   #proposal(round: number): Vote | undefined {
     const proposal = this.#votes.get(round)?.[this.leader(round)];
     if (proposal === undefined || round === 1) return proposal;
-    const before = (this.#votes.get(round - 1) ?? []).filter(
-      (vote, member) => vote !== undefined && vote.at <= (proposal.seen[member] ?? 0),
-    );
-    const complete = before.every((vote) => covers(proposal.seen, vote?.seen ?? []));
+    const before = this.#basis(round, proposal).filter((vote) => vote !== undefined);
+    const complete = before.every((vote) => covers(proposal.seen, vote.seen));
     return complete && before.length >= this.#committee.quorums.correct ? proposal : undefined;
   }
 
+  /** By member: its mark of the round before, if the proposal has seen it. Every member finds the same ones. */
+  #basis(round: number, { seen }: Vote): Basis {
+    const votes = this.#votes.get(round - 1) ?? [];
+    return votes.map((vote, member) =>
+      vote !== undefined && vote.at <= (seen[member] ?? 0) ? vote : undefined,
+    );
+  }
+
   /** Whether enough members marked this round after they had the leader's mark and all that it expects. */
-  #isAgreed(round: number, { at, expected = [] }: Vote): boolean {
+  #isAgreed(round: number, proposal: Vote): boolean {
     const leader = this.leader(round);
     const votes = this.#votes.get(round) ?? [];
     const isFor = (seen: readonly number[] | undefined): boolean =>
-      seen !== undefined && (seen[leader] ?? 0) >= at && covers(seen, expected);
+      seen !== undefined && supports(seen, leader, proposal);
     const agrees = votes.map((vote) => isFor(vote?.seen));
     const { amplify, deliver } = this.#committee.quorums;
     if (agrees.filter(Boolean).length >= amplify) return true;
@@ -437,7 +485,8 @@ export class TotalOrder {
       }
       const first = this.#earliest({ round, vote, cut: cutOf(vote, vote.expected) });
       const before = this.#decided.round;
-      const cut = this.#cutTo(first.round, first.cut);
+      const basis = this.#version < 3 ? undefined : this.#basis(first.round, first.vote);
+      const cut = this.#cutTo(first.round, first.cut, basis);
       for (const known of [this.#votes, this.#heard])
         for (const old of known.keys()) if (old < first.round) known.delete(old);
       const every = this.#checkpointRounds;
@@ -465,24 +514,81 @@ export class TotalOrder {
     return first;
   }
 
-  /** Orders what lies between the last cut and this one: stream by stream, the leader's own last. */
-  #cutTo(round: number, seen: readonly number[]): OrderCut {
-    const { n, f, ids } = this.#committee;
+  /**
+   * Orders what lies between the last cut and `seen`, and suspends leaders. With a `basis` the rules of version 3 apply;
+   * without one the cut goes stream by stream, the leader's own last.
+   */
+  #cutTo(round: number, seen: readonly number[], basis: Basis | undefined): OrderCut {
+    const { f } = this.#committee;
     const leader = this.leader(round);
     const cut = this.#decided.cut.map((instance, member) => Math.max(instance, seen[member] ?? 0));
-    const segments = ids.flatMap((_, i) => {
-      const sender = this.#committee.member((leader + 1 + i) % n);
-      const [from, until] = [(this.#decided.cut[sender] ?? 0) + 1, (cut[sender] ?? 0) + 1];
-      return from < until ? [{ sender, from, until }] : [];
-    });
+    // Without faulty members nobody has to be kept from putting its messages first.
+    const segments =
+      basis === undefined || f === 0
+        ? this.#segments(this.#decided.cut, cut, leader)
+        : this.#witnessedFirst(round, cut, basis);
+    const late = basis === undefined ? undefined : this.#lateProposer(round, basis);
+    const failed = late === undefined ? [] : [late];
+    for (let passed = this.#decided.round + 1; passed < round; passed += 1) failed.push(this.leader(passed));
     const resting = this.#decided.resting.filter(({ until }) => until > round);
-    for (let passed = this.#decided.round + 1; passed < round; passed += 1) {
-      const member = this.leader(passed);
+    for (const member of failed)
       if (resting.every((one) => one.member !== member)) resting.push({ member, until: round + REST_ROUNDS });
-    }
+    if (basis !== undefined) this.#proposer = leader;
     this.#decided = { round, cut, resting: f === 0 ? [] : resting.slice(-f) };
     return { round, segments };
   }
+
+  /**
+   * Orders first what f+1 marks of the round before have seen, then the rest. Shortens `cut` so that the rest has nothing
+   * of the leader: it cannot answer a message and order the answer at once. The leader before it comes last in both parts,
+   * or it would gain the same one round later.
+   */
+  #witnessedFirst(round: number, cut: number[], basis: Basis): readonly StreamRange[] {
+    const { f } = this.#committee;
+    const witnessed = this.#decided.cut.map((ordered, member) => {
+      const seen = basis.map((vote) => vote?.seen[member] ?? 0).sort((a, b) => b - a);
+      return Math.max(ordered, seen[f] ?? 0);
+    });
+    const leader = this.leader(round);
+    cut[leader] = witnessed[leader] ?? 0;
+    const previous = this.#proposerBefore(round) ?? this.leader(round - 1);
+    return [
+      ...this.#segments(this.#decided.cut, witnessed, previous),
+      ...this.#segments(witnessed, cut, previous),
+    ];
+  }
+
+  /** The proposer of the last cut, if that was in the round before this one. */
+  #proposerBefore(round: number): number | undefined {
+    return round === this.#decided.round + 1 ? this.#proposer : undefined;
+  }
+
+  /** The proposer of the round before, if f+1 members, and so a correct one, marked that round without waiting for it. */
+  #lateProposer(round: number, basis: Basis): number | undefined {
+    const proposer = this.#proposerBefore(round);
+    if (proposer === undefined) return undefined;
+    const proposal = basis[proposer];
+    if (proposal === undefined) return proposer;
+    const impatient = basis.filter(
+      (vote) => vote !== undefined && vote !== proposal && !supports(vote.seen, proposer, proposal),
+    );
+    return impatient.length > this.#committee.f ? proposer : undefined;
+  }
+
+  /** The instances after `after` up to `upTo`, stream by stream in turn, ending with the stream of `last`. */
+  #segments(after: readonly number[], upTo: readonly number[], last: number): readonly StreamRange[] {
+    const { n, ids } = this.#committee;
+    return ids.flatMap((_, i) => {
+      const sender = this.#committee.member((last + 1 + i) % n);
+      const [from, until] = [(after[sender] ?? 0) + 1, (upTo[sender] ?? 0) + 1];
+      return from < until ? [{ sender, from, until }] : [];
+    });
+  }
+}
+
+/** Whether a mark has seen the leader's proposal and all that it expects. */
+function supports(seen: readonly number[], leader: number, { at, expected = [] }: Vote): boolean {
+  return (seen[leader] ?? 0) >= at && covers(seen, expected);
 }
 
 function joined(cuts: readonly OrderCut[], more: readonly OrderCut[]): readonly OrderCut[] {

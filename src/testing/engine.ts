@@ -37,6 +37,7 @@ import {
   type MemberOptions,
   storedOf,
 } from '../member/index.ts';
+import { ORDER_VERSION } from '../order/index.ts';
 import { ADVERSARIES, AGREEMENT_LIARS, type AgreementLiarName, type Lie } from '../simulator/index.ts';
 import { MemoryLog, MemoryStore, type StoreMemory } from '../store/index.ts';
 import { EPOCH, type TestClusterPlan } from './options.ts';
@@ -202,7 +203,7 @@ export class Engine {
       onOrdered: (sender, fromSeq, nextSeq) => this.listener?.ordered(sender, fromSeq, nextSeq),
       onWork: () => this.driver.wake(),
       onError: failed,
-      cluster: { ...plan, epoch: EPOCH, orderVersion: 2, member: plan.members.member },
+      cluster: { ...plan, epoch: EPOCH, orderVersion: ORDER_VERSION, member: plan.members.member },
     });
     assert(orderer instanceof Orderer, 'an order opens at once where all that it reads is in memory');
     const ordered = new OrderedStore(log, store);

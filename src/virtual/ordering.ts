@@ -1,5 +1,6 @@
 import type { NodeId } from '../committee/index.ts';
 import { nativeSha256, Orderer, type OrdererOptions, OrderLog, type OrderState } from '../node/index.ts';
+import { ORDER_VERSION } from '../order/index.ts';
 
 /**
  * The one order as one machine has it, over the lives of its member. Each life works out anew what came after the last state that was
@@ -21,7 +22,7 @@ export class VirtualOrdering {
       ...rest,
       log,
       sha256: nativeSha256,
-      cluster: { committee, limits, epoch, member, orderVersion: 2 },
+      cluster: { committee, limits, epoch, member, orderVersion: ORDER_VERSION },
     });
     this.#present = { orderer, log };
     return orderer;

@@ -325,7 +325,7 @@ test.each([
   const state = { epoch: 1, over: false, ...checkpointAt(0, [0, 0, 0, 0]) };
   const { orderer, member, log, p1, p2, p3 } = await ordererOf({ saved: [{ kind: 'state', state }] });
   member.submit(Uint8Array.of(1));
-  if (hasMarked) orderer.speak();
+  if (hasMarked) orderer.speak(0);
   orderer.skip(p1, 9);
   for (const peer of [p2, p3]) orderer.frame(peer, frameOf(checkpointAt(8, [0, 8, 0, 0])));
   expect(log.length).toBe(8);

@@ -5,6 +5,7 @@ import {
   type OrderCheckpoint,
   type OrderCut,
   type OrderOptions,
+  type OrderVersion,
   TotalOrder,
 } from '../../src/order/index.ts';
 import { type Lie, PLANS } from './plans.ts';
@@ -14,13 +15,15 @@ import { type Lie, PLANS } from './plans.ts';
  * delay. f members lie in their marks, and say other things in INITIALs than in what is delivered: by chance, or by a plan that they share.
  * Correct members may lose everything and go on from a checkpoint, and the epoch may end at any moment. All of it follows from the seed.
  */
-export function playOrder(seed: number, { sizes = SIZES, make = correctOrder }: Play = {}): Verdict {
-  const world = new World(seed, sizes, make);
+export function playOrder(seed: number, { sizes = SIZES, make = correctOrder, version }: Play = {}): Verdict {
+  const world = new World(seed, sizes, make, version ?? (seed % 2 === 0 ? 2 : 1));
   world.run();
   return { wrong: world.judge(), story: world.story, cuts: world.cuts };
 }
 
 export interface Play {
+  /** Default: 1 for odd seeds, 2 for even ones. */
+  readonly version?: OrderVersion;
   /** Numbers of members to draw from. */
   readonly sizes?: readonly number[];
   /** Makes the order, which may have a bug in it. */
@@ -88,9 +91,14 @@ class World {
   #ended = false;
   #steps = 0;
 
-  constructor(seed: number, sizes: readonly number[], make: (options: OrderOptions) => TotalOrder) {
-    this.#make = make;
-    this.#expects = seed % 2 === 0;
+  constructor(
+    seed: number,
+    sizes: readonly number[],
+    make: (options: OrderOptions) => TotalOrder,
+    version: OrderVersion,
+  ) {
+    this.#make = (options) => make({ ...options, version });
+    this.#expects = version >= 2;
     this.#prng = new Prng(seed);
     const n = this.#prng.pick(sizes);
     this.#committee = new Committee(n, Math.floor((n - 1) / 3));
@@ -193,9 +201,7 @@ class World {
 
   #orderOf(self: NodeId, from?: OrderCheckpoint): TotalOrder {
     const options = { committee: this.#committee, self, early: this.#early, checkpointRounds: 1 };
-    const order = this.#make(from === undefined ? options : { ...options, from });
-    order.expects = this.#expects;
-    return order;
+    return this.#make(from === undefined ? options : { ...options, from });
   }
 
   /** Latest first, so that the next one is at the end. */

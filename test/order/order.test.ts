@@ -55,10 +55,9 @@ test("f+1 marks that include the leader's mark decide the order of what it has s
 test('a leader proposes messages that are still on their way', () => {
   const committee = new Committee(4, 1);
   const [p0, p1, p2] = [committee.member(0), committee.member(1), committee.member(2)];
-  const leader = new TotalOrder({ committee, self: p1 });
-  leader.hear(p2, 1, undefined, true);
-  expect(leader.awaits()).toBeUndefined();
-  leader.expects = true;
+  const [first, leader] = [1, 2].map((version) => new TotalOrder({ committee, self: p1, version }));
+  for (const order of [first, leader]) order.hear(p2, 1, undefined, true);
+  expect(first.awaits()).toBeUndefined();
   expect(leader.awaits()).toBe(p1);
   expect(leader.mark()).toEqual({ round: 1, seen: [0, 0, 0, 0], expected: [0, 0, 1, 0] });
   expect(leader.awaits()).toBeUndefined();

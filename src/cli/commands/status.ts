@@ -87,7 +87,13 @@ function orderOf({ order }: NodeStatus): string[] {
   const waiting =
     order.waiting === 0 ? 'nothing waits' : `${count(order.waiting, 'message')} wait for a place`;
   const reasons = order.reasons.map((reason) => `    ${reason}`);
-  return [`  order ${order.ordered}, ${waiting}, round ${order.round}`, ...reasons];
+  // Nodes of earlier releases do not list leaders.
+  const suspended = (order.leaders ?? []).flatMap(({ name, suspendedUntil }) =>
+    suspendedUntil === undefined
+      ? []
+      : [`    ${name} was late as a leader, and is suspended until round ${suspendedUntil}`],
+  );
+  return [`  order ${order.ordered}, ${waiting}, round ${order.round}`, ...reasons, ...suspended];
 }
 
 function slowConsumers({ consumers }: NodeStatus): string[] {

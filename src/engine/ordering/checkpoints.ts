@@ -2,7 +2,7 @@ import { decodeUtf8, encodeUtf8, toHex } from '../../base/index.ts';
 import { FRAME_KIND, textFrame } from '../../codec/index.ts';
 import type { Committee, Limits, NodeId } from '../../committee/index.ts';
 import type { Sha256 } from '../../crypto/index.ts';
-import type { OrderCheckpoint } from '../../order/index.ts';
+import type { OrderCheckpoint, OrderVersion } from '../../order/index.ts';
 
 /** The order right after a cut, and how many messages are ordered by then. Every correct member has the same. */
 export interface OrderedCheckpoint {
@@ -16,7 +16,7 @@ export interface OrderedCluster {
   readonly epoch: number;
   readonly limits: Limits;
   /** The rules of the order. */
-  readonly orderVersion: 1 | 2;
+  readonly orderVersion: OrderVersion;
   member(id: NodeId): { readonly name: string };
 }
 
@@ -25,7 +25,7 @@ const REMEMBERED = 3;
 const ASK_TICKS = 20;
 
 /**
- * Exchanges checkpoints of the order with peers, for a member that skipped messages and so cannot compute the order from its
+ * Exchanges checkpoints of the order with peers, for a member that joins, or that skipped messages and so cannot compute the order from its
  * own streams. A checkpoint that f+1 members report is right, since one of them is correct.
  */
 export class Checkpoints {
@@ -54,8 +54,12 @@ export class Checkpoints {
     if (tick - this.#askedTick < ASK_TICKS) return;
     this.#askedTick = tick;
     this.#said.clear();
+    for (const peer of peers) this.askOne(peer);
+  }
+
+  askOne(peer: NodeId): void {
     const frame = this.#frame('?');
-    for (const peer of peers) if (frame !== undefined) this.#send(peer, frame);
+    if (frame !== undefined) this.#send(peer, frame);
   }
 
   /** A frame of a peer: a question, which is answered, or an answer. Returns what enough members have said by now. */

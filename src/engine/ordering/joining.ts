@@ -1,5 +1,20 @@
 import type { Committee, NodeId } from '../../committee/index.ts';
+import type { OrderCut } from '../../order/index.ts';
+import type { OrderedCheckpoint } from './checkpoints.ts';
 import type { OrderedInstance } from './order-log.ts';
+
+/** A member says that `ordered` messages of all epochs lie in the cuts up to that of `round`. */
+export interface Claim {
+  readonly sender: NodeId;
+  readonly round: number;
+  readonly ordered: number;
+}
+
+/** How much of this epoch is in the cuts so far. */
+interface Total {
+  readonly messages: number;
+  readonly instances: number;
+}
 
 /** A cut whose messages have no indexes yet, with the arguments of `OrderLog.place`. */
 interface HeldCut {
@@ -14,9 +29,9 @@ interface HeldCut {
 export class Joining {
   readonly #committee: Committee;
   readonly #cuts: HeldCut[] = [];
-  /** By round: the number of this epoch's messages up to the end of its cut. */
-  readonly #counts = new Map<number, number>([[0, 0]]);
-  #count = 0;
+  #total: Total = { messages: 0, instances: 0 };
+  /** By round: the total at the end of its cut. */
+  readonly #totals = new Map<number, Total>([[0, this.#total]]);
   /** By member: how many messages it says were ordered before this epoch. */
   readonly #claims = new Map<NodeId, number>();
 
@@ -29,23 +44,31 @@ export class Joining {
     return this.#cuts;
   }
 
-  /** Keeps the cut of this round until its indexes are known. */
-  hold(round: number, placed: readonly OrderedInstance[], floor: number): void {
+  /** Keeps a cut until its indexes are known. */
+  hold({ round, segments }: OrderCut, placed: readonly OrderedInstance[], floor: number): void {
     this.#cuts.push({ placed, floor });
-    for (const { count } of placed) this.#count += count;
-    this.#counts.set(round, this.#count);
+    let { messages, instances } = this.#total;
+    for (const { count } of placed) messages += count;
+    for (const { from, until } of segments) instances += until - from;
+    this.#total = { messages, instances };
+    this.#totals.set(round, this.#total);
   }
 
-  /**
-   * A member says that `ordered` messages of all epochs lie in the cuts up to that of `round`. Returns the number of messages
-   * before this epoch, once f+1 members agree on it.
-   */
-  claim(member: NodeId, round: number, ordered: number): number | undefined {
-    const count = this.#counts.get(round);
-    if (count === undefined) return undefined;
-    const claim = ordered - count;
-    this.#claims.set(member, claim);
+  /** Takes the claim in a mark. Returns the number of messages before this epoch, once f+1 members agree on it. */
+  claim({ sender, round, ordered }: Claim): number | undefined {
+    const total = this.#totals.get(round);
+    if (total === undefined) return undefined;
+    const claim = ordered - total.messages;
+    this.#claims.set(sender, claim);
     const alike = [...this.#claims.values()].filter((other) => other === claim).length;
     return claim >= 0 && alike >= this.#committee.quorums.adopt ? claim : undefined;
+  }
+
+  /** Derives the same number from a checkpoint that f+1 members have sent. Returns undefined if its cut was not made here. */
+  before({ ordered, checkpoint: { round, cut } }: OrderedCheckpoint): number | undefined {
+    const total = this.#totals.get(round);
+    // The last cut of an epoch has the round of the one before it, but more instances.
+    const isSame = total?.instances === cut.reduce((sum, instance) => sum + instance, 0);
+    return isSame ? ordered - total.messages : undefined;
   }
 }

@@ -9,17 +9,15 @@ import { type Coroutine, parked, resultOf, run, wait } from '../coroutine.ts';
 import { Checkpoints, type OrderedCheckpoint, type OrderedCluster } from './checkpoints.ts';
 import { type DeferredMark, DeferredMarks } from './deferred-marks.ts';
 import { waitsOf } from './explain.ts';
-import { Joining } from './joining.ts';
+import { type Claim, Joining } from './joining.ts';
 import type { OrderedInstance, OrderLog } from './order-log.ts';
+import { FixedPatience, type Patience, RoundDeadline } from './patience.ts';
+import { PeerRounds } from './peer-rounds.ts';
 import { Resuming } from './resuming.ts';
+import { Suspensions } from './suspensions.ts';
 
 type Delivered = Extract<MemberEffect, { readonly kind: 'deliver' }>;
 
-/** How long a connected leader may take, in ticks of 50 ms. Doubles while rounds pass without a decision. */
-const PATIENCE_TICKS = 10;
-const PATIENCE_DOUBLINGS_MAX = 8;
-/** How long an instance may take that a leader expects: usually it is here before the leader's mark. */
-const EXPECTED_TICKS = 2;
 /** At most this many instances of a blocked stream wait in memory. Later ones are read again from the log. */
 const WAITING_MAX = 4_096;
 /** One read from the log takes at most this many instances of a stream. */
@@ -47,13 +45,6 @@ interface StoredCut {
   readonly cut: OrderCut;
   readonly placed: readonly OrderedInstance[];
   readonly nextSeqs: ReadonlyMap<NodeId, number>;
-}
-
-/** A member says that `ordered` messages of all epochs lie in the cuts up to that of `round`. */
-interface Claim {
-  readonly sender: NodeId;
-  readonly round: number;
-  readonly ordered: number;
 }
 
 /** A step gives messages their indexes. It is carried out once its turn is durable. */
@@ -117,9 +108,12 @@ export class Orderer {
   readonly #marked = new Map<NodeId, number>();
   readonly #up = new Set<NodeId>();
   #ticks = 0;
-  /** Since when something is not ordered, and since when the leader of which round is waited for. */
+  /** The tick since which something is not ordered. */
   #pendingSince: number | undefined;
-  #awaited: { readonly round: number; readonly member: NodeId; readonly tick: number } | undefined;
+  readonly #patience: Patience;
+  /** Undefined before version 3: earlier releases do not know the reports. */
+  readonly #peerRounds: PeerRounds | undefined;
+  readonly #suspensions: Suspensions;
   #isReading = false;
   readonly #afterReading: (() => void)[] = [];
   /** Defined until this member knows how many messages were ordered before this epoch. */
@@ -150,6 +144,10 @@ export class Orderer {
     this.#options = options;
     this.#checkpoints = new Checkpoints(cluster, options.sha256, options.send);
     this.#deferred = new DeferredMarks(cluster.limits.window);
+    const { f } = cluster.committee;
+    this.#patience = cluster.orderVersion < 3 ? new FixedPatience(f) : new RoundDeadline(f);
+    if (cluster.orderVersion >= 3) this.#peerRounds = new PeerRounds(cluster, options.sha256, options.send);
+    this.#suspensions = new Suspensions(cluster);
     const state = log.state?.epoch === cluster.epoch ? log.state : undefined;
     this.#over = state?.over === true;
     if (!log.begun) this.#joining = new Joining(cluster.committee);
@@ -179,8 +177,22 @@ export class Orderer {
         if (message.kind === 'initial') orderer.#remember(markFor(cluster, message.payload));
     yield* orderer.#catchUp();
     orderer.#placeAll();
+    if (orderer.#resuming.isPaused || orderer.#over) yield* orderer.#recallLastMark();
     orderer.#bound();
     return orderer;
+  }
+
+  /** Reads this member's last mark from the log. An order that stands still does not come to it, and must report its round. */
+  *#recallLastMark(): Coroutine<void> {
+    const { store, cluster, self } = this.#options;
+    for (let instance = this.#restoredUntil; instance > (this.#streams[self]?.fed ?? 0); instance -= 1) {
+      const entry = store.entry(self, instance);
+      if (entry === undefined) return;
+      const payload = entry.count === 0 ? yield* wait(store.payload(entry.digest)) : undefined;
+      const mark = payload && markFor(cluster, payload);
+      this.#remember(mark);
+      if (mark !== undefined) return;
+    }
   }
 
   /** The next instance of a stream is delivered in this turn. */
@@ -208,6 +220,7 @@ export class Orderer {
     if (body.kind !== 'initial') return true;
     const round = markFor(cluster, body.payload)?.round;
     if (round === undefined || round <= this.#roundMax) return true;
+    this.#peerRounds?.claim(sender, round);
     this.#deferred.add({ sender, instance, round, payload: body.payload });
     return false;
   }
@@ -222,8 +235,13 @@ export class Orderer {
     return this.#deferred.isDue(this.#roundMax);
   }
 
-  /** After a skip, or with streams given up, this member may never reach the round of the others, who still need its votes. */
+  /**
+   * The last round whose marks get this member's votes. After a skip, or with streams given up, this member may never reach
+   * the round of the others, who still need its votes. Before version 3 it does not know their round, and votes for any.
+   */
   get #roundMax(): number {
+    if (this.#peerRounds !== undefined)
+      return Math.max(this.#order.round, this.#peerRounds.reached) + AHEAD_ROUNDS;
     const mayStall = this.#over || this.#resuming.isPaused || this.#options.member.isEnding;
     return mayStall ? Number.POSITIVE_INFINITY : this.#order.round + AHEAD_ROUNDS;
   }
@@ -261,9 +279,12 @@ export class Orderer {
     this.#resuming.skip(sender, instance);
   }
 
-  /** A frame about checkpoints came from a peer. */
+  /** A peer sent a frame about checkpoints, or about its round. */
   frame(from: NodeId, body: Uint8Array): void {
+    if (this.#peerRounds?.take(from, body) === true) return;
     const agreed = this.#checkpoints.take(from, body, this.#ticks, () => this.#now());
+    if (!this.#over && !this.#resuming.isPaused)
+      for (const checkpoint of agreed) this.#join(this.#joining?.before(checkpoint));
     this.#resuming.offer(agreed, this.#turns);
     this.#resumeIfDurable();
   }
@@ -302,16 +323,27 @@ export class Orderer {
 
   linkUp(peer: NodeId): void {
     this.#up.add(peer);
+    this.#peerRounds?.linkUp(peer);
+    if (this.isJoining) this.#checkpoints.askOne(peer);
   }
 
   linkDown(peer: NodeId): void {
     this.#up.delete(peer);
+    this.#peerRounds?.linkDown(peer);
   }
 
-  /** Fifty milliseconds have passed. */
-  tick(): void {
+  /** Whether this member has yet to learn how many messages were ordered before this epoch. */
+  get isJoining(): boolean {
+    return this.#joining !== undefined && !this.#over;
+  }
+
+  /** Fifty milliseconds have passed. `nowMs`: of a monotonic clock. */
+  tick(nowMs: number): void {
     this.#ticks += 1;
-    if (this.#resuming.isPaused) this.#checkpoints.ask(this.#up, this.#ticks);
+    this.#patience.tick(nowMs);
+    this.#peerRounds?.tick(this.#ticks, Math.max(this.#order.round, this.#said));
+    // A quiet cluster sends no marks from which a joining member could learn.
+    if (this.#resuming.isPaused || this.isJoining) this.#checkpoints.ask(this.#up, this.#ticks);
   }
 
   /** Whether `speak` has something to say. */
@@ -324,8 +356,7 @@ export class Orderer {
     const isSpeaking = member.pending.messages > 0 || this.#sent >= this.#order.next(self);
     const awaited = this.#order.awaits(isSpeaking || this.#hasBacklog);
     if (awaited === undefined || awaited === self || !this.#up.has(awaited)) return awaited !== undefined;
-    const patience = awaited === this.#order.leader(this.#order.round) ? this.#patience : EXPECTED_TICKS;
-    return this.#ticks - this.#waitsSince(awaited) >= patience;
+    return this.#patience.isOver(this.#order, awaited);
   }
 
   /** Whether unordered instances hold back much of the log, and a few rounds would order them. */
@@ -339,11 +370,13 @@ export class Orderer {
   }
 
   /** Says this member's mark, if one is due: it leaves with the turn that ends now. */
-  speak(): void {
+  speak(nowMs: number): void {
+    this.#patience.observe(this.#order, nowMs);
     if (!this.isDue) return;
     const { member, log } = this.#options;
     const ordered = log.begun ? log.length : undefined;
     const mark = this.#order.mark();
+    this.#patience.said(mark.round);
     this.#remember(mark);
     member.mark({ ...mark, decided: this.#placed.round, ordered });
   }
@@ -402,6 +435,8 @@ export class Orderer {
       waiting,
       reasons: waitsFor.map(({ text }) => text),
       waitsFor,
+      leader: cluster.member(this.#order.leader(round)).name,
+      leaders: this.#suspensions.view(this.#order.resting),
       waitingMs: waiting === 0 ? 0 : sinceMs,
       first: log.begun ? log.first : undefined,
     };
@@ -419,21 +454,6 @@ export class Orderer {
       waiting += Math.max(0, store.messageCount(sender) + 1 - (this.#streams[sender]?.nextSeq ?? 1));
     }
     return waiting;
-  }
-
-  /** Since which tick this member is waited for. */
-  #waitsSince(member: NodeId): number {
-    const { round } = this.#order;
-    if (this.#awaited?.round !== round || this.#awaited.member !== member)
-      this.#awaited = { round, member, tick: this.#ticks };
-    return this.#awaited.tick;
-  }
-
-  /** Counts completed rounds only: an outage completes none, so the wait is not long after it. */
-  get #patience(): number {
-    const passed = this.#order.round - this.#order.decided.round - 1;
-    const doublings = Math.floor(passed / this.#options.cluster.committee.quorums.deliver);
-    return PATIENCE_TICKS * 2 ** Math.min(doublings, PATIENCE_DOUBLINGS_MAX);
   }
 
   /** Hands over what waits, as far as no stream is blocked: each that moves may unblock others. */
@@ -461,7 +481,10 @@ export class Orderer {
   /** A mark is about to be handed to the order. */
   #note(sender: NodeId, mark: EncodedMark): void {
     this.#marked.set(sender, mark.round);
-    if (sender === this.#options.self) this.#remember(mark);
+    if (sender === this.#options.self) {
+      this.#remember(mark);
+      this.#patience.delivered(mark.round);
+    }
     const { decided: round, ordered } = mark;
     if (this.#joining !== undefined && ordered !== undefined)
       this.#steps.push({ turn: this.#turns + 1, cuts: [], claim: { sender, round, ordered } });
@@ -555,10 +578,9 @@ export class Orderer {
     this.#order.marked(this.#said);
   }
 
-  /** A member says how many messages were ordered up to the cut of a round. This may end the joining. */
-  #learn({ sender, round, ordered }: Claim): void {
+  /** Ends the joining, if `before`, the number of messages that were ordered before this epoch, is known. */
+  #join(before: number | undefined): void {
     const joining = this.#joining;
-    const before = joining?.claim(sender, round, ordered);
     if (joining === undefined || before === undefined) return;
     const { log } = this.#options;
     log.begin(before);
@@ -575,6 +597,7 @@ export class Orderer {
   #decided(cuts: readonly OrderCut[]): void {
     if (cuts.length === 0) return;
     this.#idleWrites = 0;
+    this.#suspensions.note(this.#order.resting);
     this.#steps.push({ turn: this.#turns + 1, cuts, checkpoint: this.#order.checkpoint() });
   }
 
@@ -585,7 +608,7 @@ export class Orderer {
 
   #step(): void {
     const step = this.#steps.shift();
-    if (step?.claim !== undefined) this.#learn(step.claim);
+    if (step?.claim !== undefined) this.#join(this.#joining?.claim(step.claim));
     // With a skip the store forgets the earlier instances of that stream: without them, all later indexes would be too low.
     if (step?.checkpoint === undefined || this.#resuming.isPaused) return;
     // All cuts are recorded or none, since the number of indexes has to fit the checkpoint.
@@ -629,7 +652,7 @@ export class Orderer {
       }
       this.#bound();
       if (this.#joining !== undefined) {
-        this.#joining.hold(round, placed, this.#floor());
+        this.#joining.hold(cut, placed, this.#floor());
         continue;
       }
       log.place(placed, this.#floor());
@@ -668,17 +691,12 @@ function inMicrotask(run: () => void): void {
 }
 
 function orderOf(cluster: OrderedCluster, self: NodeId, from: OrderCheckpoint | undefined): TotalOrder {
-  const order = new TotalOrder({
-    committee: cluster.committee,
-    self,
-    ...(from === undefined ? {} : { from }),
-  });
-  order.expects = cluster.orderVersion === 2;
-  return order;
+  const { committee, orderVersion: version } = cluster;
+  return new TotalOrder({ committee, self, version, ...(from === undefined ? {} : { from }) });
 }
 
-/** By the first rules there are no marks that expect anything: all members must count the same ones. */
+/** In version 1 a mark that expects anything is no mark: all members must count the same ones. */
 function markFor({ committee, orderVersion }: OrderedCluster, payload: Uint8Array): EncodedMark | undefined {
   const mark = markOf(payload, committee.n);
-  return mark?.expected === undefined || orderVersion === 2 ? mark : undefined;
+  return mark?.expected === undefined || orderVersion >= 2 ? mark : undefined;
 }

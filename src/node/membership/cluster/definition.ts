@@ -55,7 +55,7 @@ export class ClusterDefinition {
   /** Whether all messages have one total order: `docs/protocols/order.md`. */
   readonly ordered: boolean;
   /** The rules of that order. Since version 2 leaders also propose messages that are on their way. */
-  readonly orderVersion: 1 | 2;
+  readonly orderVersion: 1 | 2 | 3;
   /** If there is a common coin: the public key of each member's share, 96 bytes, by NodeId. */
   readonly coinKeys: readonly Uint8Array[] | undefined;
   readonly committee: Committee;
@@ -242,7 +242,7 @@ const clusterSchema = v.object({
   /** Whether all messages have a total order. Missing otherwise. */
   ordered: v.optional(v.literal(true, 'must be true, or be left out')),
   /** The rules of that order. Missing in clusters that have the first ones. */
-  orderVersion: v.optional(v.literal(2, 'must be 2, or be left out')),
+  orderVersion: v.optional(v.picklist([2, 3], 'must be 2 or 3, or be left out')),
   /** If there is a common coin: the public key of each member's share, in their order. */
   coin: v.optional(coinSchema),
   members: v.pipe(
@@ -332,7 +332,7 @@ function checkCluster(file: ClusterFile, report: Report): void {
   }
   if (file.orderVersion !== undefined && file.ordered !== true)
     report(['orderVersion'], 'is only for clusters with "ordered": true');
-  const needed = markBytes(file.members.length, file.orderVersion === 2);
+  const needed = markBytes(file.members.length, file.orderVersion !== undefined);
   if (file.ordered === true && file.limits.payloadBytes < needed)
     report(['limits', 'payloadBytes'], `payloadBytes must be at least ${needed} where messages are ordered`);
   if (file.givenUp !== undefined && file.previous === undefined)

@@ -1,4 +1,5 @@
 import { faultyMax, type Limits } from '../../../committee/index.ts';
+import { ORDER_VERSION } from '../../../order/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { type Card, requireValidCard } from '../identity/index.ts';
 import { type BroadcastForm, type ClusterDefinition, parseClusterDefinition } from './definition.ts';
@@ -33,7 +34,7 @@ export function initCluster(cards: readonly Card[], options: InitClusterOptions)
     faulty: options.faulty ?? faultyMax(cards.length),
     broadcast: options.broadcast ?? 'early',
     limits,
-    ...((options.ordered ?? ordered) === true ? { ordered: true, orderVersion: 2 } : {}),
+    ...((options.ordered ?? ordered) === true ? { ordered: true, orderVersion: ORDER_VERSION } : {}),
     members: cards
       .map(({ name, publicKey, addresses }) => ({ name, publicKey, addresses }))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),

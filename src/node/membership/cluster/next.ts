@@ -1,6 +1,7 @@
 import { bytesEqual, toHex } from '../../../base/index.ts';
 import { batchBytesMax, endBytesMax } from '../../../codec/index.ts';
 import { faultyMax } from '../../../committee/index.ts';
+import { ORDER_VERSION } from '../../../order/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import type { Card } from '../identity/index.ts';
 import {
@@ -83,7 +84,7 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
   } = current.toJSON();
   const isOrdered = options.ordered ?? ordered === true;
   // Asked for anew, it gets the newest rules.
-  const rules = options.ordered === true ? 2 : orderVersion;
+  const rules = options.ordered === true ? ORDER_VERSION : orderVersion;
   const file = {
     ...kept,
     epoch: current.epoch + 1,

@@ -122,6 +122,10 @@ const status = v.object({
         waitingMs: milliseconds,
         reasons: v.array(v.string()),
         waitsFor: v.array(v.object({ code: v.string(), members: v.array(memberName), text: v.string() })),
+        leader: memberName,
+        leaders: v.array(
+          v.object({ name: memberName, suspendedUntil: v.optional(count), suspensions: count }),
+        ),
       }),
       v.description('how far the one order of all messages is; left out where there is none'),
     ),

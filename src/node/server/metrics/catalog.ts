@@ -61,6 +61,18 @@ function ofOrder(
   return { name, help, kind, labels: [], read };
 }
 
+/** Has one sample for each member, and none if the cluster has no total order. */
+function perLeader(
+  kind: MetricKind,
+  name: string,
+  help: string,
+  value: (leader: OrderView['leaders'][number]) => number,
+): MetricDefinition {
+  const read = ({ status: { order } }: NodeReading): readonly MetricSample[] =>
+    (order?.leaders ?? []).map((leader) => ({ labels: { member: leader.name }, value: value(leader) }));
+  return { name, help, kind, labels: ['member'], read };
+}
+
 const isReady = ({ state, margin }: NodeStatus): boolean =>
   (state === 'ready' || state === 'degraded') && margin >= 0;
 
@@ -229,6 +241,18 @@ const NODE: readonly MetricDefinition[] = [
     'quorumcast_order_waiting_seconds',
     'How long the oldest of them has waited',
     (order) => order.waitingMs / 1_000,
+  ),
+  perLeader(
+    'gauge',
+    'quorumcast_order_leader_suspended',
+    '1 while the member does not lead, since it was late',
+    ({ suspendedUntil }) => (suspendedUntil === undefined ? 0 : 1),
+  ),
+  perLeader(
+    'counter',
+    'quorumcast_order_leader_suspensions_total',
+    'How often the member was suspended as a leader in this epoch',
+    ({ suspensions }) => suspensions,
   ),
   gauge(
     'quorumcast_consumer_lag_messages',
