@@ -333,6 +333,12 @@ interface OrderView {
     readonly waitingMs: number;
     readonly reasons: readonly string[];
     readonly waitsFor: readonly OrderWait[];
+    readonly leader: string;
+    readonly leaders: readonly {
+        readonly name: string;
+        readonly suspendedUntil: number | undefined;
+        readonly suspensions: number;
+    }[];
 }
 interface OrderWait {
     readonly code: 'leader' | 'expected-message' | 'marks' | 'far-mark' | 'named-instance' | 'checkpoint' | 'epoch-start';
@@ -610,7 +616,7 @@ declare class ClusterDefinition {
     readonly form: BroadcastForm;
     readonly limits: Limits;
     readonly ordered: boolean;
-    readonly orderVersion: 1 | 2;
+    readonly orderVersion: 1 | 2 | 3;
     readonly coinKeys: readonly Uint8Array[] | undefined;
     readonly committee: Committee;
     readonly members: readonly ClusterMember[];
@@ -646,7 +652,7 @@ declare const clusterSchema: v.ObjectSchema<{
         readonly messagesPerInstance: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
     }, undefined>, {}>;
     readonly ordered: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
-    readonly orderVersion: v.OptionalSchema<v.LiteralSchema<2, "must be 2, or be left out">, undefined>;
+    readonly orderVersion: v.OptionalSchema<v.PicklistSchema<[2, 3], "must be 2 or 3, or be left out">, undefined>;
     readonly coin: v.OptionalSchema<v.ObjectSchema<{
         readonly kind: v.PicklistSchema<["bls12-381"], undefined>;
         readonly keys: v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 192 digits of lower-case hex">]>, undefined>, v.MaxLengthAction<string[], 256, "must hold at most 256 keys">]>;

@@ -856,6 +856,7 @@ interface OrderCheckpoint {
     readonly round: number;
     readonly cut: readonly number[];
     readonly resting: readonly SuspendedLeader[];
+    readonly leader?: number;
     readonly marks: readonly {
         readonly round: number;
         readonly member: number;

@@ -285,6 +285,12 @@ interface OrderView {
     readonly waitingMs: number;
     readonly reasons: readonly string[];
     readonly waitsFor: readonly OrderWait[];
+    readonly leader: string;
+    readonly leaders: readonly {
+        readonly name: string;
+        readonly suspendedUntil: number | undefined;
+        readonly suspensions: number;
+    }[];
 }
 interface OrderWait {
     readonly code: 'leader' | 'expected-message' | 'marks' | 'far-mark' | 'named-instance' | 'checkpoint' | 'epoch-start';

@@ -37,7 +37,7 @@ export class EpochCluster {
     names: readonly string[],
     ports: readonly number[],
     ordered: boolean,
-    orderVersion: 1 | 2,
+    orderVersion: 1 | 3,
   ) {
     const cards = names.map((name, i) => makeCard(this.key(name), [`127.0.0.1:${ports[i]}`]));
     let cluster = initCluster(cards, { name: 'stage', ordered });
@@ -49,7 +49,7 @@ export class EpochCluster {
   static async make(
     names: readonly string[],
     ordered = false,
-    orderVersion: 1 | 2 = 2,
+    orderVersion: 1 | 3 = 3,
   ): Promise<EpochCluster> {
     return new EpochCluster(names, await freePorts(names.length), ordered, orderVersion);
   }

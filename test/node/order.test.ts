@@ -63,12 +63,12 @@ async function expectingMarks({ store }: RunningNode, { committee }: ClusterDefi
 
 test.each([
   { orderVersion: 1, expects: false },
-  { orderVersion: 2, expects: true },
+  { orderVersion: 3, expects: true },
 ])(
   'leaders expect messages only by the rules of the cluster: $orderVersion',
   async ({ orderVersion, expects }) => {
     const stage = new TestCluster({ ordered: true });
-    expect(stage.cluster.orderVersion).toBe(2);
+    expect(stage.cluster.orderVersion).toBe(3);
     if (orderVersion === 1)
       stage.cluster = stage.identities.reduce(signCluster, withFirstOrderRules(stage.cluster));
     const nodes = await stage.startAll();

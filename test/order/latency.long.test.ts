@@ -16,9 +16,7 @@ describe.each([4, 7, 10])('among %d members', (n) => {
   let healthy: number | undefined;
   test.each(Object.keys(TIMED_LIARS))('one that %s at most doubles the median latency', (name) => {
     healthy ??= medianWith(() => undefined, { n });
-    const m = medianWith(TIMED_LIARS[name], { n });
-    console.log('M', n, healthy, m, name);
-    expect(m).toBeLessThanOrEqual(2 * healthy);
+    expect(medianWith(TIMED_LIARS[name], { n })).toBeLessThanOrEqual(2 * healthy);
   });
 });
 

@@ -22,9 +22,12 @@ test.each(ORDER_MUTANTS.filter(({ killedBy }) => !('equivalent' in killedBy)))(
     const built: Built = await import(new URL('../order/index.js', copy.url).href);
     const withBug: Make = (options) => new built.TotalOrder(options);
     if ('seed' in kill) {
-      const seed = await findSeed({ hint: kill.seed, budget: BUDGET }, (seed) => fails(seed, withBug));
+      const { version } = kill;
+      const seed = await findSeed({ hint: kill.seed, budget: BUDGET }, (seed) =>
+        fails(seed, withBug, version),
+      );
       expect(seed, 'a seed that shows the bug').toBeDefined();
-      expect(fails(seed ?? kill.seed, correct), 'without the bug').toBe(false);
+      expect(fails(seed ?? kill.seed, correct, version), 'without the bug').toBe(false);
     } else if ('plot' in kill) {
       expect(PLOTS[kill.plot](withBug), 'with the bug').toBe(false);
       expect(PLOTS[kill.plot](correct), 'without it').toBe(true);
@@ -36,9 +39,9 @@ test.each(ORDER_MUTANTS.filter(({ killedBy }) => !('equivalent' in killedBy)))(
   },
 );
 
-function fails(seed: number, make: Make): boolean {
+function fails(seed: number, make: Make, version?: 3): boolean {
   try {
-    return playOrder(seed, { make }).wrong !== undefined;
+    return playOrder(seed, { make, version }).wrong !== undefined;
   } catch {
     return true;
   }

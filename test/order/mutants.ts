@@ -6,7 +6,7 @@ const ORDER = 'order/total-order.js';
 /** What tells a mutant from the correct order. */
 export type OrderKill =
   /** A run of `playOrder`: this seed is tried first. */
-  | { readonly seed: number }
+  | { readonly seed: number; readonly version?: 3 }
   /** A course of events made for it, where chance does not come upon one. */
   | { readonly plot: keyof typeof PLOTS }
   /** The explorer, in two rounds of so many members. `expects`: whose leaders expect messages. */
@@ -231,6 +231,70 @@ export const ORDER_MUTANTS: readonly (Mutant & { readonly killedBy: OrderKill })
     replace: '',
     wrong: 'a member does not count as having seen its own mark',
     killedBy: { seed: 532 },
+  },
+  {
+    name: 'order-leader-orders-itself',
+    file: ORDER,
+    find: 'cut[leader] = witnessed[leader] ?? 0;',
+    replace: '',
+    wrong: 'a leader orders own messages that nobody else has seen',
+    killedBy: { plot: 'a leader orders its own message only if f+1 marks have seen it' },
+  },
+  {
+    name: 'order-witnessed-by-f',
+    file: ORDER,
+    find: 'seen[f] ?? 0',
+    replace: 'seen[f - 1] ?? 0',
+    wrong: 'f marks count as witnesses, which may all be lies',
+    killedBy: { plot: 'a leader orders its own message only if f+1 marks have seen it' },
+  },
+  {
+    name: 'order-suspends-at-f',
+    file: ORDER,
+    find: 'impatient.length > this',
+    replace: 'impatient.length >= this',
+    wrong: 'f liars can suspend a correct leader',
+    killedBy: { plot: 'f+1 impatient members suspend a leader, and f do not' },
+  },
+  {
+    name: 'order-spares-the-late',
+    file: ORDER,
+    find: 'impatient.length > this',
+    replace: 'impatient.length - 1 > this',
+    wrong: 'a late leader whose proposal is cut is never suspended',
+    killedBy: { plot: 'f+1 impatient members suspend a leader, and f do not' },
+  },
+  {
+    name: 'order-last-leader-first',
+    file: ORDER,
+    find: 'this.#proposerBefore(round) ?? this.leader(round - 1)',
+    replace: 'round - 2',
+    wrong: 'what the last leader held back comes first in the next cut',
+    killedBy: { plot: 'the last leader comes last in the next cut' },
+  },
+  {
+    name: 'order-turns-move',
+    file: ORDER,
+    find: 'if (leading.includes(due))',
+    replace: 'if (resting.length === 0)',
+    wrong: 'a suspension changes the turns of all members',
+    killedBy: { plot: 'a suspension moves only the turns of that member' },
+  },
+  {
+    name: 'order-joins-without-proposer',
+    file: ORDER,
+    find: 'from?.leader',
+    replace: 'undefined',
+    wrong: 'who goes on from a checkpoint does not know who proposed its cut',
+    killedBy: { seed: 1, version: 3 },
+  },
+  {
+    name: 'order-witnesses-unseen',
+    file: ORDER,
+    find: 'this.#basis(first.round, first.vote)',
+    replace: 'this.#votes.get(first.round - 1) ?? []',
+    wrong: 'a cut depends on marks that its proposal has not seen',
+    killedBy: { seed: 1, version: 3 },
   },
   {
     name: 'order-hears-again',

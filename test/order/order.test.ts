@@ -3,20 +3,27 @@ import { Committee } from '../../src/committee/index.ts';
 import { type Mark, type OrderCut, TotalOrder } from '../../src/order/index.ts';
 import { runs } from '../kit/runs.ts';
 import { playOrder } from './ideal-streams.ts';
-import { isOneOrder, isReleased, isWholeAfterCheckpoint } from './plots.ts';
+import { isOneOrder, isReleased, isWholeAfterCheckpoint, THIRD_VERSION_PLOTS } from './plots.ts';
 
 const SEEDS = runs(1_000);
 
-test('all correct members compute the same order, whatever f members send', () => {
+test.each([
+  ['1 and 2', undefined],
+  ['3', 3],
+])('all correct members compute the same order, whatever f members send (version %s)', (_, version) => {
   const wrong: string[] = [];
   let cuts = 0;
   for (let seed = 1; seed <= SEEDS; seed += 1) {
-    const verdict = playOrder(seed);
+    const verdict = playOrder(seed, { version });
     cuts += verdict.cuts;
     if (verdict.wrong !== undefined) wrong.push(`seed ${seed}: ${verdict.wrong}; ${verdict.story}`);
   }
   expect(wrong).toEqual([]);
   expect(cuts).toBeGreaterThan(SEEDS);
+});
+
+test.each(Object.keys(THIRD_VERSION_PLOTS))('version 3: %s', (name) => {
+  expect(THIRD_VERSION_PLOTS[name]()).toBe(true);
 });
 
 test('a leader that forgets what its marks have seen cannot make two orders', () => {

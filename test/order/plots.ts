@@ -139,8 +139,64 @@ function markAll(committee: Committee, order: TotalOrder, round: number, but: re
   }
 }
 
+/** Four members of version 3, of which p0 looks. `say` delivers a member's next instance, with a mark if it has a round. */
+function thirdVersion(make: Make) {
+  const committee = new Committee(4, 1);
+  const order = make({ committee, self: committee.member(0), version: 3, early: false });
+  const ordered: string[] = [];
+  const say = (sender, round?, seen = committee.ids.map((id) => order.next(id) - 1)) => {
+    const cuts = order.deliver(sender, order.next(sender), round && { round, seen }, true);
+    for (const { sender: of, from, until } of cuts.flatMap(({ segments }) => segments))
+      for (let instance = from; instance < until; instance += 1) ordered.push(`p${of}#${instance}`);
+  };
+  return { order, ordered, say };
+}
+
+/** p2 leads round 2. Its first instance is seen by `witnesses` marks of round 1, its own among them. */
+function isOwnOrdered(make: Make, witnesses: 1 | 2): boolean {
+  const { ordered, say } = thirdVersion(make);
+  say(2);
+  say(1, 1, [0, 0, 0, 0]);
+  say(0, 1, [0, 1, witnesses - 1, 0]);
+  say(2, 1);
+  for (const id of [2, 0]) say(id, 2);
+  return ordered.includes('p2#1');
+}
+
+/** Round 1 of p1 is cut, though `impatient` members marked it without p1's mark. Returns who is suspended after round 2. */
+function suspendedAfter(make: Make, impatient: 1 | 2): string {
+  const { order, say } = thirdVersion(make);
+  for (const id of [0, 3].slice(0, impatient)) say(id, 1);
+  for (const id of [1, 2]) say(id, 1);
+  for (const id of [2, 0]) say(id, 2);
+  return order.decided.round === 2 ? order.resting.map(({ member }) => member).join() : 'undecided';
+}
+
+export const THIRD_VERSION_PLOTS = {
+  'a leader orders its own message only if f+1 marks have seen it': (make = correct) =>
+    !isOwnOrdered(make, 1) && isOwnOrdered(make, 2),
+  'f+1 impatient members suspend a leader, and f do not': (make = correct) =>
+    suspendedAfter(make, 1) === '' && suspendedAfter(make, 2) === '1',
+  'the last leader comes last in the next cut': (make = correct) => {
+    const { ordered, say } = thirdVersion(make);
+    say(1);
+    say(1, 1, [0, 0, 0, 0]);
+    say(0);
+    for (const id of [3, 0]) say(id, 1);
+    for (const id of [2, 0]) say(id, 2);
+    return ordered.includes('p0#1') && ordered.indexOf('p0#1') < ordered.indexOf('p1#1');
+  },
+  'a suspension moves only the turns of that member': (make = correct) => {
+    const committee = new Committee(4, 1);
+    const from = { round: 0, cut: [0, 0, 0, 0], resting: [{ member: 1, until: 50 }], marks: [] };
+    const order = make({ committee, self: committee.member(0), version: 3, from });
+    return [0, 1, 2, 3, 4, 5, 6, 7].map((round) => order.leader(round)).join('') === '00230223';
+  },
+};
+
 /** What random schedules do not come upon. */
 export const PLOTS = {
+  ...THIRD_VERSION_PLOTS,
   'forgetful leader': isOneOrder,
   'missing instance': isReleased,
   'restarted member': isSaidOnce,

@@ -1,4 +1,5 @@
 import type { Committee } from '../../../committee/index.ts';
+import type { OrderVersion } from '../../../order/index.ts';
 import { OrderReplica, type Streams } from './observer.ts';
 import type { StreamsState } from './words.ts';
 
@@ -24,13 +25,23 @@ export function brokenBy(committee: Committee, said: StreamsState): readonly str
  * Whether members that take in these streams in different orders come to different results. Where one instance comes last is enough: what
  * was ordered before it was compared when that was all there was. And some hear all INITIALs first, and then get what a leader names.
  */
-export function differenceOf(committee: Committee, { liars, streams }: StreamsState): Difference | undefined {
+export function differenceOf(committee: Committee, said: StreamsState): Difference | undefined {
+  // Version 1 is version 2 with marks that expect nothing.
+  return differenceIn(2, committee, said) ?? differenceIn(3, committee, said);
+}
+
+function differenceIn(
+  version: OrderVersion,
+  committee: Committee,
+  { liars, streams }: StreamsState,
+): Difference | undefined {
+  const replica = (): OrderReplica => new OrderReplica(committee, streams, false, version);
   const all = streams.map(({ length }) => length);
-  const whole = new OrderReplica(committee, streams).deliver(all).ordered;
+  const whole = replica().deliver(all).ordered;
   for (const [late, { length }] of streams.entries()) {
     if (length === 0) continue;
     const first = all.map((instance, of) => (of === late ? instance - 1 : instance));
-    const other = new OrderReplica(committee, streams).deliver(first).deliver(all).ordered;
+    const other = replica().deliver(first).deliver(all).ordered;
     if (other !== whole) return { whole, other, how: `p${late}#${length} comes last` };
   }
   for (const [leader, marks] of streams.entries()) {
@@ -42,7 +53,7 @@ export function differenceOf(committee: Committee, { liars, streams }: StreamsSt
         parts.push({ named: more, names: 'names and expects' });
       }
       for (const { named, names } of parts) {
-        const other = heard(committee, { liars, streams }).deliver(closed(streams, named)).ordered;
+        const other = heard(version, committee, { liars, streams }).deliver(closed(streams, named)).ordered;
         if (!whole.startsWith(other) && !other.startsWith(whole))
           return { whole, other, how: `only what p${leader}#${at + 1} ${names} has come, and all INITIALs` };
       }
@@ -52,8 +63,8 @@ export function differenceOf(committee: Committee, { liars, streams }: StreamsSt
 }
 
 /** A member that has heard all INITIALs: what correct members say, and of liars that they have seen everything. */
-function heard(committee: Committee, { liars, streams }: StreamsState): OrderReplica {
-  const observer = new OrderReplica(committee, streams, true);
+function heard(version: OrderVersion, committee: Committee, { liars, streams }: StreamsState): OrderReplica {
+  const observer = new OrderReplica(committee, streams, true, version);
   const rounds = Math.max(0, ...streams.flatMap((marks) => marks.map(({ round }) => round)));
   for (const [id, marks] of streams.entries()) {
     if (((liars >>> id) & 1) === 0) for (const [at, mark] of marks.entries()) observer.hear(id, at + 1, mark);

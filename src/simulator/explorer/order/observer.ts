@@ -1,5 +1,5 @@
 import type { Committee } from '../../../committee/index.ts';
-import { type Mark, type OrderCut, TotalOrder } from '../../../order/index.ts';
+import { type Mark, type OrderCut, type OrderVersion, TotalOrder } from '../../../order/index.ts';
 
 /** By member: the marks in its stream, one an instance, as all members deliver them. */
 export type Streams = readonly (readonly Mark[])[];
@@ -12,10 +12,10 @@ export class OrderReplica {
   /** Its order as text: if two members agree, one text is a prefix of the other. */
   ordered = '';
 
-  constructor(committee: Committee, streams: Streams, early = false) {
+  constructor(committee: Committee, streams: Streams, early = false, version: OrderVersion = 2) {
     this.#committee = committee;
     this.#streams = streams;
-    this.#order = new TotalOrder({ committee, self: committee.member(0), early });
+    this.#order = new TotalOrder({ committee, self: committee.member(0), early, version });
   }
 
   /** The round that it may mark, and its leader. */
