@@ -130,7 +130,7 @@ class Cluster {
 
 /**
  * How long it takes until a message is delivered at its sender, and until it is ordered there: by chance the sender leads the
- * round or not. One after the other, each of another member.
+ * round or not. Each member sends three, one after the other.
  */
 /** @param {number} n @param {{ linkMs: number, diskMs: number }} [times] */
 export async function orderedTimes(n, times = { linkMs: 1, diskMs: 0 }) {
@@ -139,7 +139,7 @@ export async function orderedTimes(n, times = { linkMs: 1, diskMs: 0 }) {
   /** @type {{ delivered: number, ordered: number }[]} */
   const all = [];
   for (let i = 0; i < 3 * n; i += 1) {
-    const machine = cluster.machines[(i * 2) % n];
+    const machine = cluster.machines[Math.floor(i / 3)];
     if (machine !== undefined) all.push(await cluster.broadcast(machine));
   }
   const ordered = all.map((one) => one.ordered).sort((a, b) => a - b);

@@ -15,7 +15,7 @@ import { type EpochNode, startEpochNode } from '../../src/node/reconfiguration/i
 import type { NodeInternals } from '../../src/node/runtime/node.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { until } from '../kit/until.ts';
-import { withFirstOrderRules } from '../node/kit.ts';
+import { withOrderVersion } from '../node/kit.ts';
 
 export { freePorts };
 
@@ -37,11 +37,11 @@ export class EpochCluster {
     names: readonly string[],
     ports: readonly number[],
     ordered: boolean,
-    orderVersion: 1 | 3,
+    orderVersion: 1 | 2 | 3,
   ) {
     const cards = names.map((name, i) => makeCard(this.key(name), [`127.0.0.1:${ports[i]}`]));
     let cluster = initCluster(cards, { name: 'stage', ordered });
-    if (orderVersion === 1) cluster = withFirstOrderRules(cluster);
+    if (orderVersion < 3) cluster = withOrderVersion(cluster, orderVersion);
     for (const name of names) cluster = signCluster(cluster, this.key(name));
     this.before = cluster;
   }
@@ -49,7 +49,7 @@ export class EpochCluster {
   static async make(
     names: readonly string[],
     ordered = false,
-    orderVersion: 1 | 3 = 3,
+    orderVersion: 1 | 2 | 3 = 3,
   ): Promise<EpochCluster> {
     return new EpochCluster(names, await freePorts(names.length), ordered, orderVersion);
   }

@@ -4,8 +4,8 @@ import { until } from '../node/kit.ts';
 import { hearClosing } from './closing-lies.ts';
 import { EpochCluster, moved } from './kit.ts';
 
-test('the messages of a member that marks a far round get their places when the epoch ends', async () => {
-  const stage = await EpochCluster.make(['p0', 'p1', 'p2', 'p3'], true);
+test('in version 2 the messages of a member that marks a far round get their places when the epoch ends', async () => {
+  const stage = await EpochCluster.make(['p0', 'p1', 'p2', 'p3'], true, 2);
   const correct = await Promise.all(['p0', 'p1', 'p2'].map((name) => stage.start(name)));
   const lies = [{ round: 1_000_000_000, seen: [0, 0, 0, 0], decided: 0, ordered: 0 }];
   const participant = (member: Member): Member => {

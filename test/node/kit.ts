@@ -41,9 +41,10 @@ export function afterwards(end: () => unknown): void {
 /** Links that come up and notice things fast enough for tests. */
 const LINK_TIMES = { backoffMinMs: 10, backoffMaxMs: 50, lingerMs: 200 };
 
-/** This cluster, unsigned, with the first rules for the one order of all messages. */
-export function withFirstOrderRules(cluster: ClusterDefinition): ClusterDefinition {
+/** This cluster, unsigned, with earlier rules for the one order of all messages. */
+export function withOrderVersion(cluster: ClusterDefinition, version: 1 | 2): ClusterDefinition {
   const { orderVersion: _, signatures: __, ...file } = cluster.toJSON();
+  if (version === 2) file.orderVersion = 2;
   return parseClusterDefinition(JSON.stringify(file), 'cluster');
 }
 

@@ -4,7 +4,7 @@ import { markOf } from '../../src/codec/index.ts';
 import type { OrderedDelivery } from '../../src/node/client/api.ts';
 import { type ClusterDefinition, signCluster } from '../../src/node/membership/cluster/index.ts';
 import type { RunningNode } from '../../src/node/runtime/running-node.ts';
-import { alone, errorOf, TestCluster, until, withFirstOrderRules } from './kit.ts';
+import { alone, errorOf, TestCluster, until, withOrderVersion } from './kit.ts';
 
 /** The order as a node has it: "7 p1#3 text". */
 async function orderOf(
@@ -70,7 +70,7 @@ test.each([
     const stage = new TestCluster({ ordered: true });
     expect(stage.cluster.orderVersion).toBe(3);
     if (orderVersion === 1)
-      stage.cluster = stage.identities.reduce(signCluster, withFirstOrderRules(stage.cluster));
+      stage.cluster = stage.identities.reduce(signCluster, withOrderVersion(stage.cluster, 1));
     const nodes = await stage.startAll();
     const [node] = nodes;
     for (let i = 0; i < 10; i += 1) await node.broadcast(`${i}`, { waitFor: 'ordered' });

@@ -17,6 +17,7 @@ const ALL = [0, 1, 2, 3];
  */
 async function ordererOf({
   joined = false,
+  orderVersion = 3,
   backlog = Infinity,
   disk = new MemoryLog(),
   saved = [] as OrderRecord[],
@@ -37,7 +38,7 @@ async function ordererOf({
   const told: string[] = [];
   const sent: string[] = [];
   const orderer = await Orderer.open({
-    cluster,
+    cluster: { committee, limits, epoch: cluster.epoch, member: (id) => cluster.member(id), orderVersion },
     self,
     member,
     store,
@@ -249,9 +250,9 @@ test('a member that is killed as it continues from a checkpoint knows later whic
 });
 
 test.each(['skips messages', 'ends the epoch'])(
-  'a member that %s holds back no marks: its own round may stand still',
+  'in version 2 a member that %s holds back no marks: its own round may stand still',
   async (event) => {
-    const { orderer, member, p1, p2 } = await ordererOf();
+    const { orderer, member, p1, p2 } = await ordererOf({ orderVersion: 2 });
     const payload = encodeMark({ round: 500, seen: [0, 0, 0, 0], decided: 0, ordered: 0 });
     expect(orderer.admits(p1, 1, { kind: 'initial', payload })).toBe(false);
     expect(orderer.admitted()).toEqual([]);
@@ -260,6 +261,25 @@ test.each(['skips messages', 'ends the epoch'])(
     else member.end(new Uint8Array(32));
     expect(orderer.admitted()).toMatchObject([{ sender: p1, instance: 1, payload }]);
     expect(orderer.admits(p1, 2, { kind: 'initial', payload })).toBe(true);
+  },
+);
+
+test.each(['skips messages', 'ends the epoch'])(
+  'a member that %s holds back a mark until f+1 members have come near its round',
+  async (event) => {
+    const { orderer, member, p1, p2, p3 } = await ordererOf();
+    if (event === 'skips messages') orderer.skip(p2, 9);
+    else member.end(new Uint8Array(32));
+    const initial = (round) => ({
+      kind: 'initial',
+      payload: encodeMark({ round, seen: [0, 0, 0, 0], decided: 0, ordered: 0 }),
+    });
+    expect(orderer.admits(p1, 1, initial(500))).toBe(false);
+    expect(orderer.admits(p2, 1, initial(491))).toBe(false);
+    orderer.frame(p3, new TextEncoder().encode('round 1 500 00000000'));
+    expect(orderer.admitted()).toMatchObject([{ sender: p2 }]);
+    orderer.admits(p3, 1, initial(1e9));
+    expect(orderer.admitted()).toMatchObject([{ sender: p1 }]);
   },
 );
 
@@ -316,6 +336,20 @@ test('a member that restarts before it has a checkpoint after its skip marks no 
   expect(orderer.isDue).toBe(false);
   await turns();
   expect(orderer.isDue).toBe(false);
+});
+
+test('a member that restarts after a skip reports the round of its last mark', async () => {
+  const disk = new MemoryLog();
+  const before = await ordererOf({ disk });
+  before.deliverMark(before.p0, 1, 70, [0, 0, 0, 0]);
+  before.store.append({ kind: 'skipped', sender: before.p1, instance: 9, nextSeq: 9 });
+  before.endTurn();
+  await before.store.close();
+
+  const { orderer, sent, p2 } = await ordererOf({ disk });
+  orderer.linkUp(p2);
+  for (let tick = 1; tick <= 60; tick += 1) orderer.tick(50 * tick);
+  expect(sent.filter((text) => text.includes('round 1 70 '))).toHaveLength(1);
 });
 
 test.each([
