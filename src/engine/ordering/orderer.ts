@@ -241,7 +241,7 @@ export class Orderer {
    */
   get #roundMax(): number {
     if (this.#peerRounds !== undefined)
-      return Math.max(this.#order.round, this.#peerRounds.reached) + AHEAD_ROUNDS;
+      return Math.max(this.#order.round, this.#said, this.#peerRounds.reached) + AHEAD_ROUNDS;
     const mayStall = this.#over || this.#resuming.isPaused || this.#options.member.isEnding;
     return mayStall ? Number.POSITIVE_INFINITY : this.#order.round + AHEAD_ROUNDS;
   }
