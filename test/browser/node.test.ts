@@ -222,6 +222,20 @@ describe('the page of a node', () => {
     expect(await page.locator('.waiting').count()).toBe(0);
   });
 
+  test('names a leader that misses its deadline', async () => {
+    const [node, , , late] = await new TestCluster({ ordered: true }).startAll();
+    await late.close();
+    while (!node.status().order.leaders.some(({ suspendedUntil }) => suspendedUntil !== undefined))
+      await node.broadcast('another round', { waitFor: 'ordered' });
+    const { page } = await open((await serve(node)).url);
+    const { name, suspendedUntil } = node
+      .status()
+      .order.leaders.find((leader) => leader.suspendedUntil !== undefined);
+    const row = page.locator('.members li', { hasText: name });
+    await row.getByText(`slow leader: suspended until round ${suspendedUntil}`).waitFor();
+    expect(await page.locator('.members').getByText('slow leader').count()).toBe(1);
+  });
+
   test('has charts with a scale of the time before it was opened', async () => {
     const { node, url, port } = await stand();
     await node.broadcastMany(Array(30).fill('x'), { waitFor: 'delivered' });

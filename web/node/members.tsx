@@ -4,6 +4,7 @@ import { bytes, duration } from '../common/words.ts';
 import type { Knowledge } from './watch.ts';
 
 type Peer = Knowledge['peers'][number];
+type Leader = NonNullable<Knowledge['status']['order']>['leaders'][number];
 
 interface MembersProps {
   readonly knowledge: Knowledge;
@@ -30,10 +31,26 @@ export function Members({ knowledge: { status, peers, evidence }, isLive }: Memb
                 <b>{row.name}</b> <span class="quiet">{isLive ? 'this node' : 'this node, no answer'}</span>
               </>
             )}
+            <Lateness leader={status.order?.leaders.find(({ name }) => name === row.name)} />
           </li>
         ))}
       </ul>
     </section>
+  );
+}
+
+/** Names a member that has missed the deadline of a round that it led. */
+function Lateness({ leader }: { readonly leader: Leader | undefined }) {
+  if (leader === undefined) return null;
+  const { suspendedUntil, suspensions } = leader;
+  if (suspendedUntil === undefined && suspensions === 0) return null;
+  const times = suspensions > 1 ? `${suspensions} times` : 'once';
+  return (
+    <span class="reason">
+      {suspendedUntil === undefined
+        ? `was suspended as a slow leader ${times}`
+        : `slow leader: suspended until round ${suspendedUntil}`}
+    </span>
   );
 }
 
