@@ -85,7 +85,7 @@ function earlier({ storage }: NodeStatus): string[] {
 function orderOf({ order }: NodeStatus): string[] {
   if (order === undefined) return [];
   const waiting =
-    order.waiting === 0 ? 'nothing waits' : `${count(order.waiting, 'message')} wait for a place`;
+    order.waiting === 0 ? 'nothing waits' : `${count(order.waiting, 'message')} without an index`;
   const reasons = order.reasons.map((reason) => `    ${reason}`);
   // Nodes of earlier releases do not list leaders.
   const suspended = (order.leaders ?? []).flatMap(({ name, suspendedUntil }) =>

@@ -227,13 +227,13 @@ const NODE: readonly MetricDefinition[] = [
   ofOrder(
     'counter',
     'quorumcast_ordered_total',
-    'Messages with a place in the one order of all',
+    'Messages with an index in the one order of all',
     (order) => order.ordered,
   ),
   ofOrder(
     'gauge',
     'quorumcast_order_waiting_messages',
-    'Delivered messages without a place in the order',
+    'Delivered messages without an index in the order',
     (order) => order.waiting,
   ),
   ofOrder(

@@ -100,7 +100,7 @@ export const ordered = route({
   description: `${ENDS_NOW} ${WITH_CONSUMER} A cluster that has no such order answers 400.`,
   parameters: LIST,
   answers: {
-    200: { description: 'Messages with their places', content: { [NDJSON]: 'OrderedDelivery' } },
+    200: { description: 'Messages with their indexes', content: { [NDJSON]: 'OrderedDelivery' } },
   },
   problems: [409, 410],
   handle: (call) => list(call, ORDERED, call.query),
