@@ -639,6 +639,15 @@ type CatchUpMessage =
     readonly kind: 'digests';
     readonly digests: Uint8Array;
     readonly bytes: number;
+}
+ | {
+    readonly kind: 'fetch-hash';
+    readonly count: number;
+}
+ | {
+    readonly kind: 'hash';
+    readonly hash: Uint8Array;
+    readonly digests: Uint8Array;
 };
 type ClosingMessage =
 {
@@ -907,6 +916,12 @@ type MemberEffect =
     readonly instance: number;
     readonly nextSeq: number;
     readonly fromSeq: number;
+}
+ | {
+    readonly kind: 'hashed';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly hash: Uint8Array;
 } | {
     readonly kind: 'send';
     readonly to: NodeId;
@@ -950,6 +965,13 @@ type MemberEffect =
     readonly from: number;
     readonly until: number;
     readonly bytes: number;
+}
+ | {
+    readonly kind: 'recall-hash';
+    readonly to: NodeId;
+    readonly sender: NodeId;
+    readonly from: number;
+    readonly until: number;
 }
  | {
     readonly kind: 'late-initial';
@@ -1030,6 +1052,7 @@ interface MemberOptions {
     readonly givenUp?: readonly NodeId[];
     readonly defersEnds?: boolean;
     readonly endsTogether?: boolean;
+    readonly lacksHash?: (sender: NodeId) => boolean;
     readonly validate?: (candidate: Candidate) => boolean;
 }
 interface MemberMemory {
@@ -1099,7 +1122,7 @@ type Effect<Message, Output> = {
 };
 type Effects<Message, Output> = readonly Effect<Message, Output>[];
 declare const NOTHING: readonly never[];
-declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status'];
+declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash'];
 type FaultCode = (typeof FAULT_CODES)[number];
 declare function lift<ChildMessage, ChildOutput, Message, Output>(effects: Effects<ChildMessage, ChildOutput>, wrap: (message: ChildMessage) => Message, onOutput: (output: ChildOutput) => Effects<Message, Output>): Effects<Message, Output>;
 

@@ -389,6 +389,15 @@ type CatchUpMessage =
     readonly kind: 'digests';
     readonly digests: Uint8Array;
     readonly bytes: number;
+}
+ | {
+    readonly kind: 'fetch-hash';
+    readonly count: number;
+}
+ | {
+    readonly kind: 'hash';
+    readonly hash: Uint8Array;
+    readonly digests: Uint8Array;
 };
 type ClosingMessage =
 {
@@ -669,6 +678,12 @@ type MemberEffect =
     readonly instance: number;
     readonly nextSeq: number;
     readonly fromSeq: number;
+}
+ | {
+    readonly kind: 'hashed';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly hash: Uint8Array;
 } | {
     readonly kind: 'send';
     readonly to: NodeId;
@@ -712,6 +727,13 @@ type MemberEffect =
     readonly from: number;
     readonly until: number;
     readonly bytes: number;
+}
+ | {
+    readonly kind: 'recall-hash';
+    readonly to: NodeId;
+    readonly sender: NodeId;
+    readonly from: number;
+    readonly until: number;
 }
  | {
     readonly kind: 'late-initial';
@@ -795,6 +817,7 @@ interface MemberOptions {
     readonly givenUp?: readonly NodeId[];
     readonly defersEnds?: boolean;
     readonly endsTogether?: boolean;
+    readonly lacksHash?: (sender: NodeId) => boolean;
     readonly validate?: (candidate: Candidate) => boolean;
 }
 interface MemberMemory {
@@ -895,7 +918,7 @@ type Effect<Message, Output> = {
     readonly payloads?: readonly [Uint8Array, Uint8Array];
 };
 type Effects<Message, Output> = readonly Effect<Message, Output>[];
-declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status'];
+declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash'];
 type FaultCode = (typeof FAULT_CODES)[number];
 
 // simulator/adversary/adversary
@@ -1575,6 +1598,7 @@ interface HostOptions {
     readonly member: MemberOptions;
     readonly epoch: number;
     readonly keeps?: number | undefined;
+    readonly hashes?: boolean;
     readonly corrupt?: ((honest: Member) => Participant) | undefined;
 }
 declare class Host {

@@ -1,5 +1,5 @@
 import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import { asDigest, DIGEST_BYTES } from '../crypto/index.ts';
+import { asDigest, DIGEST_BYTES, runningHashBytes } from '../crypto/index.ts';
 import { batchBytesMax } from './batch.ts';
 import { ByteReader, type Decoded, type DecodeError, refuse } from './byte-reader.ts';
 import { answerBytesMax, readDispersal, readShard } from './coded-codec.ts';
@@ -238,11 +238,19 @@ function readSkip(reader: ByteReader, tag: number): SkipMessage | undefined {
 }
 
 function readCatchUp(reader: ByteReader, tag: number, instance: number): CatchUpMessage | undefined {
-  if (tag !== TAG.fetch && tag !== TAG.digests) return undefined;
+  if (tag !== TAG.fetch && tag !== TAG.digests && tag !== TAG['fetch-hash'] && tag !== TAG.hash)
+    return undefined;
   const count = reader.u16();
   const least = tag === TAG.fetch ? 1 : 0;
   if (count < least || count > RANGE_INSTANCES_MAX || instance > Number.MAX_SAFE_INTEGER - count)
     reader.fail('out-of-range');
+  if (tag === TAG['fetch-hash']) return { kind: 'fetch-hash', count };
+  if (tag === TAG.hash) {
+    const known = reader.u8();
+    if (known > 1 || (known === 0 && count > 0)) reader.fail('not-canonical');
+    const hash = reader.view(known === 1 ? runningHashBytes(instance) : 0);
+    return { kind: 'hash', hash, digests: reader.view(count * DIGEST_BYTES) };
+  }
   const bytes = reader.u32();
   if (tag === TAG.fetch) return { kind: 'fetch', count, bytes };
   return { kind: 'digests', digests: reader.view(count * DIGEST_BYTES), bytes };

@@ -8,6 +8,8 @@ export const WIRE_VERSION_RANGES = 4;
 export const WIRE_VERSION_HISTORY = 5;
 /** The first version in which members close their streams before they end them. */
 export const WIRE_VERSION_CLOSING = 6;
+/** The first version with running hashes of streams. */
+export const WIRE_VERSION_HASHES = 6;
 /** The highest version that HELLO offers. It is used if both ends support it. */
 export const WIRE_VERSION_MAX = WIRE_VERSION_CLOSING;
 
@@ -63,6 +65,8 @@ export const TAG = {
   closed: 22,
   'all-closed': 23,
   ending: 24,
+  'fetch-hash': 25,
+  hash: 26,
 } as const;
 
 /** The votes by tag. Consecutive votes of one kind, for consecutive instances of one sender, share their header. */
@@ -75,7 +79,7 @@ export const COUNT_AT = 10;
 export const MESSAGES_AT = 12;
 /** Most messages in one frame, counting each vote. */
 export const FRAME_MESSAGES_MAX = 4_096;
-/** Most instances in a FETCH or DIGESTS. */
+/** Most instances in a FETCH, DIGESTS, FETCH-HASH or HASH. */
 export const RANGE_INSTANCES_MAX = 2_000;
 /** The flag of a STATUS that requests all missing messages again. */
 export const RESYNC = 1;

@@ -178,8 +178,7 @@ export function encodedBytes(message: MemberMessage): number {
   if (message.kind === 'status') return 1 + 1 + 2 + 8 * message.bases.length;
   if (message.kind === 'closing') return 11;
   if (message.kind === 'history') return message.body.kind === 'count' ? 19 : 11;
-  if (message.kind === 'catch-up')
-    return 17 + (message.body.kind === 'fetch' ? 0 : message.body.digests.length);
+  if (message.kind === 'catch-up') return 11 + catchUpBytes(message.body);
   const { body } = message;
   switch (body.kind) {
     case 'initial':
@@ -238,8 +237,21 @@ function writeMessage(writer: ByteWriter, message: MemberMessage): void {
   }
 }
 
+function catchUpBytes(body: CatchUpMessage): number {
+  if (body.kind === 'fetch-hash') return 2;
+  if (body.kind === 'hash') return 3 + body.hash.length + body.digests.length;
+  return 6 + (body.kind === 'fetch' ? 0 : body.digests.length);
+}
+
 function writeCatchUp(writer: ByteWriter, body: CatchUpMessage): void {
   if (body.kind === 'fetch') writer.u16(body.count).u32(body.bytes);
+  else if (body.kind === 'fetch-hash') writer.u16(body.count);
+  else if (body.kind === 'hash')
+    writer
+      .u16(body.digests.length / DIGEST_BYTES)
+      .u8(body.hash.length > 0 ? 1 : 0)
+      .raw(body.hash)
+      .raw(body.digests);
   else
     writer
       .u16(body.digests.length / DIGEST_BYTES)

@@ -71,7 +71,14 @@ export type CatchUpMessage =
    * "From here on I delivered these, durably": 32 bytes per instance. Counts like a `done` for each. `bytes`: total length of
    * their payloads, which follow in order as `payload` messages; 0 if none do.
    */
-  | { readonly kind: 'digests'; readonly digests: Uint8Array; readonly bytes: number };
+  | { readonly kind: 'digests'; readonly digests: Uint8Array; readonly bytes: number }
+  /**
+   * "What is the running hash of this stream before here, and what did you deliver in the next `count` instances?" `count` may
+   * be 0. This and its answer need `WIRE_VERSION_HASHES`.
+   */
+  | { readonly kind: 'fetch-hash'; readonly count: number }
+  /** The answer: `hash` has `runningHashBytes(instance)` bytes. Both are empty if the member does not know all of it. */
+  | { readonly kind: 'hash'; readonly hash: Uint8Array; readonly digests: Uint8Array };
 
 /**
  * Messages with which members agree to end an epoch. Only on links whose ends both support `WIRE_VERSION_CLOSING`. The sender of

@@ -23,4 +23,5 @@ export {
   type WebAssemblyLike,
 } from './erasure/index.ts';
 export { LEAVES_MAX, type MerkleTree, merkleTree, proofHashes, provenRoot } from './merkle.ts';
+export { HASH_BLOCK_INSTANCES, RunningHash, runningHashBytes } from './running-hash.ts';
 export { SHAMIR_BYTES, shamirCombine, shamirDeal } from './shamir.ts';

@@ -2,7 +2,7 @@ import { bytesEqual } from '../base/index.ts';
 import { type CodedMessage, encodedBytes, type MemberMessage } from '../codec/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { Digest, PayloadHasher } from '../crypto/index.ts';
-import { type MemberEffect, type Stored, StoredRange } from '../member/index.ts';
+import { type MemberEffect, NO_HASH, type Stored, StoredRange } from '../member/index.ts';
 import type { Store } from '../store/index.ts';
 import type { Clock } from './clock.ts';
 import { type Coroutine, parked, run, wait } from './coroutine.ts';
@@ -116,6 +116,7 @@ export class CatchUpServer {
       if (effect.kind === 'recall-payload') yield* this.#answerPayload(effect);
       else if (effect.kind === 'recall-count') yield* this.#answerCount(effect);
       else if (effect.kind === 'recall-range') yield* this.#answerFetch(effect);
+      else if (effect.kind === 'recall-hash') yield* this.#answerHash(effect);
       else if (effect.kind === 'recall-said') this.#answerSaid(effect);
       else if (effect.kind === 'recall-vouched') yield* this.#answerVouched(effect);
       else yield* this.#answerRange(effect);
@@ -205,6 +206,25 @@ export class CatchUpServer {
       if (!this.#isUnmodified(sender, from + index, payload, digest)) return;
       this.#say(sender, from + index, { kind: 'payload', payload }, free);
     }
+  }
+
+  /** Sends the running hash before a range and all its digests, or nothing of either. */
+  *#answerHash({
+    sender,
+    from,
+    until,
+  }: Extract<RecallEffect, { readonly kind: 'recall-hash' }>): Coroutine<void> {
+    const generation = this.#generation;
+    yield* this.#allowance();
+    yield* this.#room();
+    if (generation !== this.#generation) return;
+    const hash = this.#options.store.runningHash?.(sender, from);
+    const range = new StoredRange(0);
+    if (hash !== undefined)
+      for (const digest of this.#delivered(sender, from, until)) range.add(digest, undefined);
+    const isKnown = hash !== undefined && range.digests.length === until - from;
+    const body = isKnown ? ({ kind: 'hash', hash, digests: range.message.digests } as const) : NO_HASH;
+    this.#send({ kind: 'catch-up', sender, instance: from, body }, false);
   }
 
   /** The digests that were delivered in these instances. */

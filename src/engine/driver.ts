@@ -497,6 +497,7 @@ export class Driver {
     for (const effect of effects) {
       switch (effect.kind) {
         case 'keep':
+        case 'hashed':
           store.append(effect);
           break;
         case 'said':
@@ -586,6 +587,7 @@ export class Driver {
     switch (effect.kind) {
       case 'recall':
       case 'recall-count':
+      case 'recall-hash':
       case 'recall-payload':
       case 'recall-range':
       case 'recall-said':

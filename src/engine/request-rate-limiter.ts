@@ -106,7 +106,8 @@ export class RequestRateLimiter {
     } else if (message.kind === 'closing') {
       this.asked(peer, NEWS, nowMs);
     } else if (message.kind === 'catch-up') {
-      if (message.body.kind === 'fetch' && !this.#goesOn(this.#peer(peer), effects))
+      const { kind } = message.body;
+      if (kind === 'fetch-hash' || (kind === 'fetch' && !this.#goesOn(this.#peer(peer), effects)))
         this.asked(peer, 1, nowMs);
     } else if (message.body.kind === 'pull') {
       if (effects.length === 0) this.asked(peer, 1, nowMs);

@@ -6,6 +6,7 @@ import type { Stream, StreamSink } from '../stream/index.ts';
 import type { Stored } from './coding.ts';
 import type { MemberEffect } from './effect.ts';
 import type { PeerState } from './member.ts';
+import { ProvenDigests } from './proven-digests.ts';
 
 /** Up to this many missing payloads, or a window of them, are requested individually. */
 const FEW_MAX = 8;
@@ -70,7 +71,7 @@ export interface CatchUpOptions {
  * Brings a member that is far behind up to date at the pace of its links. One peer names the digests of a range of instances
  * and sends the payloads; others confirm the digests; meanwhile the next range is requested. The confirmation of f+1 members
  * counts as a DONE of each, so nothing is decided here: the stream gets the messages that it would have received, in order.
- * See "Catching up" in `docs/protocols/streams.md`.
+ * Where too few peers can confirm, `ProvenDigests` does. See "Catching up" in `docs/protocols/streams.md`.
  */
 export class CatchUp {
   readonly #options: CatchUpOptions;
@@ -80,6 +81,8 @@ export class CatchUp {
   /** By peer: bytes per tick in the last range that it sent; 0 if it failed. */
   readonly #paces: number[];
   readonly #few: number;
+  /** By sender; undefined for this member. */
+  readonly #proofs: readonly (ProvenDigests | undefined)[];
   #tick = 0;
 
   constructor(options: CatchUpOptions) {
@@ -89,18 +92,69 @@ export class CatchUp {
     this.#works = ids.map(() => undefined);
     this.#failures = ids.map(() => ({ times: 0, until: 0 }));
     this.#paces = ids.map(() => UNKNOWN);
+    const { committee, peers, self } = options;
+    this.#proofs = ids.map((sender) =>
+      sender === self
+        ? undefined
+        : new ProvenDigests({ committee, peers, sender, stream: this.#stream(sender) }),
+    );
   }
 
   /** A tick has passed. */
   tick(tick: number, effects: MemberEffect[]): void {
     this.#tick = tick;
     for (const sender of this.#options.committee.ids) {
+      this.#proofs[sender]?.tick(tick, effects);
+      this.#confirmProven(sender, effects);
       const work = this.#works[sender] ?? this.#begin(sender, effects);
       if (work === undefined) continue;
       for (const range of work.ranges) this.#confirm(sender, range, effects);
       this.#supply(sender, work, effects);
       if (tick - work.sinceTick > this.#patience(sender)) this.#fail(sender, work, this.#late(work), effects);
       this.#continue(sender, work, effects);
+    }
+  }
+
+  /** A link is new. */
+  linkUp(): void {
+    for (const proofs of this.#proofs) proofs?.linkUp();
+  }
+
+  /** Whether messages of this sender that too few peers can confirm are being fetched from one that has them. */
+  triesHolder(sender: NodeId): boolean {
+    const proofs = this.#proofs[sender];
+    return (
+      proofs !== undefined && (proofs.isWaiting || (proofs.until > 0 && this.#works[sender] !== undefined))
+    );
+  }
+
+  /** A peer states a running hash. */
+  hash(
+    from: NodeId,
+    sender: NodeId,
+    instance: number,
+    body: Extract<CatchUpMessage, { readonly kind: 'hash' }>,
+    effects: MemberEffect[],
+  ): void {
+    if (this.#proofs[sender]?.heard(from, instance, body, effects) === true) {
+      // Earlier ranges failed for want of a confirmation, which was not their holders' fault.
+      this.#failures[sender] = { times: 0, until: 0 };
+      for (const [id, pace] of this.#paces.entries()) if (pace === 0) this.#paces[id] = UNKNOWN;
+    }
+    const work = this.#works[sender];
+    if (work === undefined) return;
+    this.#supply(sender, work, effects);
+    this.#continue(sender, work, effects);
+  }
+
+  /** Decides the next instances by their proven digests, as far as the stream has their payloads from its sender. */
+  #confirmProven(sender: NodeId, effects: MemberEffect[]): void {
+    const [stream, proofs] = [this.#stream(sender), this.#proofs[sender]];
+    for (let base = 0; proofs !== undefined && stream.isOpen && stream.base !== base; ) {
+      base = stream.base;
+      const digest = proofs.digestOf(base);
+      if (digest === undefined) return;
+      stream.confirm(proofs.vouchers, digest, this.#options.sink(sender, effects));
     }
   }
 
@@ -175,7 +229,9 @@ export class CatchUp {
     const { limits, self, peers } = this.#options;
     const stream = this.#stream(sender);
     const end = stream.base + limits.window;
-    const isMuch = stream.waiting > this.#few || peers.some(({ bases }) => (bases[sender] ?? 0) >= end);
+    const isProven = (this.#proofs[sender]?.until ?? 0) > 0;
+    const isMuch =
+      isProven || stream.waiting > this.#few || peers.some(({ bases }) => (bases[sender] ?? 0) >= end);
     if (!isMuch || sender === self || !stream.isOpen || this.#tick < (this.#failures[sender]?.until ?? 0))
       return undefined;
     const work = { ranges: [], sinceTick: this.#tick };
@@ -236,8 +292,11 @@ export class CatchUp {
     const next = last === undefined ? 0 : last.from + last.count;
     const target = this.#target(sender);
     const { from, until } = this.#stream(sender).lacking(next, target);
-    if (target - from <= this.#few) return undefined;
-    return { from, until: Math.min(until, from + RANGE_INSTANCES_MAX) };
+    const most = Math.min(until, from + RANGE_INSTANCES_MAX);
+    const proven = this.#proofs[sender]?.until ?? 0;
+    // Peers confirm a range only as a whole, so one ends where the proof does.
+    if (from < proven) return { from, until: Math.min(most, proven) };
+    return target - from <= this.#few ? undefined : { from, until: most };
   }
 
   #onHolder(
@@ -290,17 +349,22 @@ export class CatchUp {
   #supply(sender: NodeId, work: Work, effects: MemberEffect[]): void {
     const stream = this.#stream(sender);
     const { adopt } = this.#options.committee.quorums;
+    const proofs = this.#proofs[sender];
+    const vouchers = proofs?.vouchers ?? [];
     while (stream.isOpen) {
       const { base } = stream;
       const range = rangeOf(work, base);
       const payload = range?.payloads.get(base);
-      if (range?.digests === undefined || payload === undefined || range.witnesses.size < adopt) return;
-      const digest = copyDigest(range.digests, (base - range.from) * DIGEST_BYTES);
+      if (range?.digests === undefined || payload === undefined) return;
+      const proven = proofs?.digestOf(base);
+      if (proven === undefined && range.witnesses.size < adopt) return;
+      const digest = proven ?? copyDigest(range.digests, (base - range.from) * DIGEST_BYTES);
+      const witnesses = proven === undefined ? range.witnesses : vouchers;
       if (!this.#isOf(sender, base, digest, payload)) {
         this.#rejectRange(sender, work, range, effects);
         return;
       }
-      stream.supply(range.witnesses, digest, payload, this.#options.sink(sender, effects));
+      stream.supply(witnesses, digest, payload, this.#options.sink(sender, effects));
       // One of the witnesses contradicted itself before, and does not count: wait for others.
       if (stream.base === base) return;
       range.payloads.set(base, undefined);

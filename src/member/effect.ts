@@ -4,7 +4,7 @@ import type { Digest } from '../crypto/index.ts';
 import type { FaultCode } from '../protocol/index.ts';
 
 /**
- * Effects of a member, to be carried out in order. `keep`, `said`, `deliver` and `skip` are durable, with one sync, before
+ * Effects of a member, to be carried out in order. `keep`, `said`, `deliver`, `skip` and `hashed` are durable, with one sync, before
  * any `send`, `recall` or delivery to the application of the same turn.
  */
 export type MemberEffect =
@@ -53,6 +53,8 @@ export type MemberEffect =
       /** The number of the first skipped message: nextSeq - fromSeq of them are skipped, which may be 0. */
       readonly fromSeq: number;
     }
+  /** Durable as well: f+1 peers state this running hash of the stream before `instance`. Only with `MemberOptions.lacksHash`. */
+  | { readonly kind: 'hashed'; readonly sender: NodeId; readonly instance: number; readonly hash: Uint8Array }
   | { readonly kind: 'send'; readonly to: NodeId; readonly message: MemberMessage }
   /**
    * Answer from the store about delivered instances `from <= instance < until` of `sender`: DONE for each; with `full` also
@@ -115,6 +117,14 @@ export type MemberEffect =
       readonly from: number;
       readonly until: number;
       readonly bytes: number;
+    }
+  /** Answer with HASH: the running hash before `from`, and the digests of the delivered instances `from <= instance < until`. */
+  | {
+      readonly kind: 'recall-hash';
+      readonly to: NodeId;
+      readonly sender: NodeId;
+      readonly from: number;
+      readonly until: number;
     }
   /** An INITIAL from its sender for an instance that was delivered here: evidence if the payloads differ. */
   | {

@@ -39,6 +39,7 @@ export {
   openInstanceOf,
   shortHex,
 } from './explain.ts';
+export { NO_HASH } from './hash-poll.ts';
 export type {
   Candidate,
   DeliveredDigest,

@@ -29,6 +29,8 @@ import { CatchUp } from './catch-up.ts';
 import { Closing } from './closing.ts';
 import { type MemberCoding, storedOf, streamCodingOf } from './coding.ts';
 import type { MemberEffect } from './effect.ts';
+import { HashLearner } from './hash-learner.ts';
+import { NO_HASH } from './hash-poll.ts';
 import { batchSigner } from './proof.ts';
 import { type ResumePoint, SkipAhead } from './skip-ahead.ts';
 
@@ -54,6 +56,7 @@ export class Member {
   readonly #stalls: readonly StallClock[];
   readonly #skipAhead: SkipAhead;
   readonly #catchUp: CatchUp;
+  readonly #hashLearners: readonly HashLearner[];
   readonly #closing: Closing;
   /** The END that waits until the other members have closed. `isFrozen`: the given-up streams have stopped. */
   #awaitedEnd: (EndRequest & { isFrozen: boolean }) | undefined;
@@ -83,6 +86,20 @@ export class Member {
       standsFor: storedOf(options).standsFor,
       sink: (sender, effects) => this.#collector.begin(sender, effects),
     });
+    const { lacksHash } = options;
+    this.#hashLearners =
+      lacksHash === undefined
+        ? []
+        : committee.ids.map((sender) => {
+            const stream = this.#stream(sender);
+            return new HashLearner({
+              committee,
+              peers: this.#peers,
+              sender,
+              stream,
+              isLacking: () => lacksHash(sender),
+            });
+          });
     this.#closing = new Closing(committee, self, (id) => this.#stream(id).hasEnded);
     if (options.endsTogether !== true || this.isEnding) this.#giveUp(options.givenUp ?? []);
     if (options.endsTogether === true && this.isEnding) this.#limitStreams(ends.length);
@@ -290,6 +307,8 @@ export class Member {
     state.up = true;
     state.wireVersion = wireVersion;
     for (const stream of this.#streams) stream.linkReset(peer);
+    for (const learner of this.#hashLearners) learner.linkUp();
+    this.#catchUp.linkUp();
     return [{ kind: 'send', to: peer, message: this.#status(true) }];
   }
 
@@ -315,6 +334,7 @@ export class Member {
     }
     this.#catchUp.tick(this.#tick, effects);
     this.#skipDropped(effects);
+    for (const learner of this.#hashLearners) learner.tick(this.#tick, effects);
     const states = this.#streams.map((stream, sender) => this.#stalls[sender]?.read(stream, this.#tick));
     if (states[this.self] === 'stalled') this.#adoptOwn(effects);
     const repeaters = repeatersOf(this.#streams, states);
@@ -485,8 +505,17 @@ export class Member {
       const until = Math.min(instance + body.count, this.#stream(sender).base);
       return [{ kind: 'recall-range', to: from, sender, from: instance, until, bytes: body.bytes }];
     }
+    if (body.kind === 'fetch-hash') {
+      const until = instance + body.count;
+      if (until <= this.#stream(sender).base)
+        return [{ kind: 'recall-hash', to: from, sender, from: instance, until }];
+      return [{ kind: 'send', to: from, message: { kind: 'catch-up', sender, instance, body: NO_HASH } }];
+    }
     const effects: MemberEffect[] = [];
-    this.#catchUp.named(from, sender, instance, body, effects);
+    if (body.kind === 'hash') {
+      this.#hashLearners[sender]?.heard(from, instance, body.hash, effects);
+      this.#catchUp.hash(from, sender, instance, body, effects);
+    } else this.#catchUp.named(from, sender, instance, body, effects);
     return effects.length === 0 ? NOTHING : effects;
   }
 
@@ -509,7 +538,13 @@ export class Member {
       const stream = this.#stream(sender);
       if (sender === this.self || stream.frozen || stream.broken) continue;
       const behind = (): number => this.#behind(sender);
-      const { ask, goOn } = this.#skipAhead.next(sender, stream.base, this.#tick, behind);
+      const { ask, goOn } = this.#skipAhead.next(
+        sender,
+        stream.base,
+        this.#tick,
+        behind,
+        this.#catchUp.triesHolder(sender),
+      );
       if (goOn !== undefined) this.#skipTo(sender, goOn, effects);
       // A member may have dropped it since its last report.
       if (ask.length > 0) stream.missed = true;
@@ -992,6 +1027,8 @@ export interface MemberOptions {
    * that withholds its END fills the log. Pass the wire version to `linkUp` with it. Default: false.
    */
   readonly endsTogether?: boolean;
+  /** Whether the store lacks the running hash of this stream: the member then asks its peers for it. Default: never. */
+  readonly lacksHash?: (sender: NodeId) => boolean;
   /** Whether to vouch for a message. Deterministic, the same at every member. Default: all. */
   readonly validate?: (candidate: Candidate) => boolean;
 }

@@ -8,6 +8,11 @@ export const BEYOND_TICKS = 40;
 export const ASK_TICKS = 10;
 /** The same for positions that only an operator can choose: ten seconds, since a long payload may arrive over a slow link. */
 const BY_HAND_TICKS = 200;
+/**
+ * Ticks for which a member takes messages from a single holder although it may skip them: five minutes. Otherwise a faulty holder
+ * could keep it behind for ever by sending slowly.
+ */
+export const HOLDER_TICKS = 6_000;
 /** Most positions in one round of requests below the one that all peers can answer for, and above it. */
 const POINTS_MAX = 4;
 /**
@@ -38,6 +43,8 @@ interface SenderReports {
   counts: Map<number, Map<NodeId, number>>;
   base: number;
   sinceTick: number;
+  /** Since when all peers but f have dropped the next instance; undefined while they have not. */
+  droppedSinceTick: number | undefined;
   askedTick: number;
   askedAboveTick: number;
   /** The last requested positions that only an operator can choose. */
@@ -91,20 +98,24 @@ export class SkipAhead {
 
   /**
    * The next step for a stream at `base`; usually none. `behind`: number of missing instances that f+1 members have
-   * delivered.
+   * delivered. `triesHolder`: a peer that still has the messages is being asked for them.
    */
-  next(sender: NodeId, base: number, tick: number, behind: () => number): SkipStep {
+  next(sender: NodeId, base: number, tick: number, behind: () => number, triesHolder = false): SkipStep {
     const state = this.#senders[sender];
     if (state === undefined) return NOTHING_DUE;
-    if (base !== state.base || state.top <= base) restart(state, base, tick);
+    const due = this.#droppedBelow(state);
+    state.droppedSinceTick = due > base ? (state.droppedSinceTick ?? tick) : undefined;
+    const isOverdue = tick - (state.droppedSinceTick ?? tick) >= HOLDER_TICKS;
+    if (isOverdue) state.base = base;
+    else if (base !== state.base || state.top <= base) restart(state, base, tick);
     if (tick - state.sinceTick < BEYOND_TICKS || tick - state.askedTick < ASK_TICKS) return NOTHING_DUE;
     if (!this.isBeyond(sender, base) && behind() === 0) {
       restart(state, base, tick);
       return NOTHING_DUE;
     }
-    const due = this.#droppedBelow(state);
-    const goOn = this.#agreed(state).find(({ instance }) => instance <= due);
+    const goOn = this.#agreed(state).find(({ instance }) => instance > base && instance <= due);
     if (goOn !== undefined) {
+      if (triesHolder && !isOverdue) return NOTHING_DUE;
       if (goOn.instance < due) state.lower += 1;
       return { ask: NONE, goOn };
     }
@@ -180,6 +191,7 @@ export class SkipAhead {
       counts: new Map(),
       base: 0,
       sinceTick: 0,
+      droppedSinceTick: undefined,
       askedTick: 0,
       askedAboveTick: 0,
       above: NONE,

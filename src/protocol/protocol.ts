@@ -77,6 +77,7 @@ export const FAULT_CODES = [
   'flood',
   'malformed-message',
   'malformed-status',
+  'wrong-hash',
 ] as const;
 
 /** One of `FAULT_CODES`. */

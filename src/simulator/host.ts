@@ -5,11 +5,13 @@ import {
   Member,
   type MemberEffect,
   type MemberOptions,
+  NO_HASH,
   type Participant,
   type Stored,
   StoredRange,
   storedOf,
 } from '../member/index.ts';
+import { StreamHashes } from '../store/index.ts';
 import { type Delivered, isDurable, SimulatedDisk } from './disk.ts';
 
 /** Bytes on their way. */
@@ -32,6 +34,8 @@ export interface HostOptions {
   readonly epoch: number;
   /** How many delivered instances of each sender its disk keeps; all if it is not given. */
   readonly keeps?: number | undefined;
+  /** Whether it vouches for running hashes, and learns them after a skip. Default: false, like an earlier release. */
+  readonly hashes?: boolean;
   /** Puts an adversary in the member's place. */
   readonly corrupt?: ((honest: Member) => Participant) | undefined;
 }
@@ -49,6 +53,8 @@ export class Host {
   #packers: Map<NodeId, FramePacker> | undefined;
   /** Made when something is first read back. */
   #stored: Stored | undefined;
+  /** By sender. Like the disk they survive a restart. */
+  readonly #hashes: readonly StreamHashes[] | undefined;
   #member: Participant;
   #honest: Member;
   #started: readonly MemberEffect[] = [];
@@ -60,8 +66,21 @@ export class Host {
     this.disk = new SimulatedDisk(this.#committee, options.member.self, options.keeps, (sender) =>
       this.#honest.settled(sender),
     );
-    this.#honest = new Member(options.member);
+    if (options.hashes === true) {
+      const digestOf = (sender: NodeId, instance: number) =>
+        this.disk.entry(sender, instance)?.delivered.digest;
+      this.#hashes = this.#committee.ids.map(
+        (sender) => new StreamHashes((instance) => digestOf(sender, instance)),
+      );
+    }
+    this.#honest = new Member(this.#memberOptions);
     this.#member = options.corrupt?.(this.#honest) ?? this.#honest;
+  }
+
+  get #memberOptions(): MemberOptions {
+    const hashes = this.#hashes;
+    if (hashes === undefined) return this.#options.member;
+    return { ...this.#options.member, lacksHash: (sender) => hashes[sender]?.isKnown === false };
   }
 
   /** The honest state machine, to look into. */
@@ -72,7 +91,7 @@ export class Host {
   /** Forgets everything but the disk, as after `kill -9`; effects due from the restart come with the next turn. */
   restart(): void {
     const memory = this.disk.memory();
-    this.#honest = new Member(this.#options.member, memory);
+    this.#honest = new Member(this.#memberOptions, memory);
     this.#started = this.#honest.restore(memory);
     this.#member = this.#options.corrupt?.(this.#honest) ?? this.#honest;
   }
@@ -89,6 +108,7 @@ export class Host {
     const faults: Extract<MemberEffect, { readonly kind: 'fault' }>[] = [];
     for (const effect of effects) {
       if (isDurable(effect)) this.disk.write(effect);
+      if (this.#hashes !== undefined) keepHashes(this.#hashes, effect);
       if (effect.kind === 'deliver') delivered.push(effect);
       if (effect.kind === 'skip') skipped.push(effect);
       const fault = this.fault(effect);
@@ -143,6 +163,7 @@ export class Host {
       const payload = this.disk.kept(digest) ?? found.payload;
       return [{ kind: 'instance', sender, instance, body: { kind: 'payload', payload } }];
     }
+    if (effect.kind === 'recall-hash') return [this.#hash(effect)];
     if (effect.kind === 'recall-range') return this.#range(effect);
     if (effect.kind !== 'recall-count') return [];
     const { sender, instance } = effect;
@@ -197,6 +218,18 @@ export class Host {
     ];
   }
 
+  #hash({ sender, from, until }: Extract<MemberEffect, { readonly kind: 'recall-hash' }>): MemberMessage {
+    const hash = this.#hashes?.[sender]?.before(from);
+    const range = new StoredRange(0);
+    for (let instance = from; instance < until; instance += 1) {
+      const digest = this.disk.entry(sender, instance)?.delivered.digest;
+      if (digest !== undefined) range.add(digest, undefined);
+    }
+    const isKnown = hash !== undefined && range.digests.length === until - from;
+    const body = isKnown ? ({ kind: 'hash', hash, digests: range.message.digests } as const) : NO_HASH;
+    return { kind: 'catch-up', sender, instance: from, body };
+  }
+
   #horizon(sender: NodeId): MemberMessage {
     return { kind: 'history', sender, instance: this.disk.firstInstance(sender), body: { kind: 'horizon' } };
   }
@@ -243,6 +276,12 @@ export class Host {
     }
     return messages;
   }
+}
+
+function keepHashes(hashes: readonly StreamHashes[], effect: MemberEffect): void {
+  if (effect.kind === 'deliver') hashes[effect.sender]?.add(effect.digest);
+  else if (effect.kind === 'skip') hashes[effect.sender]?.restartAt(effect.instance);
+  else if (effect.kind === 'hashed') hashes[effect.sender]?.learn(effect.instance, effect.hash);
 }
 
 /** Whether the effect sends messages. */

@@ -5,3 +5,4 @@ export { MemoryLog } from './memory-log.ts';
 export { type Backlog, MemoryStore, type MemoryStoreOptions } from './memory-store.ts';
 export { Column, type Location } from './payload-table.ts';
 export type { Loaded, Store, StoreMemory, StoreRecord, StoreStats, StreamMemory } from './store.ts';
+export { StreamHashes } from './stream-hashes.ts';

@@ -22,6 +22,7 @@ export abstract class IndexedStore
       | 'firstInstance'
       | 'messagesBefore'
       | 'messageCount'
+      | 'runningHash'
       | 'gaps'
       | 'deliveredAtMs'
       | 'keyOf'
@@ -120,6 +121,10 @@ export abstract class IndexedStore
 
   messageCount(sender: NodeId) {
     return this.#logIndex.messagesBefore(sender) ?? 0;
+  }
+
+  runningHash(sender: NodeId, instance?: number) {
+    return this.#logIndex.runningHash(sender, instance);
   }
 
   get gaps(): readonly Gap[] {

@@ -8,6 +8,7 @@ import { InstanceStatements, repeated } from './instance-statements.ts';
 import { hasSkips, type LogSummary } from './log-summary.ts';
 import { Column, DELIVERED, OPEN, PayloadTable } from './payload-table.ts';
 import type { StoreMemory, StoreRecord, StreamMemory } from './store.ts';
+import { StreamHashes } from './stream-hashes.ts';
 
 type Said = Extract<StoreRecord, { kind: 'said' }>;
 type Delivered = Extract<StoreRecord, { kind: 'delivered' }>;
@@ -53,7 +54,9 @@ export class LogIndex {
     this.#committee = committee;
     this.#self = self;
     this.order = new DeliveryIndex(committee);
-    this.#streams = committee.ids.map(() => new SenderIndex());
+    this.#streams = committee.ids.map(
+      (sender) => new SenderIndex(new StreamHashes((instance) => this.entry(sender, instance)?.digest)),
+    );
   }
 
   /** Application messages in all `delivered` records taken in, durable or not. */
@@ -92,6 +95,8 @@ export class LogIndex {
       case 'skipped':
         this.#skipped(record);
         return true;
+      case 'hashed':
+        return this.#stream(record.sender).hashes.learn(record.instance, record.hash);
       case 'ended':
         return this.#stream(record.sender).end(record.instance, record.successor);
       case 'key':
@@ -182,6 +187,7 @@ export class LogIndex {
     if (row < 0) assert(false, `store: delivery of ${sender}, instance ${instance} without its payload`);
     stream.order.push(this.order.length);
     stream.echo.push(0);
+    stream.hashes.add(digest);
     this.order.add(sender, instance, row, this.#deliveredCount + 1, firstSeq, count);
     this.#deliveredCount += count;
     stream.nextSeq += count;
@@ -269,6 +275,12 @@ export class LogIndex {
     return place && place.firstSeq - 1;
   }
 
+  /** See `Store.runningHash`. */
+  runningHash(sender: NodeId, instance?: number): Uint8Array | undefined {
+    const stream = this.#stream(sender);
+    return stream.hashes.before(instance ?? stream.base);
+  }
+
   /** See `Store.find`; not only what is durable. */
   find(sender: NodeId, seq: number): { readonly instance: number; readonly number: number } | undefined {
     const stream = this.#stream(sender);
@@ -337,6 +349,8 @@ export class LogIndex {
    * members trim at different times, and so one can confirm a payload that another still has.
    */
   dropBelow(watermark: Watermark, known = watermark): void {
+    for (const sender of this.#committee.ids)
+      this.#stream(sender).hashes.dropBelow(this.firstInstance(sender, watermark.order));
     this.#keptFrom = watermark.order;
     this.#firstRow = watermark.firstRow;
     for (const stream of this.#streams) stream.dropBelow(known.order, watermark.firstRow);
@@ -386,6 +400,7 @@ export class LogIndex {
       deliveredCount: this.#deliveredCount,
       own: this.#own.memory,
       streams: this.#streams.map((stream) => stream.memory()),
+      hashes: this.#committee.ids.map((sender) => this.runningHash(sender)),
       peers: [...this.peers].map(([member, claim]) => ({ member, ...claim })),
       cursors: [...this.consumers].map(([consumer, number]) => ({ consumer, number })),
       keys: this.#keys.summary(this.#stream(this.#self).nextSeq),
@@ -402,6 +417,7 @@ export class LogIndex {
     this.times.add(summary.deliveredCount, summary.atMs);
     this.#own.begin(summary.own);
     for (const [sender, stream] of this.#streams.entries()) stream.begin(summary.streams[sender] ?? FRESH);
+    this.learnHashes(summary);
     // Earlier versions did not store where a stream resumed: it was here at the latest.
     if (!hasSkips(summary))
       for (const { sender } of summary.gaps) this.#stream(sender).skippedTo = this.#stream(sender).base;
@@ -426,6 +442,14 @@ export class LogIndex {
   learnSkips(summary: LogSummary): void {
     for (const [sender, { skippedTo }] of summary.streams.entries())
       if (skippedTo !== undefined) this.#stream(this.#committee.member(sender)).skippedTo = skippedTo;
+  }
+
+  /** Takes the running hashes that it lacks from the summary of its present state. */
+  learnHashes({ hashes = [] }: LogSummary): void {
+    for (const [sender, stream] of this.#streams.entries()) {
+      const hash = hashes[sender];
+      if (hash !== undefined) stream.hashes.learn(stream.base, hash);
+    }
   }
 
   /** By sender and instance. */
@@ -529,6 +553,11 @@ export class SenderIndex {
   /** The successors that its ENDs named, and the instance of the last one. */
   #ends: Uint8Array[] = [];
   #lastEnd = 0;
+  readonly hashes: StreamHashes;
+
+  constructor(hashes: StreamHashes) {
+    this.hashes = hashes;
+  }
 
   /** The lowest instance not delivered. */
   get base(): number {
@@ -574,6 +603,7 @@ export class SenderIndex {
     this.order.restartAt(base - 1);
     this.echo.restartAt(base - 1);
     this.strayEcho.clear();
+    this.hashes.restartAt(base);
     this.nextSeq = nextSeq;
   }
 

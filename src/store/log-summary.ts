@@ -12,6 +12,8 @@ export interface LogSummary {
   readonly own: { readonly nextInstance: number; readonly nextSeq: number };
   /** By sender. */
   readonly streams: readonly StreamMemory[];
+  /** By sender: the running hash before its base, where that is known. Logs store it from version 6 on. */
+  readonly hashes?: readonly (Uint8Array | undefined)[];
   readonly peers: readonly {
     readonly member: NodeId;
     readonly logId: Uint8Array;

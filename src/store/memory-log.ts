@@ -44,6 +44,8 @@ function copyOf(record: StoreRecord): StoreRecord {
       return { ...record, logId: copyBytes(record.logId) };
     case 'stated':
       return { ...record, statement: copyBytes(record.statement) };
+    case 'hashed':
+      return { ...record, hash: copyBytes(record.hash) };
     case 'ended':
       return { ...record, successor: copyBytes(record.successor) };
     default:

@@ -15,6 +15,8 @@ export type StoreRecord =
    * before; a second one of the same digest is not written again, unless it `replaces` that.
    */
   | Extract<MemberEffect, { readonly kind: 'keep' | 'said' }>
+  /** A running hash that the store lacked. Logs before version 6 keep it in memory only. */
+  | Extract<MemberEffect, { readonly kind: 'hashed' }>
   /** The next instance of this sender. Its payload was kept before. `count` >= 1. */
   | {
       readonly kind: 'delivered';
@@ -160,6 +162,12 @@ export interface Store extends NodeLog {
   messagesBefore(sender: NodeId, instance: number): number | undefined;
   /** Counts the messages of this sender up to the last delivered one, including skipped ones and those of earlier epochs. */
   messageCount(sender: NodeId): number;
+
+  /**
+   * Returns the running hash of this sender's stream before `instance`, by default before the lowest undelivered one. Undefined if
+   * it was dropped, or is not known since a skip. A store without this method vouches for no hash.
+   */
+  runningHash?(sender: NodeId, instance?: number): Uint8Array | undefined;
 
   /** By member: the last `peer` record. */
   peers(): ReadonlyMap<NodeId, { readonly logId: Uint8Array; readonly position: number }>;

@@ -361,6 +361,13 @@ export class Stream {
     this.#memory.book(bytes);
   }
 
+  /** Counts a DONE of each witness for the lowest undelivered instance. */
+  confirm(witnesses: Iterable<NodeId>, digest: Digest, sink: StreamSink): void {
+    const instance = this.base;
+    for (const from of witnesses)
+      if (this.base === instance) this.vote(from, instance, 'done', digest, 0, sink);
+  }
+
   /**
    * The payload of the lowest undelivered instance, confirmed by f+1 members: has the same effect as a DONE of each, and an
    * answer with the payload. `digest`: of the payload, already checked.
@@ -368,8 +375,7 @@ export class Stream {
   supply(witnesses: Iterable<NodeId>, digest: Digest, payload: Uint8Array, sink: StreamSink): void {
     const instance = this.base;
     this.#supplied = { instance, payload };
-    for (const from of witnesses)
-      if (this.base === instance) this.vote(from, instance, 'done', digest, 0, sink);
+    this.confirm(witnesses, digest, sink);
     // It was decided before, but its payload was not requested.
     const slot = this.base === instance ? this.#open.get(instance) : undefined;
     if (slot?.machine.pulling === true) this.#run(instance, slot, slot.machine.retry(), sink);

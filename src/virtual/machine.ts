@@ -140,7 +140,10 @@ export class Process {
     });
     const memory = store.restored();
     const about = memberOptions(self);
-    const member = new Member(about, memory);
+    const member = new Member(
+      { ...about, lacksHash: (sender) => store.runningHash(sender) === undefined },
+      memory,
+    );
     const participant = corrupt?.(member) ?? member;
     const order = await this.#orderOf(ordering, { member, store, memory });
     store.holdBack((sender) =>

@@ -86,6 +86,13 @@ export const VECTORS: readonly Vector[] = [
     digests: new Uint8Array([...digest(1), ...digest(2)]),
     bytes: 31,
   }),
+  range('fetch-hash', 1, 33, { kind: 'fetch-hash', count: 1_984 }),
+  range('hash', 1, 34, {
+    kind: 'hash',
+    hash: new Uint8Array([...digest(1), ...digest(2)]),
+    digests: digest(3),
+  }),
+  range('hash that is not known', 1, 34, { kind: 'hash', hash: new Uint8Array(), digests: new Uint8Array() }),
   range('digests of nothing', 0, 1, { kind: 'digests', digests: new Uint8Array(), bytes: 0 }),
   ...(['closed', 'all-closed', 'ending'] as const).map((kind) => ({
     name: kind,

@@ -25,7 +25,9 @@ export interface TimedOptions {
   /** What a member hears of another one in the place of a message; by default that message. */
   readonly bend?: (message: MemberMessage, from: NodeId, to: NodeId) => readonly MemberMessage[];
   /** How many delivered instances of each sender disks keep; by default all. */
-  readonly keeps?: number;
+  readonly keeps?: number | ((self: NodeId) => number);
+  /** Whether members keep running hashes. */
+  readonly hashes?: boolean;
   /** Further options of each member. */
   readonly member?: (self: NodeId) => Partial<MemberOptions>;
   /** Members that only say what the test has them say. */
@@ -75,8 +77,13 @@ export class Timed {
         hasher,
         ...options.member?.(self),
       } as const;
-      const kept = keeps === undefined ? {} : { keeps };
-      return new Host({ member: coding === undefined ? member : { ...member, coding }, epoch: 1, ...kept });
+      const kept = keeps === undefined ? {} : { keeps: typeof keeps === 'number' ? keeps : keeps(self) };
+      return new Host({
+        member: coding === undefined ? member : { ...member, coding },
+        epoch: 1,
+        hashes: options.hashes,
+        ...kept,
+      });
     });
     for (const a of committee.ids) for (const b of committee.ids) if (a < b) this.#connect(a, b);
   }

@@ -10,14 +10,15 @@ import { openStore, someHistory, temporaryDirectory, told } from './kit.ts';
 /** The same history in earlier versions of the format, which must always be read, and in the one that new logs have. */
 const FIRST = new URL('golden/log-v1.hex', import.meta.url);
 const FOURTH = new URL('golden/log-v4.hex', import.meta.url);
-const NEWEST = new URL('golden/log-v5.hex', import.meta.url);
+const FIFTH = new URL('golden/log-v5.hex', import.meta.url);
+const NEWEST = new URL('golden/log-v6.hex', import.meta.url);
 
 test('records are encoded to the recorded bytes', async () => {
   const { bytes } = await crashImage(temporaryDirectory(), someHistory(), 'closed');
   await expect(dump(bytes)).toMatchFileSnapshot(NEWEST.pathname);
 });
 
-test.each([FIRST, FOURTH, NEWEST])('recorded bytes are still decoded: %s', async (golden) => {
+test.each([FIRST, FOURTH, FIFTH, NEWEST])('recorded bytes are still decoded: %s', async (golden) => {
   const dir = temporaryDirectory();
   writeFileSync(join(dir, 'log-0000000000000001.qcl'), undump(readFileSync(golden, 'utf8')));
   expect(await told(await openStore(dir))).toEqual(new DumbStore(someHistory().flat()).told());

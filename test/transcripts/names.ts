@@ -89,7 +89,7 @@ export class Names {
     if (message.kind === 'closing') return `${message.body.kind} ${message.sender}:${message.instance}`;
     if (message.kind === 'catch-up') {
       const { sender, instance, body } = message;
-      const count = body.kind === 'fetch' ? body.count : body.digests.length / 32;
+      const count = 'count' in body ? body.count : body.digests.length / 32;
       return `${body.kind} ${sender}:${instance}${count === 1 ? '' : ` to ${instance + count - 1}`}`;
     }
     const { sender, instance, body } = message;

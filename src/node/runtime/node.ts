@@ -145,7 +145,8 @@ async function assemble(parts: StartParts): Promise<RunningNode> {
   const givenUp = internals.givenUp ?? [];
   const about = { committee, self, form, limits, hasher, coding, sign, givenUp, ...check };
   const { defersEnds = options.dataDir !== false } = internals;
-  const member = new Member({ ...about, defersEnds, endsTogether: defersEnds }, memory);
+  const lacksHash = (sender: NodeId): boolean => store.runningHash?.(sender) === undefined;
+  const member = new Member({ ...about, defersEnds, endsTogether: defersEnds, lacksHash }, memory);
   const reading = internals.crossEpoch?.reading(store, cluster) ?? store;
   const participant = internals.participant?.(member) ?? internals.recorder?.(member, cluster) ?? member;
   let node: RunningNode | undefined;

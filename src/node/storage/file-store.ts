@@ -214,11 +214,17 @@ export class FileStore extends IndexedStore implements Store {
     return this.#stats;
   }
 
+  /** A log keeps its version, so that the release that began it can still read it. */
+  get #storesHashes(): boolean {
+    return this.#identity.version >= FORMAT_VERSIONS.runningHashes;
+  }
+
   append(record: StoreRecord): void {
     if (this.#closing !== undefined) throw closedError();
     if (this.#failed !== undefined) return;
     this.#memory = undefined;
     if (!this.#logIndex.apply(record)) return;
+    if (record.kind === 'hashed' && !this.#storesHashes) return;
     if (record.kind === 'keep') {
       const { payload, digest } = record;
       const place = this.#format.hasher?.placeOf(payload, digest);
@@ -374,7 +380,7 @@ export class FileStore extends IndexedStore implements Store {
     const full = this.#segment;
     const withSkips = this.#identity.version >= FORMAT_VERSIONS.proven || hasSkips(summary);
     const header = { ...this.#identity, firstSequence, chain: this.#chain, summarised: true, withSkips };
-    const front = encodeSummary(summary, withSkips);
+    const front = encodeSummary(summary, withSkips, this.#storesHashes);
     this.#segment = await Segment.create(this.#dir, this.#disk, header, this.#segmentBytes, front);
     this.#reader.add(this.#segment.path);
     this.#trimmer.rotated(full.allocated, this.#segment.path, summary.atMs, watermark);

@@ -1,6 +1,6 @@
 import { ByteReader, ByteWriter, LOG_ID_BYTES } from '../../codec/index.ts';
 import type { Committee } from '../../committee/index.ts';
-import { asDigest, DIGEST_BYTES } from '../../crypto/index.ts';
+import { asDigest, DIGEST_BYTES, runningHashBytes } from '../../crypto/index.ts';
 import type { Statement } from '../../member/index.ts';
 import { hasSkips, type LogSummary, type StreamMemory } from '../../store/index.ts';
 import { crc32 } from './crc32.ts';
@@ -10,12 +10,21 @@ const STATEMENTS: readonly Statement[] = ['initial', 'echo', 'ready'];
 /** Length and checksum. */
 const FRAME_BYTES = 8;
 
-/** The summary between a segment's header and its first record. `withSkips`: as in the header. */
-export function encodeSummary(summary: LogSummary, withSkips = hasSkips(summary)): Uint8Array {
+/** The summary between a segment's header and its first record. `withSkips` and `withHashes` follow from the header. */
+export function encodeSummary(
+  summary: LogSummary,
+  withSkips = hasSkips(summary),
+  withHashes = false,
+): Uint8Array {
   const writer = new ByteWriter(1_024).u32(0).u64(summary.atMs).u64(summary.deliveredCount);
   writer.u64(summary.own.nextInstance).u64(summary.own.nextSeq);
   for (const { base, nextSeq } of summary.streams) writer.u64(base).u64(nextSeq);
   if (withSkips) for (const { skippedTo = 0 } of summary.streams) writer.u64(skippedTo);
+  for (const sender of withHashes ? summary.streams.keys() : []) {
+    const hash = summary.hashes?.[sender];
+    if (hash === undefined) writer.u8(0);
+    else writer.u8(1).raw(hash);
+  }
   writer.u16(summary.peers.length);
   for (const { member, logId, position } of summary.peers) writer.u16(member).raw(logId).u64(position);
   writer.u32(summary.cursors.length);
@@ -52,6 +61,7 @@ export function decodeSummary(
   at: number,
   committee: Committee,
   withSkips: boolean,
+  withHashes = false,
 ): { readonly summary: LogSummary; readonly end: number } | undefined {
   if (bytes.length < at + FRAME_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset);
@@ -60,11 +70,16 @@ export function decodeSummary(
   if (length < FRAME_BYTES || end > bytes.length) return undefined;
   if (view.getUint32(end - 4) !== crc32(bytes, at, end - 4)) return undefined;
   const reader = new ByteReader(bytes, at + 4, end - 4);
-  const summary = read(reader, committee, withSkips);
+  const summary = read(reader, committee, withSkips, withHashes);
   return summary !== undefined && reader.end() === undefined ? { summary, end } : undefined;
 }
 
-function read(reader: ByteReader, committee: Committee, withSkips: boolean): LogSummary | undefined {
+function read(
+  reader: ByteReader,
+  committee: Committee,
+  withSkips: boolean,
+  withHashes: boolean,
+): LogSummary | undefined {
   const atMs = reader.u64();
   const deliveredCount = reader.u64();
   const own = { nextInstance: reader.u64(), nextSeq: reader.u64() };
@@ -74,6 +89,7 @@ function read(reader: ByteReader, committee: Committee, withSkips: boolean): Log
       const skippedTo = reader.u64();
       if (skippedTo > 0) streams[sender] = { ...stream, skippedTo };
     }
+  const hashes = withHashes && streams.map(({ base }) => readHash(reader, base));
   const peers = times(reader, reader.u16(), () => {
     const member = committee.node(reader.u16());
     const logId = new Uint8Array(reader.view(LOG_ID_BYTES));
@@ -114,7 +130,15 @@ function read(reader: ByteReader, committee: Committee, withSkips: boolean): Log
     if (sender === undefined || stream === undefined) return undefined;
     streams[sender] = { ...stream, ends: [...(stream.ends ?? []), end] };
   }
-  return { atMs, deliveredCount, own, streams, peers, cursors, keys, gaps, open, agreements };
+  const summary = { atMs, deliveredCount, own, streams, peers, cursors, keys, gaps, open, agreements };
+  return hashes ? { ...summary, hashes } : summary;
+}
+
+/** Reads the running hash before `base`; undefined if the log does not know it. */
+function readHash(reader: ByteReader, base: number): Uint8Array | undefined {
+  const known = reader.u8();
+  if (known > 1) reader.fail('not-canonical');
+  return known === 1 ? new Uint8Array(reader.view(runningHashBytes(base))) : undefined;
 }
 
 /** As many as there are said to be; undefined if one of them is none. */

@@ -96,7 +96,7 @@ async function beginLog(options: LogOptions, logIndex: LogIndex): Promise<Opened
   const chain = new Uint8Array(CHAIN_BYTES);
   const summarised = seed !== undefined;
   const header = { ...identity, firstSequence: 1, chain, summarised, withSkips: summarised };
-  const front = seed && encodeSummary(seed, true);
+  const front = seed && encodeSummary(seed, true, true);
   if (seed !== undefined) logIndex.begin(seed);
   await syncAbove(dir, disk);
   const segment = await Segment.create(dir, disk, header, segmentBytes, front);

@@ -8,6 +8,7 @@ import {
   DIGEST_BYTES,
   type PayloadHasher,
   type PayloadPlace,
+  runningHashBytes,
 } from '../../crypto/index.ts';
 import type { Statement } from '../../member/index.ts';
 import type { StoreRecord } from '../../store/index.ts';
@@ -72,6 +73,8 @@ export const RECORD_KIND = {
   skipped: 9,
   ended: 10,
   clock: 11,
+  /** From version 6 on. */
+  hashed: 12,
   /** Before version 5, of a group that holds long payloads: its chain passes over those. */
   commitOverLong: 254,
   commit: 255,
@@ -118,6 +121,8 @@ export function recordBytes(record: StoreRecord): number {
       return HEAD_BYTES + 18;
     case 'ended':
       return HEAD_BYTES + 10 + DIGEST_BYTES;
+    case 'hashed':
+      return HEAD_BYTES + 10 + record.hash.length;
     case 'clock':
       return HEAD_BYTES + 8;
     case 'cursor':
@@ -175,6 +180,11 @@ export function writeBody(
       view.setUint16(at, record.sender);
       setU64(view, at + 2, record.instance);
       bytes.set(record.successor, at + 10);
+      break;
+    case 'hashed':
+      view.setUint16(at, record.sender);
+      setU64(view, at + 2, record.instance);
+      bytes.set(record.hash, at + 10);
       break;
     case 'clock':
       setU64(view, at, record.atMs);
@@ -303,6 +313,12 @@ function readBody(kind: number, reader: ByteReader, committee: Committee): Store
       const instance = reader.u64();
       const successor = new Uint8Array(reader.view(DIGEST_BYTES));
       return sender === undefined ? undefined : { kind: 'ended', sender, instance, successor };
+    }
+    case RECORD_KIND.hashed: {
+      const sender = committee.node(reader.u16());
+      const instance = reader.u64();
+      if (sender === undefined || instance < 1) return undefined;
+      return { kind: 'hashed', sender, instance, hash: reader.view(runningHashBytes(instance)) };
     }
     case RECORD_KIND.clock:
       return { kind: 'clock', atMs: reader.u64() };

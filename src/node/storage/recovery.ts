@@ -21,6 +21,7 @@ import {
   corrupt,
   decodeHeader,
   FORMAT_VERSION,
+  FORMAT_VERSIONS,
   HEADER_BYTES,
   type LogIdentity,
   listSegments,
@@ -193,7 +194,8 @@ async function load(path: string, owner: Owner, read: (path: string) => Promise<
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const source = { path, bytes, view, header, format: recordFormat(header) };
   if (!header.summarised) return { ...source, summary: undefined, start: HEADER_BYTES };
-  const found = decodeSummary(bytes, HEADER_BYTES, owner.committee, header.withSkips);
+  const withHashes = header.version >= FORMAT_VERSIONS.runningHashes;
+  const found = decodeSummary(bytes, HEADER_BYTES, owner.committee, header.withSkips, withHashes);
   if (found === undefined) throw corrupt(path, HEADER_BYTES, 'its summary does not match its checksum');
   return { ...source, summary: found.summary, start: found.end };
 }
@@ -214,8 +216,10 @@ function checkSummary(next: Source, logIndex: LogIndex): void {
     const keys = one.keys.slice(one.keys.length - keyCount);
     return encodeSummary({ ...one, gaps, keys }, next.header.withSkips);
   });
-  if (here !== undefined && there !== undefined && bytesEqual(here, there)) return;
-  throw corrupt(path, HEADER_BYTES, 'its summary contradicts the segments before it');
+  if (here === undefined || there === undefined || !bytesEqual(here, there))
+    throw corrupt(path, HEADER_BYTES, 'its summary contradicts the segments before it');
+  // A `hashed` record is useless if the digests after its instance were in a dropped segment.
+  logIndex.learnHashes(summary);
 }
 
 /** Checks that a trimmed log contains all payloads that are still needed: they were written again. */

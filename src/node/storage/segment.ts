@@ -184,9 +184,9 @@ export function corrupt(path: string, offset: number, what: string): QuorumcastE
 
 /**
  * The versions of the file format that this code writes and reads. `docs/storage.md` is its specification. New logs have version
- * 5, and all others keep their own: 1 in their first segment, 2 where a summary of what came before follows the header, 3 where
+ * 6, and all others keep their own: 1 in their first segment, 2 where a summary of what came before follows the header, 3 where
  * it also tells which streams had something skipped. From 4 on long payloads are proven by their digests, and from 5 on the chain
- * goes over checksums.
+ * goes over checksums. From 6 on summaries and records hold the running hashes of streams.
  */
 export const FORMAT_VERSIONS = {
   plain: 1,
@@ -194,10 +194,11 @@ export const FORMAT_VERSIONS = {
   withSkips: 3,
   proven: 4,
   chainOfChecksums: 5,
+  runningHashes: 6,
 } as const;
 
 /** The version of new logs. */
-export const FORMAT_VERSION = FORMAT_VERSIONS.chainOfChecksums;
+export const FORMAT_VERSION = FORMAT_VERSIONS.runningHashes;
 
 /** Bytes before a segment's first record. */
 export const HEADER_BYTES = 96;

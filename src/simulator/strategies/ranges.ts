@@ -1,6 +1,6 @@
 import type { CatchUpMessage, MemberMessage } from '../../codec/index.ts';
 import type { NodeId } from '../../committee/index.ts';
-import { DIGEST_BYTES, type Digest } from '../../crypto/index.ts';
+import { DIGEST_BYTES, type Digest, runningHashBytes } from '../../crypto/index.ts';
 import type { ScriptedAttacker } from './scripted-attacker.ts';
 
 /**
@@ -14,6 +14,20 @@ export function misleadLate(
   message: MemberMessage,
 ): void {
   const { committee, faulty } = attacker.context;
+  if (
+    message.kind === 'catch-up' &&
+    message.body.kind === 'fetch-hash' &&
+    faulty.includes(to) &&
+    !faulty.includes(from)
+  ) {
+    const { sender, instance } = message;
+    attacker.context.send(to, from, {
+      kind: 'catch-up',
+      sender,
+      instance,
+      body: inventedHash(attacker, sender, instance, message.body.count),
+    });
+  }
   if (message.kind !== 'catch-up' || message.body.kind !== 'fetch' || faulty.includes(from)) return;
   const bases = committee.ids.map(() => 30);
   for (const one of faulty) attacker.context.send(one, from, { kind: 'status', bases, resync: false });
@@ -35,4 +49,19 @@ export function misleadLate(
   if (bytes === 0 || lie === 3) return;
   for (const [index, payload] of payloads.entries())
     attacker.say(to, [from], sender, instance + index, { kind: 'payload', payload });
+}
+
+/** A running hash of zeros, and the digests of the payloads that the liars offer. */
+function inventedHash(
+  attacker: ScriptedAttacker,
+  sender: NodeId,
+  from: number,
+  count: number,
+): CatchUpMessage {
+  const digests = new Uint8Array(count * DIGEST_BYTES);
+  for (let index = 0; index < count; index += 1) {
+    const payload = attacker.story(sender, from + index, 7);
+    digests.set(attacker.digestOf(sender, from + index, payload), index * DIGEST_BYTES);
+  }
+  return { kind: 'hash', hash: new Uint8Array(runningHashBytes(from)), digests };
 }
