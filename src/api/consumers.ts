@@ -10,6 +10,7 @@ import {
   gapError,
   messageOf,
   ORDERED_PREFIX,
+  whyNotKept,
 } from './deliveries.ts';
 import { type DeliveryLog, NAME_BYTES_MAX, type StoredDelivery } from './log.ts';
 import type { Members, Platform } from './members.ts';
@@ -286,7 +287,7 @@ export class Consumers {
       'ERR_RETENTION',
       `${name}#${seq} is not kept here: it is older than what this node has`,
       {
-        hint: 'other members may still have it; raise retention to keep more',
+        hint: `other members may still have it; ${whyNotKept(this.#log.firstNumber)}`,
       },
     );
   }

@@ -518,3 +518,13 @@ function viewOf(bytes: Uint8Array, from: number, to: number): Uint8Array {
   for (let i = 0; i < copy.length; i += 1) copy[i] = bytes[from + i] as number;
   return copy;
 }
+
+/**
+ * The hint for a message that is older than what a node has. `firstNumber` is the node's oldest kept delivery: if it has deleted
+ * none, it never had the message, and retention is not the cause.
+ */
+export function whyNotKept(firstNumber: number): string {
+  return firstNumber <= 1
+    ? 'this node has deleted nothing: it joined later, or was away for too long'
+    : 'if this node ever had it, a higher retention, or backlog of a node in memory, keeps such messages longer';
+}

@@ -11,7 +11,7 @@ export type {
 export { AgreementClient } from './agreement-client.ts';
 export { misuseWarning, Validator, ValueCheck } from './checks.ts';
 export { Consumers } from './consumers.ts';
-export { cursorOf, numberOf, ORDERED_PREFIX, positionOf, readerState } from './deliveries.ts';
+export { cursorOf, numberOf, ORDERED_PREFIX, positionOf, readerState, whyNotKept } from './deliveries.ts';
 export { EVENT_KINDS, NodeEventTarget, suggestName } from './events.ts';
 export { shownValue } from './explain.ts';
 export {

@@ -44,6 +44,10 @@ test('places in the total order continue from epoch to epoch, and a joining memb
     1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12,
   ]);
   expect(await orderOf(joined, 'start', 8)).toEqual(orders[0]?.slice(4));
+  // The joiner never had the first epoch's messages, so retention is not to blame.
+  const neverHad = { code: 'ERR_RETENTION', hint: expect.stringContaining('has deleted nothing') };
+  await expect(orderOf(joined, 'o1', 1)).rejects.toMatchObject(neverHad);
+  await expect(joined.delivery({ sender: staying[0].id, seq: 1 })).rejects.toMatchObject(neverHad);
 
   // What was said before it came it has from the others: the state that all of it made.
   const counting = {

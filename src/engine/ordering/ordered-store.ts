@@ -1,4 +1,10 @@
-import { type CallerRecord, type DeliveryLog, ORDERED_PREFIX, type StoredDelivery } from '../../api/index.ts';
+import {
+  type CallerRecord,
+  type DeliveryLog,
+  ORDERED_PREFIX,
+  type StoredDelivery,
+  whyNotKept,
+} from '../../api/index.ts';
 import { QuorumcastError } from '../../base/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import type { Store } from '../../store/index.ts';
@@ -90,7 +96,7 @@ export class OrderedStore implements DeliveryLog {
     limitMessages: number,
     limitBytes = PAGE_BYTES_MAX,
   ): Promise<StoredDelivery[]> {
-    if (from < this.firstNumber) throw dropped(from, this.firstNumber);
+    if (from < this.firstNumber) throw dropped(from, this.firstNumber, this.#store.firstNumber);
     const page: StoredDelivery[] = [];
     let [messages, bytes] = [0, 0];
     for (let place = this.log.at(from); place !== undefined && messages < limitMessages; ) {
@@ -146,8 +152,8 @@ export class OrderedStore implements DeliveryLog {
   }
 }
 
-function dropped(from: number, first: number): QuorumcastError {
-  return new QuorumcastError('ERR_RETENTION', `place ${from} of the order has been dropped here`, {
-    hint: `the order can be read from place ${first} on; raise retention to keep more, or the backlog of a node in memory`,
+function dropped(from: number, first: number, firstDelivery: number): QuorumcastError {
+  return new QuorumcastError('ERR_RETENTION', `place ${from} of the order is not kept here`, {
+    hint: `the order can be read from place ${first} on; ${whyNotKept(firstDelivery)}`,
   });
 }
