@@ -7,6 +7,8 @@ import type { PeerState } from './member.ts';
 /** Ticks until the second request. The wait doubles up to a minute, since no peer may know the hash in this epoch. */
 const RETRY_TICKS = 10;
 const DOUBLINGS_MAX = 7;
+/** Ticks that a poll lasts at least, if a new link shortens the wait. */
+const RELINK_TICKS = 40;
 
 /** Options of `HashLearner`. */
 export interface HashLearnerOptions {
@@ -26,6 +28,7 @@ export class HashLearner {
   readonly #options: HashLearnerOptions;
   #poll: HashPoll | undefined;
   #dueTick = 0;
+  #askedTick = 0;
   #tries = 0;
 
   constructor(options: HashLearnerOptions) {
@@ -34,6 +37,7 @@ export class HashLearner {
 
   /** Asks the peers if that is due. */
   tick(tick: number, effects: MemberEffect[]): void {
+    this.#poll?.ask(this.#options.peers, effects);
     if (tick < this.#dueTick) return;
     const { committee, peers, sender, stream, isLacking } = this.#options;
     this.#poll = undefined;
@@ -45,15 +49,16 @@ export class HashLearner {
     // The store continues the hash up to its base with its own digests, which begin after the last skip.
     const instance = Math.min(stream.base, vouchableBase(committee, peers, sender));
     if (instance < Math.max(2, stream.skippedTo)) return;
-    this.#poll = new HashPoll(committee, peers, sender, instance, effects);
+    this.#poll = new HashPoll(committee, sender, instance);
+    this.#poll.ask(peers, effects);
+    this.#askedTick = tick;
     this.#dueTick = tick + (RETRY_TICKS << Math.min(this.#tries, DOUBLINGS_MAX));
     this.#tries += 1;
   }
 
-  /** A new link may bring the missing answer. */
+  /** A new link may bring the missing answer. A peer that connects again and again must not break off each poll. */
   linkUp(): void {
-    this.#dueTick = 0;
-    this.#tries = 0;
+    this.#dueTick = Math.min(this.#dueTick, this.#askedTick + RELINK_TICKS);
   }
 
   /** Handles the HASH of a peer. */

@@ -12,22 +12,23 @@ export class HashPoll {
   readonly instance: number;
   readonly #committee: Committee;
   readonly #sender: NodeId;
+  readonly #asked = new Set<NodeId>();
   /** Only the first answer of each peer counts. */
   readonly #answers = new Map<NodeId, Uint8Array>();
   #agreed: Uint8Array | undefined;
 
-  /** Adds the requests to `effects`. */
-  constructor(
-    committee: Committee,
-    peers: readonly PeerState[],
-    sender: NodeId,
-    instance: number,
-    effects: MemberEffect[],
-  ) {
+  constructor(committee: Committee, sender: NodeId, instance: number) {
     this.#committee = committee;
     this.#sender = sender;
     this.instance = instance;
-    for (const { id } of peersAt(peers, sender, instance)) effects.push(fetchHashOf(id, sender, instance, 0));
+  }
+
+  /** Asks each peer once, when it has reached the instance. A liar can make that later than all correct peers but one. */
+  ask(peers: readonly PeerState[], effects: MemberEffect[]): void {
+    for (const { id } of peersAt(peers, this.#sender, this.instance)) {
+      if (!this.#asked.has(id)) effects.push(fetchHashOf(id, this.#sender, this.instance, 0));
+      this.#asked.add(id);
+    }
   }
 
   /** The hash that f+1 peers have stated. */

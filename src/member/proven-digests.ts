@@ -112,6 +112,7 @@ export class ProvenDigests {
       this.#begin(effects);
       return;
     }
+    attempt.poll.ask(this.#options.peers, effects);
     const waited = tick - attempt.askedTick;
     if (attempt.request !== undefined && waited > this.#patience) this.#passOver(attempt);
     if (attempt.poll.agreed !== undefined) this.#ask(attempt, effects);
@@ -164,7 +165,8 @@ export class ProvenDigests {
       isBehind && stream.isOpen && !stream.hasEnded ? vouchableBase(committee, peers, sender) : 0;
     if (instance <= stream.base) this.#movedTick = this.#tick;
     if (this.#tick - this.#movedTick < STALL_TICKS || this.#tick < this.#retryTick) return;
-    const poll = new HashPoll(committee, peers, sender, instance, effects);
+    const poll = new HashPoll(committee, sender, instance);
+    poll.ask(peers, effects);
     this.#attempt = {
       poll,
       anchors: [],

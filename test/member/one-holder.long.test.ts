@@ -153,6 +153,21 @@ test('a member that skipped learns the hash, and is the second voucher for the n
   expect(digests(timed, 2)).toEqual(digests(timed, 0));
 });
 
+test('a liar that claims to be far ahead cannot leave a slower voucher out of the poll', () => {
+  const status = (base: number) => ({ kind: 'status', bases: [1, base, 1, 1], resync: false }) as const;
+  const bend = (m: MemberMessage, from: number, to: number) => {
+    if (to !== 3 || from === 0) return [m];
+    if (m.kind === 'status') return [status(from === 1 ? 70 : 1_000)];
+    return from === 1 ? [m] : [];
+  };
+  const { timed, sender, back } = returning(4, 70, { silent: 0, bend });
+  timed.advance(700);
+  expect(timed.delivered(back, sender)).toBe(0);
+  timed.say(sender, back, status(71));
+  timed.advance(500);
+  expect(timed.delivered(back, sender)).toBe(70);
+});
+
 test('a member that restarts in the middle goes on', () => {
   let payloads = 30;
   const bend = (m: MemberMessage, _, to: number) => (to === 3 && isPayload(m) && payloads-- <= 0 ? [] : [m]);
@@ -185,6 +200,6 @@ test('a holder that sends one payload a second cannot keep a member from skippin
     }
   };
   advance(HOLDER_TICKS / 20 + 10);
-  expect(timed.delivered(back, sender)).toBeGreaterThan(0);
+  expect(timed.delivered(back, sender)).toBeGreaterThan(250);
   expect(stream(timed, back, sender).base).toBeGreaterThan(390);
 });
