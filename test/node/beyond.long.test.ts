@@ -112,11 +112,9 @@ test('a member that was away for longer than the others keep messages resumes wh
   await again.broadcast('mine', { waitFor: 'delivered' });
 });
 
-test('a member waits for an absent peer that may have the messages, names it, and continues if an operator says so', {
-  timeout: 90_000,
-}, async () => {
+/** p3 has missed 24 messages of p0. p1 alone has dropped some of them, and p2 has stopped. */
+async function withOneHolder() {
   const stage = new TestCluster();
-  // p1 alone drops what it delivered.
   const options = (index: number): Partial<NodeOptions> => ({
     dataDir: join(stage.folder, `data-${index}`),
     retention: { bytes: index === 1 ? 8_388_608 : 1_073_741_824, laggardBytes: 0 },
@@ -129,8 +127,22 @@ test('a member waits for an absent peer that may have the messages, names it, an
   for (let i = 0; i < 24; i += 1) await sender.broadcast(PAYLOAD, { waitFor: 'delivered' });
   await until(() => dropper.status().storage.first > 8);
   await keeper.close();
+  return { sender, dropper, comeBack: () => stage.start(3, options(3)) };
+}
 
-  const back = await stage.start(3, options(3));
+test('a member gets the messages from the one peer that has them', { timeout: 90_000 }, async () => {
+  const back = await (await withOneHolder()).comeBack();
+  await until(() => back.status().streams[0]?.delivered === 25, 30_000);
+  expect(back.status()).toMatchObject({ delivered: 25, skipped: 0 });
+});
+
+test('a member waits for an absent peer that may have the messages, names it, and continues if an operator says so', {
+  timeout: 90_000,
+}, async () => {
+  const { sender, dropper, comeBack } = await withOneHolder();
+  // Like a trimmed log of an earlier release, p1's store cannot vouch for what p0 has.
+  Object.assign(dropper.store, { runningHash: () => undefined });
+  const back = await comeBack();
   const http = await serveHttp(back, { listen: '127.0.0.1:0' });
   const skip = (message: string) => quorumcast(['skip', message, '--http', http.address, '--json']);
   const early = await skip('p0#3');

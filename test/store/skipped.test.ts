@@ -82,7 +82,7 @@ describe('statements about a skipped instance', () => {
     await again.close();
     // Where the stream went on stands in the summary, which the format says.
     const [first = ''] = readdirSync(dir).filter((name) => name.endsWith('.qcl'));
-    expect(readFileSync(join(dir, first)).readUInt16BE(8)).toBe(5);
+    expect(readFileSync(join(dir, first)).readUInt16BE(8)).toBe(6);
     const last = await openStore(dir, SMALL);
     expect(last.restored().streams[sender]).toEqual({ base: 16, nextSeq: 20, skippedTo: 5 });
     expect(await saidIn(last)).toEqual(forgotten);
