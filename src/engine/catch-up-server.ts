@@ -22,7 +22,7 @@ export interface CatchUpLinks {
 /** The rate limiter that decides what a peer may receive, and how often. */
 export type CatchUpRateLimiter = Pick<
   RequestRateLimiter,
-  'isFreePull' | 'isFreeRange' | 'isNew' | 'isOver' | 'told'
+  'isFreeHash' | 'isFreePull' | 'isFreeRange' | 'isNew' | 'isOver' | 'told'
 >;
 
 /** While more than this is queued on a link, no further answers are read from the store. */
@@ -215,7 +215,8 @@ export class CatchUpServer {
     until,
   }: Extract<RecallEffect, { readonly kind: 'recall-hash' }>): Coroutine<void> {
     const generation = this.#generation;
-    yield* this.#allowance();
+    const free = this.#options.limiter.isFreeHash(this.#options.peer, sender, from, until);
+    if (!free) yield* this.#allowance();
     yield* this.#room();
     if (generation !== this.#generation) return;
     const hash = this.#options.store.runningHash?.(sender, from);
@@ -224,7 +225,7 @@ export class CatchUpServer {
       for (const digest of this.#delivered(sender, from, until)) range.add(digest, undefined);
     const isKnown = hash !== undefined && range.digests.length === until - from;
     const body = isKnown ? ({ kind: 'hash', hash, digests: range.message.digests } as const) : NO_HASH;
-    this.#send({ kind: 'catch-up', sender, instance: from, body }, false);
+    this.#send({ kind: 'catch-up', sender, instance: from, body }, free);
   }
 
   /** The digests that were delivered in these instances. */

@@ -52,6 +52,9 @@ class RequestUsage {
   /** By sender: the end of the highest range that it requested, and the highest instance that it received in one. */
   readonly requested: Float64Array;
   readonly given: Float64Array;
+  /** By sender: how many digests it received in HASH answers, and the end of the highest one. */
+  readonly hashed: Float64Array;
+  readonly hashedUntil: Float64Array;
   over = false;
 
   constructor({ n }: Committee, { window, bytesPerSender }: Limits) {
@@ -62,6 +65,8 @@ class RequestUsage {
     this.bases = new Float64Array(n);
     this.requested = new Float64Array(n);
     this.given = new Float64Array(n);
+    this.hashed = new Float64Array(n);
+    this.hashedUntil = new Float64Array(n);
   }
 }
 
@@ -142,6 +147,20 @@ export class RequestRateLimiter {
     const { given } = this.#peer(peer);
     if (instance <= (given[sender] ?? 0)) return false;
     given[sender] = instance;
+    return true;
+  }
+
+  /**
+   * Whether a HASH with the digests of `from <= instance < until` is free. A peer walks a stream back and forth, so only the total
+   * counts: eight times the stream's length. Counts it.
+   */
+  isFreeHash(peer: NodeId, sender: NodeId, from: number, until: number): boolean {
+    const { hashed, hashedUntil } = this.#peer(peer);
+    const total = (hashed[sender] ?? 0) + until - from;
+    const length = Math.max(hashedUntil[sender] ?? 0, until);
+    if (total > TELLS_FREE * length) return false;
+    hashed[sender] = total;
+    hashedUntil[sender] = length;
     return true;
   }
 

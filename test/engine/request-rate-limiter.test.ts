@@ -252,3 +252,11 @@ test('reconnecting repeatedly gives everything eight times, and is then throttle
   expect(sent - before).toBeGreaterThan(2 * again(4) - 2 * one);
   expect(sent - before).toBeLessThanOrEqual(2 * again(4) + one);
 });
+
+test('digests in HASH answers are free up to eight times the length of the stream', () => {
+  const committee = new Committee(4, 1);
+  const limiter = new RequestRateLimiter({ committee, limits: LIMITS_DEFAULT, onLimited: () => undefined });
+  const answers = Array.from({ length: 10 }, () => limiter.isFreeHash(1, 0, 1, 1_001));
+  expect(answers.lastIndexOf(true)).toBe(7);
+  expect([limiter.isFreeHash(1, 0, 1_001, 1_001), limiter.isFreeHash(2, 0, 1, 1_001)]).toEqual([true, true]);
+});

@@ -132,8 +132,8 @@ async function withOneHolder() {
 
 test('a member gets the messages from the one peer that has them', { timeout: 90_000 }, async () => {
   const back = await (await withOneHolder()).comeBack();
-  await until(() => back.status().streams[0]?.delivered === 25, 30_000);
-  expect(back.status()).toMatchObject({ delivered: 25, skipped: 0 });
+  await until(() => back.status().delivered === 25, 30_000);
+  expect(back.status().skipped).toBe(0);
 });
 
 test('a member waits for an absent peer that may have the messages, names it, and continues if an operator says so', {
