@@ -40,6 +40,7 @@ export class Health {
   #state: NodeState = 'joining';
   #beforeDraining: NodeState = 'joining';
   #quorum = false;
+  #awaitsOrder = false;
   #missing: readonly string[] = [];
   #successor: Health | undefined;
 
@@ -76,13 +77,20 @@ export class Health {
     this.#wake.notify();
   }
 
-  /** Updates the state after a change of links. */
-  review(margin: number, peers: readonly PeerView[]): void {
+  /** Whether the last review found that this member does not know where the order of its epoch begins. */
+  get awaitsOrder(): boolean {
+    return this.#awaitsOrder;
+  }
+
+  /** Updates the state after a change of links, or of `awaitsOrder`. A member stays `joining` while that is true. */
+  review(margin: number, peers: readonly PeerView[], awaitsOrder = false): void {
+    this.#awaitsOrder = awaitsOrder;
     const had = this.#quorum;
     this.#quorum = margin >= 0;
     const missing = peers.filter(({ connected }) => !connected).map(({ name }) => name);
     this.#missing = missing;
     if (had && !this.#quorum && this.refusal() === undefined) this.#reporter.warn(quorumLost(missing));
+    if (awaitsOrder) return;
     if (missing.length === 0) this.set('ready', 'all members connected');
     else if (this.#quorum || this.#state !== 'joining') this.set('degraded', `missing ${missing.join(', ')}`);
     this.#wake.notify();
@@ -93,6 +101,8 @@ export class Health {
     const missing = peers.filter(({ connected }) => !connected);
     const reasons = missing.map(({ name, reason }) => `${name} is away: ${reason}`);
     if (!this.#quorum) reasons.unshift('too few members are connected: nothing can be delivered');
+    if (this.#awaitsOrder)
+      reasons.push('joining: needs f+1 members to report how many messages were ordered before this epoch');
     const rivals = peers.filter(({ id }) => nowMs - (this.#replacedAt.get(id) ?? -Infinity) < REPLACED_MS);
     if (rivals.length > this.#f) reasons.unshift(usedTwice(rivals.map(({ name }) => name).join(', ')));
     if (this.#state === 'draining') reasons.unshift('draining: no new broadcasts are taken');
@@ -121,7 +131,7 @@ export class Health {
           throw new QuorumcastError('ERR_CLOSED', 'this node is closed: it is not ready and will not be');
         }
         if (this.#successor !== undefined) return await this.#successor.whenReady(options);
-        if (this.#quorum) return;
+        if (this.#quorum && !this.#awaitsOrder) return;
         if (signal?.aborted === true) throw notReady(signal, this.#missing);
         await this.#wake.wait();
       }

@@ -113,7 +113,10 @@ export class RunningNode implements QuorumcastNode {
   /** The orderer, which is opened before the node exists, calls these. */
   readonly orderCallbacks: Pick<OrdererOptions, 'send' | 'onOrdered' | 'onError'> = {
     send: (peer, frame) => this.#links?.send(peer, frame),
-    onOrdered: (sender, fromSeq, nextSeq) => this.#ordered?.onKnown(sender, fromSeq, nextSeq),
+    onOrdered: (sender, fromSeq, nextSeq) => {
+      if (this.#health.awaitsOrder) this.review();
+      this.#ordered?.onKnown(sender, fromSeq, nextSeq);
+    },
     onError: (error) => this.#onFatal(error),
   };
   readonly #parts: NodeParts;
@@ -636,7 +639,8 @@ export class RunningNode implements QuorumcastNode {
   /** Updates its state from its links. */
   review(): void {
     const node = this.#inspectable();
-    if (node !== undefined) this.#health.review(marginOf(node), this.peers());
+    if (node !== undefined)
+      this.#health.review(marginOf(node), this.peers(), this.#parts.ordering?.orderer.isJoining);
   }
 
   #watchStalls(): void {
