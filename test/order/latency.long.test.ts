@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { Prng } from '../../src/base/index.ts';
+import { ADVERSARIES } from '../../src/simulator/index.ts';
 import { TimedCluster } from './timed-cluster.ts';
 import { TIMED_LIARS } from './timed-liars.ts';
 
@@ -17,6 +18,12 @@ describe.each([4, 7, 10])('among %d members', (n) => {
   test.each(Object.keys(TIMED_LIARS))('one that %s at most doubles the median latency', (name) => {
     healthy ??= medianWith(() => undefined, { n });
     expect(medianWith(TIMED_LIARS[name], { n })).toBeLessThanOrEqual(2 * healthy);
+  });
+
+  test.each(Object.keys(ADVERSARIES))('the adversary %s at most doubles it', (name) => {
+    healthy ??= medianWith(() => undefined, { n });
+    const sends = (cluster) => cluster.every(40, () => cluster.last.driver.submit(Uint8Array.of(2)));
+    expect(medianWith(sends, { n, adversary: ADVERSARIES[name] })).toBeLessThanOrEqual(2 * healthy);
   });
 });
 

@@ -15,6 +15,7 @@ const fail = (error) => {
 /**
  * The engines of real members in virtual milliseconds. A test may replace `delayMs`, and `tamper`, which sees each mark of
  * the last member before it is sent. `before`: by member, how many messages it knows were ordered before the epoch.
+ * `adversary`: one of the laboratory, which the last member follows.
  */
 export class TimedCluster {
   nowMs = 0;
@@ -27,8 +28,10 @@ export class TimedCluster {
   latencies = [];
   #events = [];
   #due = [];
+  #adversary;
 
-  constructor({ n = 4, orderVersion = 3, before = (_id) => 0 } = {}) {
+  constructor({ n = 4, orderVersion = 3, before = (_id) => 0, adversary = undefined } = {}) {
+    this.#adversary = adversary;
     const committee = new Committee(n, faultyMax(n));
     const limits = { ...LIMITS_DEFAULT, ordered: true };
     const cluster = { committee, limits, epoch: 1, orderVersion, member: (id) => ({ name: `p${id}` }) };
@@ -148,7 +151,9 @@ export class TimedCluster {
       {
         clock,
         self,
-        member,
+        member:
+          (isLast && this.#adversary?.make({ committee, self, hasher, honest: member, report: nothing })) ||
+          member,
         store,
         hasher,
         order: orderer,
