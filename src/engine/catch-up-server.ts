@@ -32,7 +32,10 @@ const LINK_BYTES_BUSY = 4_194_304;
 export interface CatchUpServerOptions {
   readonly peer: NodeId;
   readonly self: NodeId;
-  readonly store: Store;
+  readonly store: Pick<
+    Store,
+    'entry' | 'said' | 'firstInstance' | 'payload' | 'payloadBytes' | 'runningHash'
+  >;
   /** Counts messages, also in earlier epochs. */
   readonly reading: Pick<Store, 'messagesBefore'>;
   /** By sender: where its stream resumed after the last skip. Requests from before that do not say `lacking`. */

@@ -1,5 +1,11 @@
 export { AgreementRunner, type AgreementRunnerOptions } from './agreement-runner.ts';
-export { behindBacklog, OVERWRITTEN } from './catch-up-server.ts';
+export {
+  behindBacklog,
+  CatchUpServer,
+  type CatchUpServerOptions,
+  OVERWRITTEN,
+  type RecallEffect,
+} from './catch-up-server.ts';
 export type { Clock } from './clock.ts';
 export {
   Driver,

@@ -1,18 +1,10 @@
-import { assert, bytesEqual } from '../base/index.ts';
+import { bytesEqual } from '../base/index.ts';
 import { decodeMessages, FRAME_HEADER_BYTES, FramePacker, type MemberMessage } from '../codec/index.ts';
 import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import {
-  Member,
-  type MemberEffect,
-  type MemberOptions,
-  NO_HASH,
-  type Participant,
-  type Stored,
-  StoredRange,
-  storedOf,
-} from '../member/index.ts';
+import { Member, type MemberEffect, type MemberOptions, type Participant } from '../member/index.ts';
 import { StreamHashes } from '../store/index.ts';
 import { type Delivered, isDurable, SimulatedDisk } from './disk.ts';
+import { DiskAnswers } from './disk-answers.ts';
 
 /** Bytes on their way. */
 export interface Sent {
@@ -52,7 +44,7 @@ export class Host {
   /** Empty between turns; their buffers are reused. Created for callers that need frames. */
   #packers: Map<NodeId, FramePacker> | undefined;
   /** Made when something is first read back. */
-  #stored: Stored | undefined;
+  #answers: DiskAnswers | undefined;
   /** By sender. Like the disk they survive a restart. */
   readonly #hashes: readonly StreamHashes[] | undefined;
   #member: Participant;
@@ -147,29 +139,11 @@ export class Host {
   /** The messages that an effect sends, those read back from the disk among them. */
   messages(effect: MemberEffect): readonly MemberMessage[] {
     if (effect.kind === 'send') return [effect.message];
-    if (effect.kind === 'recall') return this.#recall(effect);
-    if (effect.kind === 'recall-said') return this.#recallSaid(effect);
-    if (effect.kind === 'recall-vouched') {
-      const { sender, instance, digest } = effect;
-      const kept = this.disk.kept(digest);
-      const body = kept && this.#storedHere().vouched(sender, instance, digest, kept);
-      return body === undefined ? [] : [{ kind: 'instance', sender, instance, body }];
-    }
-    if (effect.kind === 'recall-payload') {
-      const { sender, instance, digest } = effect;
-      const found = this.disk.entry(sender, instance)?.delivered;
-      if (found === undefined) return effect.lacking === true ? [] : [this.#horizon(sender)];
-      if (!bytesEqual(found.digest, digest)) return [];
-      const payload = this.disk.kept(digest) ?? found.payload;
-      return [{ kind: 'instance', sender, instance, body: { kind: 'payload', payload } }];
-    }
-    if (effect.kind === 'recall-hash') return [this.#hash(effect)];
-    if (effect.kind === 'recall-range') return this.#range(effect);
-    if (effect.kind !== 'recall-count') return [];
-    const { sender, instance } = effect;
-    const messages = this.disk.messagesBefore(sender, instance);
-    if (messages === undefined) return effect.lacking === true ? [] : [this.#horizon(sender)];
-    return [{ kind: 'history', sender, instance, body: { kind: 'count', messages } }];
+    if (!isSent(effect)) return [];
+    this.#answers ??= new DiskAnswers(this.#options.member, this.disk, (sender, instance) =>
+      instance === undefined ? undefined : this.#hashes?.[sender]?.before(instance),
+    );
+    return this.#answers.answer(effect);
   }
 
   /** The messages in frames of another host; what does not decode is dropped, as a link would close. */
@@ -197,84 +171,6 @@ export class Host {
     const sent: Sent[] = [];
     for (const [to, packer] of this.#packers) if (packer.length > 0) sent.push({ to, frames: packer.take() });
     return sent;
-  }
-
-  #range(effect: Extract<MemberEffect, { readonly kind: 'recall-range' }>): readonly MemberMessage[] {
-    const { sender, from, until } = effect;
-    const range = new StoredRange(effect.bytes);
-    for (let instance = from; instance < until; instance += 1) {
-      const found = this.disk.entry(sender, instance)?.delivered;
-      const payload = found && (this.disk.kept(found.digest) ?? found.payload);
-      if (found === undefined || !range.add(found.digest, payload?.length)) break;
-    }
-    const payloads = range.bytes === 0 ? [] : range.digests;
-    return [
-      { kind: 'catch-up', sender, instance: from, body: range.message },
-      ...payloads.flatMap((digest, index): readonly MemberMessage[] => {
-        const instance = from + index;
-        const payload = this.disk.kept(digest) ?? this.disk.entry(sender, instance)?.delivered.payload;
-        return payload ? [{ kind: 'instance', sender, instance, body: { kind: 'payload', payload } }] : [];
-      }),
-    ];
-  }
-
-  #hash({ sender, from, until }: Extract<MemberEffect, { readonly kind: 'recall-hash' }>): MemberMessage {
-    const hash = this.#hashes?.[sender]?.before(from);
-    const range = new StoredRange(0);
-    for (let instance = from; instance < until; instance += 1) {
-      const digest = this.disk.entry(sender, instance)?.delivered.digest;
-      if (digest !== undefined) range.add(digest, undefined);
-    }
-    const isKnown = hash !== undefined && range.digests.length === until - from;
-    const body = isKnown ? ({ kind: 'hash', hash, digests: range.message.digests } as const) : NO_HASH;
-    return { kind: 'catch-up', sender, instance: from, body };
-  }
-
-  #horizon(sender: NodeId): MemberMessage {
-    return { kind: 'history', sender, instance: this.disk.firstInstance(sender), body: { kind: 'horizon' } };
-  }
-
-  #storedHere(): Stored {
-    this.#stored ??= storedOf(this.#options.member);
-    return this.#stored;
-  }
-
-  #recallSaid(effect: Extract<MemberEffect, { readonly kind: 'recall-said' }>): readonly MemberMessage[] {
-    const { sender, from, until } = effect;
-    const messages: MemberMessage[] = [];
-    for (let instance = from; instance < until; instance += 1) {
-      const { echo, ready } = this.disk.said(sender, instance);
-      const about = { kind: 'instance', sender, instance } as const;
-      if (echo !== undefined) messages.push({ ...about, body: { kind: 'echo', digest: echo } });
-      if (ready !== undefined) messages.push({ ...about, body: { kind: 'ready', digest: ready } });
-    }
-    return messages;
-  }
-
-  #recall(effect: Extract<MemberEffect, { readonly kind: 'recall' }>): readonly MemberMessage[] {
-    const { sender } = effect;
-    const first = this.disk.firstInstance(sender);
-    const messages: MemberMessage[] = [];
-    if (effect.from < first && effect.lacking !== true) messages.push(this.#horizon(sender));
-    for (let instance = effect.from; instance < Math.min(first, effect.until); instance += 1) {
-      const digest = this.disk.dropped(sender, instance)?.digest;
-      if (digest !== undefined)
-        messages.push({ kind: 'instance', sender, instance, body: { kind: 'done', digest } });
-    }
-    for (let instance = Math.max(first, effect.from); instance < effect.until; instance += 1) {
-      const entry = this.disk.entry(sender, instance);
-      assert(entry !== undefined, 'what lies below the base is on disk');
-      const { digest, payload } = entry.delivered;
-      const about = { kind: 'instance', sender, instance } as const;
-      if (effect.full && sender === this.#options.member.self) {
-        for (const body of this.#storedHere().beginning(instance, digest, payload, effect.to))
-          messages.push({ ...about, body });
-      }
-      if (effect.full && entry.echo !== undefined)
-        messages.push({ ...about, body: { kind: 'echo', digest: entry.echo } });
-      messages.push({ ...about, body: { kind: 'done', digest } });
-    }
-    return messages;
   }
 }
 
