@@ -35,7 +35,7 @@ const FIRST = [
 const LAST = [
   'test/broadcast/short.test.ts',
   'test/coded/conformance.long.test.ts',
-  'test/conformance.test.ts',
+  'test/conformance.long.test.ts',
 ];
 /** Agreements of members, which are no streams. */
 const NOT = ['test/member/agreements.test.ts'];

@@ -412,7 +412,7 @@ class MissedPhases {
 /**
  * Whether a message can be what a correct member says after some n-f of the valid messages of the step before it.
  * [Bracha 1987, the sets VALID] Each is a closed form of "there is a set of n-f valid messages for which the step
- * yields this value"; `test/bracha87/validation.test.ts` compares it with looking at all sets, n = 4 to 13. Each can
+ * yields this value"; `test/bracha87/validation.long.test.ts` compares it with looking at all sets, n = 4 to 13. Each can
  * only become true as messages are added, never false again.
  */
 
