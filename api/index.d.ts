@@ -122,6 +122,35 @@ interface AgreeingNode {
     agreements(limit?: number): readonly AgreementView[];
 }
 
+// api/epochs
+interface EpochMemberView {
+    readonly name: string;
+    readonly ended: boolean;
+    readonly drained: boolean;
+    readonly givenUp: boolean;
+}
+interface EpochsView {
+    readonly epoch: number;
+    readonly digest: string;
+    readonly left?: boolean;
+    readonly next: {
+        readonly epoch: number;
+        readonly digest: string;
+        readonly since: string;
+        readonly givenUp: readonly string[];
+        readonly members: readonly EpochMemberView[];
+        readonly reasons: readonly string[];
+    } | undefined;
+}
+
+// api/logger
+interface Logger {
+    debug(event: string, fields: Record<string, unknown>): void;
+    info(event: string, fields: Record<string, unknown>): void;
+    warn(event: string, fields: Record<string, unknown>): void;
+    error(event: string, fields: Record<string, unknown>): void;
+}
+
 // api/node
 type Cursor = string;
 type NodeState = 'joining' | 'ready' | 'degraded' | 'draining' | 'closed';
@@ -581,12 +610,6 @@ interface RetentionLimits {
     readonly ageSeconds: number;
     readonly laggardBytes: number;
 }
-interface Logger {
-    debug(event: string, fields: Record<string, unknown>): void;
-    info(event: string, fields: Record<string, unknown>): void;
-    warn(event: string, fields: Record<string, unknown>): void;
-    error(event: string, fields: Record<string, unknown>): void;
-}
 
 // node/membership/cluster/approvals
 interface ApprovalReport {
@@ -738,25 +761,6 @@ declare function loadIdentity(path: string): Promise<Identity>;
 declare function writeIdentity(identity: Identity, path: string): Promise<void>;
 
 // node/reconfiguration/api
-interface EpochMemberView {
-    readonly name: string;
-    readonly ended: boolean;
-    readonly drained: boolean;
-    readonly givenUp: boolean;
-}
-interface EpochsView {
-    readonly epoch: number;
-    readonly digest: string;
-    readonly left?: boolean;
-    readonly next: {
-        readonly epoch: number;
-        readonly digest: string;
-        readonly since: string;
-        readonly givenUp: readonly string[];
-        readonly members: readonly EpochMemberView[];
-        readonly reasons: readonly string[];
-    } | undefined;
-}
 interface ChangingNode {
     changeEpoch(next: ClusterDefinition): Promise<void>;
     epochs(): EpochsView;

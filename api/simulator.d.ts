@@ -227,6 +227,7 @@ declare class Prng {
     constructor(seed: number);
     uint32(): number;
     below(bound: number): number;
+    bytes(length: number): Uint8Array;
     chance(numerator: number, denominator: number): boolean;
     pick<Item>(items: readonly Item[]): Item;
 }

@@ -70,7 +70,7 @@ async function start(dir) {
 
 /** Lets the first node broadcast, and counts what all deliver. */
 class Load {
-  /** @type {readonly import('../dist/node/index.js').RunningNode[]} */
+  /** @type {readonly import('../dist/node/index.js').ClusterNode[]} */
   #nodes;
   /** @type {number[]} */
   #delivered = NAMES.map(() => 0);
@@ -78,7 +78,7 @@ class Load {
   /** @type {() => void} */
   #wake = () => undefined;
 
-  /** @param {readonly import('../dist/node/index.js').RunningNode[]} nodes */
+  /** @param {readonly import('../dist/node/index.js').ClusterNode[]} nodes */
   constructor(nodes) {
     this.#nodes = nodes;
     for (const [id, node] of nodes.entries()) this.#read(id, node).catch(console.error);
@@ -102,7 +102,7 @@ class Load {
     }
   }
 
-  /** @param {number} id @param {import('../dist/node/index.js').RunningNode} node */
+  /** @param {number} id @param {import('../dist/node/index.js').ClusterNode} node */
   async #read(id, node) {
     for await (const { seq } of node.deliveries()) {
       this.#delivered[id] = seq;

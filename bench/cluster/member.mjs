@@ -8,7 +8,7 @@ import { loadClusterDefinition, NODE_LIMITS_DEFAULT, startNode } from '../../dis
 import { Bell, nowMs, serve, spent, steadily } from './calls.mjs';
 
 /** @import { MemberCalls } from '../types.ts' */
-/** @import { RunningNode } from '../../dist/node/index.js' */
+/** @import { ClusterNode } from '../../dist/node/index.js' */
 
 /** The member that broadcasts. */
 const SENDER = 0;
@@ -25,7 +25,7 @@ const SILENT = { debug: silent, info: silent, warn: silent, error: silent };
 class MeasuredMember {
   /** @type {Map<string, readonly string[]>} */
   #addresses = new Map();
-  /** @type {RunningNode | undefined} */
+  /** @type {ClusterNode | undefined} */
   #node;
   #bell = new Bell();
   /** The last message of the sender that this member's consumer has, and when it came. */
@@ -186,7 +186,7 @@ class MeasuredMember {
     return next;
   }
 
-  /** Reads batches as a user's program would, and looks at every message. @param {RunningNode} node */
+  /** Reads batches as a user's program would, and looks at every message. @param {ClusterNode} node */
   async #consumeBatches(node) {
     for await (const { sender, firstSeq, count, payloads } of node.deliveryBatches()) {
       if (sender !== SENDER) continue;
@@ -198,7 +198,7 @@ class MeasuredMember {
     }
   }
 
-  /** Reads deliveries as a user's program would. @param {RunningNode} node */
+  /** Reads deliveries as a user's program would. @param {ClusterNode} node */
   async #consume(node) {
     for await (const { sender, seq, payload } of node.deliveries()) {
       if (sender !== SENDER) continue;

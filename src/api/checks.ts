@@ -1,15 +1,18 @@
 import { isError } from '../base/index.ts';
 import type { Candidate } from '../member/index.ts';
 
+/** Hears of the first mistake in a check. */
+type OnMisuse = (message: string, cause: unknown) => void;
+
 /** Calls a check of the application safely: exceptions, and results other than true and false, count as refusals. */
 class Check<Given> {
   readonly #name: string;
   readonly #check: (given: Given) => boolean;
   #told = false;
-  /** Called once for each kind of mistake in the check. */
-  onMisuse: (message: string, cause: unknown) => void = () => undefined;
+  readonly #onMisuse: OnMisuse;
 
-  constructor(name: string, check: (given: Given) => boolean) {
+  constructor(name: string, check: (given: Given) => boolean, onMisuse: OnMisuse) {
+    this.#onMisuse = onMisuse;
     this.#name = name;
     this.#check = check;
   }
@@ -32,14 +35,14 @@ class Check<Given> {
   #tell(message: string, cause: unknown): void {
     if (this.#told) return;
     this.#told = true;
-    this.onMisuse(message, cause);
+    this.#onMisuse(message, cause);
   }
 }
 
 /** The caller's check of messages. */
 export class Validator extends Check<Candidate> {
-  constructor(validate: (candidate: Candidate) => boolean = () => true) {
-    super('validate', validate);
+  constructor(validate: ((candidate: Candidate) => boolean) | undefined, onMisuse: OnMisuse) {
+    super('validate', validate ?? (() => true), onMisuse);
   }
 
   /** Whether this member accepts this message. Never throws. */
@@ -55,8 +58,8 @@ export interface ProposedValue {
 
 /** The caller's check of values that members may agree on. */
 export class ValueCheck extends Check<ProposedValue> {
-  constructor(validate: (proposed: ProposedValue) => boolean = () => true) {
-    super('validateValue', validate);
+  constructor(validate: ((proposed: ProposedValue) => boolean) | undefined, onMisuse: OnMisuse) {
+    super('validateValue', validate ?? (() => true), onMisuse);
   }
 
   /** Whether this member accepts this value. Never throws. */

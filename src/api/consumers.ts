@@ -35,7 +35,7 @@ export interface ConsumersOptions {
   /** Called when a reader falls so far behind that it may soon be cut off. */
   readonly onSlow: (slow: NodeEvents['consumer:slow']) => void;
   /** Waits until there may be more. Default: awaits the promise. In virtual time it must advance the clock. */
-  readonly wait?: (more: Promise<void>) => Promise<void>;
+  readonly wait?: ((more: Promise<void>) => Promise<void>) | undefined;
 }
 
 /** All readers of the deliveries of a node. */
@@ -77,9 +77,10 @@ export class Consumers {
   onDelivered(effect: Extract<MemberEffect, { readonly kind: 'deliver' }>): void {
     this.#wake.notify();
     this.#watchSlow();
-    const { sender, instance, firstSeq, count, digest, payload } = effect;
+    const { sender, instance, firstSeq, count, digest } = effect;
     const awaited = this.#awaited.get(sender);
     if (awaited === undefined) return;
+    const payload = this.#log.lend?.(effect.payload) ?? effect.payload;
     const firstNumber = this.#log.find(sender, firstSeq)?.number ?? 0;
     const stored = { firstNumber, sender, instance, firstSeq, count, digest, payload };
     // A batch may hold thousands of messages with one waiting call, or the reverse: iterate over the smaller side.

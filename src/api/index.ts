@@ -9,9 +9,10 @@ export type {
   AnyAgreement,
 } from './agreement.ts';
 export { AgreementClient } from './agreement-client.ts';
-export { misuseWarning, Validator, ValueCheck } from './checks.ts';
+export { misuseWarning, type ProposedValue, Validator, ValueCheck } from './checks.ts';
 export { Consumers } from './consumers.ts';
 export { cursorOf, numberOf, ORDERED_PREFIX, positionOf, readerState, whyNotKept } from './deliveries.ts';
+export type { EpochMemberView, EpochsView } from './epochs.ts';
 export { EVENT_KINDS, NodeEventTarget, suggestName } from './events.ts';
 export { shownValue } from './explain.ts';
 export {
@@ -32,6 +33,7 @@ export {
   type NodeLog,
   type StoredDelivery,
 } from './log.ts';
+export type { Logger } from './logger.ts';
 export type { MemberInfo, Members, Platform } from './members.ts';
 export type {
   Broadcast,

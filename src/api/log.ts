@@ -83,6 +83,9 @@ export interface DeliveryLog {
   /** When the delivery of this number was made here, milliseconds since 1970, accurate to a second; undefined if unknown. */
   deliveredAtMs(number: number): number | undefined;
 
+  /** Returns what a program gets in place of a payload that the member still uses. Default: the payload itself. */
+  lend?(payload: Uint8Array): Uint8Array;
+
   /** By consumer: the last `cursor` record. */
   consumers(): ReadonlyMap<string, number>;
 }

@@ -47,7 +47,7 @@ export interface PublisherOptions {
   /** Passes several messages to the member. Returns the number of the last. Copies them. */
   readonly submitMany: (payloads: readonly Uint8Array[]) => number;
   /** Waits for the delivery of an own message. Default: awaits the promise. In virtual time it must advance the clock. */
-  readonly wait?: <Value>(delivered: Promise<Value>, seq: number) => Promise<Value>;
+  readonly wait?: (<Value>(delivered: Promise<Value>, seq: number) => Promise<Value>) | undefined;
 }
 
 /** Broadcasts this node's own messages. */

@@ -17,6 +17,7 @@ export { Prng } from './prng.ts';
 export {
   ERROR_CODES,
   type ErrorDetails,
+  internalError,
   QuorumcastError,
   type QuorumcastErrorCode,
   UsageError,

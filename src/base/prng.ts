@@ -52,6 +52,11 @@ export class Prng {
     return (value >>> 0) % size;
   }
 
+  /** Returns `length` bytes. */
+  bytes(length: number): Uint8Array {
+    return Uint8Array.from({ length }, () => this.below(256));
+  }
+
   /** True with probability `numerator / denominator`. */
   chance(numerator: number, denominator: number): boolean {
     return this.below(denominator) < numerator;

@@ -78,3 +78,11 @@ export class QuorumcastError extends Error {
 export class UsageError extends Error {
   override readonly name = 'UsageError';
 }
+
+/** The error for a violated internal invariant. */
+export function internalError(cause: unknown): QuorumcastError {
+  return new QuorumcastError('ERR_INTERNAL', `internal invariant violated: ${String(cause)}`, {
+    hint: 'it stopped rather than vote; please report this with the log',
+    cause,
+  });
+}

@@ -1,5 +1,14 @@
 export { AgreementRunner, type AgreementRunnerOptions } from './agreement-runner.ts';
 export {
+  assemble,
+  type Checks,
+  type Engine,
+  type EngineHooks,
+  type EngineObserver,
+  type EngineOptions,
+  type EpochDefinition,
+} from './assemble.ts';
+export {
   behindBacklog,
   CatchUpServer,
   type CatchUpServerOptions,
@@ -7,6 +16,7 @@ export {
   type RecallEffect,
 } from './catch-up-server.ts';
 export type { Clock } from './clock.ts';
+export { type Coroutine, resultOf, wait } from './coroutine.ts';
 export {
   Driver,
   type DriverObserver,
@@ -16,6 +26,7 @@ export {
 } from './driver.ts';
 export { type Fault, FaultLog } from './fault-log.ts';
 export { INBOUND_BYTES_MAX } from './inbound-queue.ts';
+export type { MemoryLimits } from './memory-bound.ts';
 export {
   agreementsBoundBytes,
   bitAgreementsBoundBytes,

@@ -1,22 +1,11 @@
 export { VERSION } from '../api/index.ts';
-export type { Clock } from '../engine/index.ts';
 export {
   agreementsBoundBytes,
   bitAgreementsBoundBytes,
-  Driver,
-  type DriverObserver,
-  type DriverOptions,
   memoryBoundBytes,
-  Orderer,
-  type OrdererOptions,
-  OrderLog,
-  type OrderState,
-  OwnStream,
-  PeerLogs,
-  type Transport,
   valueAgreementsBoundBytes,
 } from '../engine/index.ts';
-export type { AgreementJson, AgreementViewJson } from './client/agreements/index.ts';
+export type { AgreementJson, AgreementViewJson } from './client/agreement-json.ts';
 export type {
   AgreeingNode,
   Agreement,
@@ -119,20 +108,24 @@ export {
   type QuorumcastErrorCode,
 } from './platform/errors.ts';
 export { messageDigest, nativeSha256 } from './platform/sha256.ts';
+export { listenAddress } from './ports/links.ts';
+export { coinToss, NODE_PLATFORM } from './ports/platform.ts';
+export { diskBoundOf, diskStorage } from './ports/storage.ts';
 export {
   type ChangingNode,
+  type ClusterNode,
   checkDataDir,
   checkLogs,
   createNode,
   type EpochMemberView,
-  EpochNode,
   type EpochsOnDisk,
   type EpochsView,
   JOIN_HINT,
+  type NodeInternals,
   readEpochsOnDisk,
   type StartingMember,
-  startEpochNode,
   startingMember,
+  startNode,
 } from './reconfiguration/index.ts';
 export {
   type CommandContext,
@@ -143,9 +136,6 @@ export {
   type StateMachine,
   type SubmitOptions,
 } from './replicate/index.ts';
-export { coinToss, listenAddress, type NodeInternals, startNode } from './runtime/node.ts';
-export type { RunningNode } from './runtime/running-node.ts';
-export { diskBoundOf } from './runtime/running-node.ts';
 export {
   CONFIG_FILE_NAME,
   type Config,

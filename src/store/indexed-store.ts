@@ -156,7 +156,7 @@ export function retentionError(wanted: number, first: number): QuorumcastError {
     {
       hint:
         'continue with `from: "start"`, which begins with the oldest one kept; to lose none, acknowledge sooner or ' +
-        'raise retention',
+        'raise retention, or the backlog of a node in memory',
     },
   );
 }

@@ -3,7 +3,7 @@ import { assert, UsageError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { Lie } from '../simulator/index.ts';
 import type { TestClusterInfo, TestNode } from './api.ts';
-import { VirtualNode } from './node.ts';
+import { handleOf } from './node.ts';
 import { memberOf, planOf, type TestClusterOptions } from './options.ts';
 import { VirtualWorld } from './world.ts';
 
@@ -33,23 +33,14 @@ export class TestCluster implements AsyncDisposable {
   /** By number. */
   readonly nodes: readonly [TestNode, ...TestNode[]];
   readonly #world: VirtualWorld;
-  readonly #nodes: readonly VirtualNode[];
 
   /** @throws as `createTestCluster` */
   constructor(options: TestClusterOptions) {
     const plan = planOf(options);
-    const nodes: VirtualNode[] = [];
-    this.#world = new VirtualWorld(plan, {
-      links: () => {
-        for (const node of nodes) node.onLinks();
-      },
-      tick: (id) => nodes[id]?.onTick(),
-    });
-    for (const id of plan.committee.ids) nodes.push(new VirtualNode(id, this.#world));
-    const [first, ...rest] = nodes;
+    this.#world = new VirtualWorld(plan);
+    const [first, ...rest] = plan.committee.ids.map((id) => handleOf(this.#world, id));
     assert(first !== undefined, 'a cluster has a member');
     this.nodes = [first, ...rest];
-    this.#nodes = nodes;
     this.info = clusterInfo(plan.members);
     // Links are up before the caller gets the cluster, like those of a ready node.
     while (this.#world.advance());
@@ -67,7 +58,7 @@ export class TestCluster implements AsyncDisposable {
 
   /** The node of this number. @throws UsageError if there is none */
   node(number: number): TestNode {
-    const node = this.#nodes[this.#member(number)];
+    const node = this.nodes[this.#member(number)];
     assert(node !== undefined, 'a node for every member');
     return node;
   }
@@ -79,7 +70,7 @@ export class TestCluster implements AsyncDisposable {
   async deliveredTexts(): Promise<string[]> {
     await this.settle();
     const { byzantine } = this.#world.plan;
-    return this.#nodes
+    return this.nodes
       .filter(({ id }) => !byzantine.has(id) && !this.#world.isDown(id))
       .flatMap((node) => node.delivered.map((delivery) => delivery.text()));
   }
@@ -156,24 +147,21 @@ export class TestCluster implements AsyncDisposable {
   crash(number: number): void {
     const id = this.#member(number);
     if (this.#world.isDown(id)) throw new UsageError(`member ${id} is down already`);
-    this.#nodes[id]?.crash();
-    this.#world.end(id, 'crashed');
+    this.#world.crash(id);
   }
 
-  /** Restarts a crashed node from its durable state. The same object can be used again. */
+  /** Restarts a crashed or closed node from what it has stored. The same object and its listeners can be used again. */
   restart(number: number): void {
     const id = this.#member(number);
     if (!this.#world.isDown(id)) throw new UsageError(`member ${id} runs: crash it first`);
     this.#world.start(id);
-    this.#nodes[id]?.restart();
     this.#world.relink();
   }
 
   /** Ends everything: readers end, waiting calls fail with ERR_CLOSED. Idempotent. */
   async close(): Promise<void> {
     if (this.#world.closed) return;
-    for (const node of this.#nodes) node.stop('the cluster is closed');
-    this.#world.close();
+    await this.#world.close();
   }
 
   /** Same as `close`, for `await using`. */

@@ -1,9 +1,12 @@
-import { type MemberInfo, type Members, suggestName } from '../api/index.ts';
+import { type MemberInfo, suggestName } from '../api/index.ts';
 import { UsageError } from '../base/index.ts';
 import type { BroadcastForm } from '../broadcast/index.ts';
 import { markBytes } from '../codec/index.ts';
 import { Committee, faultyMax, LIMITS_DEFAULT, type Limits, type NodeId } from '../committee/index.ts';
+import { DIGEST_BYTES } from '../crypto/index.ts';
+import type { EpochDefinition } from '../engine/index.ts';
 import type { Candidate } from '../member/index.ts';
+import { ORDER_VERSION } from '../order/index.ts';
 import { ADVERSARIES, type AdversaryName } from '../simulator/index.ts';
 
 /** The only epoch. */
@@ -36,7 +39,7 @@ export interface TestClusterOptions {
 export interface TestClusterPlan {
   readonly committee: Committee;
   /** The members as callers see them. */
-  readonly members: Members;
+  readonly members: EpochDefinition;
   readonly seed: number;
   readonly form: BroadcastForm;
   readonly limits: Limits;
@@ -108,11 +111,13 @@ export function planOf(options: TestClusterOptions): TestClusterPlan {
 }
 
 /** Members are named after their numbers: p0, p1 and so on. */
-function membersOf(committee: Committee, form: BroadcastForm, limits: Limits): Members {
+function membersOf(committee: Committee, form: BroadcastForm, limits: Limits): EpochDefinition {
   const all = committee.ids.map((id): MemberInfo => ({ id, name: `p${id}`, addresses: [] }));
   return {
     name: 'test',
     epoch: EPOCH,
+    digest: new Uint8Array(DIGEST_BYTES),
+    orderVersion: ORDER_VERSION,
     shortDigest: '0000-0000-0000',
     committee,
     form,

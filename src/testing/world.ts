@@ -1,12 +1,21 @@
-import { TICK_MS } from '../api/index.ts';
-import { assert, type Bit, Prng } from '../base/index.ts';
-import { WIRE_VERSION_MAX } from '../codec/index.ts';
+import { type CloseReport, type Delivery, ignoreUnhandledClose, TICK_MS } from '../api/index.ts';
+import { assert, type Bit, Prng, QuorumcastError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
-import { type Clock, framesIn, type Transport, VirtualLinks } from '../engine/index.ts';
+import { framesIn, VirtualLinks } from '../engine/index.ts';
+import {
+  EventReporter,
+  type Node,
+  type NodeClock,
+  type NodePlatform,
+  VirtualEndpoint,
+  VirtualTimers,
+  type VirtualWires,
+} from '../runtime/index.ts';
 import type { Lie } from '../simulator/index.ts';
-import { Disk, Engine } from './engine.ts';
 import { eventLoopTurn } from './event-loop.ts';
 import type { TestClusterPlan } from './options.ts';
+import { startProcess, testPlatform } from './process.ts';
+import { MemoryDisk } from './storage.ts';
 
 /** Ticks without news after which nothing more is expected: members repeat their requests after 20, then after 40 more. */
 const PATIENCE_TICKS = 64;
@@ -36,17 +45,23 @@ interface WaitingCall {
   readonly reject: (error: unknown) => void;
 }
 
-/** Callbacks of a world about its members. */
-export interface WorldListener {
-  /** Links have come up or gone down. */
-  links(): void;
-  tick(id: NodeId): void;
+/** What a member keeps over its restarts. */
+interface Machine {
+  readonly disk: MemoryDisk;
+  readonly reporter: EventReporter;
+}
+
+/** One life of a member. */
+interface Process {
+  readonly node: Node;
+  readonly endpoint: VirtualEndpoint;
+  readonly timers: VirtualTimers;
 }
 
 /** How a member went down: killed, or closed, of which a node tells its peers in this word. */
 type Ending = 'crashed' | 'shutting-down';
 
-/** Engines, links and virtual time. Nothing moves except for waiting calls, `step` and `pass`. */
+/** Nodes, links and virtual time. Nothing moves except for waiting calls, `step` and `pass`. */
 export class VirtualWorld {
   readonly plan: TestClusterPlan;
   readonly lies: (Lie & { readonly liar: NodeId })[] = [];
@@ -54,18 +69,16 @@ export class VirtualWorld {
   /** For the coins of agreements. */
   readonly #coins: Prng;
   readonly #links: VirtualLinks;
-  readonly #disks: readonly Disk[];
-  readonly #engines: Engine[];
-  readonly #listener: WorldListener;
+  readonly #platform: NodePlatform;
+  readonly #machines: readonly Machine[];
+  readonly #processes: Process[];
   /** Members that are down, and why, as their peers see it. */
   readonly #down = new Map<NodeId, Ending>();
   readonly #cut = new Set<string>();
   readonly #linked = new Set<string>();
   /** Links that members have ended. They come up again with the next tick. */
   readonly #dropped = new Set<string>();
-  /** By sender and receiver: who reads nothing of whom for now. */
-  readonly #paused = new Set<string>();
-  /** What engines want to run soon. */
+  /** What nodes want to run soon. */
   readonly #due: (() => void)[] = [];
   #failure: { readonly error: unknown } | undefined;
   #messages = 0;
@@ -82,15 +95,19 @@ export class VirtualWorld {
   #wake: (() => void) | undefined;
   #woken: Promise<void> | undefined;
 
-  constructor(plan: TestClusterPlan, listener: WorldListener) {
+  constructor(plan: TestClusterPlan) {
     this.plan = plan;
-    this.#listener = listener;
     const { committee, seed } = plan;
     this.#prng = new Prng(seed);
     this.#coins = new Prng(seed);
     this.#links = new VirtualLinks(committee.n);
-    this.#disks = committee.ids.map(() => new Disk());
-    this.#engines = committee.ids.map((id) => this.#begin(id));
+    const chance = new Prng(seed);
+    this.#platform = testPlatform((length) => chance.bytes(length));
+    this.#machines = committee.ids.map(() => ({
+      disk: new MemoryDisk(),
+      reporter: new EventReporter(undefined, this.#platform),
+    }));
+    this.#processes = committee.ids.map((id) => this.#begin(id));
     this.relink();
   }
 
@@ -102,11 +119,27 @@ export class VirtualWorld {
     return this.#closed;
   }
 
-  /** The present engine of a member, or its last one. */
-  engine(id: NodeId): Engine {
-    const engine = this.#engines[id];
-    if (engine === undefined) throw new RangeError(`no member ${id}`);
-    return engine;
+  /** The present node of a member, or its last one. */
+  node(id: NodeId): Node {
+    return this.#process(id).node;
+  }
+
+  /** The deliveries of a member so far. */
+  delivered(id: NodeId): readonly Delivery[] {
+    const { deliveries } = this.node(id).readers;
+    return this.#machine(id).disk.delivered.flatMap((stored) => deliveries.messages(stored));
+  }
+
+  #process(id: NodeId): Process {
+    const process = this.#processes[id];
+    assert(process !== undefined, 'every member has a process');
+    return process;
+  }
+
+  #machine(id: NodeId): Machine {
+    const machine = this.#machines[id];
+    assert(machine !== undefined, 'every member has a machine');
+    return machine;
   }
 
   isDown(id: NodeId): boolean {
@@ -117,56 +150,60 @@ export class VirtualWorld {
     return this.#linked.has(pairOf(a, b));
   }
 
-  /** Why a peer is disconnected, in words; undefined while it is connected. */
-  away(self: NodeId, peer: NodeId): string | undefined {
-    if (this.isLinked(self, peer)) return undefined;
-    return this.#down.get(peer) ?? this.#down.get(self) ?? 'cut off';
-  }
-
   cut(a: NodeId, b: NodeId, isCut: boolean): void {
     if (isCut) this.#cut.add(pairOf(a, b));
     else this.#cut.delete(pairOf(a, b));
   }
 
-  end(id: NodeId, how: Ending): void {
-    this.#down.set(id, how);
-    this.engine(id).end();
+  crash(id: NodeId): void {
+    this.#down.set(id, 'crashed');
+    this.#process(id).endpoint.kill();
+    this.node(id).crash();
+    this.#machine(id).disk.end();
     this.relink();
+  }
+
+  /** Closes a node. Its links end at once, so that it can be restarted without waiting. */
+  shutDown(id: NodeId): Promise<CloseReport> {
+    const closed = this.#shutDown(id);
+    this.relink();
+    return closed;
+  }
+
+  #shutDown(id: NodeId): Promise<CloseReport> {
+    if (!this.isDown(id)) this.#down.set(id, 'shutting-down');
+    this.#process(id).endpoint.kill();
+    return this.node(id).close();
   }
 
   /** Starts a member again, without links: `relink` brings them up. */
   start(id: NodeId): void {
-    this.#engines[id] = this.#begin(id);
+    this.#machine(id).disk.end();
+    this.#processes[id] = this.#begin(id);
     this.#down.delete(id);
   }
 
   /** Connects and disconnects links according to crashes and partitions. */
   relink(): void {
     const { ids } = this.plan.committee;
-    let changed = false;
     for (const a of ids) {
       for (const b of ids) {
         if (a >= b) continue;
         const pair = pairOf(a, b);
         const isCut = this.#cut.has(pair) || this.#dropped.has(pair);
         const linked = !isCut && !this.#down.has(a) && !this.#down.has(b);
-        if (linked === this.#linked.has(pair)) continue;
-        changed = true;
-        if (linked) this.#connect(a, b);
-        else this.#disconnect(a, b);
+        if (!linked) this.#disconnect(a, b);
+        else if (!this.#linked.has(pair)) this.#connect(a, b);
       }
     }
-    if (changed) this.#listener.links();
     this.touch();
   }
 
-  close(): void {
+  async close(): Promise<void> {
     this.#closed = true;
-    for (const id of this.plan.committee.ids) {
-      if (!this.isDown(id)) this.#down.set(id, 'shutting-down');
-      this.engine(id).end();
-    }
+    const closed = this.plan.committee.ids.map((id) => this.#shutDown(id));
     this.relink();
+    await Promise.all(closed);
   }
 
   /** The caller changed something: waiting calls check again. */
@@ -249,7 +286,7 @@ export class VirtualWorld {
     await this.settles(new Promise<never>(() => undefined));
   }
 
-  /** Runs while calls wait. Ends them if nothing more will happen, or with what ended an engine. */
+  /** Runs while calls wait. Ends them if nothing more will happen, or with what stopped a node. */
   async #run(): Promise<void> {
     if (this.#isRunning || !this.#isWanted) return;
     this.#isRunning = true;
@@ -286,13 +323,30 @@ export class VirtualWorld {
     for (const call of calls) end(call);
   }
 
+  /** Runs until `work` is settled. @throws QuorumcastError ERR_TIMEOUT if nothing more can happen before */
+  async #call<Value>(work: Promise<Value>, what: string, explain: () => string | undefined): Promise<Value> {
+    // The call has given its node something to do.
+    if (this.#due.length > 0) this.touch();
+    if (await this.settles(work)) return work;
+    const why = explain();
+    throw new QuorumcastError(
+      'ERR_TIMEOUT',
+      `${what} would never finish: nothing more happens in this cluster.${why === undefined ? '' : ` ${why}`}`,
+      {
+        hint: 'heal(), connect() or restart() what is missing before waiting; inspect() and agreement() show what is missing',
+        definite: false,
+        retryable: true,
+      },
+    );
+  }
+
   /** Waits for `news`. Runs the world while anything happens, then waits for changes by the caller. */
-  async wait(news: Promise<void>): Promise<void> {
+  async #read(news: Promise<void>): Promise<void> {
     for (let known = this.#changes; !(await this.settles(news)); known = this.#changes)
       await Promise.race([news, this.#park(known)]);
   }
 
-  /** Runs what engines have to do by now. False if that is nothing. @throws what ended an engine */
+  /** Runs what nodes have to do by now. False if that is nothing. @throws what stopped a node */
   #work(): boolean {
     const isIdle = this.#due.length === 0;
     for (let at = 0; at < this.#due.length; at += 1) this.#due[at]?.();
@@ -308,9 +362,8 @@ export class VirtualWorld {
     const packet = wire && links.take(wire);
     if (wire === undefined || packet === undefined) return false;
     this.#messages += 1;
-    const { driver } = this.engine(wire.to);
-    for (const { body, kind } of packet.frames) driver.frame(wire.from, body, kind);
-    if (wire.packets.length === 0) this.engine(wire.from).driver.linkDrained(wire.to);
+    this.#process(wire.to).endpoint.receive(wire.from, packet.frames);
+    if (wire.packets.length === 0) this.#process(wire.from).endpoint.drained(wire.to);
     this.#work();
     return true;
   }
@@ -324,18 +377,21 @@ export class VirtualWorld {
     }
     for (const id of this.plan.committee.ids) {
       if (this.#down.has(id)) continue;
-      this.engine(id).driver.tick();
+      this.#process(id).timers.fire();
       this.#work();
-      this.#listener.tick(id);
     }
   }
 
   /** Ticks to wait for news. While something is open, members repeat their requests ever less frequently. */
   #patience(): number {
     // A throttled peer may continue after some time.
-    if (this.#paused.size > 0 || this.#dropped.size > 0) return Number.POSITIVE_INFINITY;
     const { n, ids } = this.plan.committee;
-    const isBusy = ids.some((id) => !this.#down.has(id) && this.engine(id).isBusy);
+    const running = ids.filter((id) => !this.#down.has(id)).map((id) => this.#process(id));
+    const isThrottled = running.some(({ endpoint }) =>
+      [...endpoint.paused].some((peer) => this.isLinked(endpoint.self, peer)),
+    );
+    if (isThrottled || this.#dropped.size > 0) return Number.POSITIVE_INFINITY;
+    const isBusy = running.some(({ node }) => waitsForOthers(node));
     return isBusy ? PATIENCE_TICKS + PATIENCE_TICKS_PER_MEMBER * n : IDLE_TICKS;
   }
 
@@ -343,45 +399,72 @@ export class VirtualWorld {
   #connect(a: NodeId, b: NodeId): void {
     this.#linked.add(pairOf(a, b));
     for (const [self, peer] of bothWays(a, b)) {
-      const { logId, position } = this.engine(peer).store;
-      const admission = this.engine(self).peerLogs.admit(peer, logId, position);
+      const { endpoint } = this.#process(self);
+      const admission = endpoint.admit(this.#process(peer).endpoint);
       assert(admission === 'ok', `member ${peer} lost what it had synced: ${admission}`);
-      this.#links.open(peer, self, false);
+      this.#links.open(peer, self, endpoint.paused.has(peer));
     }
-    for (const [self, peer] of bothWays(a, b)) this.engine(self).driver.linkUp(peer, WIRE_VERSION_MAX);
+    for (const [self, peer] of bothWays(a, b)) this.#process(self).endpoint.up(peer);
   }
 
-  /** What is in flight is lost. */
+  /** Ends a link, if it is up, and tells both members why there is none. What is in flight is lost. */
   #disconnect(a: NodeId, b: NodeId): void {
     this.#linked.delete(pairOf(a, b));
-    for (const [self, peer] of bothWays(a, b)) {
-      this.#links.close(peer, self);
-      this.#paused.delete(`${peer}>${self}`);
-      this.engine(self).driver.linkDown(peer);
-    }
+    for (const [self, peer] of bothWays(a, b)) this.#links.close(peer, self);
+    for (const [self, peer] of bothWays(a, b))
+      this.#process(self).endpoint.down(peer, this.#down.get(peer) ?? this.#down.get(self) ?? 'cut off');
   }
 
-  #begin(self: NodeId): Engine {
+  #begin(self: NodeId): Process {
     const { plan } = this;
-    const clock: Clock = {
-      nowMs: () => this.#ticks * TICK_MS + this.#messages * MESSAGE_MS,
-      wallMs: () => this.#ticks * TICK_MS,
+    const { disk, reporter } = this.#machine(self);
+    const wallMs = (): number => this.#ticks * TICK_MS;
+    const timers = new VirtualTimers(wallMs);
+    const clock: NodeClock = {
+      nowMs: wallMs,
+      rateMs: () => wallMs() + this.#messages * MESSAGE_MS,
+      wallMs,
       soon: (run) => void this.#due.push(run),
+      after: timers.after,
+      every: timers.every,
+      driven: {
+        // Calls that are still pending at the end of a test cause no unhandled rejection.
+        call: (work, what, explain) =>
+          ignoreUnhandledClose(this.#call(work, what, explain), ['ERR_CLOSED', 'ERR_TIMEOUT']),
+        read: (news) => this.#read(news),
+      },
     };
-    return new Engine(self, this.#disks[self] ?? new Disk(), {
+    let endpoint: VirtualEndpoint | undefined;
+    const touch = (): void => this.touch();
+    const node = startProcess(self, {
       plan,
-      clock,
-      links: this.#transport(self),
+      reporter,
+      ports: {
+        clock,
+        storage: disk.open(),
+        platform: this.#platform,
+        links: {
+          open: (cluster, events) => {
+            endpoint = new VirtualEndpoint(cluster, self, events, this.#wires(self, wallMs));
+            return endpoint;
+          },
+        },
+      },
       toss: (): Bit => (this.#coins.below(2) === 0 ? 0 : 1),
+      observer: { delivered: touch, ordered: touch, decided: touch, fault: touch },
       lied: (lie) => void this.lies.push({ ...lie, liar: self }),
       failed: (error) => {
         this.#failure ??= { error };
       },
     });
+    assert(endpoint !== undefined, 'a node that has begun has links');
+    return { node, endpoint, timers };
   }
 
-  #transport(self: NodeId): Transport {
+  #wires(self: NodeId, nowMs: () => number): VirtualWires {
     return {
+      nowMs,
+      close: () => undefined,
       send: (peer, bytes) => {
         const wire = this.#links.wire(self, peer);
         if (wire === undefined) return false;
@@ -389,21 +472,23 @@ export class VirtualWorld {
         return true;
       },
       queuedBytes: (peer) => this.#links.wire(self, peer)?.bytes ?? 0,
-      isReceiving: () => false,
       drop: (peer) => {
         this.#dropped.add(pairOf(self, peer));
         this.#due.push(() => this.relink());
       },
-      pause: (peer, isPaused) => {
-        if (isPaused) this.#paused.add(`${peer}>${self}`);
-        else this.#paused.delete(`${peer}>${self}`);
-        this.#links.pause(peer, self, isPaused);
-      },
+      pause: (peer, isPaused) => this.#links.pause(peer, self, isPaused),
     };
   }
 }
 
 const NO_IDS: readonly string[] = [];
+
+/** Whether a node waits for something that others may still send. */
+function waitsForOthers({ current: { member, engine, orderer } }: Node): boolean {
+  if (member.pending.messages > 0 || engine.agreements.undecided > 0) return true;
+  if ((orderer?.view().waiting ?? 0) > 0) return true;
+  return member.streams().some(({ open, behind }) => open > 0 || behind > 0);
+}
 
 function pairOf(a: NodeId, b: NodeId): string {
   return a < b ? `${a}-${b}` : `${b}-${a}`;

@@ -269,6 +269,8 @@ export class DiskCalls implements Disk {
   done = 0;
   readonly #disk: VirtualDisk;
   readonly #files = new Map<number, File>();
+  /** The folders that this process has made. */
+  readonly #made = new Set<string>();
   #opened = 0;
   readonly #waiting: Waiting[] = [];
   #ended = false;
@@ -354,7 +356,8 @@ export class DiskCalls implements Disk {
     return this.#answer(undefined);
   }
 
-  makeDirectory(): Promise<void> {
+  makeDirectory(dir: string): Promise<void> {
+    this.#made.add(dir);
     return this.#answer(undefined);
   }
 
@@ -364,15 +367,19 @@ export class DiskCalls implements Disk {
 
   list(dir: string): Promise<readonly string[]> {
     const front = `${dir}/`;
-    const names = [...this.#disk.names.keys()].filter((path) => path.startsWith(front));
-    return this.#answer(names.map((path) => path.slice(front.length)));
+    const below = [...this.#disk.names.keys()].filter((path) => path.startsWith(front));
+    const names = new Set(below.map((path) => path.slice(front.length).split('/')[0] ?? ''));
+    // A folder exists while it has a file. The log lists its own before it has one.
+    return names.size > 0 || this.#made.has(dir) ? this.#answer([...names]) : this.#missing(dir);
   }
 
   read(path: string): Promise<Buffer> {
+    if (!this.#disk.names.has(path)) return this.#missing(path);
     return this.#answer(this.#named(path).content.whole());
   }
 
   openToRead(path: string): Promise<ReadableFile> {
+    if (!this.#disk.names.has(path)) return this.#missing(path);
     const file = this.#named(path);
     return this.#answer({
       read: (into, position) => this.#answer(file.content.read(into, position)),
@@ -394,6 +401,11 @@ export class DiskCalls implements Disk {
     const file = this.#disk.names.get(path);
     assert(file !== undefined, `virtual disk: there is no ${path}`);
     return file;
+  }
+
+  #missing(path: string): Promise<never> {
+    const error = Object.assign(new Error(`ENOENT: there is no ${path}`), { code: 'ENOENT' });
+    return this.#ended ? never() : Promise.reject(error);
   }
 
   #answer<Value>(value: Value): Promise<Value> {

@@ -1,6 +1,6 @@
 import type { Prng } from '../base/index.ts';
 import type { EncodedMark } from '../codec/index.ts';
-import type { OrdererOptions } from '../node/index.ts';
+import type { OrdererOptions } from '../engine/index.ts';
 
 /** Far more than any run has. */
 const MUCH = 999;

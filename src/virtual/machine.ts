@@ -1,30 +1,28 @@
 import { assert, Prng } from '../base/index.ts';
 import type { Committee, Limits, NodeId } from '../committee/index.ts';
 import type { PayloadHasher } from '../crypto/index.ts';
+import type { EngineObserver, EpochDefinition } from '../engine/index.ts';
+import type { Member, MemberEffect, MemberOptions, Participant } from '../member/index.ts';
 import {
-  Member,
-  type MemberEffect,
-  type MemberOptions,
-  type Participant,
-  storedOf,
-} from '../member/index.ts';
-import {
-  type Clock,
-  Driver,
-  type DriverObserver,
-  FileStore,
+  diskStorage,
   type FileStoreOptions,
-  type Orderer,
-  type OrdererOptions,
-  OwnStream,
-  PeerLogs,
-  type Transport,
+  type Logger,
+  NODE_LIMITS_DEFAULT,
+  NODE_PLATFORM,
+  retentionOf,
 } from '../node/index.ts';
-import type { OrderCut } from '../order/index.ts';
+import { ORDER_VERSION, type OrderCut } from '../order/index.ts';
+import {
+  Node,
+  type NodeClock,
+  type Ports,
+  type RunningEpoch,
+  VirtualEndpoint,
+  VirtualTimers,
+} from '../runtime/index.ts';
 import type { Strike } from '../simulator/index.ts';
 import { CRASH_WAYS, type CrashWay, type DiskCalls, VirtualDisk } from './disk.ts';
 import { falseMarks } from './false-marks.ts';
-import { VirtualOrdering } from './ordering.ts';
 
 /** The epoch of every virtual cluster. */
 export const EPOCH = 1;
@@ -32,9 +30,6 @@ export const EPOCH = 1;
 const SEGMENT_BYTES = 65_536;
 /** Where logs drop anything, they drop what is older, and begin a new file ten times as often. */
 const KEPT_MS = 400;
-const LOG_ID_BYTES = 16;
-/** Begins every record of the log of member 0. No payload contains it. */
-const SENTINEL = 0x9e37_79b9;
 
 /** What all machines of a world share. */
 export interface MachineContext {
@@ -75,36 +70,30 @@ export interface MachineContext {
   readonly failed: (life: Process) => void;
 }
 
-/** One life of a member: the engine that a node runs, on the log that the life before left. */
+/** One life of a member: a node on virtual ports, with the files that the life before left. */
 export class Process {
   readonly id: NodeId;
   readonly disk: DiskCalls;
+  readonly timers: VirtualTimers;
   readonly #around: MachineContext;
   /** What is to run soon. */
   readonly #due: (() => void)[] = [];
   /** Numbers of own messages that it called durable. */
   readonly accepted: number[] = [];
-  /** Peers of which it reads nothing for now. */
-  readonly paused = new Set<NodeId>();
-  /** Undefined until its log is open. */
-  running:
-    | {
-        readonly driver: Driver;
-        readonly store: FileStore;
-        readonly member: Member;
-        readonly logs: PeerLogs;
-        /** By sender: where its stream went on after what this member skipped last, as its log had it; 0 if there was nothing. */
-        readonly skippedTo: readonly number[];
-      }
-    | undefined;
+  /** Undefined until the node has begun. */
+  running: RunningEpoch | undefined;
+  endpoint: VirtualEndpoint | undefined;
+  /** By sender: where its stream went on after what this member skipped last, as its log had it; 0 if there was nothing. */
+  skippedTo: readonly number[] = [];
   /** It ended by itself, for this reason. */
   failed: unknown;
 
-  constructor(id: NodeId, disk: DiskCalls, around: MachineContext, ordering: VirtualOrdering) {
+  constructor(id: NodeId, disk: DiskCalls, around: MachineContext, chance: Prng) {
     this.id = id;
     this.disk = disk;
+    this.timers = new VirtualTimers(around.nowMs);
     this.#around = around;
-    this.#open(ordering).catch((error: unknown) => this.#fail(error));
+    this.#begin(chance).catch((error: unknown) => this.#fail(error));
   }
 
   /** Things that wait to run. */
@@ -117,100 +106,79 @@ export class Process {
     this.#due.shift()?.();
   }
 
-  async #open(ordering: VirtualOrdering): Promise<void> {
-    const { committee, limits, hasher, cluster, nowMs, memberOptions } = this.#around;
-    const { id: self, disk } = this;
-    const corrupt = this.#around.corruptOf(self);
-    const clock: Clock = { nowMs, wallMs: nowMs, soon: (run) => void this.#due.push(run) };
-    const identity = { logId: new Uint8Array(LOG_ID_BYTES).fill(self + 1), sentinel: SENTINEL + self };
-    const store = await FileStore.open({
-      dir: `/p${self}`,
-      cluster,
-      committee,
-      self,
-      hasher,
-      disk,
-      identity,
-      nowMs,
-      segmentBytes: SEGMENT_BYTES,
-      ...retentionOf(this.#around.keeps),
-      onNotice: ({ kind }) => {
-        if (kind === 'dropped') this.#around.dropped(this);
-      },
+  async #begin(chance: Prng): Promise<void> {
+    const { id: self } = this;
+    const { memberOptions, corruptOf, cut, seed } = this.#around;
+    const member = memberOptions(self);
+    const participant = corruptOf(self);
+    const node = new Node({
+      ports: this.#ports(chance),
+      limits: NODE_LIMITS_DEFAULT,
+      onFatal: (error) => this.#fail(error),
     });
-    const memory = store.restored();
-    const about = memberOptions(self);
-    const member = new Member(
-      { ...about, lacksHash: (sender) => store.runningHash(sender) === undefined },
-      memory,
-    );
-    const participant = corrupt?.(member) ?? member;
-    const order = await this.#orderOf(ordering, { member, store, memory });
-    store.holdBack((sender) =>
-      Math.min(member.settled(sender), order?.settled(sender) ?? Number.POSITIVE_INFINITY),
-    );
-    const logs = new PeerLogs(store, clock);
-    const driver = new Driver(
-      {
-        self,
-        store,
-        hasher,
-        clock,
-        member: participant,
-        peerLogs: logs,
-        stored: storedOf(about),
-        own: corrupt === undefined ? new OwnStream(self, memory) : undefined,
-        bounds: { committee, limits, epoch: EPOCH },
-        keyRecords: () => [],
-        links: this.#transport(),
-        order,
+    await node.begin({
+      cluster: definitionOf(this.#around.cluster, member),
+      self,
+      member,
+      hooks: {
+        participant,
+        marking: participant && ((honest) => falseMarks(honest, new Prng(seed + self))),
+        onCut: (after, next) => cut(self, after, next),
         observer: this.#observer(),
       },
-      participant.restore(memory),
-    );
-    const skippedTo = memory.streams.map((stream) => stream.skippedTo ?? 0);
-    this.running = { driver, store, member, logs, skippedTo };
+    });
+    this.running = node.current;
     await this.#around.started(this);
   }
 
-  async #orderOf(
-    ordering: VirtualOrdering,
-    parts: Pick<OrdererOptions, 'member' | 'store' | 'memory'>,
-  ): Promise<Orderer | undefined> {
-    const { committee, limits, corruptOf, cut, seed, send } = this.#around;
-    if (limits.ordered !== true) return undefined;
-    const onCut: OrdererOptions['onCut'] = (after, next) => cut(this.id, after, next);
-    const lies = corruptOf(this.id) !== undefined;
-    const member = lies ? falseMarks(parts.member, new Prng(seed + this.id)) : parts.member;
-    const about = { committee, limits, epoch: EPOCH, self: this.id };
-    return ordering.open({
-      ...parts,
-      ...about,
-      member,
-      onCut,
-      send: (peer, frame) => void send(this.id, peer, frame),
-      onOrdered: () => undefined,
-      onWork: () => this.running?.driver.wake(),
-      onError: (error) => this.#fail(error),
+  #ports(chance: Prng): Ports {
+    const { id: self, disk } = this;
+    const { nowMs, keeps, send, queuedBytes, drop, pause, dropped } = this.#around;
+    const { after, every } = this.timers;
+    const clock: NodeClock = { nowMs, wallMs: nowMs, soon: (run) => void this.#due.push(run), after, every };
+    const random = (length: number): Uint8Array => chance.bytes(length);
+    const ignore = (): void => undefined;
+    const info: Logger['info'] = (event) => {
+      if (event === 'storage.dropped') dropped(this);
+    };
+    const storage = diskStorage({
+      dir: `/p${self}`,
+      disk,
+      clock,
+      random,
+      retention: retentionOf(),
+      sizes: { segmentBytes: SEGMENT_BYTES, ...shortRetention(keeps) },
+      logger: { debug: ignore, info, warn: ignore, error: ignore },
     });
-  }
-
-  #transport(): Transport {
-    const { send, queuedBytes, drop, pause } = this.#around;
     return {
-      send: (peer, frames) => send(this.id, peer, frames),
-      queuedBytes: (peer) => queuedBytes(this.id, peer),
-      isReceiving: () => false,
-      drop: (peer, detail) => drop(this.id, peer, detail),
-      pause: (peer, isPaused) => {
-        if (isPaused) this.paused.add(peer);
-        else this.paused.delete(peer);
-        pause(peer, this.id, isPaused);
+      clock,
+      // The world ends a process that has failed, so it closes nothing, and needs no guard against rejections.
+      platform: { ...NODE_PLATFORM, random, tolerateClosed: () => ignore },
+      storage: {
+        ...storage,
+        openLog: async (cluster, options) => {
+          const store = await storage.openLog(cluster, options);
+          this.skippedTo = store.restored().streams.map(({ skippedTo = 0 }) => skippedTo);
+          return store;
+        },
+      },
+      links: {
+        open: (cluster, events) => {
+          this.endpoint = new VirtualEndpoint(cluster, self, events, {
+            nowMs,
+            send: (peer, frames) => send(self, peer, frames),
+            queuedBytes: (peer) => queuedBytes(self, peer),
+            drop: (peer, detail) => drop(self, peer, detail),
+            pause: (peer, isPaused) => pause(peer, self, isPaused),
+            close: ignore,
+          });
+          return this.endpoint;
+        },
       },
     };
   }
 
-  #observer(): DriverObserver {
+  #observer(): Partial<EngineObserver> {
     const { delivered, skipped, fault, accused, broken, keeps } = this.#around;
     return {
       accepted: (firstSeq, count) => {
@@ -225,7 +193,6 @@ export class Process {
       },
       overwritten: () => broken(this.id, 'a payload is not what was delivered'),
       denied: (peer) => accused(this.id, peer, 'denying what this member said'),
-      fatal: (error) => this.#fail(error),
     };
   }
 
@@ -236,8 +203,26 @@ export class Process {
   }
 }
 
+/** The definition of a virtual cluster, whose members are named after their numbers. */
+function definitionOf(digest: Uint8Array, { committee, form, limits }: MemberOptions): EpochDefinition {
+  const members = committee.ids.map((id) => ({ id, name: `p${id}`, addresses: [] }));
+  return {
+    name: 'virtual',
+    epoch: EPOCH,
+    digest,
+    shortDigest: '',
+    committee,
+    form,
+    limits,
+    ordered: limits.ordered === true,
+    orderVersion: ORDER_VERSION,
+    member: (id) => members[id] ?? { id, name: `p${id}`, addresses: [] },
+    memberNamed: (name) => members.find((member) => member.name === name),
+  };
+}
+
 /** Files get so old that most of them have a few turns in them, and go soon: runs are short. */
-function retentionOf(messages: number | undefined): Pick<FileStoreOptions, 'retention'> {
+function shortRetention(messages: number | undefined): Pick<FileStoreOptions, 'retention'> {
   if (messages === undefined) return {};
   const { POSITIVE_INFINITY: ALL } = Number;
   return { retention: { bytes: ALL, messages, ageMs: KEPT_MS, laggardBytes: ALL } };
@@ -248,7 +233,8 @@ export class Machine {
   readonly id: NodeId;
   readonly #around: MachineContext;
   readonly #disk: VirtualDisk;
-  readonly ordering = new VirtualOrdering();
+  /** Chooses the identity of its log. */
+  readonly #chance: Prng;
   /** Processes that it started so far. */
   lives = 0;
   /** Undefined while nothing runs. */
@@ -263,6 +249,7 @@ export class Machine {
   constructor(id: NodeId, around: MachineContext) {
     this.id = id;
     this.#around = around;
+    this.#chance = new Prng(around.seed + id);
     this.#disk = new VirtualDisk(new Prng(around.seed + id), {
       lies: around.lyingDisks,
       writesDurably: around.seed % 2 === 0,
@@ -272,16 +259,16 @@ export class Machine {
   start(): void {
     assert(this.process === undefined, 'one process runs on a machine');
     this.lives += 1;
-    this.process = new Process(this.id, this.#disk.open(), this.#around, this.ordering);
+    this.process = new Process(this.id, this.#disk.open(), this.#around, this.#chance);
   }
 
   /** The process ends at once, in its present call to the disk. `power`: the whole machine does. */
   end(way: CrashWay, power: boolean): void {
     for (const seq of this.process?.accepted ?? []) this.accepted.add(seq);
     this.process?.disk.end(way);
+    this.process?.endpoint?.kill();
     this.process = undefined;
     this.strike = undefined;
-    this.ordering.end();
     if (power) this.#disk.losePower();
   }
 }

@@ -1,13 +1,6 @@
 import { nextTick } from 'node:process';
 import { assert, fromHex, QuorumcastError, reasonOf, toHex } from '../base/index.ts';
-import {
-  FRAME_KIND,
-  FrameCursor,
-  FramePacker,
-  type MemberMessage,
-  markOf,
-  WIRE_VERSION_MAX,
-} from '../codec/index.ts';
+import { FRAME_KIND, FrameCursor, FramePacker, type MemberMessage, markOf } from '../codec/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import { framesIn, type PacketFrame, VirtualLinks, type Wire } from '../engine/index.ts';
 import type { Member, MemberEffect } from '../member/index.ts';
@@ -178,10 +171,11 @@ export class NodeWorld extends BaseWorld {
   findUnordered(): NodeId | undefined {
     if (this.scenario.limits.ordered !== true) return undefined;
     return this.correct.find((id) => {
-      const { process, ordering } = this.#machine(id);
-      return this.correct.some(
-        (sender) => !ordering.has(sender, process?.running?.store.messageCount(sender) ?? 0),
-      );
+      const running = this.#running(id);
+      return this.correct.some((sender) => {
+        const count = running?.store.messageCount(sender) ?? 0;
+        return count > 0 && running?.orderer?.isOrdered(sender, count) !== true;
+      });
     });
   }
 
@@ -253,10 +247,9 @@ export class NodeWorld extends BaseWorld {
       [here, there],
       [there, here],
     ] as const) {
-      const claimed = other.running?.store;
-      const verdict = claimed && one.running?.logs.admit(other.id, claimed.logId, claimed.position);
+      const verdict = other.endpoint && one.endpoint?.admit(other.endpoint);
       if (verdict !== 'ok') this.#accused(one.id, other.id, `${verdict}`);
-      this.#links.open(one.id, other.id, other.paused.has(one.id));
+      this.#links.open(one.id, other.id, other.endpoint?.paused.has(one.id) === true);
     }
     return true;
   }
@@ -267,9 +260,9 @@ export class NodeWorld extends BaseWorld {
   }
 
   protected linkChanged(id: NodeId, peer: NodeId, isUp: boolean): void {
-    const driver = this.#running(id)?.driver;
-    if (isUp) driver?.linkUp(peer, WIRE_VERSION_MAX);
-    else driver?.linkDown(peer);
+    const endpoint = this.#machine(id).process?.endpoint;
+    if (isUp) endpoint?.up(peer);
+    else endpoint?.down(peer, 'ended');
   }
 
   protected restart(node: NodeId): boolean {
@@ -337,12 +330,11 @@ export class NodeWorld extends BaseWorld {
     if (wire === undefined || packet === undefined) return false;
     const { from, to } = wire;
     if (this.scenario.schedule === 'latency') this.clock = Math.max(this.clock, packet.rank);
-    const driver = this.#running(to)?.driver;
-    for (const { body, kind } of packet.frames) driver?.frame(from, body, kind);
+    this.#machine(to).process?.endpoint?.receive(from, packet.frames);
     if (this.isRecorded)
       for (const [at, message] of messagesIn(packet.frames).entries())
         this.tellReceived(from, to, message, packet.ids[at] ?? '');
-    if (wire.packets.length === 0) this.#running(from)?.driver.linkDrained(to);
+    if (wire.packets.length === 0) this.#machine(from).process?.endpoint?.drained(to);
     return true;
   }
 
@@ -350,9 +342,10 @@ export class NodeWorld extends BaseWorld {
   #pass(): boolean {
     this.clock += TICK_MS;
     for (const machine of this.#machines) {
-      machine.process?.running?.driver.tick();
-      // A node does so every few seconds.
-      if (this.scenario.limits.ordered === true && this.prng.chance(1, 5)) void machine.ordering.save();
+      machine.process?.timers.fire();
+      // A node does both by itself every ten seconds, which few runs last.
+      if (this.scenario.limits.ordered === true && this.prng.chance(1, 5))
+        void machine.process?.running?.orderer?.save();
       if (this.scenario.keeps !== undefined && this.prng.chance(1, 5))
         void machine.process?.running?.store.trim();
       if (this.isHealed) this.restart(machine.id);
@@ -408,10 +401,10 @@ export class NodeWorld extends BaseWorld {
     const { id, running } = life;
     assert(running !== undefined, 'a process that started runs');
     if (this.#machine(id).lives === 1) return;
-    const { store, skippedTo } = running;
+    const { store } = running;
     for (const sender of this.committee.ids) {
       for (let instance = this.#next[id]?.[sender] ?? 1; ; instance += 1) {
-        const until = skippedTo[sender] ?? 0;
+        const until = life.skippedTo[sender] ?? 0;
         if (instance < until && store.entry(sender, instance) === undefined) {
           const nextSeq = (store.messagesBefore(sender, until) ?? 0) + 1;
           this.#skipped(id, { sender, instance: until, nextSeq });

@@ -3,14 +3,14 @@ import { expect, test } from 'vitest';
 import { examineRunningEpoch, examineStoppedEpoch } from '../../src/cli/doctor/epochs.ts';
 import type { ClusterDefinition } from '../../src/node/membership/cluster/index.ts';
 import { generateIdentity, makeCard } from '../../src/node/membership/identity/index.ts';
-import { type EpochNode, readEpochsOnDisk } from '../../src/node/reconfiguration/index.ts';
+import { type ClusterNode, readEpochsOnDisk } from '../../src/node/reconfiguration/index.ts';
 import { errorOf, take, until } from '../node/kit.ts';
 import { EpochCluster, freePorts } from './kit.ts';
 
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
 
 /** What a node delivered, in its order: "p1#3 text". */
-async function log(node: EpochNode, count: number): Promise<string[]> {
+async function log(node: ClusterNode, count: number): Promise<string[]> {
   const seen: string[] = [];
   for await (const { senderName, seq, text } of readable(node)) {
     seen.push(`${senderName}#${seq} ${text()}`);
@@ -19,7 +19,7 @@ async function log(node: EpochNode, count: number): Promise<string[]> {
   return seen;
 }
 
-async function* readable(node: EpochNode) {
+async function* readable(node: ClusterNode) {
   for await (const delivery of node.deliveries()) {
     yield { senderName: delivery.senderName, seq: delivery.seq, text: () => delivery.text() };
   }
@@ -29,7 +29,7 @@ interface Scene {
   readonly stage: EpochCluster;
   readonly next: ClusterDefinition;
   /** p0 to p3, connected. */
-  readonly nodes: readonly [EpochNode, EpochNode, ...EpochNode[]];
+  readonly nodes: readonly [ClusterNode, ClusterNode, ...ClusterNode[]];
 }
 
 /** Four members, and a definition in which a fifth joins, p3 has a new key and p2 another address. */
@@ -53,7 +53,7 @@ async function scene(): Promise<Scene> {
 }
 
 /** Everybody broadcasts one after the other until told to stop; `sent` is what was accepted, as `log` shows it. */
-function loadOf(nodes: readonly EpochNode[]): { readonly sent: string[]; stop(): Promise<unknown> } {
+function loadOf(nodes: readonly ClusterNode[]): { readonly sent: string[]; stop(): Promise<unknown> } {
   let going = true;
   const sent: string[] = [];
   const load = nodes.map(async (node) => {
@@ -81,7 +81,7 @@ function expectSame(logs: readonly (readonly string[])[], sent: readonly string[
   }
 }
 
-const perSender = (node: EpochNode): string =>
+const perSender = (node: ClusterNode): string =>
   node
     .status()
     .streams.map(({ delivered }) => delivered)

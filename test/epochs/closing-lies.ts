@@ -1,8 +1,8 @@
-import type { EpochNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
 
 /** Lets `node` hear this from each of `speakers`, which did not say it. */
 export function hearClosing(
-  node: EpochNode,
+  node: ClusterNode,
   kind: 'closed' | 'all-closed',
   speakers: readonly number[],
 ): void {
@@ -12,7 +12,7 @@ export function hearClosing(
 }
 
 /** Makes `liar` send an END for a definition that nobody has, without waiting for the others. */
-export function endAlone(liar: EpochNode, successor: Uint8Array): void {
+export function endAlone(liar: ClusterNode, successor: Uint8Array): void {
   hearClosing(
     liar,
     'all-closed',

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { checkLogs } from '../../src/node/index.ts';
 import type { ClusterDefinition } from '../../src/node/membership/cluster/index.ts';
-import type { EpochNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
 import { errorOf, until } from '../node/kit.ts';
 import { addressesOf, EpochCluster } from './kit.ts';
 
@@ -35,7 +35,7 @@ function damage(path: string): Buffer {
   return whole;
 }
 
-async function textsOf(node: EpochNode): Promise<readonly string[]> {
+async function textsOf(node: ClusterNode): Promise<readonly string[]> {
   const last = await node.broadcast('last', { waitFor: 'delivered' });
   const texts: string[] = [];
   for await (const delivery of node.deliveries({ from: 'start' })) {

@@ -5,7 +5,7 @@ import { Condition } from '../../src/api/index.ts';
 import type { Delivery } from '../../src/node/client/api.ts';
 import { serveHttp } from '../../src/node/index.ts';
 import type { ClusterDefinition } from '../../src/node/membership/cluster/index.ts';
-import type { EpochNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
 import { DISK, type Disk } from '../../src/node/storage/disk.ts';
 import { until } from '../node/kit.ts';
 import { EpochCluster, freePorts, moved, NAMES } from './kit.ts';
@@ -45,11 +45,11 @@ async function scene() {
 }
 
 /** Acknowledges the next message of a consumer. */
-async function acknowledge(node: EpochNode, consumer: string): Promise<void> {
+async function acknowledge(node: ClusterNode, consumer: string): Promise<void> {
   for await (const { ack } of node.deliveries({ consumer })) return ack();
 }
 
-const cursorsOf = (node: EpochNode) => Object.fromEntries(node.consumers().map((c) => [c.name, c.cursor]));
+const cursorsOf = (node: ClusterNode) => Object.fromEntries(node.consumers().map((c) => [c.name, c.cursor]));
 
 test('readers in the middle of a page name the right senders, with their new numbers', async () => {
   const { node, change } = await scene();

@@ -238,9 +238,9 @@ test('a full disk gives an error with the remedy, and loses nothing that was wri
 test('the stored beginnings of an epoch are read again; damaged ones are asked for anew', async () => {
   const dir = temporaryDirectory();
   const cluster = initCluster([makeCard(generateIdentity('p0'), ['127.0.0.1:7400'])], { name: 'one' });
-  expect(await readStarts(dir, cluster)).toBeUndefined();
-  await saveStarts(dir, cluster, [5]);
-  expect(await readStarts(dir, cluster)).toEqual([5]);
+  expect(await readStarts(dir, cluster, DISK)).toBeUndefined();
+  await saveStarts(dir, cluster, [5], DISK);
+  expect(await readStarts(dir, cluster, DISK)).toEqual([5]);
   writeFileSync(join(historyFolder(dir), 'starts.json'), '{"cluster": ');
-  expect(await readStarts(dir, cluster)).toBeUndefined();
+  expect(await readStarts(dir, cluster, DISK)).toBeUndefined();
 });

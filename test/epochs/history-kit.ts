@@ -15,6 +15,7 @@ import {
   type HistoryAnswer,
 } from '../../src/node/reconfiguration/history/messages.ts';
 import type { ClosedEpoch } from '../../src/node/reconfiguration/multi-epoch-store.ts';
+import { HOST } from '../../src/node/reconfiguration/surroundings.ts';
 import { type Disk, openMemoryStore } from '../../src/node/storage/index.ts';
 import type { Store } from '../../src/store/index.ts';
 import { temporaryDirectory } from '../store/kit.ts';
@@ -72,6 +73,7 @@ export class Archive {
   serve(id: number, past: readonly ClosedEpoch[], bend?: Bend, refuses = false): void {
     const member = this.epochs[2].committee.member(id);
     const server = new HistoryServer({
+      clock: HOST.clock,
       mayRead: (name) => !refuses || name !== 'q',
       epochs: () => past,
       definitions: () => [],
@@ -95,26 +97,31 @@ export class Archive {
   download(check: () => void = () => undefined, disk?: Disk): HistoryDownload {
     const joiner = this.epochs[2].committee.member(this.epochs[2].committee.n - 1);
     const asked = new Map<string, string>();
-    const client: HistoryClient = new HistoryClient((peer, frame) => {
-      const body = frame.subarray(FRAME_HEADER_BYTES);
-      const question = JSON.parse(new TextDecoder().decode(body.subarray(1)));
-      asked.set(`${peer} ${question.id}`, question.request.ask);
-      this.asked += question.request.of?.length ?? 0;
-      if (!this.#servers.has(peer)) throw new Error(`member ${peer} does not know this question`);
-      const send = (_: NodeId, answer: Uint8Array): boolean => {
-        const part = answerIn(answer.subarray(FRAME_HEADER_BYTES));
-        if (part === undefined) throw new Error('members send answers');
-        const bend = this.#bends.get(peer) ?? ((same: HistoryAnswer) => same);
-        const said = bend(part, asked.get(`${peer} ${part.id}`) ?? '');
-        // As over a link: later, and a copy.
-        if (said !== undefined)
-          setImmediate(() => client.take(peer, answerFrame(said).subarray(FRAME_HEADER_BYTES)));
-        return true;
-      };
-      this.#servers
-        .get(peer)
-        ?.take(joiner, body, { send, nameOf: (id) => this.epochs[2].member(id).name, queuedBytes: () => 0 });
-    }, 200);
+    const client: HistoryClient = new HistoryClient(
+      (peer, frame) => {
+        const body = frame.subarray(FRAME_HEADER_BYTES);
+        const question = JSON.parse(new TextDecoder().decode(body.subarray(1)));
+        asked.set(`${peer} ${question.id}`, question.request.ask);
+        this.asked += question.request.of?.length ?? 0;
+        if (!this.#servers.has(peer)) throw new Error(`member ${peer} does not know this question`);
+        const send = (_: NodeId, answer: Uint8Array): boolean => {
+          const part = answerIn(answer.subarray(FRAME_HEADER_BYTES));
+          if (part === undefined) throw new Error('members send answers');
+          const bend = this.#bends.get(peer) ?? ((same: HistoryAnswer) => same);
+          const said = bend(part, asked.get(`${peer} ${part.id}`) ?? '');
+          // As over a link: later, and a copy.
+          if (said !== undefined)
+            setImmediate(() => client.take(peer, answerFrame(said).subarray(FRAME_HEADER_BYTES)));
+          return true;
+        };
+        this.#servers.get(peer)?.take(joiner, body, {
+          send,
+          nameOf: (id) => this.epochs[2].member(id).name,
+          queuedBytes: () => 0,
+        });
+      },
+      { patienceMs: 200 },
+    );
     this.#client = client;
     for (const id of this.#servers.keys()) client.linkUp(id, WIRE_VERSION_MAX);
     onTestFinished(() => client.close());
@@ -126,7 +133,7 @@ export class Archive {
       cluster: this.epochs[2],
       dir: this.dir,
       client,
-      disk,
+      host: { ...HOST, ...(disk && { disk }) },
       check,
       logger: { debug: quiet, info: quiet, warn, error: quiet },
     });

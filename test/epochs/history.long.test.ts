@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { NodeOptions } from '../../src/node/client/api.ts';
 import type { ClusterDefinition } from '../../src/node/membership/cluster/index.ts';
-import type { EpochNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
 import { readEpochsOnDisk } from '../../src/node/reconfiguration/index.ts';
 import { until } from '../node/kit.ts';
 import { addressesOf, EpochCluster, freePorts } from './kit.ts';
@@ -13,7 +13,7 @@ const NAMES = ['p0', 'p1', 'p2', 'p3'];
 interface Scene {
   readonly stage: EpochCluster;
   readonly next: ClusterDefinition;
-  readonly nodes: readonly EpochNode[];
+  readonly nodes: readonly ClusterNode[];
 }
 
 /** Members said three things each in epoch 1, and are in epoch 2, which `joiner` is to join. */
@@ -38,7 +38,7 @@ async function scene(
 }
 
 /** The first thirteen deliveries of a node, or of its order. */
-async function read(node: EpochNode, how: 'deliveries' | 'ordered'): Promise<readonly string[]> {
+async function read(node: ClusterNode, how: 'deliveries' | 'ordered'): Promise<readonly string[]> {
   const lines: string[] = [];
   for await (const delivery of node[how]()) {
     lines.push(`${delivery.cursor} ${delivery.senderName}#${delivery.seq} ${delivery.text()}`);

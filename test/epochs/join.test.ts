@@ -12,7 +12,7 @@ import {
   serializeClusterDefinition,
 } from '../../src/node/membership/cluster/index.ts';
 import type { Identity } from '../../src/node/membership/identity/index.ts';
-import { type EpochNode, startEpochNode } from '../../src/node/reconfiguration/index.ts';
+import { type ClusterNode, startNode } from '../../src/node/reconfiguration/index.ts';
 import { startHttp } from '../../src/node/server/http/index.ts';
 import { createMetrics } from '../../src/node/server/metrics/index.ts';
 import { Links } from '../../src/node/transport/index.ts';
@@ -32,9 +32,9 @@ interface Scene {
   readonly stage: EpochCluster;
   readonly next: ClusterDefinition;
   /** The one that joins, while it waits. */
-  readonly node: EpochNode;
+  readonly node: ClusterNode;
   /** What its start comes to. */
-  readonly started: Promise<EpochNode>;
+  readonly started: Promise<ClusterNode>;
 }
 
 /** p4 waits to join four others that are not there. */
@@ -42,11 +42,11 @@ async function scene(): Promise<Scene> {
   const stage = await EpochCluster.make(NAMES);
   const [port] = await freePorts(1);
   const next = stage.next({ cards: [stage.card('p4', `127.0.0.1:${port}`)] });
-  let begin: (node: EpochNode) => void = nothing;
-  const waiting = new Promise<EpochNode>((resolve) => {
+  let begin: (node: ClusterNode) => void = nothing;
+  const waiting = new Promise<ClusterNode>((resolve) => {
     begin = resolve;
   });
-  const started = startEpochNode(
+  const started = startNode(
     { cluster: next, identity: stage.key('p4'), dataDir: `${stage.folder}/p4` },
     { linkTimes: LINK_TIMES },
     { onJoining: async (node) => begin(node) },

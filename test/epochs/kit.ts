@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { afterEach } from 'vitest';
 import { freePorts } from '../../src/cli/ports.ts';
 import type { NodeOptions } from '../../src/node/client/api.ts';
+import type { NodeInternals } from '../../src/node/index.ts';
 import {
   approveCluster,
   type ClusterDefinition,
@@ -11,8 +12,7 @@ import {
   signCluster,
 } from '../../src/node/membership/cluster/index.ts';
 import { generateIdentity, type Identity, makeCard } from '../../src/node/membership/identity/index.ts';
-import { type EpochNode, startEpochNode } from '../../src/node/reconfiguration/index.ts';
-import type { NodeInternals } from '../../src/node/runtime/node.ts';
+import { type ClusterNode, startNode } from '../../src/node/reconfiguration/index.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { until } from '../kit/until.ts';
 import { withOrderVersion } from '../node/kit.ts';
@@ -79,8 +79,8 @@ export class EpochCluster {
     name: string,
     options: Partial<NodeOptions> = {},
     internals: NodeInternals = {},
-  ): Promise<EpochNode> {
-    const node = await startEpochNode(
+  ): Promise<ClusterNode> {
+    const node = await startNode(
       { cluster: this.before, identity: this.key(name), dataDir: join(this.folder, name), ...options },
       { linkTimes: LINK_TIMES, ...internals },
     );
@@ -95,7 +95,7 @@ export const NAMES = ['p0', 'p1', 'p2', 'p3'];
 /** Four nodes that are linked with each other. */
 export interface Scene {
   readonly stage: EpochCluster;
-  readonly nodes: readonly [EpochNode, EpochNode, EpochNode, EpochNode];
+  readonly nodes: readonly [ClusterNode, ClusterNode, ClusterNode, ClusterNode];
 }
 
 export async function scene(internals: NodeInternals = {}): Promise<Scene> {

@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { startEpochNode } from '../../src/node/reconfiguration/index.ts';
+import { startNode } from '../../src/node/reconfiguration/index.ts';
 import { errorOf, turns, until, watchProcess } from '../node/kit.ts';
 import { EpochCluster, freePorts, LINK_TIMES, moved, NAMES } from './kit.ts';
 
@@ -32,7 +32,7 @@ test('a signal that fires between two epochs closes the member', async () => {
   const stage = await EpochCluster.make(NAMES);
   const controller = new AbortController();
   const dataDir = join(stage.folder, 'p0');
-  const node = await startEpochNode(
+  const node = await startNode(
     { cluster: stage.before, identity: stage.key('p0'), dataDir, signal: controller.signal },
     { linkTimes: LINK_TIMES },
     { onEpoch: ({ epoch }) => void (epoch === 2 && controller.abort()) },

@@ -17,14 +17,14 @@ import { serializeClusterDefinition } from '../../src/node/membership/cluster/in
 import { checkProof, memberVerify } from '../../src/node/membership/document.ts';
 import { generateIdentity, makeCard } from '../../src/node/membership/identity/index.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import type { EpochNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
 import { until } from '../node/kit.ts';
 import { endAlone } from './closing-lies.ts';
 import { EpochCluster, freePorts, moved, scene } from './kit.ts';
 
 // One member of four lies about the change of epochs. It is an honest one whose hands are led.
 
-const inEpoch = (nodes: readonly EpochNode[], epoch: number): Promise<number> =>
+const inEpoch = (nodes: readonly ClusterNode[], epoch: number): Promise<number> =>
   until(() => nodes.every((node) => node.cluster.epoch === epoch), 20_000);
 
 test('a member that ended for another definition no longer delays the change, and takes part in it', async () => {

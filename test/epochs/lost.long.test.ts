@@ -9,7 +9,7 @@ import {
   supersedes,
 } from '../../src/node/membership/cluster/index.ts';
 import { generateIdentity, type Identity, makeCard } from '../../src/node/membership/identity/index.ts';
-import { type EpochNode, readEpochsOnDisk } from '../../src/node/reconfiguration/index.ts';
+import { type ClusterNode, readEpochsOnDisk } from '../../src/node/reconfiguration/index.ts';
 import { Links } from '../../src/node/transport/index.ts';
 import { errorOf, until } from '../node/kit.ts';
 import { hearClosing } from './closing-lies.ts';
@@ -24,7 +24,7 @@ const replacing = (stage: EpochCluster, key: Identity): ReturnType<EpochCluster[
 const nothing = (): void => undefined;
 
 /** What a node delivered so far: "p1#3 text". */
-async function log(node: EpochNode): Promise<string[]> {
+async function log(node: ClusterNode): Promise<string[]> {
   const seen: string[] = [];
   const { delivered } = node.status();
   for await (const delivery of node.deliveries()) {
@@ -209,7 +209,7 @@ test('a member that delivered all ENDs and has only the later definition follows
   const first = moved(stage);
   const later = stage.next({ givenUp: ['p2'] });
   const others = [p0, p1, p2];
-  const hasEnds = (node: EpochNode, of: readonly EpochNode[]): boolean =>
+  const hasEnds = (node: ClusterNode, of: readonly ClusterNode[]): boolean =>
     of.every(({ id }) => node.current.member.streams()[id]?.ended !== undefined);
   // No file passes between them, as where it is too long for a frame: each is handed over by an operator.
   for (const node of nodes) Object.assign(node.current, { send: nothing });
@@ -261,7 +261,7 @@ test('messages of a given-up member after its END, sent to some members only, bl
   const at = [p0, p1].map((node) => node.current.member);
   await until(() => at.every((member) => member.open(p3.id)[0]?.view.phase === 'delivered'));
   say(1, encodeEnd(new Uint8Array(32).fill(7)));
-  const hasDecided = ({ current }: EpochNode): boolean =>
+  const hasDecided = ({ current }: ClusterNode): boolean =>
     current.member.open(p3.id).some(({ instance, view }) => instance === 1 && view.phase === 'delivered');
   await until(() => [p0, p1].every(hasDecided));
   const p2Again = await stage.start('p2');

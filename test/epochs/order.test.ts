@@ -1,14 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { EpochNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
 import { replicate } from '../../src/node/replicate/index.ts';
 import { until } from '../node/kit.ts';
 import { EpochCluster, freePorts, moved } from './kit.ts';
 
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
 
-async function orderOf(node: EpochNode, from: 'start' | string, count: number): Promise<string[]> {
+async function orderOf(node: ClusterNode, from: 'start' | string, count: number): Promise<string[]> {
   const seen: string[] = [];
   for await (const { index, senderName, seq, text } of node.ordered({ from })) {
     seen.push(`${index} ${senderName}#${seq} ${text()}`);
@@ -21,7 +21,7 @@ test('places in the total order continue from epoch to epoch, and a joining memb
   const stage = await EpochCluster.make(NAMES, true);
   const nodes = await Promise.all(NAMES.map((name) => stage.start(name)));
   await until(() => nodes.every(({ state }) => state === 'ready'));
-  const say = async (all: readonly EpochNode[], text: string): Promise<void> => {
+  const say = async (all: readonly ClusterNode[], text: string): Promise<void> => {
     const sent = await Promise.all(all.map((node) => node.broadcast(`${text} ${node.name}`)));
     await Promise.all(sent.map((one) => one.ordered()));
   };

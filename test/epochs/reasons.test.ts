@@ -16,7 +16,13 @@ function said(reason: string, ended: boolean, away = ['p3'], sinceMs = 0): reado
   });
   const peers = names.slice(1).map((name) => {
     const connected = !away.includes(name);
-    return { name, connected, sinceMs: 3_000, reason: connected ? '' : reason };
+    return {
+      name,
+      connected,
+      sinceMs: 3_000,
+      reason: connected ? '' : reason,
+      reasonCode: reason.split(':')[0],
+    };
   });
   return reasonsOf(before, next, members, ended ? 4 : 3, peers, sinceMs);
 }

@@ -4,7 +4,7 @@ import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { runCli } from '../../src/cli/program.ts';
 import { recordNode } from '../../src/cli/sim/recorder.ts';
-import type { EpochNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
 import { until } from '../node/kit.ts';
 import { EpochCluster, moved, NAMES } from './kit.ts';
 
@@ -20,7 +20,7 @@ class Sink extends Writable {
 /** Four members that record what passes. */
 class Recorded {
   readonly stage: EpochCluster;
-  readonly #running = new Map<string, { node: EpochNode; recording: ReturnType<typeof recordNode> }>();
+  readonly #running = new Map<string, { node: ClusterNode; recording: ReturnType<typeof recordNode> }>();
 
   constructor(stage: EpochCluster) {
     this.stage = stage;
@@ -30,7 +30,7 @@ class Recorded {
     return join(this.stage.folder, `${name}.trace`);
   }
 
-  node(name: string): EpochNode {
+  node(name: string): ClusterNode {
     const running = this.#running.get(name);
     if (running === undefined) throw new Error(`${name} does not run`);
     return running.node;

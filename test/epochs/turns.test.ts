@@ -82,7 +82,7 @@ class Trip {
     if (this.turned.has(at) || this.world.silent.has(at)) return;
     const node = this.#view(at);
     for (const transition of transitions) {
-      const cuts = await transition.cut(node);
+      const cuts = await transition.boundaries(node);
       if (transition !== transitions.at(-1)) continue;
       for (const [sender, cut] of cuts ?? [])
         this.world.turn(at, () => this.world.host(at).member.settle(sender, cut));

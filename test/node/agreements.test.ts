@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Agreement, RunningNode } from '../../src/node/index.ts';
+import type { Agreement, ClusterNode } from '../../src/node/index.ts';
 import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator/index.ts';
 import { alone, errorOf, TestCluster, until } from './kit.ts';
 
@@ -8,7 +8,7 @@ import { alone, errorOf, TestCluster, until } from './kit.ts';
 const inTime = () => ({ signal: AbortSignal.timeout(30_000) });
 
 function agreeAll(
-  nodes: readonly RunningNode[],
+  nodes: readonly ClusterNode[],
   topic: string,
   values: readonly (0 | 1)[],
 ): Promise<readonly Agreement[]> {
@@ -73,7 +73,7 @@ test.each(Object.keys(AGREEMENT_LIARS) as AgreementLiarName[])(
   async (liar) => {
     const stage = new TestCluster();
     const liars = { agreeing: AGREEMENT_LIARS[liar].make };
-    const nodes: RunningNode[] = [];
+    const nodes: ClusterNode[] = [];
     for (const index of [3, 2, 1, 0]) nodes.unshift(await stage.start(index, {}, index === 2 ? liars : {}));
     await until(() => nodes.every((node) => node.state === 'ready'));
     const correct = nodes.filter((_, index) => index !== 2);

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { CodedMessage, MemberMessage } from '../../src/codec/index.ts';
 import type { Member, Participant } from '../../src/member/index.ts';
-import type { RunningNode } from '../../src/node/runtime/running-node.ts';
+import type { ClusterNode } from '../../src/node/index.ts';
 import { connected, TestCluster, until } from './kit.ts';
 
 const LARGE = 200_000;
@@ -25,7 +25,7 @@ function listening(kinds: Set<CodedMessage['kind']>): (honest: Member) => Partic
   };
 }
 
-async function payloadAt(node: RunningNode, seq: number): Promise<Uint8Array> {
+async function payloadAt(node: ClusterNode, seq: number): Promise<Uint8Array> {
   const delivery = await node.deliveries({ from: 'start' }).next();
   expect(delivery.value).toMatchObject({ sender: 0, seq });
   return delivery.value?.payload ?? new Uint8Array(0);
@@ -34,7 +34,7 @@ async function payloadAt(node: RunningNode, seq: number): Promise<Uint8Array> {
 test('among seven members a large payload is sent in shards, and a small one whole', async () => {
   const stage = new TestCluster({ members: 7 });
   const kinds = new Set<CodedMessage['kind']>();
-  const nodes: RunningNode[] = [];
+  const nodes: ClusterNode[] = [];
   for (const index of ALL.toReversed()) {
     const internals = index === 1 ? { participant: listening(kinds) } : {};
     nodes.unshift(await stage.start(index, {}, internals));
@@ -71,7 +71,7 @@ test('a log with a payload that arrived in shards can be read after a restart', 
   const durable = (index: number) => ({ dataDir: join(stage.folder, `data-${index}`) });
   const [sender, second] = await stage.startAll(durable);
   await sender.broadcast(payloadOf(3), { waitFor: 'delivered' });
-  expect(await payloadAt(second as RunningNode, 1)).toEqual(payloadOf(3));
+  expect(await payloadAt(second as ClusterNode, 1)).toEqual(payloadOf(3));
   await second?.close();
   const again = await stage.start(1, durable(1));
   expect(await payloadAt(again, 1)).toEqual(payloadOf(3));

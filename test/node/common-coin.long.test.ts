@@ -2,7 +2,7 @@ import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { createNode } from '../../src/index.ts';
-import type { RunningNode } from '../../src/node/index.ts';
+import type { ClusterNode } from '../../src/node/index.ts';
 import {
   nextCluster,
   parseClusterDefinition,
@@ -16,7 +16,7 @@ import { errorOf, TestCluster, until } from './kit.ts';
 const inTime = () => ({ signal: AbortSignal.timeout(60_000) });
 const folderOf = (stage: TestCluster) => (i: number) => ({ dataDir: join(stage.folder, `data${i}`) });
 
-const bits = (nodes: readonly RunningNode[], topic: string, values: readonly (0 | 1)[]) =>
+const bits = (nodes: readonly ClusterNode[], topic: string, values: readonly (0 | 1)[]) =>
   Promise.all(nodes.map((node, i) => node.agree(topic, values[i] ?? 0, inTime())));
 
 test('members with a common coin agree on bits and values, and report their progress', async () => {
@@ -42,7 +42,7 @@ test('members with a common coin agree on bits and values, and report their prog
 
 test('a member that releases wrong shares is reported and does not prevent agreement', async () => {
   const stage = await new TestCluster().deal();
-  const nodes: RunningNode[] = [];
+  const nodes: ClusterNode[] = [];
   const liar = { agreeing: AGREEMENT_LIARS.contrary.make };
   for (const index of [3, 2, 1, 0]) nodes.unshift(await stage.start(index, {}, index === 2 ? liar : {}));
   await until(() => nodes.every((node) => node.state === 'ready'));

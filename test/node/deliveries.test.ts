@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Delivery, RunningNode } from '../../src/node/index.ts';
+import type { ClusterNode, Delivery } from '../../src/node/index.ts';
 import { alone, errorOf, TestCluster, take, turns } from './kit.ts';
 
-async function deliver(node: RunningNode, ...texts: readonly string[]): Promise<Delivery[]> {
+async function deliver(node: ClusterNode, ...texts: readonly string[]): Promise<Delivery[]> {
   const broadcasts = await Promise.all(texts.map((text) => node.broadcast(text)));
   return Promise.all(broadcasts.map((broadcast) => broadcast.delivered()));
 }

@@ -14,9 +14,9 @@ import {
 } from '../../src/member/index.ts';
 import { batchSigner } from '../../src/member/proof.ts';
 import {
+  type ClusterNode,
   checkProof,
   parseProof,
-  type RunningNode,
   serializeClusterDefinition,
 } from '../../src/node/index.ts';
 import { memberVerify, proofDocument } from '../../src/node/membership/document.ts';
@@ -37,7 +37,7 @@ function liar(stage: TestCluster): {
   };
 }
 
-const proofsOf = (node: RunningNode) => node.evidence().flatMap(({ proofs }) => proofs);
+const proofsOf = (node: ClusterNode) => node.evidence().flatMap(({ proofs }) => proofs);
 
 class Sink extends Writable {
   text = '';

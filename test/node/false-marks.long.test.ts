@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { codingOf } from '../../src/broadcast/index.ts';
 import { type CodedMessage, type EncodedMark, encodeMark } from '../../src/codec/index.ts';
 import { ErasureCode, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import type { RunningNode } from '../../src/node/runtime/running-node.ts';
+import type { ClusterNode } from '../../src/node/index.ts';
 import { TestCluster, until } from './kit.ts';
 
 // Logs keep all that is unordered. One faulty member tries to leave instances of its stream so.
@@ -25,11 +25,11 @@ async function scene(members: number, durable = false) {
       liar.member.mark(markOf(round));
       return liar.member.flush();
     });
-  const deliveredOfLiar = (node: RunningNode): number => node.member.held(liar.member.self).base - 1;
+  const deliveredOfLiar = (node: ClusterNode): number => node.member.held(liar.member.self).base - 1;
   return { stage, liar, sender, correct: [sender, ...others], markOf, lie, deliveredOfLiar };
 }
 
-async function passRounds(node: RunningNode, rounds: number, message = 'next'): Promise<void> {
+async function passRounds(node: ClusterNode, rounds: number, message = 'next'): Promise<void> {
   for (let left = rounds; left > 0; left -= 1) await node.broadcast(message, { waitFor: 'ordered' });
 }
 

@@ -5,6 +5,8 @@ import { QuorumcastError } from '../../src/base/index.ts';
 import { frameBytesMax } from '../../src/codec/index.ts';
 import type { Limits } from '../../src/committee/index.ts';
 import type { NodeOptions } from '../../src/node/client/api.ts';
+import type { ClusterNode } from '../../src/node/index.ts';
+import { type NodeInternals, startNode } from '../../src/node/index.ts';
 import {
   type ClusterDefinition,
   initCluster,
@@ -19,8 +21,6 @@ import {
   makeCard,
   writeIdentity,
 } from '../../src/node/membership/identity/index.ts';
-import { type NodeInternals, startNode } from '../../src/node/runtime/node.ts';
-import type { RunningNode } from '../../src/node/runtime/running-node.ts';
 import { Links } from '../../src/node/transport/index.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { until } from '../kit/until.ts';
@@ -108,7 +108,7 @@ export class TestCluster {
     index: number,
     options: Partial<NodeOptions> = {},
     internals: NodeInternals = {},
-  ): Promise<RunningNode> {
+  ): Promise<ClusterNode> {
     const node = await startNode(
       { ...this.options(index), ...options },
       { linkTimes: LINK_TIMES, addressOverrides: this.#addresses, ...internals },
@@ -122,8 +122,8 @@ export class TestCluster {
   async startAll(
     options: Partial<NodeOptions> | ((index: number) => Partial<NodeOptions>) = {},
     indices: readonly number[] = this.identities.map((_, i) => i),
-  ): Promise<readonly [RunningNode, ...RunningNode[]]> {
-    const nodes: RunningNode[] = [];
+  ): Promise<readonly [ClusterNode, ...ClusterNode[]]> {
+    const nodes: ClusterNode[] = [];
     // The lower number dials: whoever is dialled is there first.
     for (const index of indices.toReversed()) {
       nodes.unshift(await this.start(index, typeof options === 'function' ? options(index) : options));
@@ -148,7 +148,7 @@ export class TestCluster {
 export async function stranger(
   stage: TestCluster,
   index: number,
-  to: RunningNode,
+  to: ClusterNode,
   logId: Uint8Array = new Uint8Array(16).fill(9),
 ): Promise<(frames: Uint8Array) => void> {
   const links = await Links.open({
@@ -174,11 +174,11 @@ const nothing = (): void => undefined;
 export async function alone(
   options: Partial<NodeOptions> = {},
   limits: Partial<Limits> = {},
-): Promise<RunningNode> {
+): Promise<ClusterNode> {
   return new TestCluster({ members: 1, limits }).start(0, options);
 }
 
-export function connected(node: RunningNode): number {
+export function connected(node: ClusterNode): number {
   return node.peers().filter((peer) => peer.connected).length;
 }
 

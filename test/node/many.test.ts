@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { DeliveryBatch, RunningNode } from '../../src/node/index.ts';
+import type { ClusterNode, DeliveryBatch } from '../../src/node/index.ts';
 import { alone, errorOf, TestCluster, take } from './kit.ts';
 
 const numbers = (from: number, to: number): string[] =>
@@ -128,7 +128,7 @@ describe('many messages in one call', () => {
 });
 
 describe('reading by the batch', () => {
-  async function filled(): Promise<RunningNode> {
+  async function filled(): Promise<ClusterNode> {
     const node = await alone();
     await node.broadcastMany(numbers(1, 300), { waitFor: 'delivered' });
     await node.broadcast('m301', { waitFor: 'delivered' });

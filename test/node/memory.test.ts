@@ -1,15 +1,15 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
-import type { RunningNode } from '../../src/node/index.ts';
+import type { ClusterNode } from '../../src/node/index.ts';
 import { afterwards, alone, errorOf, TestCluster, take, until } from './kit.ts';
 
 /** A node that is its own quorum and keeps ten messages. */
-function forgetful(): Promise<RunningNode> {
+function forgetful(): Promise<ClusterNode> {
   return alone({ limits: { backlogMessages: 10 } });
 }
 
 /** Each as an instance of its own. */
-async function deliver(node: RunningNode, from: number, to: number): Promise<void> {
+async function deliver(node: ClusterNode, from: number, to: number): Promise<void> {
   for (let i = from; i <= to; i += 1) await node.broadcast(`${i}`, { waitFor: 'delivered' });
 }
 
@@ -35,8 +35,8 @@ test('without a log a slow reader causes a warning, and fails with a clear error
   // What it had read ahead it still gets.
   for (let i = 2; i <= 5; i += 1) expect((await reader.next()).value?.text()).toBe(`${i}`);
   const error = await errorOf(() => reader.next());
-  expect(error).toMatchObject({ code: 'ERR_BACKLOG_FULL', definite: true });
-  expect(error.hint).toContain('limits.backlogMessages');
+  expect(error).toMatchObject({ code: 'ERR_RETENTION', definite: true });
+  expect(error.hint).toContain('backlog');
   expect((await reader.next()).done).toBe(true);
   // The name is free again, its place is where it was: behind what is kept.
   const again = node.deliveries({ consumer: 'sleepy', from: 'start' });
@@ -48,11 +48,11 @@ test('without a log a request for a dropped message says so, and new readers beg
   await deliver(node, 1, 25);
   expect(await take(node.deliveries(), 10)).toEqual(Array.from({ length: 10 }, (_, i) => `${i + 16}`));
   expect(await errorOf(() => node.delivery({ sender: node.id, seq: 3 }))).toMatchObject({
-    code: 'ERR_BACKLOG_FULL',
+    code: 'ERR_RETENTION',
   });
   expect((await node.delivery({ sender: node.id, seq: 20 }))?.text()).toBe('20');
   expect(await errorOf(() => node.deliveries({ from: 'd3' }).next())).toMatchObject({
-    code: 'ERR_BACKLOG_FULL',
+    code: 'ERR_RETENTION',
   });
   expect(node.inspect({ sender: node.id, seq: 3 })?.phase).toBe('delivered');
 });

@@ -1,15 +1,15 @@
 import { cpSync, rmSync } from 'node:fs';
-import { open } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import type { QuorumcastNode } from '../../src/node/index.ts';
+import { DISK } from '../../src/node/storage/index.ts';
 import { TestCluster } from './kit.ts';
 
 /** A single member with one ordered message. */
-async function scene() {
+async function scene(disk = DISK) {
   const stage = new TestCluster({ members: 1, ordered: true });
   const dataDir = join(stage.folder, 'p0');
-  const start = () => stage.start(0, { dataDir });
+  const start = () => stage.start(0, { dataDir }, { disk });
   const node = await start();
   await node.broadcast('one', { waitFor: 'ordered' });
   /** What `kill -9` would leave now, and a node on that. */
@@ -28,12 +28,20 @@ async function ackOfFirst(node: QuorumcastNode): Promise<() => Promise<void>> {
 }
 
 test('an acknowledgement that cannot be written fails when it is repeated too, and stops an idle node', async () => {
-  const { node, file } = await scene();
-  const handle = await open(file);
-  await handle.close();
   const full = Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' });
-  const spy = vi.spyOn(Object.getPrototypeOf(handle), 'appendFile').mockRejectedValue(full);
-  onTestFinished(() => spy.mockRestore());
+  const orderFiles = new Set<number>();
+  let isFull = false;
+  const { node, file } = await scene({
+    ...DISK,
+    async open(path, how) {
+      const fd = await DISK.open(path, how);
+      if (path.includes('order.qco')) orderFiles.add(fd);
+      else orderFiles.delete(fd);
+      return fd;
+    },
+    write: (fd, ...rest) => (isFull && orderFiles.has(fd) ? Promise.reject(full) : DISK.write(fd, ...rest)),
+  });
+  isFull = true;
   const failure = { code: 'ERR_STORAGE_FAILED', message: `cannot write ${file}: no space left` };
   const refused = (ack: () => Promise<void>) => expect(ack()).rejects.toMatchObject(failure);
   await Promise.all([refused(await ackOfFirst(node)), refused(await ackOfFirst(node))]);

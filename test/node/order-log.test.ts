@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { OrderLog, OrderState } from '../../src/engine/index.ts';
+import { OrderLog, type OrderState } from '../../src/engine/index.ts';
 import { openOrderLog } from '../../src/node/storage/index.ts';
 import { errorOf, temporaryFolder } from './kit.ts';
 
@@ -38,7 +38,7 @@ const numbersIn = (log: OrderLog): (number | undefined)[] =>
   });
 
 test('the order log maps places to messages and back, and keeps what readers still need', async () => {
-  const log = await openOrderLog(undefined);
+  const log = new OrderLog();
   fill(log);
   expect(numbersIn(log)).toEqual([3, 4, 1, 2, 8, 9, 10, 5, 6, 7]);
   expect([1, 2, 3, 4, 5, 6, 7, 8, 9, 10].map((number) => log.indexOf(number))).toEqual([
@@ -49,7 +49,7 @@ test('the order log maps places to messages and back, and keeps what readers sti
 });
 
 test('the order log cannot read places that retention dropped, nor earlier ones', async () => {
-  const log = await openOrderLog(undefined);
+  const log = new OrderLog();
   fill(log);
   log.dropBelow(2);
   expect(log.first).toBe(4);
@@ -59,7 +59,7 @@ test('the order log cannot read places that retention dropped, nor earlier ones'
 });
 
 test('the order log does not begin in a cut that goes on with what was dropped', async () => {
-  const log = await openOrderLog(undefined);
+  const log = new OrderLog();
   log.place([{ number: 1, count: 4 }], 5);
   const cut = [8, 9, 5, 10].map((number) => ({ number, count: number === 5 ? 3 : 1 }));
   log.place(cut, 11);

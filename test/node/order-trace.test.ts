@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { recordNode } from '../../src/cli/sim/recorder.ts';
-import type { RunningNode } from '../../src/node/index.ts';
+import type { ClusterNode } from '../../src/node/index.ts';
 import { checkTraces, parseTrace, type Trace, type TraceEvent } from '../../src/simulator/index.ts';
 import { TestCluster } from './kit.ts';
 
@@ -11,7 +11,7 @@ async function recorded(): Promise<readonly Trace[]> {
   const stage = new TestCluster({ ordered: true });
   const paths = stage.identities.map(({ name }) => join(stage.folder, `${name}.trace`));
   const recordings = paths.map(recordNode);
-  const nodes: RunningNode[] = [];
+  const nodes: ClusterNode[] = [];
   for (const [index, recording] of recordings.entries()) nodes.push(await stage.start(index, {}, recording));
   await Promise.all(nodes.map((node) => node.broadcast(`hello from ${node.name}`, { waitFor: 'ordered' })));
   // Everybody has all of them in its order.

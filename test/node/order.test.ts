@@ -2,15 +2,15 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { markOf } from '../../src/codec/index.ts';
 import type { OrderedDelivery } from '../../src/node/client/api.ts';
+import type { ClusterNode } from '../../src/node/index.ts';
 import { type ClusterDefinition, signCluster } from '../../src/node/membership/cluster/index.ts';
-import type { RunningNode } from '../../src/node/runtime/running-node.ts';
 import { alone, errorOf, TestCluster, until, withOrderVersion } from './kit.ts';
 
 /** The order as a node has it: "7 p1#3 text". */
 async function orderOf(
-  node: Pick<RunningNode, 'ordered'>,
+  node: Pick<ClusterNode, 'ordered'>,
   count: number,
-  options: Parameters<RunningNode['ordered']>[0] = {},
+  options: Parameters<ClusterNode['ordered']>[0] = {},
 ): Promise<string[]> {
   const seen: string[] = [];
   for await (const delivery of node.ordered(options)) {
@@ -24,7 +24,7 @@ const lineOf = ({ index, senderName, seq, text }: OrderedDelivery): string =>
   `${index} ${senderName}#${seq} ${text()}`;
 
 /** Each node broadcasts so many messages at once. */
-async function load(nodes: readonly RunningNode[], count: number, name = ''): Promise<void> {
+async function load(nodes: readonly ClusterNode[], count: number, name = ''): Promise<void> {
   const sent = nodes.flatMap((node) =>
     Array.from({ length: count }, (_, i) => node.broadcast(`${name}${node.name}-${i}`)),
   );
@@ -49,7 +49,7 @@ test.each([4, 5, 7])(
 );
 
 /** Marks in the logs that expect messages. */
-async function expectingMarks({ store }: RunningNode, { committee }: ClusterDefinition): Promise<number> {
+async function expectingMarks({ store }: ClusterNode, { committee }: ClusterDefinition): Promise<number> {
   let count = 0;
   for (const sender of committee.ids)
     for (let instance = 1; ; instance += 1) {
@@ -93,7 +93,7 @@ test('lists and long messages are ordered like single ones, and can be read by t
     b?.broadcast(long, { waitFor: 'ordered' }),
   ]);
   expect(sent[0]).toMatchObject({ firstSeq: 1, count: 1_000 });
-  const read = async (node: RunningNode): Promise<string[]> => {
+  const read = async (node: ClusterNode): Promise<string[]> => {
     const seen: string[] = [];
     for await (const { payloads } of node.orderedBatches()) {
       seen.push(...payloads.map((payload) => Buffer.from(payload).toString()));
@@ -127,7 +127,7 @@ test('a batch is read from the store once for all calls that wait for its places
 test('an idle cluster sends no marks once everything is ordered', async () => {
   const nodes = await new TestCluster({ ordered: true }).startAll();
   await load(nodes, 3);
-  const isQuiet = ({ status }: Pick<RunningNode, 'status'>): boolean =>
+  const isQuiet = ({ status }: Pick<ClusterNode, 'status'>): boolean =>
     status().order?.waiting === 0 && status().streams.every(({ open, behind }) => open === 0 && behind === 0);
   await until(() => nodes.every((node) => isQuiet({ status: () => node.status() })));
   const instances = (): string => nodes.map((node) => node.member.streams().map(({ base }) => base)).join();

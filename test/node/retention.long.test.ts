@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { type NodeEvents, type RunningNode, serveHttp } from '../../src/node/index.ts';
+import { type ClusterNode, type NodeEvents, serveHttp } from '../../src/node/index.ts';
 import { alone, errorOf, TestCluster, temporaryFolder, until } from './kit.ts';
 
 const PAYLOAD = Buffer.alloc(900_000, 'x');
 
 /** A node that is its own quorum, on disk, and keeps as little as may be asked for. */
-function frugal(dataDir = join(temporaryFolder(), 'data'), laggardBytes = 0): Promise<RunningNode> {
+function frugal(dataDir = join(temporaryFolder(), 'data'), laggardBytes = 0): Promise<ClusterNode> {
   return alone({ dataDir, retention: { bytes: 8_388_608, laggardBytes } });
 }
 
-async function deliver(node: RunningNode, count: number): Promise<void> {
+async function deliver(node: ClusterNode, count: number): Promise<void> {
   for (let i = 0; i < count; i += 1) await node.broadcast(PAYLOAD, { waitFor: 'delivered' });
 }
 

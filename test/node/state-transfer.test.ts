@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import type { RunningNode } from '../../src/node/index.ts';
+import type { ClusterNode } from '../../src/node/index.ts';
 import { replicate, type StateMachine } from '../../src/node/replicate/index.ts';
 import { type MachineMessage, messageIn, textOf } from '../../src/node/replicate/messages.ts';
 import { fetchState } from '../../src/node/replicate/state-transfer.ts';
@@ -29,7 +29,7 @@ async function four(length = 10) {
 }
 
 /** Calls `onMessage` for each message of the machine, in order. */
-function listen(node: RunningNode, onMessage: (message: MachineMessage, index: number) => void): void {
+function listen(node: ClusterNode, onMessage: (message: MachineMessage, index: number) => void): void {
   const ending = new AbortController();
   onTestFinished(() => ending.abort());
   const read = async (): Promise<void> => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { PayloadHasher } from '../../src/crypto/index.ts';
-import type { NodeOptions, RunningNode } from '../../src/node/index.ts';
+import type { ClusterNode, NodeOptions } from '../../src/node/index.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import { ADVERSARIES } from '../../src/simulator/index.ts';
 import { alone, errorOf, TestCluster, until } from './kit.ts';
@@ -8,7 +8,7 @@ import { alone, errorOf, TestCluster, until } from './kit.ts';
 const noX = ({ payload }: { readonly payload: Uint8Array }): boolean => payload[0] !== 120;
 
 /** The text about the first message of p0, once it says what it should. */
-async function explained(node: RunningNode, expected: RegExp): Promise<string> {
+async function explained(node: ClusterNode, expected: RegExp): Promise<string> {
   const sender = node.status().streams[0]?.sender ?? node.id;
   const explain = (): string => node.inspect({ sender, seq: 1 })?.explain ?? '';
   await until(() => expected.test(explain()));
@@ -125,7 +125,7 @@ describe('validate', () => {
 
 test('a faulty member is detected and named, and prevents nothing', async () => {
   const stage = new TestCluster();
-  const nodes: RunningNode[] = [
+  const nodes: ClusterNode[] = [
     await stage.start(
       3,
       {},

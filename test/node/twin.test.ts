@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { encodeFrame, type MemberMessage, type VoteKind } from '../../src/codec/index.ts';
 import { asDigest } from '../../src/crypto/index.ts';
-import type { RunningNode } from '../../src/node/runtime/running-node.ts';
+import type { ClusterNode } from '../../src/node/index.ts';
 import { stranger, TestCluster, until } from './kit.ts';
 
 /** Addresses at which nobody listens. */
 const NOWHERE = new Map(['p0', 'p1', 'p2', 'p3'].map((name) => [name, ['127.0.0.1:9']]));
 
-async function broadcast(node: RunningNode, text: string, count: number): Promise<void> {
+async function broadcast(node: ClusterNode, text: string, count: number): Promise<void> {
   for (let i = 0; i < count; i += 1) await node.broadcast(`${text} ${i}`);
 }
 
@@ -56,7 +56,7 @@ test('two processes with one key are told of each other, before either has said 
 });
 
 /** What no correct member says of `sender`, which has said `last` instances. */
-function lies(sender: RunningNode, last: number, members: number): readonly MemberMessage[] {
+function lies(sender: ClusterNode, last: number, members: number): readonly MemberMessage[] {
   const digest = asDigest(new Uint8Array(32).fill(0x5a));
   if (digest === undefined) throw new Error('32 bytes');
   const votes = (['echo', 'ready', 'done'] satisfies VoteKind[]).map(

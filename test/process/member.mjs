@@ -2,11 +2,11 @@
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { PayloadHasher } from '../../dist/crypto/index.js';
+import { startNode } from '../../dist/node/index.js';
 // Not all of the node's index: tests start more than a hundred of these, and most of it is for people.
 import { loadClusterDefinition } from '../../dist/node/membership/cluster/index.js';
 import { QuorumcastError } from '../../dist/node/platform/errors.js';
 import { nativeSha256 } from '../../dist/node/platform/sha256.js';
-import { startNode } from '../../dist/node/runtime/node.js';
 import { DISK } from '../../dist/node/storage/disk.js';
 import { FailingDisk, lyingDisk, volatileDisk } from './disks.mjs';
 
@@ -16,7 +16,7 @@ import { FailingDisk, lyingDisk, volatileDisk } from './disks.mjs';
 /** @import { Disk } from '../../dist/node/storage/index.js' */
 /** @import { NodeInternals } from '../../dist/node/index.js' */
 /** @import { NodeId } from '../../dist/committee/index.js' */
-/** @import { RunningNode, CloseReport, ClusterDefinition } from '../../dist/node/index.js' */
+/** @import { ClusterNode, CloseReport, ClusterDefinition } from '../../dist/node/index.js' */
 
 /** As in the field, but for waits that add up when members are killed again and again. */
 const LINK_TIMES = { backoffMaxMs: 500 };
@@ -24,7 +24,7 @@ const LINK_TIMES = { backoffMaxMs: 500 };
 /** @type {Readonly<Record<DiskName, () => Disk>>} */
 const DISKS = { real: () => DISK, volatile: volatileDisk, lying: lyingDisk };
 
-/** @type {RunningNode | undefined} */
+/** @type {ClusterNode | undefined} */
 let started;
 /** @type {Promise<void> | undefined} */
 let loading;
@@ -137,7 +137,7 @@ async function internalsOf(setup, cluster) {
   return unwitnessed === true ? common : { ...common, participant: await participantOf(setup, cluster) };
 }
 
-/** @param {RunningNode} running */
+/** @param {ClusterNode} running */
 function watch(running) {
   running.addEventListener('state', ({ detail: { to, reason } }) => report({ kind: 'state', to, reason }));
   running.addEventListener('instance:stalled', ({ detail }) => report({ kind: 'stalled', view: detail }));
@@ -150,7 +150,7 @@ function watch(running) {
   running.closed.then((closed) => report({ kind: 'closed', report: plainReport(closed) }), fail);
 }
 
-/** Answers over HTTP as `quorumcast run` does; says where. @param {RunningNode} running @param {ClusterDefinition} cluster */
+/** Answers over HTTP as `quorumcast run` does; says where. @param {ClusterNode} running @param {ClusterDefinition} cluster */
 async function serve(running, { limits }) {
   const [{ startHttp }, { createMetrics }] = await Promise.all([
     import('../../dist/node/server/http/index.js'),

@@ -2,7 +2,7 @@
 import { hrtime } from 'node:process';
 import { replicate } from '../../dist/node/replicate/index.js';
 
-/** @import { RunningNode } from '../../dist/node/index.js' */
+/** @import { ClusterNode } from '../../dist/node/index.js' */
 /** @import { StateMachine } from '../../dist/node/replicate/index.js' */
 /** @import { Operation } from './history.ts' */
 
@@ -15,7 +15,7 @@ const TICKETS = {
 
 /** @typedef {(operation: Operation) => void} Record told twice of each operation: when it begins, and with its answer */
 
-/** @param {RunningNode} node @param {Record} record */
+/** @param {ClusterNode} node @param {Record} record */
 export async function openTickets(node, record) {
   const shared = await replicate(node, TICKETS);
   const member = node.name;

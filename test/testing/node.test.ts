@@ -76,7 +76,7 @@ test('a node in virtual time sends events', async () => {
   expect(node.status().reasons).toContain('too few members are connected: nothing can be delivered');
   cluster.heal();
   expect(seen).toEqual([
-    ...['p2 cut off', 'p3 cut off', 'quorum-lost', 'degraded', 'stalled 1', 'p2 is back', 'p3 is back'],
+    ...['p2 cut off', 'degraded', 'p3 cut off', 'quorum-lost', 'stalled 1', 'p2 is back', 'p3 is back'],
   ]);
 });
 

@@ -7,14 +7,14 @@ import { VirtualWorld } from '../../src/testing/world.ts';
 /** Members 0 and 1 of a cluster whose links are up. */
 function pair() {
   const plan = planOf({ limits: { window: 4 } });
-  const world = new VirtualWorld(plan, { links: () => undefined, tick: () => undefined });
+  const world = new VirtualWorld(plan);
   while (world.advance());
   return { world, zero: plan.committee.member(0), one: plan.committee.member(1) };
 }
 
 test('a link that a member ends, because its peer says nonsense, is back after a tick', () => {
   const { world, zero, one } = pair();
-  world.engine(one).driver.frame(zero, Uint8Array.of(1, 0xff, 0xff));
+  world.node(one).driver.frame(zero, Uint8Array.of(1, 0xff, 0xff));
   expect(world.step()).toBe(false);
   expect(world.isLinked(zero, one)).toBe(false);
   while (world.advance());
@@ -23,24 +23,13 @@ test('a link that a member ends, because its peer says nonsense, is back after a
 
 test('a peer that asks too much is throttled as by a real node, until time has passed', async () => {
   const { world, zero, one } = pair();
-  const exceeded: string[] = [];
-  world.engine(one).listener = {
-    exceeded: (peer, limit) => exceeded.push(`p${peer} ${limit}`),
-    keyRecords: () => [],
-    accepted() {},
-    delivered() {},
-    ordered() {},
-    decided() {},
-    fault() {},
-    warned() {},
-  };
   const packer = new FramePacker(EPOCH);
   for (let i = 0; i < 1_000; i += 1) packer.add({ kind: 'status', bases: [1, 1, 1, 1], resync: false });
   const frame = packer.take().slice(FRAME_HEADER_BYTES);
-  const { driver } = world.engine(one);
+  const { driver } = world.node(one);
   driver.frame(zero, frame);
   world.step();
-  expect(exceeded).toEqual(['p0 questions']);
+  expect(world.node(one).peers()[0]).toMatchObject({ name: 'p0', limited: 1, exceeded: ['questions'] });
   const before = driver.counters.messagesIn;
   driver.frame(zero, frame);
   world.step();
@@ -51,7 +40,7 @@ test('a peer that asks too much is throttled as by a real node, until time has p
 
 test('every later call fails with what ended an engine', async () => {
   const { world, zero } = pair();
-  world.engine(zero).driver.call(() => {
+  world.node(zero).driver.call(() => {
     throw new Error('broken');
   });
   await expect(world.settle()).rejects.toThrow('broken');

@@ -1,9 +1,9 @@
 import {
   type ClosableLogger,
   type ClusterDefinition,
+  type ClusterNode,
   type Config,
   type ConfigSources,
-  type EpochNode,
   type HttpServer,
   type LoadedConfig,
   loadClusterDefinition,
@@ -15,7 +15,7 @@ import {
   QuorumcastError,
   readToken,
   requireIdentity,
-  startEpochNode,
+  startNode,
 } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { quorumText } from '../cluster-text.ts';
@@ -76,7 +76,7 @@ export async function run(cli: Cli, _args: readonly string[], options: RunComman
 
 interface RunningMember {
   readonly loaded: LoadedConfig;
-  readonly node: EpochNode;
+  readonly node: ClusterNode;
   readonly http: HttpServer | undefined;
   readonly logger: ClosableLogger;
 }
@@ -101,7 +101,7 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
   const parts = { service, cluster, token, logger };
   const early: { http?: HttpServer | undefined } = {};
   const waiting = new AbortController();
-  const node = await startEpochNode(
+  const node = await startNode(
     {
       cluster,
       identity,
@@ -180,7 +180,7 @@ async function internalsOf(
 
 async function openHttp(
   loaded: LoadedConfig,
-  node: EpochNode,
+  node: ClusterNode,
   parts: {
     readonly service: NodeService;
     readonly cluster: ClusterDefinition;
@@ -231,7 +231,7 @@ async function live(cli: Cli, member: RunningMember, signal: AbortSignal): Promi
 }
 
 /** Waits a short time for own broadcasts to be delivered. The others continue after the next start. */
-async function drain(node: EpochNode): Promise<void> {
+async function drain(node: ClusterNode): Promise<void> {
   const deadline = AbortSignal.timeout(DRAIN_MS);
   try {
     await node.drain({ signal: deadline });

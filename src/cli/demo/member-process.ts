@@ -6,12 +6,12 @@ import type { Member, Participant } from '../../member/index.ts';
 import {
   type Agreement,
   type ClusterDefinition,
+  type ClusterNode,
   coinToss,
   loadClusterDefinition,
   nativeSha256,
   QuorumcastError,
   type Replicated,
-  type RunningNode,
   replicate,
   startNode,
 } from '../../node/index.ts';
@@ -45,9 +45,9 @@ export type MemberMethods = Pick<DemoMember, 'broadcast' | 'report' | 'agree' | 
 class DemoMember {
   readonly #closing = new AbortController();
   readonly #latenciesMs: number[] = [];
-  readonly #started: Promise<RunningNode>;
+  readonly #started: Promise<ClusterNode>;
   readonly #ready: Promise<void>;
-  #node: RunningNode | undefined;
+  #node: ClusterNode | undefined;
   #ledger: Replicated<Accounts, Payment, number> | undefined;
   #story: AgreementStory | undefined;
 
@@ -133,7 +133,7 @@ class DemoMember {
     dataDir,
     adversary,
     liar,
-  }: MemberSetup & MemberFiles): Promise<RunningNode> {
+  }: MemberSetup & MemberFiles): Promise<ClusterNode> {
     const cluster = await loadClusterDefinition(clusterFile);
     const story = demo === 'agree' ? new AgreementStory(cluster.committee, id) : undefined;
     const node = await startNode(
@@ -157,7 +157,7 @@ class DemoMember {
     return node;
   }
 
-  async #getReady(node: RunningNode, { demo }: MemberSetup): Promise<void> {
+  async #getReady(node: ClusterNode, { demo }: MemberSetup): Promise<void> {
     await node.whenReady({ signal: this.#closing.signal });
     // A liar that connects late could not deceive anyone, so this demo waits for all links.
     while (demo === 'broadcast' && node.state !== 'ready')

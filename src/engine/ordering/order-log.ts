@@ -40,8 +40,8 @@ export interface OrderJournal {
   append(record: OrderRecord): void;
   /** What was appended is durable then. @throws QuorumcastError ERR_STORAGE_FAILED */
   sync(): Promise<void>;
-  /** Of what was appended, places of `kept` instances are still needed: `OrderLog.records` has all that is. */
-  shorten(kept: number): void;
+  /** Compacts the journal if most of it is obsolete. `kept` is the number of instances that `records` still names. */
+  shorten(kept: number, records: () => Iterable<OrderRecord>): void;
   close(): Promise<void>;
 }
 
@@ -63,10 +63,11 @@ export class OrderLog {
   #durable: OrderState | undefined;
   readonly consumers = new Map<string, number>();
   /** Undefined keeps everything in memory only. */
-  journal: OrderJournal | undefined;
+  readonly #journal: OrderJournal | undefined;
 
   /** `records`: of the time before a restart. `joined`: if there are none, it has to learn where it begins. */
-  constructor(records: readonly OrderRecord[] = [], joined = false) {
+  constructor(records: readonly OrderRecord[] = [], joined = false, journal?: OrderJournal) {
+    this.#journal = journal;
     this.#begun = !joined;
     const saved = records.findLast((record) => record.kind === 'state');
     this.#state = saved?.state;
@@ -89,7 +90,12 @@ export class OrderLog {
     }
   }
 
-  /** Messages that have a place: places run from 1 to this. */
+  /** The error that has stopped its journal; undefined while all is well. */
+  get failed(): Error | undefined {
+    return this.#journal?.failed;
+  }
+
+  /** The number of ordered messages: indexes run from 1 to this. */
   get length(): number {
     return this.#length;
   }
@@ -113,14 +119,14 @@ export class OrderLog {
   begin(ordered: number | undefined): void {
     const record = { kind: 'begin', ordered } as const;
     this.#restore(record, 0);
-    this.journal?.append(record);
+    this.#journal?.append(record);
   }
 
   /** A cut: these instances come next. `floor`: the lowest local delivery number that is not ordered then. */
   place(instances: readonly OrderedInstance[], floor: number): void {
     for (let at = 0; at < instances.length; at += RECORD_INSTANCES_MAX) {
       const some = instances.slice(at, at + RECORD_INSTANCES_MAX);
-      this.journal?.append({ kind: 'placed', instances: some, floor });
+      this.#journal?.append({ kind: 'placed', instances: some, floor });
     }
     for (const instance of instances) this.#push(instance, floor);
   }
@@ -174,14 +180,14 @@ export class OrderLog {
         break;
     }
     for (const column of [this.#index, this.#number, this.#floor]) column.dropBelow(keep);
-    this.journal?.shorten(this.#number.length - this.#number.first);
+    this.#journal?.shorten(this.#number.length - this.#number.first, () => this.records());
   }
 
   /** Durably: ordering continues there after a restart. @throws QuorumcastError ERR_STORAGE_FAILED */
   async save(state: OrderState): Promise<void> {
     this.#state = state;
-    this.journal?.append({ kind: 'state', state });
-    await this.journal?.sync();
+    this.#journal?.append({ kind: 'state', state });
+    await this.#journal?.sync();
     this.#durable = state;
   }
 
@@ -189,12 +195,12 @@ export class OrderLog {
   async acknowledge(consumer: string, index: number): Promise<void> {
     const record = { kind: 'consumer', consumer, index } as const;
     this.#restore(record, 0);
-    this.journal?.append(record);
-    await this.journal?.sync();
+    this.#journal?.append(record);
+    await this.#journal?.sync();
   }
 
   async close(): Promise<void> {
-    await this.journal?.close();
+    await this.#journal?.close();
   }
 
   /** All that a log needs to be like this one. */

@@ -21,11 +21,11 @@ export class OrderedStore implements DeliveryLog {
   #acknowledged: Promise<void> = Promise.resolve();
   /** Consumers that hold back the log, and whose positions were lost with the order's file. */
   readonly #lost = new Set<string>();
-  /** Asked whether a message has a place. Each epoch has an answer of its own. */
-  isOrdered: (sender: NodeId, seq: number) => boolean = () => false;
+  readonly #isOrdered: (sender: NodeId, seq: number) => boolean;
 
-  /** `store`: covers all epochs whose logs are here. */
-  constructor(log: OrderLog, store: Store) {
+  /** `store` covers all epochs whose logs are here. `isOrdered` asks the present epoch whether a message has its index. */
+  constructor(log: OrderLog, store: Store, isOrdered: (sender: NodeId, seq: number) => boolean) {
+    this.#isOrdered = isOrdered;
     this.log = log;
     this.#store = store;
   }
@@ -126,7 +126,7 @@ export class OrderedStore implements DeliveryLog {
   }
 
   find(sender: NodeId, seq: number): { readonly instance: number; readonly number: number } | undefined {
-    const found = this.isOrdered(sender, seq) ? this.#store.find(sender, seq) : undefined;
+    const found = this.#isOrdered(sender, seq) ? this.#store.find(sender, seq) : undefined;
     const index = found && found.number > 0 ? this.log.indexOf(found.number) : undefined;
     // Ordered, and kept no more.
     if (index === undefined) return found && { instance: 0, number: 0 };

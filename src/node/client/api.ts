@@ -3,6 +3,7 @@ import type {
   BroadcastManyOptions as AnyBroadcastManyOptions,
   BroadcastOptions as AnyBroadcastOptions,
   DeliveriesOptions as AnyDeliveriesOptions,
+  Logger,
 } from '../../api/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
@@ -28,6 +29,7 @@ export type {
   Evidence,
   InstanceRef,
   InstanceView,
+  Logger,
   NodeEvents,
   NodeState,
   NodeStatus,
@@ -133,13 +135,4 @@ export interface RetentionLimits {
   readonly ageSeconds: number;
   /** Bytes in excess of `bytes` that slow consumers may use by not acknowledging messages. Default 1 GiB. */
   readonly laggardBytes: number;
-}
-
-/** Structured log lines. `event` is stable; the rest is context. */
-export interface Logger {
-  debug(event: string, fields: Record<string, unknown>): void;
-  info(event: string, fields: Record<string, unknown>): void;
-  warn(event: string, fields: Record<string, unknown>): void;
-  /** An operator must act now. */
-  error(event: string, fields: Record<string, unknown>): void;
 }

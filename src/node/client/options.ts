@@ -128,3 +128,8 @@ function isObject(given: unknown): given is object {
 function wrong(message: string, hint = ''): QuorumcastError {
   return new QuorumcastError('ERR_CONFIG', message, { hint });
 }
+
+/** The logger of a node; undefined if it has none. */
+export function loggerOf({ logger }: NodeOptions): Logger | undefined {
+  return logger === false ? undefined : logger;
+}

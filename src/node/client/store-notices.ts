@@ -1,7 +1,8 @@
 import { ORDERED_PREFIX } from '../../api/index.ts';
+import type { StorageNotices } from '../../runtime/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { KNOWN_SEGMENTS, type Retention, type StoreNotice } from '../storage/index.ts';
-import type { Logger, NodeEvents, RetentionLimits } from './api.ts';
+import type { Logger, RetentionLimits } from './api.ts';
 
 /** The default retention of a node. */
 export const RETENTION_DEFAULT: RetentionLimits = {
@@ -72,34 +73,12 @@ export function indexBoundBytes(limits: RetentionLimits): number {
   return Math.ceil((limits.bytes + limits.laggardBytes + dropped) * 0.7);
 }
 
-/** Receives the notices of a store. */
-export interface NoticeTarget {
-  readonly logger: Logger | undefined;
-  readonly slow: (slow: NodeEvents['consumer:slow']) => void;
-  readonly lost: (lost: NodeEvents['consumer:lost']) => void;
-  readonly warn: (warning: NodeEvents['warning']) => void;
-  /** Deliveries up to this number were dropped. */
-  readonly dropped: (upTo: number) => void;
-}
-
-/** Collects the notices of a store that arrive before `connect`. */
-export class StoreNotices {
-  #target: NoticeTarget | undefined;
-  readonly #waiting: StoreNotice[] = [];
-
-  readonly take = (notice: StoreNotice): void => {
-    if (this.#target === undefined) this.#waiting.push(notice);
-    else pass(notice, this.#target);
-  };
-
-  /** From now on they go there. */
-  connect(target: NoticeTarget): void {
-    this.#target = target;
-    for (const notice of this.#waiting.splice(0)) pass(notice, target);
-  }
-}
-
-function pass(notice: StoreNotice, { logger, slow, lost, warn, dropped }: NoticeTarget): void {
+/** Passes a notice of a store to its node, or to the log. */
+export function passNotice(
+  notice: StoreNotice,
+  { slow, lost, warn, dropped }: StorageNotices,
+  logger: Logger | undefined,
+): void {
   switch (notice.kind) {
     case 'tail-cut':
       logger?.warn('storage.notice', { notice });

@@ -1,4 +1,3 @@
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ProofDocument } from '../../api/index.ts';
 import { codeOf } from '../../base/index.ts';
@@ -7,6 +6,7 @@ import { type Fault, FaultLog } from '../../engine/index.ts';
 import { equivocationProof } from '../../member/index.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import { checkProof, memberVerify, parseProof, proofDocument } from '../membership/document.ts';
+import { type Disk, filesIn } from '../storage/index.ts';
 
 /** Pairs of signatures checked per member: limits the work that bad signatures cause. */
 const ATTEMPTS_PER_MEMBER = 64;
@@ -19,6 +19,7 @@ export interface EvidenceBookOptions {
   readonly by: string;
   /** Stores proofs across restarts; undefined without a data directory. */
   readonly folder: ProofFolder | undefined;
+  readonly wallMs: () => number;
   /** Called for proofs that cannot be written or read. */
   readonly onTrouble: (message: string, cause: unknown) => void;
 }
@@ -29,18 +30,32 @@ export class EvidenceBook extends FaultLog {
   readonly #options: EvidenceBookOptions;
   readonly #verify: ReturnType<typeof memberVerify>;
 
-  constructor(options: EvidenceBookOptions) {
-    const { cluster, folder, onTrouble } = options;
-    super(cluster, () => Date.now());
+  #written: Promise<void> = Promise.resolve();
+
+  private constructor(options: EvidenceBookOptions) {
+    const { cluster, wallMs } = options;
+    super(cluster, wallMs);
     this.#options = options;
     this.#verify = memberVerify(cluster);
     this.#attempts = cluster.members.map(() => 0);
+  }
+
+  /** Begins with the proofs in the folder. */
+  static async open(options: EvidenceBookOptions): Promise<EvidenceBook> {
+    const { cluster, folder, onTrouble } = options;
+    const book = new EvidenceBook(options);
     const onBad = (path: string, cause: unknown): void => onTrouble(`${path} is no evidence`, cause);
-    for (const document of folder?.read(onBad) ?? []) {
+    for (const document of (await folder?.read(onBad)) ?? []) {
       const { proven, complaint } = checkProof(document, cluster);
-      if (proven) this.recall(document);
+      if (proven) book.recall(document);
       else onTrouble(`evidence about ${document.accused.name} proves nothing: ${complaint}`, undefined);
     }
+    return book;
+  }
+
+  /** Resolves when all proofs so far are in their files, or cannot be. */
+  get written(): Promise<void> {
+    return this.#written;
   }
 
   protected override proofIn(
@@ -57,11 +72,11 @@ export class EvidenceBook extends FaultLog {
     const proof = equivocationProof(hasher, this.#verify, about, payloads);
     if (proof === undefined) return undefined;
     const document = proofDocument(proof, cluster, { by, seen });
-    try {
-      folder?.write(document);
-    } catch (cause) {
-      onTrouble('a proof of equivocation cannot be written to the data directory', cause);
-    }
+    this.#written = this.#written
+      .then(() => folder?.write(document))
+      .catch((cause: unknown) =>
+        onTrouble('a proof of equivocation cannot be written to the data directory', cause),
+      );
     return document;
   }
 }
@@ -73,49 +88,39 @@ const FILES_MAX = 4_096;
 /** Stores proofs as files in the data directory, so that they survive restarts. */
 export class ProofFolder {
   readonly #dir: string;
+  readonly #disk: Disk;
 
-  /** `dataDir`: an existing directory. */
-  constructor(dataDir: string) {
+  constructor(dataDir: string, disk: Disk) {
     this.#dir = join(dataDir, 'evidence');
+    this.#disk = disk;
   }
 
   /** Reads all proofs in the folder. Leaves alone what is unreadable, and reports it. */
-  read(onBad: (path: string, error: unknown) => void): readonly ProofDocument[] {
-    return this.#names(onBad).flatMap((name) => {
-      const path = join(this.#dir, name);
-      try {
-        return [parseProof(readFileSync(path, 'utf8'), path)];
-      } catch (error) {
-        onBad(path, error);
-        return [];
-      }
-    });
-  }
-
-  /** Writes a proof, unless there is one for the same instance. @throws errors of the file system */
-  write(document: ProofDocument): void {
-    mkdirSync(this.#dir, { recursive: true, mode: 0o700 });
-    const path = join(this.#dir, `${document.accused.member}-${document.instance}.json`);
-    try {
-      writeFileSync(path, `${JSON.stringify(document, undefined, 2)}\n`, {
-        flag: 'wx',
-        mode: 0o600,
-        flush: true,
-      });
-    } catch (error) {
-      if (!(codeOf(error) === 'EEXIST')) throw error;
-    }
-  }
-
-  #names(onBad: (path: string, error: unknown) => void): readonly string[] {
-    try {
-      return readdirSync(this.#dir)
-        .filter((name) => NAME.test(name))
-        .sort()
-        .slice(0, FILES_MAX);
-    } catch (error) {
+  async read(onBad: (path: string, error: unknown) => void): Promise<readonly ProofDocument[]> {
+    const names = await this.#disk.list(this.#dir).catch((error: unknown) => {
       if (codeOf(error) !== 'ENOENT') onBad(this.#dir, error);
       return [];
+    });
+    const documents: ProofDocument[] = [];
+    for (const name of names
+      .filter((one) => NAME.test(one))
+      .sort()
+      .slice(0, FILES_MAX)) {
+      const path = join(this.#dir, name);
+      try {
+        documents.push(parseProof((await this.#disk.read(path)).toString('utf8'), path));
+      } catch (error) {
+        onBad(path, error);
+      }
     }
+    return documents;
+  }
+
+  /** Writes a proof, unless there is a file for the same instance. @throws errors of the file system */
+  async write(document: ProofDocument): Promise<void> {
+    const files = filesIn(this.#dir, this.#disk);
+    const name = `${document.accused.member}-${document.instance}.json`;
+    if ((await files.read(name)) === undefined)
+      await files.write(name, `${JSON.stringify(document, undefined, 2)}\n`);
   }
 }

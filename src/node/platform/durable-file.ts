@@ -1,30 +1,9 @@
 import { close, fdatasync, fsync, open as openDescriptor } from 'node:fs';
-import { mkdir, open, rename, rm, stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { mkdir, stat } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { promisify } from 'node:util';
 import { reasonOf } from '../../base/index.ts';
 import { QuorumcastError } from './errors.ts';
-
-/** Writes a file atomically and durably. @throws QuorumcastError ERR_STORAGE_FAILED */
-export async function writeFileDurably(dir: string, name: string, text: string): Promise<void> {
-  const path = join(dir, name);
-  try {
-    await makeFolder(dir, 0o700);
-    const file = await open(`${path}.new`, 'w', 0o600);
-    try {
-      await file.writeFile(text);
-      await syncFile(file.fd);
-    } finally {
-      await file.close();
-    }
-    await rename(`${path}.new`, path);
-    await syncFolder(dir);
-  } catch (cause) {
-    // On a full disk others need the room.
-    await rm(`${path}.new`, { force: true }).catch(() => undefined);
-    throw cannotWrite(path, cause);
-  }
-}
 
 /** The error for a file of the data directory that could not be written. */
 export function cannotWrite(path: string, cause: unknown): QuorumcastError {

@@ -1,23 +1,5 @@
-import { clearTimeout, setTimeout } from 'node:timers';
+import { setTimeout } from 'node:timers';
 import { QuorumcastError } from './errors.ts';
-
-/** Longest time that a timer can wait for. */
-const TIMER_MS_MAX = 2_147_483_647;
-
-/** Resolves as `promise`, or to `otherwise` after `timeoutMs`. `promise` must not reject. */
-export async function within<Value>(
-  promise: Promise<Value>,
-  timeoutMs: number,
-  otherwise: Value,
-): Promise<Value> {
-  let timer: NodeJS.Timeout | undefined;
-  const deadline = new Promise<Value>((resolve) => {
-    timer = setTimeout(() => resolve(otherwise), Math.min(Math.max(timeoutMs, 0), TIMER_MS_MAX));
-  });
-  const value = await Promise.race([promise, deadline]);
-  clearTimeout(timer);
-  return value;
-}
 
 /** How long after a node has closed rejections caused by it are tolerated. */
 const TOLERATED_MS = 1_000;

@@ -1,38 +1,7 @@
+import type { EpochsView } from '../../api/index.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 
-/** One member during the change to the next epoch, as this node sees it. */
-export interface EpochMemberView {
-  readonly name: string;
-  /** Whether its END was delivered here, and hence all of its messages in this epoch. */
-  readonly ended: boolean;
-  /** Whether it has delivered the whole epoch itself, as far as this node knows. */
-  readonly drained: boolean;
-  /** Whether it was given up. */
-  readonly givenUp: boolean;
-}
-
-/** The present epoch, and the one that this node is switching to. */
-export interface EpochsView {
-  readonly epoch: number;
-  /** Short form for people. */
-  readonly digest: string;
-  /** Set once this member has left with the next epoch, and no peer needs it any more. */
-  readonly left?: boolean;
-  /** Undefined if no change is pending. */
-  readonly next:
-    | {
-        readonly epoch: number;
-        readonly digest: string;
-        /** When the change began here, wall clock, ISO 8601. */
-        readonly since: string;
-        /** Names of the members that were given up. */
-        readonly givenUp: readonly string[];
-        readonly members: readonly EpochMemberView[];
-        /** What the change waits for, one sentence each. */
-        readonly reasons: readonly string[];
-      }
-    | undefined;
-}
+export type { EpochMemberView, EpochsView } from '../../api/index.ts';
 
 /** The part of a node that changes epochs. */
 export interface ChangingNode {

@@ -1,22 +1,16 @@
-import { decodeMessages, encodeFrame, FRAME_KIND, frameBytesMax } from '../../codec/index.ts';
+import type { LinkState } from '../../api/index.ts';
+import { decodeMessages, encodeFrame, FRAME_KIND } from '../../codec/index.ts';
 import type { NodeId } from '../../committee/index.ts';
+import type { LinkRefusal, NodeLinks, Ports } from '../../runtime/index.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
-import type { Identity } from '../membership/identity/index.ts';
-import type { Address } from '../platform/address.ts';
-import { Links, type LinkTimes, type LinkView, type Refusal } from '../transport/index.ts';
 import { HistoryClient } from './history/index.ts';
 
 /** Options of `BootstrapSession`. */
 export interface BootstrapSessionOptions {
   readonly cluster: ClusterDefinition;
-  readonly identity: Identity;
-  readonly listen: Address;
+  readonly ports: Pick<Ports<ClusterDefinition>, 'clock' | 'links'>;
   readonly logId: Uint8Array;
-  readonly times?: Partial<LinkTimes> | undefined;
-  readonly addressOverrides?: ReadonlyMap<string, readonly string[]> | undefined;
-  /** Called after every message. */
-  readonly onNews: () => void;
-  readonly onRefused: (refusal: Refusal) => void;
+  readonly onRefused: (refusal: LinkRefusal) => void;
 }
 
 /**
@@ -26,7 +20,7 @@ export interface BootstrapSessionOptions {
  */
 export class BootstrapSession {
   readonly #options: BootstrapSessionOptions;
-  #links: Links | undefined;
+  #links: NodeLinks | undefined;
   /** Members that were connected at some time. */
   readonly present = new Set<string>();
   /** Members that have begun the epoch. */
@@ -36,23 +30,23 @@ export class BootstrapSession {
   /** Names of members that know another log of this member, which took part in the epoch. */
   readonly refusedBy = new Set<string>();
   /** Requests the history of earlier epochs. */
-  readonly history = new HistoryClient((peer, frame) => this.#links?.send(peer, frame));
+  readonly history: HistoryClient;
   /** Members that have dropped the beginning of some stream. */
   readonly #dropped = new Set<NodeId>();
 
   private constructor(options: BootstrapSessionOptions) {
     this.#options = options;
+    this.history = new HistoryClient((peer, frame) => this.#links?.send(peer, frame), {
+      clock: options.ports.clock,
+    });
     this.#counts = options.cluster.members.map(() => new Map());
   }
 
   /** @throws QuorumcastError ERR_ADDRESS_IN_USE, ERR_LISTEN */
   static async open(options: BootstrapSessionOptions): Promise<BootstrapSession> {
     const bootstrap = new BootstrapSession(options);
-    const { cluster, identity, listen, logId, times, addressOverrides } = options;
-    bootstrap.#links = await Links.open({
-      cluster,
-      identity,
-      listen,
+    const { cluster, ports, logId } = options;
+    bootstrap.#links = await ports.links.open(cluster, {
       claim: () => ({ logId, position: 0 }),
       admit: () => 'ok',
       onUp: (peer, wireVersion) => {
@@ -67,9 +61,6 @@ export class BootstrapSession {
         if (refused && peer !== undefined) bootstrap.refusedBy.add(cluster.member(peer).name);
         options.onRefused(refusal);
       },
-      limits: { frameBytesMax: frameBytesMax(cluster.limits) },
-      ...(times === undefined ? {} : { times }),
-      ...(addressOverrides === undefined ? {} : { addressOverrides }),
     });
     return bootstrap;
   }
@@ -85,16 +76,16 @@ export class BootstrapSession {
     return [...this.#dropped].map((id) => this.#options.cluster.member(id).name);
   }
 
-  get address(): Address {
-    return this.#links?.address ?? this.#options.listen;
+  get address(): string {
+    return this.#links?.listening ?? '';
   }
 
-  get refusals(): Links['refusals'] {
+  get refusals(): NodeLinks['refusals'] {
     return this.#links?.refusals ?? new Map();
   }
 
   /** All other members. */
-  peers(): readonly LinkView[] {
+  peers(): readonly LinkState[] {
     return this.#links?.peers() ?? [];
   }
 
@@ -139,7 +130,6 @@ export class BootstrapSession {
       // The first answer of a member counts.
       if (counts !== undefined && !counts.has(peer)) counts.set(peer, message.body.messages);
     }
-    this.#options.onNews();
   }
 
   close(): Promise<void> {
@@ -157,6 +147,5 @@ export class BootstrapSession {
 
   #onUp(peer: NodeId): void {
     this.present.add(this.#options.cluster.member(peer).name);
-    this.#options.onNews();
   }
 }

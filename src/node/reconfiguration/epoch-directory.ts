@@ -1,5 +1,3 @@
-import { randomBytes, randomInt } from 'node:crypto';
-import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { bytesEqual, codeOf, fromHex, reasonOf, toHex } from '../../base/index.ts';
@@ -12,9 +10,10 @@ import {
   withoutWeakSignatures,
 } from '../membership/cluster/index.ts';
 import { fileKind } from '../membership/identity/index.ts';
-import { writeFileDurably } from '../platform/durable-file.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { parseStrictJson } from '../platform/strict-json.ts';
+import { type Disk, filesIn, newLogIdentity } from '../storage/index.ts';
+import { HOST, type Host } from './surroundings.ts';
 
 /** One epoch in a data directory. */
 export interface EpochRecord {
@@ -50,6 +49,7 @@ export const SEGMENT = /^log-[0-9a-f]{16}\.qcl$/;
  */
 export class EpochDirectory {
   readonly dir: string;
+  readonly host: Host;
   readonly #records: EpochRecord[];
   /** Files that existed at the start. */
   readonly #found: readonly string[];
@@ -57,26 +57,35 @@ export class EpochDirectory {
   /** The digest in the file `left`; empty without one. */
   #left: string;
 
-  private constructor(dir: string, records: EpochRecord[], found: readonly string[], left: string) {
+  private constructor(
+    dir: string,
+    host: Host,
+    records: EpochRecord[],
+    found: readonly string[],
+    left: string,
+  ) {
     this.dir = dir;
+    this.host = host;
     this.#records = records;
     this.#found = found;
     this.#left = left;
   }
 
   /** A missing directory has no epochs. @throws QuorumcastError ERR_DATA_DIR for a file that is damaged or cannot be read */
-  static async open(dir: string): Promise<EpochDirectory> {
-    const names = (await readdir(dir).catch((error: unknown) => absent(dir, error))).filter((name) =>
+  static async open(dir: string, host: Host = HOST): Promise<EpochDirectory> {
+    const { disk } = host;
+    const names = (await disk.list(dir).catch((error: unknown) => absent(dir, error))).filter((name) =>
       NAME.test(name),
     );
-    const records = await Promise.all(names.map((name) => read(dir, name)));
+    const records = await Promise.all(names.map((name) => read(dir, name, disk)));
     return new EpochDirectory(
       dir,
+      host,
       records.sort(
         (a, b) => a.cluster.epoch - b.cluster.epoch || a.cluster.givenUp.length - b.cluster.givenUp.length,
       ),
       names,
-      await readFile(join(dir, LEFT), 'utf8').catch(() => ''),
+      await disk.read(join(dir, LEFT)).then(String, () => ''),
     );
   }
 
@@ -87,7 +96,7 @@ export class EpochDirectory {
    */
   async renew(): Promise<void> {
     for (const name of this.#found)
-      await writeFileDurably(this.dir, name, await readFile(join(this.dir, name), 'utf8'));
+      await this.#write(name, String(await this.host.disk.read(join(this.dir, name))));
   }
 
   /**
@@ -96,12 +105,12 @@ export class EpochDirectory {
    */
   async correctSignatures(given: ClusterDefinition): Promise<void> {
     for (const name of this.#found) {
-      const record = await read(this.dir, name);
+      const record = await read(this.dir, name, this.host.disk);
       const cluster = withoutWeakSignatures(record.cluster, given);
       if (cluster === undefined) continue;
-      const file: object = JSON.parse(await readFile(join(this.dir, name), 'utf8'));
+      const file: object = JSON.parse(String(await this.host.disk.read(join(this.dir, name))));
       const text = JSON.stringify({ ...file, cluster: serializeClusterDefinition(cluster) });
-      await writeFileDurably(this.dir, name, `${text}\n`);
+      await this.#write(name, `${text}\n`);
       const at = this.#records.findIndex((known) => bytesEqual(known.cluster.digest, cluster.digest));
       this.#records[at] = { ...record, cluster };
     }
@@ -120,16 +129,13 @@ export class EpochDirectory {
   }
 
   async #add(cluster: ClusterDefinition): Promise<EpochRecord> {
-    const known = this.#records.find((record) => bytesEqual(record.cluster.digest, cluster.digest));
+    const known = this.recordOf(cluster);
     if (known !== undefined) return known;
     const earlier = this.#records.filter((record) => record.cluster.epoch === cluster.epoch).length;
     const name = `epoch-${cluster.epoch}${earlier === 0 ? '' : `-${earlier}`}`;
     const folder = this.#records.length === 0 ? '.' : name;
-    const identity = {
-      logId: new Uint8Array(randomBytes(LOG_ID_BYTES)),
-      sentinel: randomInt(1, 0x1_0000_0000),
-    };
-    const since = new Date().toISOString();
+    const identity = newLogIdentity(this.host.random);
+    const since = new Date(this.host.clock.wallMs()).toISOString();
     const file = {
       quorumcast: 'epoch',
       version: 1,
@@ -139,10 +145,15 @@ export class EpochDirectory {
       since,
       cluster: serializeClusterDefinition(cluster),
     };
-    await writeFileDurably(this.dir, `${name}.json`, `${JSON.stringify(file)}\n`);
+    await this.#write(`${name}.json`, `${JSON.stringify(file)}\n`);
     const record = { cluster, dir: join(this.dir, folder), identity, since };
     this.#records.push(record);
     return record;
+  }
+
+  /** The record of this definition; undefined if there is none. */
+  recordOf({ digest }: ClusterDefinition): EpochRecord | undefined {
+    return this.#records.find(({ cluster }) => bytesEqual(cluster.digest, digest));
   }
 
   /** The possible successors of the epoch of `now`, the present one. */
@@ -158,13 +169,17 @@ export class EpochDirectory {
   /** Notes that durably: after a restart nobody tells this member. @throws QuorumcastError ERR_STORAGE_FAILED */
   async leave({ digest }: ClusterDefinition): Promise<void> {
     this.#left = toHex(digest);
-    await writeFileDurably(this.dir, LEFT, this.#left);
+    await this.#write(LEFT, this.#left);
   }
 
   /** Whether this epoch has begun here. */
   async hasBegun({ dir }: EpochRecord): Promise<boolean> {
-    const names = await readdir(dir).catch(() => []);
+    const names = await this.host.disk.list(dir).catch(() => []);
     return names.some((name) => SEGMENT.test(name));
+  }
+
+  #write(name: string, text: string): Promise<void> {
+    return filesIn(this.dir, this.host.disk).write(name, text);
   }
 }
 
@@ -184,9 +199,9 @@ function unreadable(path: string, cause: unknown): never {
   });
 }
 
-async function read(dir: string, name: string): Promise<EpochRecord> {
+async function read(dir: string, name: string, disk: Disk): Promise<EpochRecord> {
   const path = join(dir, name);
-  const text = await readFile(path, 'utf8').catch((error: unknown) => unreadable(path, error));
+  const text = await disk.read(path).then(String, (error: unknown) => unreadable(path, error));
   const file = parseStrictJson(text, path, schema, {
     code: 'ERR_DATA_DIR',
     hint: 'this file is written by the node and not edited; put the right one back',

@@ -39,6 +39,13 @@ export class EpochKeys {
     return next !== undefined && bytesEqual(member.publicKey, next.publicKey) ? next : undefined;
   }
 
+  /** As `of`. @throws QuorumcastError ERR_NOT_A_MEMBER, ERR_IDENTITY */
+  async require(cluster: ClusterDefinition): Promise<Identity> {
+    const identity = await this.of(cluster);
+    if (identity === undefined) throw this.missing(cluster);
+    return identity;
+  }
+
   /** The error if `of` finds no key. */
   missing(cluster: ClusterDefinition): QuorumcastError {
     const { name } = this.present;

@@ -1,38 +1,35 @@
-import { performance } from 'node:perf_hooks';
-import { clearInterval, setInterval } from 'node:timers';
-import { isError, onAbort, toHex } from '../../base/index.ts';
+import { bytesEqual, isError, toHex } from '../../base/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import { PayloadHasher } from '../../crypto/index.ts';
-import type { CloseReport, Evidence, Logger, NodeOptions } from '../client/api.ts';
-import { limitsOf } from '../client/options.ts';
+import { CODED_MEMBERS_MIN } from '../../member/index.ts';
+import type { AnswerLinks, Cancel, EpochStart, Epochs, RunningEpoch } from '../../runtime/index.ts';
+import type { LogSummary, Store } from '../../store/index.ts';
+import type { Evidence, Logger, NodeOptions } from '../client/api.ts';
+import { loggerOf, pathOf } from '../client/options.ts';
 import { EvidenceBook, ProofFolder } from '../evidence/index.ts';
 import {
   type ClusterDefinition,
   follows,
+  requireMember,
+  requireSignatures,
   requireSuccessor,
   supersedes,
 } from '../membership/cluster/index.ts';
-import type { Identity } from '../membership/identity/index.ts';
-import { formatAddress, parseAddress } from '../platform/address.ts';
+import { openCoin } from '../membership/coin/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { nativeSha256 } from '../platform/sha256.ts';
-import { tolerateClosed, within } from '../platform/wait.ts';
-import type { CrossEpochState } from '../runtime/cross-epoch-state.ts';
-import { EventReporter } from '../runtime/event-reporter.ts';
-import { listenAddress, loggerOf, type NodeInternals, startNode } from '../runtime/node.ts';
-import { closeTimeoutMs, type RunningNode } from '../runtime/running-node.ts';
-import type { FileStoreOptions } from '../storage/index.ts';
+import { nativeProduct } from '../platform/galois.ts';
+import { nativeSha256, nativeSha256Begin } from '../platform/sha256.ts';
 import type { EpochsView } from './api.ts';
 import { BootstrapSession } from './bootstrap-session.ts';
 import { DefinitionExchange, fileFrame } from './definition-exchange.ts';
 import type { EpochDirectory, EpochRecord } from './epoch-directory.ts';
 import type { EpochKeys } from './epoch-keys.ts';
-import { isSameDefinition } from './epoch-node.ts';
 import { dueOf, EpochTransition } from './epoch-transition.ts';
 import { HistoryServer } from './history/index.ts';
 import type { JoiningNode } from './joining-node.ts';
 import { type ClosedEpoch, MultiEpochStore } from './multi-epoch-store.ts';
 import { givenUpError, goingElsewhere } from './refusals.ts';
+import type { ClusterNode, NodeInternals } from './surroundings.ts';
 
 /** Interval of checks during a change. */
 const LOOK_MS = 50;
@@ -44,7 +41,7 @@ const BOOTSTRAP_MS = 6_000;
 const OLD_MS = 10_000;
 
 /** Refusals by members that have already switched. */
-const GONE_OVER = /^(wrong-epoch|not-a-member)/;
+const GONE_OVER: ReadonlySet<string | undefined> = new Set(['wrong-epoch', 'not-a-member']);
 
 /** Options of `EpochManager`. */
 export interface EpochManagerOptions {
@@ -54,30 +51,24 @@ export interface EpochManagerOptions {
   /** The recorded epochs; undefined without a data directory. */
   readonly directory: EpochDirectory | undefined;
   readonly past: readonly ClosedEpoch[];
-  readonly pastEvidence: PastEvidence;
   /** Called with the epoch that is about to begin here, or continues after a failed change. */
   readonly onEpoch?: ((cluster: ClusterDefinition) => void) | undefined;
 }
 
 /** Takes a node from epoch to epoch. */
-export class EpochManager {
-  readonly closed: Promise<CloseReport>;
-  readonly pendingBytesMax: number;
-  /** Called when waiting calls may proceed, or never will. */
-  onTurn: () => void = () => undefined;
+export class EpochManager implements Epochs<ClusterDefinition> {
   /** Represents the node while it waits for its first epoch to begin. */
   joining: JoiningNode | undefined;
-  /** Whether the node refuses new broadcasts until it is resumed: in later epochs too. */
-  draining = false;
-  readonly reporter: EventReporter;
+  readonly #node: ClusterNode;
+  readonly #pastEvidence: Evidence[] = [];
+  /** The evidence of the present epoch. */
+  #evidence: EvidenceBook | undefined;
   readonly #options: EpochManagerOptions;
   readonly #logger: Logger | undefined;
-  readonly #crossEpoch: CrossEpochState;
   readonly #exchange: DefinitionExchange;
   readonly #history: HistoryServer;
   #epochStore: MultiEpochStore | undefined;
   #cluster: ClusterDefinition;
-  #current: RunningNode | undefined;
   /** The possible transitions from the present epoch: each gives up more members than the one before. */
   #transitions: EpochTransition[] = [];
   /** The last accepted definition. */
@@ -93,23 +84,15 @@ export class EpochManager {
   /** Whether a switch is in progress: then no other one can begin. */
   #turning = false;
   #looking: Promise<void> | undefined;
-  #ticker: NodeJS.Timeout | undefined;
+  #stopLooking: Cancel | undefined;
   #trouble: string | undefined;
-  /** Addresses to which the setting was changed. */
-  readonly #moved = new Set<string>();
   #closing = false;
-  #forgetSignal: () => void = () => undefined;
-  #resolveClosed: (report: CloseReport) => void = () => undefined;
 
-  constructor(options: EpochManagerOptions, cluster: ClusterDefinition) {
+  constructor(node: ClusterNode, options: EpochManagerOptions, cluster: ClusterDefinition) {
+    this.#node = node;
     this.#options = options;
     this.#cluster = cluster;
     this.#logger = loggerOf(options.options);
-    this.pendingBytesMax = limitsOf(options.options.limits).pendingBytes;
-    this.closed = new Promise((resolve) => {
-      this.#resolveClosed = resolve;
-    });
-    this.reporter = new EventReporter(this.#logger);
     this.#exchange = new DefinitionExchange({
       cluster: () => this.#cluster,
       accepted: () => this.#accepted,
@@ -118,42 +101,43 @@ export class EpochManager {
     });
     const { historyFor = 'all' } = options.options;
     this.#history = new HistoryServer({
+      clock: node.ports.clock,
       mayRead: (name) => historyFor === 'all' || (historyFor !== 'none' && historyFor.includes(name)),
       epochs: () => this.#epochStore?.past ?? [],
       definitions: () => (options.directory?.records ?? []).map(({ cluster: known }) => known),
-      placeOf: (number) => this.#crossEpoch.ordered?.log.indexOf(number),
+      placeOf: (number) => node.readers.order?.store.log.indexOf(number),
       onError: (cause) => this.#logger?.warn('history.unreadable', { cause }),
     });
-    this.#crossEpoch = {
-      reporter: this.reporter,
-      consumers: undefined,
-      ordered: undefined,
-      orderedConsumers: undefined,
-      joined: false,
-      dir: options.directory?.dir,
-      reading: (store, now) => {
-        this.#epochStore ??= new MultiEpochStore(options.past, store, now);
-        return this.#epochStore;
-      },
-      onUp: (peer) => this.#sendDefinition(peer),
-      onFile: (peer, body) => this.#exchange.take(peer, body),
-      onHistory: (peer, body, links) => this.#history.take(peer, body, links),
-    };
   }
 
-  get current(): RunningNode {
-    if (this.#current !== undefined) return this.#current;
-    throw this.joining?.refusal() ?? new QuorumcastError('ERR_CLOSED', 'this node has not started yet');
+  reading(store: Store, cluster: ClusterDefinition): Store {
+    this.#epochStore = new MultiEpochStore(this.#options.past, store, cluster);
+    return this.#epochStore;
   }
 
-  /** Set if this member knows nothing of earlier epochs. */
-  set joined(joined: boolean) {
-    this.#crossEpoch.joined = joined;
+  turn(store: Store, cluster: ClusterDefinition): void {
+    this.#epochStore?.turn(store, cluster);
+    this.#cluster = cluster;
   }
 
-  /** The data directory of all epochs; undefined without one. */
-  get dir(): string | undefined {
-    return this.#crossEpoch.dir;
+  onUp(peer: NodeId): void {
+    this.#sendDefinition(peer);
+  }
+
+  onFile(peer: NodeId, body: Uint8Array): void {
+    this.#exchange.take(peer, body);
+  }
+
+  onHistory(peer: NodeId, body: Uint8Array, links: AnswerLinks): void {
+    this.#history.take(peer, body, links);
+  }
+
+  get #current(): RunningEpoch<ClusterDefinition> {
+    return this.#node.current;
+  }
+
+  #nowMs(): number {
+    return this.#node.ports.clock.nowMs();
   }
 
   get closing(): boolean {
@@ -172,8 +156,8 @@ export class EpochManager {
         hint: 'nothing was broadcast: repeat it once the node runs again',
         retryable: true,
       });
-    if (this.#transition.next.cluster.memberNamed(this.current.name) !== undefined)
-      return this.current.refusal() ?? true;
+    if (this.#transition.next.cluster.memberNamed(this.#current.name) !== undefined)
+      return this.#current.health.refusal() ?? true;
     const { epoch } = this.#transition.next.cluster;
     return new QuorumcastError(
       'ERR_CLOSED',
@@ -184,15 +168,42 @@ export class EpochManager {
     );
   }
 
-  /** Evidence from past epochs. */
+  /** Evidence from past epochs, in order of discovery. Members have their present numbers; one that left keeps its old one. */
   get pastEvidence(): { readonly list: readonly Evidence[]; readonly total: number } {
-    const { pastEvidence } = this.#options;
-    return { list: pastEvidence.list(this.#cluster), total: pastEvidence.total };
+    const list = this.#pastEvidence.map((entry) => ({
+      ...entry,
+      peer: this.#cluster.memberNamed(entry.name)?.id ?? entry.peer,
+    }));
+    return { list, total: list.reduce((sum, { count }) => sum + count, 0) };
   }
 
-  /** The error that prevents the switch. */
-  get trouble(): string | undefined {
-    return this.#trouble;
+  /** Reads the proofs of an epoch that ended before this start. */
+  async recallEvidence(cluster: ClusterDefinition): Promise<void> {
+    const book = await this.#evidenceOf(cluster, new PayloadHasher(nativeSha256, cluster.digest));
+    this.#pastEvidence.push(...book.list());
+  }
+
+  #evidenceOf(cluster: ClusterDefinition, hasher: PayloadHasher): Promise<EvidenceBook> {
+    const { directory, keys } = this.#options;
+    return EvidenceBook.open({
+      cluster,
+      hasher,
+      by: keys.present.name,
+      folder:
+        directory && new ProofFolder(directory.recordOf(cluster)?.dir ?? directory.dir, directory.host.disk),
+      wallMs: this.#node.ports.clock.wallMs,
+      onTrouble: (message, cause) => this.#logger?.warn('evidence.trouble', { message, cause }),
+    });
+  }
+
+  explain(reasons: readonly string[]): readonly string[] {
+    const { next } = this.view();
+    if (next === undefined) return this.#trouble === undefined ? reasons : [this.#trouble, ...reasons];
+    if (this.left?.over === true)
+      return [`this member left the cluster with epoch ${next.epoch}: stop this node`];
+    const without = next.givenUp.length === 0 ? '' : ` without ${next.givenUp.join(', ')}`;
+    const going = `switching to epoch ${next.epoch} (${next.digest})${without} since ${next.since}: new broadcasts wait`;
+    return [going, ...next.reasons, ...reasons];
   }
 
   /**
@@ -202,12 +213,12 @@ export class EpochManager {
   get left(): { readonly epoch: number; readonly over: boolean } | undefined {
     const transition = this.#transition;
     const next = transition?.next.cluster;
-    if (transition === undefined || next === undefined || next.memberNamed(this.current.name) !== undefined)
+    if (transition === undefined || next === undefined || next.memberNamed(this.#current.name) !== undefined)
       return undefined;
-    const ahead = this.current.peers().filter(({ reason }) => GONE_OVER.test(reason)).length;
+    const ahead = this.#current.peers().filter(({ reasonCode }) => GONE_OVER.has(reasonCode)).length;
     const over =
       this.#options.directory?.hasLeft(next) === true ||
-      transition.over(this.current) ||
+      transition.over(this.#current) ||
       ahead >= this.#cluster.committee.quorums.adopt;
     return { epoch: next.epoch, over };
   }
@@ -216,66 +227,71 @@ export class EpochManager {
     const { epoch, shortDigest: digest } = this.#cluster;
     const trouble = this.#trouble === undefined ? [] : [this.#trouble];
     const left = this.left?.over === true && { left: true };
-    return { epoch, digest, ...left, next: this.#transition?.view(this.current, trouble) };
+    return {
+      epoch,
+      digest,
+      ...left,
+      next: this.#transition?.view(this.#current, trouble, this.#node.ports.clock.wallMs()),
+    };
   }
 
-  /** Begins an epoch. `log`: where a new log begins. `next`: the transitions that are already pending. */
+  /** Begins an epoch, or continues it after a restart. `next` is the definition that the node is switching to already. */
   async begin(
     cluster: ClusterDefinition,
-    dir: string | false,
-    log?: NodeInternals['log'],
-    next?: ClusterDefinition,
+    {
+      next,
+      ...start
+    }: Pick<EpochStart<ClusterDefinition>, 'log' | 'joined'> & {
+      readonly next?: ClusterDefinition | undefined;
+    },
   ): Promise<void> {
-    const { options, internals, keys, onEpoch } = this.#options;
-    const identity = await keys.of(cluster);
-    if (identity === undefined) throw keys.missing(cluster);
-    const first = this.#current === undefined;
-    const { linkTimes, addressOverrides, disk, recorder, onCut } = internals;
-    const kept = {
-      ...(linkTimes && { linkTimes }),
-      ...(addressOverrides && { addressOverrides }),
-      ...(disk && { disk }),
-      ...(recorder && { recorder }),
-      ...(onCut && { onCut }),
-    };
-    // A common coin belongs to one epoch. Members use local coins in later ones until they restart with a new one.
-    const { coin, ...rest } = options;
+    const { options, internals, keys, directory, onEpoch } = this.#options;
+    const identity = await keys.require(cluster);
+    const isFirst = !this.#node.hasBegun;
+    const isDurable = directory !== undefined;
+    const { recorder, onCut, observer, defersEnds = isDurable } = internals;
     onEpoch?.(cluster);
-    const givenUp = (next?.givenUp ?? []).flatMap((name) => cluster.memberNamed(name)?.id ?? []);
-    const listen = this.#listen(cluster, identity.name);
-    const node = await startNode(
-      {
-        ...rest,
-        ...(listen && { listen }),
+    try {
+      requireSignatures(cluster);
+      const self = requireMember(cluster, identity).id;
+      const hasher = new PayloadHasher(nativeSha256, cluster.digest, nativeSha256Begin, isDurable);
+      // A common coin belongs to one epoch. Members use local coins in later ones until they restart with a new one.
+      const coinFile = isFirst && options.coin !== undefined ? pathOf(options.coin) : undefined;
+      const coin = await openCoin(cluster, self, coinFile);
+      const evidence = await this.#evidenceOf(cluster, hasher);
+      await this.#node.begin({
+        ...start,
         cluster,
-        identity,
-        dataDir: dir,
-        ...(first && coin !== undefined ? { coin } : {}),
-      },
-      // An adversary replaces the member only in its first epoch.
-      { ...(first ? internals : kept), crossEpoch: this.#crossEpoch, givenUp, ...(log && { log }) },
-    ).catch((error: unknown) => {
+        self,
+        coin,
+        evidence,
+        member: {
+          hasher,
+          sign: (statement) => identity.sign(statement),
+          coding: cluster.committee.n < CODED_MEMBERS_MIN ? {} : { product: nativeProduct() },
+          givenUp: (next?.givenUp ?? []).flatMap((name) => cluster.memberNamed(name)?.id ?? []),
+          defersEnds,
+          endsTogether: defersEnds,
+        },
+        // An adversary replaces the member only in its first epoch.
+        hooks: {
+          ...(isFirst ? internals : { onCut, observer }),
+          recorder: recorder && ((member) => recorder(member, cluster)),
+        },
+      });
+      this.#evidence = evidence;
+      this.joining = undefined;
+    } catch (error) {
       onEpoch?.(this.#cluster);
-      this.#current?.review();
       throw error;
-    });
-    // Members get other numbers: for callers all of that happens in one step, and only once nothing can fail.
-    if (this.#current !== undefined) {
-      this.#epochStore?.turn(node.store, cluster);
-      node.succeed(this.#current);
     }
-    this.#cluster = cluster;
-    this.#current = node;
-    if (this.draining) void node.drain();
-    this.joining = undefined;
-    void node.closed.then((report) => this.#onClosed(report));
   }
 
   /**
    * Starts the change to `next`. `handed`: whether an operator gave it to this node, and not a peer.
    * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CLUSTER_UNSIGNED, ERR_NOT_A_MEMBER, ERR_USAGE
    */
-  async accept(next: ClusterDefinition, handed: boolean): Promise<void> {
+  async accept(next: ClusterDefinition, handed = true): Promise<void> {
     const { directory, keys } = this.#options;
     if (directory === undefined) {
       const stays = 'this node has no data directory and cannot change epochs: the others wait for it';
@@ -296,7 +312,7 @@ export class EpochManager {
     if (before !== undefined && (this.#turning || !(isEarlier || supersedes(next, before))))
       throw goingElsewhere(before, next);
     requireSuccessor(this.#cluster, next);
-    const { name } = this.current;
+    const { name } = this.#current;
     if (next.givenUp.includes(name)) throw givenUpError(next, name, directory.dir);
     const leaves = next.memberNamed(name) === undefined;
     if (!leaves && !hasKey) throw keys.missing(next);
@@ -316,9 +332,6 @@ export class EpochManager {
   /** The present epoch is recorded: from here on the node can change to another one. */
   ready(): void {
     this.#exchange.ready();
-    const { signal } = this.#options.options;
-    // Between two epochs there is no running member that it would close.
-    if (signal?.aborted === false) this.#forgetSignal = onAbort(signal, () => void this.close());
   }
 
   /**
@@ -333,16 +346,16 @@ export class EpochManager {
     this.#accepted = cluster;
     const transition = new EpochTransition(this.#cluster, record);
     this.#transitions.push(transition);
-    this.onTurn();
-    this.#turnedMs = performance.now();
+    this.#node.releaseHeld();
+    this.#turnedMs = this.#nowMs();
     // Uses the old links to send the definition to the others.
     if (this.#bootstrap !== undefined) this.#bootstrap.untilMs = 0;
     if (!last) return;
     const { epoch: next, shortDigest: digest, givenUp } = cluster;
     this.#logger?.info('epoch.ending', { next, digest, ...(givenUp.length === 0 ? {} : { givenUp }) });
-    this.current.end(cluster.digest, transition.givenUp);
+    this.#current.end(cluster.digest, transition.givenUp);
     for (const { id } of this.#cluster.members) this.#sendDefinition(id);
-    this.#ticker ??= setInterval(() => this.#checkProgress(), LOOK_MS);
+    this.#stopLooking ??= this.#node.ports.clock.every(LOOK_MS, () => this.#checkProgress());
   }
 
   /**
@@ -357,58 +370,23 @@ export class EpochManager {
     this.#logger?.info('epoch.earlier-definition', { next, digest });
   }
 
-  async close(options?: { readonly timeoutMs?: number }): Promise<CloseReport> {
-    const looking = this.#looking?.then(() => true);
-    const closing = this.#close(options);
-    if (looking === undefined || (await within(looking, closeTimeoutMs(options), false))) return closing;
-    // A switch waits for the disk. Closing continues when it ends.
-    closing.catch((cause: unknown) => this.#logger?.warn('node.close-failed', { cause }));
-    this.current.endCalls();
-    return { error: undefined, abandoned: 0, clean: false };
-  }
-
-  async #close(options?: { readonly timeoutMs?: number }): Promise<CloseReport> {
+  stop(): Promise<void> | undefined {
     this.#closing = true;
-    void this.closed.then(tolerateClosed());
-    this.onTurn();
-    this.#forgetSignal();
-    clearInterval(this.#ticker);
-    // Waits for a check in progress, because `close` must leave the node closed.
-    if (this.#looking !== undefined) await this.#looking;
-    if (this.#bootstrap !== undefined) await this.#bootstrap.links.close();
-    if (this.#current === undefined) {
-      const nothing = { error: undefined, abandoned: 0, clean: true };
-      this.#resolveClosed(nothing);
-      return nothing;
-    }
-    const report = await this.current.close(options);
-    await this.closed;
-    return report;
+    this.#stopLooking?.();
+    return this.#looking;
   }
 
-  #onClosed(report: CloseReport): void {
-    clearInterval(this.#ticker);
-    this.#closing = true;
-    this.#forgetSignal();
-    void this.#release()
-      .catch((cause: unknown) => this.#logger?.warn('node.close-failed', { cause }))
-      .then(() => this.#resolveClosed(report));
-    this.onTurn();
-  }
-
-  /** Closes what outlives a running member. */
-  async #release(): Promise<void> {
-    // A check in progress may open links.
-    await this.#looking;
+  async close(): Promise<void> {
     await this.#bootstrap?.links.close();
+    await this.#evidence?.written;
     await this.#epochStore?.close();
   }
 
   /** Sends a peer the definition that this node switches to. */
   #sendDefinition(peer: NodeId): void {
-    if (this.#transition === undefined || this.#bootstrap !== undefined || peer === this.current.id) return;
+    if (this.#transition === undefined || this.#bootstrap !== undefined || peer === this.#current.id) return;
     const frame = fileFrame(this.#transition.next.cluster, this.#cluster.limits);
-    if (frame !== undefined) this.current.send(peer, frame);
+    if (frame !== undefined) this.#current.send(peer, frame);
   }
 
   #checkProgress(): void {
@@ -417,7 +395,7 @@ export class EpochManager {
         const message = isError(error) ? error.message : String(error);
         if (message !== this.#trouble) this.#logger?.error('epoch.trouble', { message, cause: error });
         this.#trouble = message;
-        this.#turnedMs = performance.now();
+        this.#turnedMs = this.#nowMs();
       })
       .finally(() => {
         this.#looking = undefined;
@@ -425,22 +403,22 @@ export class EpochManager {
   }
 
   async #step(): Promise<void> {
-    const node = this.current;
+    const node = this.#current;
     if (this.#transition === undefined || this.#closing) return;
-    const waited = performance.now() - this.#turnedMs;
+    const waited = this.#nowMs() - this.#turnedMs;
     if (this.#trouble !== undefined && waited < TURN_MS) return;
     if (this.left?.over === true) await this.#leave(this.#transition.next.cluster);
     const bootstrap = this.#bootstrap;
     bootstrap?.transition.note(bootstrap.links.present, bootstrap.links.begun);
     for (const transition of this.#transitions) {
-      const cuts = await transition.cut(node);
-      // A member that ended its stream for another definition is stalled until its stream is cut.
-      for (const [sender, cut] of cuts ?? [])
-        node.driver.call(() => (transition === this.#transition ? node.member.settle(sender, cut) : []));
+      const boundaries = await transition.boundaries(node);
+      // A member that ended its stream for another definition is stalled until its stream has a boundary.
+      for (const [sender, boundary] of boundaries ?? [])
+        node.driver.call(() => (transition === this.#transition ? node.member.settle(sender, boundary) : []));
       if (this.#drained.has(transition) || !transition.drained(node)) continue;
       // Informs the others. The time that they get starts here.
       this.#drained.add(transition);
-      this.#turnedMs = performance.now();
+      this.#turnedMs = this.#nowMs();
       this.#logger?.info('epoch.drained', { next: transition.next.cluster.epoch });
       return;
     }
@@ -471,11 +449,11 @@ export class EpochManager {
     const ready = this.#transitions.filter((transition) => this.#drained.has(transition));
     const going = last !== undefined && ready.includes(last) ? TURN_MS : OLD_MS;
     if (ready.length === 0 || waited < (bootstrap === undefined ? going : bootstrap.untilMs)) return;
-    this.#turnedMs = performance.now();
+    this.#turnedMs = this.#nowMs();
     if (bootstrap !== undefined) {
       await bootstrap.links.close();
       this.#bootstrap = undefined;
-      await this.current.relink();
+      await this.#current.relink();
       return;
     }
     const transition = ready.at(-1 - (this.#knocks % ready.length));
@@ -483,56 +461,20 @@ export class EpochManager {
     const { keys } = this.#options;
     const { cluster } = transition.next;
     // A member that leaves keeps running for peers that need it, until it is stopped.
-    if (cluster.memberNamed(this.current.name) === undefined) return;
-    const identity = await keys.of(cluster);
-    if (identity === undefined) throw keys.missing(cluster);
+    if (cluster.memberNamed(this.#current.name) === undefined) return;
+    await keys.require(cluster);
     this.#knocks += 1;
-    await this.current.unlink();
-    const links = await this.openBootstrap(transition.next, identity, () => undefined);
+    await this.#current.unlink();
+    const links = await this.openBootstrap(transition.next);
     this.#bootstrap = { links, transition, untilMs: BOOTSTRAP_MS };
   }
 
-  /**
-   * The address to listen on in an epoch. If the setting equals the port in an earlier definition, uses the new port of this
-   * member's address, since peers no longer dial the old one. Any other port is probably mapped by a proxy, and is kept.
-   */
-  #listen(cluster: ClusterDefinition, name: string): string | undefined {
-    const { options, directory } = this.#options;
-    const setting = options.listen === undefined ? undefined : parseAddress(options.listen);
-    if (setting === undefined || setting.port === 0) return options.listen;
-    const portsIn = (definition: ClusterDefinition): readonly (number | undefined)[] =>
-      (definition.memberNamed(name)?.addresses ?? []).map((address) => parseAddress(address)?.port);
-    const [port, ...further] = portsIn(cluster);
-    if (port === undefined || port === setting.port || further.includes(setting.port)) return options.listen;
-    const earlier = (directory?.records ?? []).filter((record) => record.cluster.epoch < cluster.epoch);
-    if (!earlier.some((record) => portsIn(record.cluster).includes(setting.port))) return options.listen;
-    const listen = formatAddress({ host: setting.host, port });
-    if (!this.#moved.has(listen))
-      this.#logger?.warn('epoch.listen', {
-        epoch: cluster.epoch,
-        setting: options.listen,
-        listen,
-        hint: `the others reach this member on port ${port} now: change \`listen\` in its settings`,
-      });
-    this.#moved.add(listen);
-    return listen;
-  }
-
-  openBootstrap(
-    { cluster, identity: { logId } }: EpochRecord,
-    identity: Identity,
-    onNews: () => void,
-  ): Promise<BootstrapSession> {
-    const { internals } = this.#options;
-    const self = cluster.memberNamed(identity.name)?.id ?? cluster.committee.member(0);
+  /** Opens the links of an epoch that has not begun here. */
+  openBootstrap({ cluster, identity: { logId } }: EpochRecord): Promise<BootstrapSession> {
     return BootstrapSession.open({
       cluster,
-      identity,
+      ports: this.#node.ports,
       logId,
-      onNews,
-      listen: listenAddress(this.#listen(cluster, identity.name), cluster, self),
-      times: internals.linkTimes,
-      addressOverrides: internals.addressOverrides,
       onRefused: ({ peer, reason, byPeer, detail }) => {
         const name = peer === undefined ? undefined : cluster.member(peer).name;
         this.#logger?.warn('peer.refused', { peer: name, reason, byPeer, detail });
@@ -542,8 +484,8 @@ export class EpochManager {
 
   /** Every correct member has delivered the whole epoch: begins the next one. */
   async #switch({ next }: EpochTransition): Promise<void> {
-    const { cluster, dir, identity } = next;
-    const node = this.current;
+    const { cluster, identity } = next;
+    const node = this.#current;
     const self = cluster.memberNamed(node.name)?.id;
     // A member that leaves keeps running for peers that need it, until it is stopped.
     if (self === undefined) return;
@@ -557,32 +499,30 @@ export class EpochManager {
     this.#bootstrap = undefined;
     await node.retire();
     if (this.#closing) return;
-    const seed = nextLogStart(node, this.#cluster, cluster, self);
-    await this.begin(cluster, dir, { identity, seed });
-    this.#options.pastEvidence.add(node.evidence());
+    const atMs = this.#node.ports.clock.wallMs();
+    await this.begin(cluster, { log: nextLogStart(node, cluster, self, atMs) });
+    this.#pastEvidence.push(...node.evidence());
     this.#transitions = [];
     this.#drained.clear();
     this.#turning = false;
     this.#accepted = undefined;
     this.#exchange.clear();
     this.#trouble = undefined;
-    clearInterval(this.#ticker);
-    this.#ticker = undefined;
+    this.#stopLooking?.();
+    this.#stopLooking = undefined;
     this.#logger?.info('epoch.begun', {
       epoch: cluster.epoch,
       digest: cluster.shortDigest,
       log: toHex(identity.logId),
     });
-    this.onTurn();
+    this.#node.releaseHeld();
   }
 }
 
-type LogStart = NonNullable<FileStoreOptions['seed']>;
-
 /** The beginning of a log for an epoch whose streams begin with these message numbers. */
-export function firstLogStart(starts: readonly number[], self: NodeId): LogStart {
+export function firstLogStart(starts: readonly number[], self: NodeId, atMs: number): LogSummary {
   return {
-    atMs: Date.now(),
+    atMs,
     deliveredCount: 0,
     own: { nextInstance: 1, nextSeq: starts[self] ?? 1 },
     streams: starts.map((nextSeq) => ({ base: 1, nextSeq })),
@@ -599,51 +539,24 @@ export function firstLogStart(starts: readonly number[], self: NodeId): LogStart
  * The same for a node that took part in the previous epoch: delivery and message numbers continue, by the name of the sender.
  */
 function nextLogStart(
-  { member, store }: RunningNode,
-  before: ClusterDefinition,
+  { member, store, definition: before }: RunningEpoch,
   next: ClusterDefinition,
   self: NodeId,
-): LogStart {
+  atMs: number,
+): LogSummary {
   const streams = member.streams();
   const starts = next.members.map(({ name }) => {
     const earlier = before.memberNamed(name);
     return (earlier && streams[earlier.id]?.nextSeq) ?? 1;
   });
   return {
-    ...firstLogStart(starts, self),
+    ...firstLogStart(starts, self, atMs),
     deliveredCount: store.deliveredCount,
     cursors: [...store.consumers()].map(([consumer, number]) => ({ consumer, number })),
   };
 }
 
-/** Evidence from past epochs. */
-export class PastEvidence {
-  readonly #seen: Evidence[] = [];
-
-  /** Adds the evidence of an epoch that ends. */
-  add(list: readonly Evidence[]): void {
-    this.#seen.push(...list);
-  }
-
-  /** Reads the proofs of an epoch that ended before this start. */
-  read(cluster: ClusterDefinition, dir: string, by: string, logger: Logger | undefined): void {
-    const book = new EvidenceBook({
-      cluster,
-      by,
-      hasher: new PayloadHasher(nativeSha256, cluster.digest),
-      folder: new ProofFolder(dir),
-      onTrouble: (message, cause) => logger?.warn('evidence.trouble', { message, cause }),
-    });
-    this.add(book.list());
-  }
-
-  /** In order of discovery. Members have their present numbers; a member that left keeps its old one. */
-  list(present: ClusterDefinition): readonly Evidence[] {
-    return this.#seen.map((entry) => ({ ...entry, peer: present.memberNamed(entry.name)?.id ?? entry.peer }));
-  }
-
-  /** Total number of faults. */
-  get total(): number {
-    return this.#seen.reduce((sum, { count }) => sum + count, 0);
-  }
+/** Whether two definitions are equal except for their signatures. */
+export function isSameDefinition(a: ClusterDefinition, b: ClusterDefinition): boolean {
+  return bytesEqual(a.digest, b.digest);
 }

@@ -2,17 +2,17 @@ import { bytesEqual } from '../../base/index.ts';
 import { rulesOf } from '../../broadcast/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import type { StreamStatus } from '../../member/index.ts';
+import type { RunningEpoch } from '../../runtime/index.ts';
 import { type Boundary, boundariesOf } from '../../stream/index.ts';
 import type { PeerView } from '../client/api.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
-import type { RunningNode } from '../runtime/running-node.ts';
 import type { EpochMemberView, EpochsView } from './api.ts';
 import type { EpochRecord } from './epoch-directory.ts';
 
 /** The parts of a node that a transition uses. */
-export interface TransitionView extends Pick<RunningNode, 'id' | 'peers'> {
-  readonly member: Pick<RunningNode['member'], 'streams' | 'basesOf'>;
-  readonly store: Pick<RunningNode['store'], 'entry' | 'payload'>;
+export interface TransitionView extends Pick<RunningEpoch, 'id' | 'peers'> {
+  readonly member: Pick<RunningEpoch['member'], 'streams' | 'basesOf'>;
+  readonly store: Pick<RunningEpoch['store'], 'entry' | 'payload'>;
 }
 
 /**
@@ -47,8 +47,8 @@ export class EpochTransition {
   readonly met = new Set<string>();
   /** Names of members that have begun the next epoch. */
   readonly begun = new Set<string>();
-  /** The cuts in the streams of given-up members, once they are known. */
-  #cuts: ReadonlyMap<NodeId, Boundary> | undefined;
+  /** Where the streams of given-up members end, once they are known. */
+  #boundaries: ReadonlyMap<NodeId, Boundary> | undefined;
 
   constructor(cluster: ClusterDefinition, next: EpochRecord) {
     this.cluster = cluster;
@@ -72,9 +72,9 @@ export class EpochTransition {
     return id !== undefined && this.remaining.includes(id);
   }
 
-  /** Computes the cuts once the ENDs of all remaining members are delivered here. Returns them once. */
-  async cut(node: TransitionView): Promise<ReadonlyMap<NodeId, Boundary> | undefined> {
-    if (this.#cuts !== undefined || this.givenUp.length === 0) return undefined;
+  /** Computes the boundaries once the ENDs of all remaining members are delivered here. Returns them once. */
+  async boundaries(node: TransitionView): Promise<ReadonlyMap<NodeId, Boundary> | undefined> {
+    if (this.#boundaries !== undefined || this.givenUp.length === 0) return undefined;
     const streams = node.member.streams();
     const { committee, form, limits } = this.cluster;
     const ends: Uint8Array[] = [];
@@ -87,8 +87,8 @@ export class EpochTransition {
       if (end === undefined) return undefined;
       ends.push(end);
     }
-    this.#cuts = boundariesOf(committee, rulesOf(committee, form), limits, this.givenUp, ends);
-    return this.#cuts;
+    this.#boundaries = boundariesOf(committee, rulesOf(committee, form), limits, this.givenUp, ends);
+    return this.#boundaries;
   }
 
   /** The instance of the END that belongs to this transition; if it gives up no members, the first END. */
@@ -107,10 +107,12 @@ export class EpochTransition {
         const end = this.#endOf(stream);
         return end && end + 1;
       }
-      const cut = this.#cuts?.get(stream.sender);
+      const boundary = this.#boundaries?.get(stream.sender);
       const { base, ends } = stream;
-      // There are no messages after an END, so a cut after it loses nothing that members need.
-      return cut && (ends.length === 0 ? cut.last + 1 : Math.min(base - ends.length, cut.last) + 1);
+      // There are no messages after an END, so a boundary after it loses nothing that members need.
+      return (
+        boundary && (ends.length === 0 ? boundary.last + 1 : Math.min(base - ends.length, boundary.last) + 1)
+      );
     });
     return goals.every((goal) => goal !== undefined) ? goals : undefined;
   }
@@ -143,7 +145,7 @@ export class EpochTransition {
     return begun.length >= this.cluster.committee.quorums.adopt - later.givenUp.length;
   }
 
-  view(node: TransitionView, trouble: readonly string[]): NonNullable<EpochsView['next']> {
+  view(node: TransitionView, trouble: readonly string[], wallMs: number): NonNullable<EpochsView['next']> {
     const { epoch, shortDigest: digest, givenUp } = this.next.cluster;
     const members = this.members(node);
     const agreeing = this.#agreeing(node.member.streams());
@@ -153,7 +155,7 @@ export class EpochTransition {
       members,
       agreeing,
       node.peers(),
-      Date.now() - Date.parse(this.since),
+      wallMs - Date.parse(this.since),
     );
     return { epoch, digest, since: this.since, givenUp, members, reasons: [...trouble, ...reasons] };
   }
@@ -186,7 +188,7 @@ export function reasonsOf(
   next: ClusterDefinition,
   members: readonly EpochMemberView[],
   agreeing: number,
-  peers: readonly Pick<PeerView, 'name' | 'connected' | 'sinceMs' | 'reason'>[],
+  peers: readonly Pick<PeerView, 'name' | 'connected' | 'sinceMs' | 'reason' | 'reasonCode'>[],
   sinceMs: number,
 ): readonly string[] {
   const up = new Map(peers.map((peer) => [peer.name, peer]));
@@ -214,7 +216,7 @@ export function reasonsOf(
   const mute = missing.map(({ name }) => name).filter((name) => up.get(name)?.connected === true);
   if (mute.length > 0 && sinceMs > MUTE_MS) reasons.push(muteReason(mute, next.givenUp, cluster.committee.f));
   // A member that has sent its END and refuses this epoch has switched, and is counted there.
-  const ahead = (name: string): boolean => up.get(name)?.reason.startsWith('wrong-epoch') === true;
+  const ahead = (name: string): boolean => up.get(name)?.reasonCode === 'wrong-epoch';
   const away = [...missing, ...late.filter(({ name }) => !ahead(name))]
     .map(({ name }) => name)
     .filter((name) => up.get(name)?.connected === false);

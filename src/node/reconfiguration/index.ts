@@ -1,5 +1,4 @@
 export type { ChangingNode, EpochMemberView, EpochsView } from './api.ts';
-export { EpochNode } from './epoch-node.ts';
 export {
   checkDataDir,
   checkLogs,
@@ -10,4 +9,5 @@ export {
   startingMember,
 } from './epochs-on-disk.ts';
 export { JOIN_HINT } from './joining-node.ts';
-export { createNode, startEpochNode } from './start.ts';
+export { createNode, startNode } from './start.ts';
+export type { ClusterNode, NodeInternals } from './surroundings.ts';

@@ -1,21 +1,14 @@
 import { clusterInfo, peerView, VERSION } from '../../api/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import { memoryBoundBytes } from '../../engine/index.ts';
-import type { NodeOptions, NodeStatus, PeerView, QuorumcastNode } from '../client/api.ts';
+import type { StatusSource } from '../../runtime/index.ts';
+import type { NodeOptions, NodeStatus, PeerView } from '../client/api.ts';
 import { limitsOf } from '../client/options.ts';
 import { retentionOf } from '../client/store-notices.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
-import { formatAddress } from '../platform/address.ts';
-import { monotonicMs } from '../platform/clock.ts';
 import { notBegun, type QuorumcastError } from '../platform/errors.ts';
-import { diskBoundOf } from '../runtime/running-node.ts';
+import { diskBoundOf } from '../ports/storage.ts';
 import type { BootstrapSession } from './bootstrap-session.ts';
-
-/** The calls that a node can answer before it has a log. */
-export type StatusSource = Pick<
-  QuorumcastNode,
-  'id' | 'name' | 'cluster' | 'state' | 'address' | 'peers' | 'evidence' | 'inspect' | 'status'
->;
 
 /** The hint if too few members still know where the streams begin. */
 export const JOIN_HINT =
@@ -33,16 +26,17 @@ export class JoiningNode implements StatusSource {
   readonly #definition: ClusterDefinition;
   readonly #bootstrap: BootstrapSession;
   readonly #bounds: Pick<NodeStatus, 'storage' | 'memoryBoundBytes'>;
-  readonly #sinceMs = monotonicMs();
-  /** Reports the progress of the download of earlier epochs, once it has begun. */
-  history: (() => readonly string[]) | undefined;
+  readonly #download: () => readonly string[] | undefined;
 
+  /** `download` reports the progress of the download of earlier epochs, once it has begun. */
   constructor(
     definition: ClusterDefinition,
     id: NodeId,
     bootstrap: BootstrapSession,
     { limits, retention }: Pick<NodeOptions, 'limits' | 'retention'>,
+    download: () => readonly string[] | undefined,
   ) {
+    this.#download = download;
     this.#definition = definition;
     this.#bootstrap = bootstrap;
     this.id = id;
@@ -56,7 +50,7 @@ export class JoiningNode implements StatusSource {
   }
 
   get address(): string {
-    return formatAddress(this.#bootstrap.address);
+    return this.#bootstrap.address;
   }
 
   peers(): readonly PeerView[] {
@@ -73,7 +67,8 @@ export class JoiningNode implements StatusSource {
 
   /** What it waits for, one sentence each. */
   reasons(): readonly string[] {
-    if (this.history !== undefined) return this.history();
+    const download = this.#download();
+    if (download !== undefined) return download;
     const { epoch, committee } = this.#definition;
     const { answered, dropped } = this.#bootstrap;
     const need = committee.quorums.adopt;
@@ -94,9 +89,9 @@ export class JoiningNode implements StatusSource {
     }
     const away = this.peers().filter(({ connected }) => !connected);
     // It dialled a member that knows its key only from the next epoch on.
-    const why = (reason: string): string =>
-      reason === 'not-a-member' ? `has not begun epoch ${epoch} yet` : `is away: ${reason}`;
-    return [...reasons, ...away.map(({ name, reason }) => `${name} ${why(reason)}`)];
+    const why = ({ reason, reasonCode }: PeerView): string =>
+      reasonCode === 'not-a-member' ? `has not begun epoch ${epoch} yet` : `is away: ${reason}`;
+    return [...reasons, ...away.map((peer) => `${peer.name} ${why(peer)}`)];
   }
 
   status(): NodeStatus {
@@ -112,7 +107,7 @@ export class JoiningNode implements StatusSource {
       reasons: this.reasons(),
       cluster: this.cluster,
       address: this.address,
-      uptimeMs: monotonicMs() - this.#sinceMs,
+      uptimeMs: 0,
       margin: 1 + up - Math.max(echo, deliver),
       peers: { up, total: peers.length, missing },
       delivered: 0,

@@ -5,6 +5,7 @@ import { checkLog, FileStore, type LogProgress } from '../storage/index.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import { historyFolder, ownerOf } from './history/index.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
+import { HOST, type Host } from './surroundings.ts';
 
 /** The log of an epoch that is over: only readers need it. */
 interface PastLog {
@@ -21,8 +22,9 @@ export async function pastLogs(
   dataDir: string,
   { past, joins }: { readonly past: readonly EpochRecord[]; readonly joins: boolean },
   name: string,
+  host: Host = HOST,
 ): Promise<readonly PastLog[]> {
-  const history = await EpochDirectory.open(historyFolder(dataDir));
+  const history = await EpochDirectory.open(historyFolder(dataDir), host);
   const downloaded = joins ? [] : history.records;
   const logs = [
     ...downloaded.map((record) => ({ record, self: ownerOf(record.cluster) })),
@@ -37,9 +39,17 @@ export async function pastLogs(
 }
 
 /** Opens a log for reading. @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED */
-export async function openPast({ dir, cluster, self }: PastLog): Promise<ClosedEpoch> {
+export async function openPast({ dir, cluster, self }: PastLog, { disk, clock }: Host): Promise<ClosedEpoch> {
   const { digest, committee } = cluster;
-  const opening = FileStore.open({ dir, cluster: digest, committee, self, isOver: true });
+  const opening = FileStore.open({
+    dir,
+    cluster: digest,
+    committee,
+    self,
+    disk,
+    nowMs: clock.wallMs,
+    isOver: true,
+  });
   return { store: await opening.catch((error: unknown) => dispensable(error, dir, cluster)), cluster };
 }
 

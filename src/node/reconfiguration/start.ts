@@ -1,25 +1,32 @@
-import { setTimeout as pause } from 'node:timers/promises';
+import { abortError } from '../../api/index.ts';
+import { assert } from '../../base/index.ts';
+import { Node, type Ports, pause } from '../../runtime/index.ts';
+import { agreementJson } from '../client/agreement-json.ts';
 import type { NodeOptions, QuorumcastNode } from '../client/api.ts';
-import { checkOptions } from '../client/options.ts';
+import { checkOptions, limitsOf, loggerOf, pathOf } from '../client/options.ts';
+import { retentionOf } from '../client/store-notices.ts';
 import {
-  type ClusterDefinition,
+  ClusterDefinition,
   follows,
+  loadClusterDefinition,
+  requireMember,
   requireSignatures,
   supersedes,
 } from '../membership/cluster/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { clusterOf, dataDirOf, loggerOf, type NodeInternals, refuseAborted } from '../runtime/node.ts';
+import { requireAddress, tlsLinks } from '../ports/links.ts';
+import { NODE_PLATFORM } from '../ports/platform.ts';
+import { diskStorage, volatileStorage } from '../ports/storage.ts';
 import type { ChangingNode } from './api.ts';
-import type { BootstrapSession } from './bootstrap-session.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
-import { EpochManager, PastEvidence } from './epoch-manager.ts';
-import { EpochNode, isSameDefinition } from './epoch-node.ts';
+import { EpochManager, isSameDefinition } from './epoch-manager.ts';
 import { HistoryDownload, hasHistory, logStartBehind, readStarts, saveStarts } from './history/index.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
 import { openPast, pastLogs } from './past-epochs.ts';
 import { alreadyJoined, givenUpError } from './refusals.ts';
+import { type ClusterNode, HOST, type Host, type NodeInternals } from './surroundings.ts';
 
 /** Interval of requests while a member joins. */
 const ASK_MS = 500;
@@ -33,13 +40,13 @@ const ASKS_TO_WARN = 120;
  * @throws QuorumcastError for any mistake in the definition, the key, the folder or the port.
  */
 export function createNode(options: NodeOptions): Promise<QuorumcastNode & ChangingNode> {
-  return startEpochNode(options);
+  return startNode(options);
 }
 
 /** Hooks for programs that run a node, called while it starts. */
 export interface StartHooks {
   /** The node must wait for others before its epoch begins. Until then it can report its status and be closed. */
-  readonly onJoining?: (node: EpochNode) => Promise<void>;
+  readonly onJoining?: (node: ClusterNode) => Promise<void>;
   /** This epoch is about to begin here: the first one, or a later one. */
   readonly onEpoch?: (cluster: ClusterDefinition) => void;
 }
@@ -48,66 +55,131 @@ export interface StartHooks {
  * Like `createNode`, with hooks for tests and simulations.
  * @throws QuorumcastError ERR_CLOSED if it was closed while it joined
  */
-export async function startEpochNode(
+export async function startNode(
   options: NodeOptions,
   internals: NodeInternals = {},
   hooks: StartHooks = {},
-): Promise<EpochNode> {
-  const { onEpoch } = hooks;
-  const pastEvidence = new PastEvidence();
+): Promise<ClusterNode> {
   checkOptions(options);
-  refuseAborted(options.signal);
-  const given = await clusterOf(options.cluster);
+  const { dataDir = '.quorumcast', validate, validateValue, signal } = options;
+  const limits = limitsOf(options.limits);
+  const logger = loggerOf(options);
+  retentionOf(options.retention);
+  if (options.listen !== undefined) requireAddress(options.listen);
+  refuseAborted(signal);
+  const given =
+    options.cluster instanceof ClusterDefinition
+      ? options.cluster
+      : await loadClusterDefinition(pathOf(options.cluster));
   const keys = await EpochKeys.load(options);
   requireSignatures(given);
-  if (options.dataDir === false) {
-    const manager = new EpochManager(
-      { options, internals, keys, directory: undefined, past: [], pastEvidence, onEpoch },
-      given,
-    );
-    await manager.begin(given, false);
-    manager.ready();
-    return new EpochNode(manager);
-  }
-  const root = dataDirOf(options);
-  const directory = await EpochDirectory.open(root);
-  await directory.correctSignatures(given);
-  const place = await startPointOf(directory, given, root);
+  const { clock = HOST.clock, disk = HOST.disk, random = HOST.random } = internals;
+  const host = { clock, disk, random };
+  const directory = dataDir === false ? undefined : await EpochDirectory.open(dataDir, host);
+  await directory?.correctSignatures(given);
+  const place = directory && (await startPointOf(directory, given, directory.dir));
+  const now = place?.now.cluster ?? given;
   const { name } = keys.present;
-  if (!place.joins && follows(place.now.cluster, given) && given.givenUp.includes(name))
-    throw givenUpError(given, name, root);
-  await directory.renew();
+  if (directory !== undefined && follows(now, given) && given.givenUp.includes(name))
+    throw givenUpError(given, name, directory.dir);
+  await directory?.renew();
+
   const past: ClosedEpoch[] = [];
   let manager: EpochManager | undefined;
-  try {
-    for (const log of await pastLogs(root, place, name)) past.push(await openPast(log));
-    for (const { cluster, dir } of place.past) pastEvidence.read(cluster, dir, name, loggerOf(options));
-    manager = new EpochManager(
-      { options, internals, keys, directory, past, pastEvidence, onEpoch },
-      place.now.cluster,
+  const node: ClusterNode = new Node({
+    ports: portsOf(options, internals, { host, keys, directory }),
+    limits,
+    validate,
+    validateValue,
+    logger,
+    epochs: (self) => {
+      manager = new EpochManager(
+        self,
+        { options, internals, keys, directory, past, onEpoch: hooks.onEpoch },
+        now,
+      );
+      return manager;
+    },
+  });
+  assert(manager !== undefined, 'a node makes its epochs when it is made');
+  if (logger !== undefined)
+    node.addEventListener('agreement:decided', ({ detail }) =>
+      logger.info('agreement.decided', { ...agreementJson(detail) }),
     );
-    const node = new EpochNode(manager);
-    if (place.joins)
-      await join({ manager, node, directory, past, cluster: given, keys, options, internals, hooks });
-    else await manager.begin(place.now.cluster, place.now.dir, undefined, place.next.at(-1)?.cluster);
-    if (!place.joins && directory.records.length === 0) await directory.add(given);
-    for (const record of place.next) manager.startTransition(record, record === place.next.at(-1));
-    if (!isSameDefinition(given, place.now.cluster) && follows(place.now.cluster, given)) {
-      await manager.accept(given, true);
-    } else if (!isSameDefinition(given, place.now.cluster)) {
-      loggerOf(options)?.warn('epoch.older-file', {
+  try {
+    if (directory === undefined || place === undefined) await manager.begin(given, {});
+    else {
+      for (const log of await pastLogs(directory.dir, place, name, host))
+        past.push(await openPast(log, host));
+      for (const { cluster } of place.past) await manager.recallEvidence(cluster);
+      if (place.joins) await join({ manager, node, directory, past, cluster: given, keys, options, hooks });
+      else await manager.begin(now, { next: place.next.at(-1)?.cluster });
+      if (directory.records.length === 0) await directory.add(given);
+      for (const record of place.next) manager.startTransition(record, record === place.next.at(-1));
+    }
+    if (follows(now, given)) await manager.accept(given);
+    else if (!isSameDefinition(given, now)) {
+      logger?.warn('epoch.older-file', {
         file: given.epoch,
-        epoch: place.now.cluster.epoch,
+        epoch: now.epoch,
         hint: 'this member has already switched: pass the definition of the current epoch, which is in its data directory',
       });
     }
+    refuseAborted(signal);
+    if (manager.closing && node.state !== 'closed') throw closedWhileJoining();
     manager.ready();
+    if (signal !== undefined) node.closeOn(signal);
     return node;
   } catch (error) {
-    await manager?.close();
+    await node.close();
+    // The node may have been closed while its epoch was still opening.
+    if (node.hasBegun) await node.current.close(0);
     for (const { store } of past) await store.close();
     throw error;
   }
+}
+
+/** The ports of this machine, except those that `internals` replaces. */
+function portsOf(
+  options: NodeOptions,
+  internals: NodeInternals,
+  {
+    host: { clock, random },
+    keys,
+    directory,
+  }: { readonly host: Host; readonly keys: EpochKeys; readonly directory: EpochDirectory | undefined },
+): Ports<ClusterDefinition> {
+  const limits = limitsOf(options.limits);
+  const logger = loggerOf(options);
+  const links =
+    internals.links ??
+    tlsLinks({
+      identityIn: (cluster) => keys.require(cluster),
+      listen: options.listen,
+      known: () => directory?.records.map(({ cluster }) => cluster) ?? [],
+      bufferedBytesPerPeer: limits.bufferedBytesPerPeer,
+      logger,
+      times: internals.linkTimes,
+      addressOverrides: internals.addressOverrides,
+    });
+  const storage =
+    directory === undefined
+      ? volatileStorage(limits)
+      : diskStorage<ClusterDefinition>({
+          dir: directory.dir,
+          disk: internals.disk,
+          clock,
+          random,
+          retention: retentionOf(options.retention),
+          sizes: internals.sizes,
+          recordOf: (cluster) => directory.recordOf(cluster),
+          logger,
+        });
+  return { clock, links, storage, platform: { ...NODE_PLATFORM, random } };
+}
+
+function refuseAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted === true) throw abortError(signal, 'starting the node');
 }
 
 interface StartPoint {
@@ -160,25 +232,22 @@ function foreign(dir: string, found: ClusterDefinition, given: ClusterDefinition
 
 interface Joining {
   readonly manager: EpochManager;
-  readonly node: EpochNode;
+  readonly node: ClusterNode;
   readonly directory: EpochDirectory;
   /** Receives the downloaded epochs. */
   readonly past: ClosedEpoch[];
   readonly cluster: ClusterDefinition;
   readonly keys: EpochKeys;
   readonly options: NodeOptions;
-  readonly internals: NodeInternals;
   readonly hooks: StartHooks;
 }
 
 /** Learns where the streams begin, downloads earlier epochs if requested, then begins the epoch. */
 async function join(parts: Joining): Promise<void> {
   const { manager, node, directory, past, cluster, keys, options, hooks } = parts;
-  const identity = await keys.of(cluster);
-  if (identity === undefined) throw keys.missing(cluster);
+  const { host, dir } = directory;
+  const self = requireMember(cluster, await keys.require(cluster)).id;
   const record = await directory.add(cluster);
-  const self = cluster.memberNamed(identity.name)?.id;
-  if (self === undefined) throw keys.missing(cluster);
   const { epoch } = cluster;
   const logger = loggerOf(options);
   logger?.info('epoch.joining', {
@@ -186,57 +255,41 @@ async function join(parts: Joining): Promise<void> {
     need: cluster.committee.quorums.adopt,
     hint: 'waiting for members of this epoch to report where its streams begin',
   });
-  const bootstrap = await manager.openBootstrap(record, identity, () => undefined);
-  const joining = new JoiningNode(cluster, self, bootstrap, options);
+  const bootstrap = await manager.openBootstrap(record);
+  const check = (): void => {
+    refuseAborted(options.signal);
+    if (manager.closing) throw closedWhileJoining();
+  };
+  let download: HistoryDownload | undefined;
+  const joining = new JoiningNode(cluster, self, bootstrap, options, () => download?.reasons());
   manager.joining = joining;
   let starts: readonly number[] | undefined;
   try {
-    const wantsHistory = (options.history ?? false) !== false || (await hasHistory(directory.dir));
-    if (wantsHistory) starts = await readStarts(directory.dir, cluster);
+    const wantsHistory = (options.history ?? false) !== false || (await hasHistory(dir, host.disk));
+    if (wantsHistory) starts = await readStarts(dir, cluster, host.disk);
     await hooks.onJoining?.(node);
     let asked = 0;
     for (starts ??= bootstrap.starts(); starts === undefined; starts = bootstrap.starts()) {
-      refuseAborted(options.signal);
-      if (manager.closing) throw closedWhileJoining();
+      check();
       if (bootstrap.refusedBy.size >= cluster.committee.quorums.adopt)
         throw alreadyJoined(cluster, [...bootstrap.refusedBy], directory.dir);
       bootstrap.ask();
       asked += 1;
       if (asked % ASKS_TO_WARN === 0)
         logger?.warn('epoch.not-joined', { reasons: joining.reasons(), hint: JOIN_HINT });
-      await pause(ASK_MS);
+      await pause(host.clock, ASK_MS);
     }
     if (wantsHistory) {
-      await saveStarts(directory.dir, cluster, starts);
-      past.push(...(await downloadHistory(parts, bootstrap, joining)));
+      await saveStarts(dir, cluster, starts, host.disk);
+      const lossy = options.history === 'available';
+      download = new HistoryDownload({ cluster, dir, client: bootstrap.history, logger, host, lossy, check });
+      past.push(...(await download.run()));
     }
   } finally {
     await bootstrap.close();
   }
-  manager.joined = true;
-  const seed = logStartBehind(past.at(-1), cluster, starts, self);
-  await manager.begin(cluster, record.dir, { identity: record.identity, seed });
-}
-
-function downloadHistory(
-  { manager, directory: { dir }, cluster, options, internals }: Joining,
-  bootstrap: BootstrapSession,
-  joining: JoiningNode,
-): Promise<readonly ClosedEpoch[]> {
-  const download = new HistoryDownload({
-    cluster,
-    dir,
-    client: bootstrap.history,
-    logger: loggerOf(options),
-    disk: internals.disk,
-    lossy: options.history === 'available',
-    check: () => {
-      refuseAborted(options.signal);
-      if (manager.closing) throw closedWhileJoining();
-    },
-  });
-  joining.history = () => download.reasons();
-  return download.run();
+  const log = logStartBehind(past.at(-1), cluster, starts, self, host.clock.wallMs());
+  await manager.begin(cluster, { log, joined: true });
 }
 
 function closedWhileJoining(): QuorumcastError {

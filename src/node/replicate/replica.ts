@@ -1,10 +1,8 @@
-import { randomUUID } from 'node:crypto';
 import { types } from 'node:util';
 import { abortError, ignoreUnhandledClose } from '../../api/index.ts';
 import { checkCall, isError, onAbort, reasonOf } from '../../base/index.ts';
 import { TokenBucket } from '../../engine/index.ts';
 import type { OrderedDelivery, QuorumcastNode } from '../client/api.ts';
-import { monotonicMs } from '../platform/clock.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import {
   COMMAND_DEPTH_MAX,
@@ -25,6 +23,7 @@ import {
   traceOf,
 } from './state-machine.ts';
 import { type FetchProgress, fetchState, giverOf } from './state-transfer.ts';
+import { type Surroundings, surroundingsOf } from './surroundings.ts';
 
 /** Options of `replicate`. */
 export interface ReplicateOptions {
@@ -92,6 +91,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
   readonly #rules: StateMachine<State, Command, Result>;
   readonly #name: string;
   readonly #file: StateFile;
+  readonly #around: Surroundings;
   readonly #options: ReplicateOptions;
   readonly #waiting = new Map<string, WaitingCommand>();
   readonly #ending = new AbortController();
@@ -104,7 +104,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
   #savedIndex = 0;
   /** Messages ordered before the start are replayed up to here: this member has answered them already. */
   #repeatedUntil = 0;
-  #savedMs = 0;
+  #savedMs = Number.NEGATIVE_INFINITY;
   #last: OrderedDelivery | undefined;
   #running: Promise<void> = Promise.resolve();
   #forgetSignal: () => void = () => undefined;
@@ -122,7 +122,8 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
     this.#rules = rules;
     this.#name = name;
     this.#options = options;
-    this.#file = new StateFile(node.dataDir, name);
+    this.#around = surroundingsOf(node);
+    this.#file = new StateFile(this.#around.files, node.dataDir, name);
     this.#machine = new StateMachineRunner(rules);
     const { signal } = options;
     if (signal?.aborted === true) this.#ending.abort();
@@ -185,7 +186,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
     const { idempotencyKey: key, signal } = options;
     if (key !== undefined && (typeof key !== 'string' || key === ''))
       throw usage('an idempotency key is a text', 'use the same one when you repeat the command');
-    const id = randomUUID();
+    const id = this.#around.newId();
     return this.#send(id, textOfCommand(this.#name, jsonOf(command), id, key), signal);
   }
 
@@ -194,7 +195,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
   }
 
   async #sync({ signal }: { readonly signal?: AbortSignal }): Promise<void> {
-    const id = randomUUID();
+    const id = this.#around.newId();
     await this.#send(id, textOf(this.#name, { sync: id }), signal);
   }
 
@@ -241,7 +242,8 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
         this.#take(delivery);
         if (this.failed !== undefined) break;
         const isDue =
-          this.#index - this.#savedIndex >= SAVE_MESSAGES || Date.now() - this.#savedMs >= SAVE_MS;
+          this.#index - this.#savedIndex >= SAVE_MESSAGES ||
+          this.#around.clock.nowMs() - this.#savedMs >= SAVE_MS;
         if (isDue) await this.#save();
       }
     } catch (error) {
@@ -376,10 +378,10 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
     if (to === this.#node.name || at <= this.#repeatedUntil) return;
     const offered = this.#offered.get(to) ?? new TokenBucket(OFFERED_BYTES);
     this.#offered.set(to, offered);
-    if (offered.isOver(monotonicMs())) return;
+    if (offered.isOver(this.#around.clock.nowMs())) return;
     const snapshot = this.#machine.snapshot();
     const text = exact === true ? JSON.stringify(snapshot) : stable(snapshot);
-    offered.spend(Math.max(OFFER_BYTES_MIN, text.length), monotonicMs());
+    offered.spend(Math.max(OFFER_BYTES_MIN, text.length), this.#around.clock.nowMs());
     void this.#say({ at, digest: digestOf(text), trace: '' });
     const names = [...this.#node.peers().map(({ name }) => name), this.#node.name];
     if (giverOf(names, to, attempt) === this.#node.name) void this.#give(at, text);
@@ -401,7 +403,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
   }
 
   async #save(): Promise<void> {
-    this.#savedMs = Date.now();
+    this.#savedMs = this.#around.clock.nowMs();
     const last = this.#last;
     if (last === undefined || this.#index === this.#savedIndex) return;
     const index = this.#index;

@@ -1,7 +1,5 @@
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf } from '../../base/index.ts';
-import { writeFileDurably } from '../platform/durable-file.ts';
+import type { Files } from '../../runtime/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { Snapshot } from './state-machine.ts';
 
@@ -10,35 +8,37 @@ export interface SavedState extends Snapshot {
   readonly index: number;
 }
 
-/** The file of a state machine in the data directory of its node. Without a data directory it does nothing. */
+/** The file of a state machine in the storage of its node. Where nothing survives a restart it does nothing. */
 export class StateFile {
-  readonly #dir: string | undefined;
+  readonly #files: Files | undefined;
   readonly #name: string;
+  /** Errors name the file by this. */
+  readonly #path: string;
 
-  constructor(dir: string | undefined, machine: string) {
-    this.#dir = dir;
+  constructor(files: Files | undefined, dataDir: string | undefined, machine: string) {
+    this.#files = files;
     this.#name = `${machine}.state.json`;
+    this.#path = join(dataDir ?? '', this.#name);
   }
 
   /** @throws QuorumcastError ERR_DATA_DIR if it is damaged */
   async read(): Promise<SavedState | undefined> {
-    if (this.#dir === undefined) return undefined;
-    const path = join(this.#dir, this.#name);
     try {
-      const { quorumcast, version, ...saved } = JSON.parse(await readFile(path, 'utf8'));
+      const text = await this.#files?.read(this.#name);
+      if (text === undefined) return undefined;
+      const { quorumcast, version, ...saved } = JSON.parse(text);
       if (quorumcast === 'state' && version === 1) return saved;
     } catch (error) {
-      if (codeOf(error) === 'ENOENT') return undefined;
-      throw damaged(path, error);
+      throw damaged(this.#path, error);
     }
-    throw damaged(path);
+    throw damaged(this.#path);
   }
 
   /** @throws QuorumcastError ERR_STORAGE_FAILED */
   async write(saved: SavedState): Promise<void> {
-    if (this.#dir === undefined) return;
+    if (this.#files === undefined) return;
     const text = JSON.stringify({ quorumcast: 'state', version: 1, ...saved });
-    await writeFileDurably(this.#dir, this.#name, `${text}\n`);
+    await this.#files.write(this.#name, `${text}\n`);
   }
 }
 

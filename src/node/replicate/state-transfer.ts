@@ -1,11 +1,11 @@
-import { randomUUID } from 'node:crypto';
-import { clearTimeout, setTimeout } from 'node:timers';
-import { setTimeout as pause } from 'node:timers/promises';
+import { onAbort } from '../../base/index.ts';
+import type { NodeClock } from '../../runtime/index.ts';
 import type { QuorumcastNode } from '../client/api.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { type MachineMessage, messageIn, textOf } from './messages.ts';
 import type { SavedState } from './state-file.ts';
 import { digestOf } from './state-machine.ts';
+import { surroundingsOf } from './surroundings.ts';
 
 /** Progress of a download. */
 export interface FetchProgress {
@@ -41,6 +41,7 @@ export function giverOf(names: readonly string[], to: string, attempt: number): 
  */
 export async function fetchState(fetching: Fetching): Promise<SavedState> {
   const { node, machine, slowMs = SLOW_MS } = fetching;
+  const { clock, newId } = surroundingsOf(node);
   const done = new AbortController();
   const signal = AbortSignal.any([fetching.signal, done.signal]);
   let found: SavedState | undefined;
@@ -49,16 +50,16 @@ export async function fetchState(fetching: Fetching): Promise<SavedState> {
     for (let attempt = 0; ; attempt += 1) {
       // Commands may depend on the order of keys. If the members differ in it, sorted keys are all that they can vouch for.
       const exact = arriving?.isDisputed !== true;
-      const wanted = textOf(machine, { wants: randomUUID(), attempt, exact });
+      const wanted = textOf(machine, { wants: newId(), attempt, exact });
       const sent = await node.broadcast(wanted, { waitFor: 'ordered', signal });
       const { index } = await sent.ordered();
       const names = [...node.peers().map(({ name }) => name), node.name];
       arriving = new IncomingState(index, node.cluster.f, giverOf(names, node.name, attempt));
-      const ended = fetchAt({ ...fetching, signal }, index, arriving).then((saved) => {
+      const ended = fetchAt({ ...fetching, signal }, index, arriving, clock).then((saved) => {
         found ??= saved;
         if (saved !== undefined) done.abort();
       });
-      await Promise.race([ended, within(slowMs * 2 ** Math.min(attempt, DOUBLINGS_MAX), signal)]);
+      await Promise.race([ended, within(clock, slowMs * 2 ** Math.min(attempt, DOUBLINGS_MAX), signal)]);
       if (found !== undefined) return found;
       if (signal.aborted || node.state === 'closed')
         throw new QuorumcastError(
@@ -76,8 +77,17 @@ export async function fetchState(fetching: Fetching): Promise<SavedState> {
 }
 
 /** Waits for this time, or until the signal. */
-async function within(ms: number, signal: AbortSignal): Promise<void> {
-  await pause(ms, undefined, { signal, ref: false }).catch(() => undefined);
+function within(clock: NodeClock, ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) return resolve();
+    const end = (): void => {
+      cancel();
+      forget();
+      resolve();
+    };
+    const cancel = clock.after(ms, end, false);
+    const forget = onAbort(signal, end);
+  });
 }
 
 /** The state right after this message; undefined if the attempt failed. */
@@ -85,9 +95,10 @@ async function fetchAt(
   { node, machine, signal, onProgress }: Fetching,
   at: number,
   arriving: IncomingState,
+  clock: NodeClock,
 ): Promise<SavedState | undefined> {
   const ending = new AbortController();
-  let timer = setTimeout(() => ending.abort(), PATIENCE_MS);
+  let cancel = clock.after(PATIENCE_MS, () => ending.abort());
   try {
     for await (const { senderName, payload } of node.ordered({
       from: `o${at}`,
@@ -95,15 +106,15 @@ async function fetchAt(
     })) {
       const message = messageIn(machine, payload);
       if (message === undefined || !arriving.take(senderName, message)) continue;
-      clearTimeout(timer);
-      timer = setTimeout(() => ending.abort(), PATIENCE_MS);
+      cancel();
+      cancel = clock.after(PATIENCE_MS, () => ending.abort());
       onProgress?.(arriving.progress);
       const saved = arriving.whole();
       if (saved !== undefined) return saved;
     }
     return undefined;
   } finally {
-    clearTimeout(timer);
+    cancel();
   }
 }
 

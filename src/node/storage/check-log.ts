@@ -18,7 +18,7 @@ export async function checkLog(
   owner: Owner,
   onProgress: LogProgress,
 ): Promise<number | undefined> {
-  refuseStaleLog(dir);
+  await refuseStaleLog(dir, DISK);
   const { segments } = await listSegments(dir, DISK).catch(() => ({ segments: [] }));
   if (segments.length === 0) return undefined;
   try {

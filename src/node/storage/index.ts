@@ -1,8 +1,9 @@
 export { checkLog, type LogProgress } from './check-log.ts';
-export type { Disk, ReadableFile } from './disk.ts';
+export { DISK, type Disk, type ReadableFile } from './disk.ts';
 export { FileStore, type FileStoreOptions } from './file-store.ts';
+export { filesIn, readIfThere } from './files.ts';
 export { openMemoryStore } from './memory-store.ts';
-export type { StoreNotice } from './open-log.ts';
+export { type NewLogIdentity, newLogIdentity, type StoreNotice } from './open-log.ts';
 export { openOrderLog } from './order-file.ts';
 export { refuseForeignLog } from './recovery.ts';
 export { KEEP_ALL, type Retention } from './retention.ts';

@@ -1,4 +1,4 @@
-import { randomBytes, randomInt } from 'node:crypto';
+import { randomBytes } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import { assert, codeOf, isError } from '../../base/index.ts';
 import { LOG_ID_BYTES } from '../../codec/index.ts';
@@ -33,6 +33,17 @@ export type StoreNotice =
   | { readonly kind: 'directory-removed'; readonly dir: string }
   | RetentionNotice;
 
+/** What tells a new log from all others: its identity, and the number that begins each of its records. */
+export interface NewLogIdentity {
+  readonly logId: Uint8Array;
+  readonly sentinel: number;
+}
+
+/** Chooses both by chance. The sentinel is never 0. */
+export function newLogIdentity(random: (length: number) => Uint8Array): NewLogIdentity {
+  return { logId: random(LOG_ID_BYTES), sentinel: Buffer.from(random(4)).readUInt32LE() || 1 };
+}
+
 /** What `openLog` needs to know. */
 export interface LogOptions extends Owner {
   readonly dir: string;
@@ -40,7 +51,7 @@ export interface LogOptions extends Owner {
   readonly segmentBytes: number;
   readonly onNotice: ((notice: StoreNotice) => void) | undefined;
   /** The identity of a new log; random if undefined. */
-  readonly identity: { readonly logId: Uint8Array; readonly sentinel: number } | undefined;
+  readonly identity: NewLogIdentity | undefined;
   /** Where a new log begins; at nothing if undefined. */
   readonly seed: LogSummary | undefined;
   /** Nothing more will be written to it. */
@@ -89,8 +100,8 @@ export async function openLog(options: LogOptions, logIndex: LogIndex): Promise<
 
 async function beginLog(options: LogOptions, logIndex: LogIndex): Promise<OpenedLog> {
   const { dir, disk, segmentBytes, cluster, committee, self, seed } = options;
-  const logId = options.identity?.logId ?? new Uint8Array(randomBytes(LOG_ID_BYTES));
-  const sentinel = options.identity?.sentinel ?? randomInt(1, 0x1_0000_0000);
+  const { logId, sentinel } =
+    options.identity ?? newLogIdentity((length) => new Uint8Array(randomBytes(length)));
   assert(logId.length === LOG_ID_BYTES, 'store: a log identity has 16 bytes');
   const identity = { logId, cluster, self, members: committee.n, sentinel, version: FORMAT_VERSION };
   const chain = new Uint8Array(CHAIN_BYTES);

@@ -1,11 +1,11 @@
 import { Buffer } from 'node:buffer';
-import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { codeOf } from '../../base/index.ts';
 import { type OrderJournal, OrderLog, type OrderRecord, type OrderState } from '../../engine/index.ts';
-import { cannotWrite, makeFolder, syncFile, syncFolder } from '../platform/durable-file.ts';
+import { cannotWrite } from '../platform/durable-file.ts';
 import { QuorumcastError } from '../platform/errors.ts';
+import { DISK, type Disk } from './disk.ts';
+import { readIfThere, replaceFile } from './files.ts';
 
 const NAME = 'order.qco';
 /** Length, kind, checksum of the content: 4 bytes each. */
@@ -16,39 +16,37 @@ const REWRITE_BYTES = 4_194_304;
 const UNKNOWN = -1;
 
 /**
- * Opens the order of this data directory; undefined keeps it in memory. `joined`: if there is none yet, it has to learn where
- * it begins. @throws QuorumcastError ERR_DATA_DIR, ERR_STORAGE_FAILED
+ * Opens the order of this data directory. If there is none yet and the member has `joined`, it has to learn where the order
+ * stands. @throws QuorumcastError ERR_DATA_DIR, ERR_STORAGE_FAILED
  */
-export async function openOrderLog(dir: string | undefined, joined = false): Promise<OrderLog> {
-  if (dir === undefined) return new OrderLog([], joined);
+export async function openOrderLog(dir: string, joined = false, disk: Disk = DISK): Promise<OrderLog> {
   const path = join(dir, NAME);
-  const log = new OrderLog(await read(path), joined);
-  log.journal = await OrderFile.create(path, () => log.records());
+  const file = new OrderFile(path, disk);
+  const log = new OrderLog(await read(path, disk), joined, file);
+  await file.begin(() => log.records());
   return log;
 }
 
 /** The records of an `OrderLog` in one file, see `docs/storage.md`. */
 class OrderFile implements OrderJournal {
   readonly #path: string;
-  readonly #records: () => Iterable<OrderRecord>;
-  #file: FileHandle | undefined;
+  readonly #disk: Disk;
+  #fd: number | undefined;
   #bytes = 0;
   #waiting: Buffer[] = [];
   #writing: Promise<void> = Promise.resolve();
   /** Why nothing more is written; undefined while all is well. */
   #failed: QuorumcastError | undefined;
 
-  private constructor(path: string, records: () => Iterable<OrderRecord>) {
+  constructor(path: string, disk: Disk) {
     this.#path = path;
-    this.#records = records;
+    this.#disk = disk;
   }
 
-  /** Always a new file: the end of the one before may not be durable. */
-  static async create(path: string, records: () => Iterable<OrderRecord>): Promise<OrderFile> {
-    const file = new OrderFile(path, records);
-    file.#enqueue(() => file.#rewrite());
-    await file.#written();
-    return file;
+  /** Each start writes a new file, because the end of the old one may not be durable. */
+  begin(records: () => Iterable<OrderRecord>): Promise<void> {
+    this.#enqueue(() => this.#rewrite(records));
+    return this.#written();
   }
 
   get failed(): QuorumcastError | undefined {
@@ -62,21 +60,22 @@ class OrderFile implements OrderJournal {
 
   async sync(): Promise<void> {
     this.#enqueue(async () => {
-      if (this.#file !== undefined) await syncFile(this.#file.fd);
+      if (this.#fd !== undefined) await this.#disk.sync(this.#fd);
     });
     await this.#written();
   }
 
-  shorten(kept: number): void {
+  shorten(kept: number, records: () => Iterable<OrderRecord>): void {
     const needed = 2 * 8 * kept;
-    if (this.#bytes > REWRITE_BYTES && needed < this.#bytes / 2) this.#enqueue(() => this.#rewrite());
+    if (this.#bytes > REWRITE_BYTES && needed < this.#bytes / 2) this.#enqueue(() => this.#rewrite(records));
   }
 
   async close(): Promise<void> {
     this.#enqueue(() => this.#write());
     await this.#writing;
-    await this.#file?.close().catch(() => undefined);
-    this.#file = undefined;
+    const fd = this.#fd;
+    this.#fd = undefined;
+    if (fd !== undefined) await this.#disk.close(fd).catch(() => undefined);
   }
 
   /** Runs steps one after another. A failed step fails all later ones. */
@@ -84,7 +83,7 @@ class OrderFile implements OrderJournal {
     this.#writing = this.#writing.then(async () => {
       if (this.#failed !== undefined) return;
       await step().catch((cause: unknown) => {
-        this.#failed = cannotWrite(this.#path, cause);
+        this.#failed = cause instanceof QuorumcastError ? cause : cannotWrite(this.#path, cause);
       });
     });
   }
@@ -92,7 +91,8 @@ class OrderFile implements OrderJournal {
   async #write(): Promise<void> {
     const blocks = Buffer.concat(this.#waiting);
     this.#waiting = [];
-    if (blocks.length > 0) await this.#file?.appendFile(blocks);
+    if (blocks.length === 0 || this.#fd === undefined) return;
+    await this.#disk.write(this.#fd, [blocks], this.#bytes);
     this.#bytes += blocks.length;
   }
 
@@ -101,37 +101,26 @@ class OrderFile implements OrderJournal {
     if (this.#failed !== undefined) throw this.#failed;
   }
 
-  /** All that is still needed, in a new file in the place of the old one. */
-  async #rewrite(): Promise<void> {
+  /** Replaces the file by one with the records that are still needed. */
+  async #rewrite(records: () => Iterable<OrderRecord>): Promise<void> {
+    if (this.#fd === undefined && this.#bytes > 0) return;
     this.#waiting = [];
-    const blocks = Buffer.concat([...this.#records()].map(blockOf));
-    await makeFolder(dirname(this.#path), 0o700);
-    const file = await open(`${this.#path}.new`, 'w', 0o600);
-    try {
-      await file.appendFile(blocks);
-      await syncFile(file.fd);
-      await rename(`${this.#path}.new`, this.#path);
-      await syncFolder(dirname(this.#path));
-    } catch (error) {
-      await file.close();
-      await rm(`${this.#path}.new`, { force: true }).catch(() => undefined);
-      throw error;
-    }
-    await this.#file?.close();
-    this.#file = file;
+    const blocks = Buffer.concat([...records()].map(blockOf));
+    const before = this.#fd;
+    this.#fd = await replaceFile(this.#path, blocks, this.#disk);
     this.#bytes = blocks.length;
+    if (before !== undefined) await this.#disk.close(before);
   }
 }
 
-async function read(path: string): Promise<readonly OrderRecord[]> {
-  const bytes = await readFile(path).catch((cause: unknown) => {
-    if (codeOf(cause) === 'ENOENT') return Buffer.alloc(0);
+async function read(path: string, disk: Disk): Promise<readonly OrderRecord[]> {
+  const bytes = await readIfThere(path, disk).catch((cause: unknown) => {
     throw new QuorumcastError('ERR_DATA_DIR', `${path} cannot be read`, {
       hint: 'it must belong to the user that runs the node',
       cause,
     });
   });
-  return [...recordsIn(bytes)];
+  return bytes === undefined ? [] : [...recordsIn(bytes)];
 }
 
 function blockOf(record: OrderRecord): Buffer {

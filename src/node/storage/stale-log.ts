@@ -1,42 +1,43 @@
-import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { QuorumcastError } from '../platform/errors.ts';
+import type { Disk } from './disk.ts';
+import { filesIn } from './files.ts';
 
 /** The name of the file that marks a data directory as stale: its member must not send messages from it again. */
-const MARK = 'disowned';
+const NAME = 'disowned';
 
 /**
  * Marks `dir` if `error` says that its log is stale. Every start adds records to a log, so a stale one would look current in
  * the end: the first verdict remains.
  */
-export function markStaleLog(dir: string | undefined, error: QuorumcastError): void {
-  const { code, message } = error;
-  if (dir === undefined) return;
+export async function markStaleLog(
+  dir: string,
+  { code, message }: QuorumcastError,
+  disk: Disk,
+  atMs: number,
+): Promise<void> {
   if (code !== 'ERR_STATE_LOST' && code !== 'ERR_STATE_ROLLED_BACK') return;
-  const mark = { code, message, since: new Date().toISOString() };
-  try {
-    writeFileSync(join(dir, MARK), `${JSON.stringify(mark)}\n`, { mode: 0o600, flush: true });
-  } catch {
-    // If the disk refuses the mark, it also refuses the log.
-  }
+  const verdict = { code, message, since: new Date(atMs).toISOString() };
+  // If the disk refuses this file, it also refuses the log.
+  await filesIn(dir, disk)
+    .write(NAME, `${JSON.stringify(verdict)}\n`)
+    .catch(() => undefined);
 }
 
 /** @throws QuorumcastError ERR_STATE_LOST or ERR_STATE_ROLLED_BACK if `dir` is marked. */
-export function refuseStaleLog(dir: string): void {
-  const path = join(dir, MARK);
-  let mark: string;
-  try {
-    mark = readFileSync(path, 'utf8');
-  } catch {
-    return;
-  }
-  const lost = /"code":"ERR_STATE_LOST"/.test(mark);
+export async function refuseStaleLog(dir: string, disk: Disk): Promise<void> {
+  const path = join(dir, NAME);
+  const verdict = await filesIn(dir, disk)
+    .read(NAME)
+    .catch(() => undefined);
+  if (verdict === undefined) return;
+  const lost = verdict.includes('"code":"ERR_STATE_LOST"');
   throw new QuorumcastError(
     lost ? 'ERR_STATE_LOST' : 'ERR_STATE_ROLLED_BACK',
     `the other members have already refused the log in ${dir}: it does not match what this member sent`,
     {
       hint:
-        'find the right data directory, or rejoin in a new epoch with a new key; if the right log is there now, remove the  ' +
+        'find the right data directory, or rejoin in a new epoch with a new key; if the right log is there now, remove the ' +
         `file ${path}`,
     },
   );

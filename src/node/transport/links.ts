@@ -4,7 +4,7 @@ import type { TLSSocket } from 'node:tls';
 import { assert } from '../../base/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import { requireMember } from '../membership/cluster/index.ts';
-import type { Address } from '../platform/address.ts';
+import { type Address, formatAddress } from '../platform/address.ts';
 import { Acceptor } from './acceptor.ts';
 import { Connection, type ConnectionOwner, type Ending, type LinkContext, type Role } from './connection.ts';
 import { Dialler } from './dialler.ts';
@@ -81,6 +81,11 @@ export class Links {
   /** The actual address. */
   get address(): Address {
     return this.#acceptor?.address ?? this.#options.listen;
+  }
+
+  /** The same as HOST:PORT. */
+  get listening(): string {
+    return formatAddress(this.address);
   }
 
   /** Number of refused connections in both directions, by reason. */

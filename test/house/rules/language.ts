@@ -24,7 +24,7 @@ const DETERMINISM: readonly Ban[] = [
 ];
 
 /** The folders of the core whose calls programs await, or which wait for a disk. */
-const MAY_WAIT = /^src\/(?:api|store|engine|testing)\//;
+const MAY_WAIT = /^src\/(?:api|store|engine|runtime|testing)\//;
 
 const SYNCHRONY: Ban = {
   pattern: /(?<![.\w$])(?:async|await|Promise|PromiseLike)\b/g,
@@ -42,7 +42,7 @@ const EVERYWHERE: readonly Ban[] = [
 ];
 
 /** Jest and Vitest run programs in realms of their own, and put fake timers in the place of globals. */
-const RUNS_IN_TESTS = /^src\/(?:api|store|engine|node)\//;
+const RUNS_IN_TESTS = /^src\/(?:api|store|engine|runtime|node)\//;
 
 const EMBEDDING: readonly Ban[] = [
   {

@@ -1,4 +1,4 @@
-import type { RunningNode } from '../../../node/index.ts';
+import type { ClusterNode } from '../../../node/index.ts';
 import { type Accounts, ledgerOf, type Payment } from './rules.ts';
 
 /** The accounts at one member. */
@@ -12,12 +12,12 @@ export interface Books {
 }
 
 /** The rules of the ledger among the members of this node's cluster. */
-export function ledgerAt(node: RunningNode): ReturnType<typeof ledgerOf> {
+export function ledgerAt(node: ClusterNode): ReturnType<typeof ledgerOf> {
   return ledgerOf([node, ...node.peers()].map(({ name }) => name).sort());
 }
 
 /** The result of the same rules without the total order, as for a program that reads `deliveries()`. */
-export async function asDelivered(node: RunningNode): Promise<Accounts> {
+export async function asDelivered(node: ClusterNode): Promise<Accounts> {
   const rules = ledgerAt(node);
   const accounts = rules.initial();
   const keys = new Set<string>();

@@ -1,14 +1,15 @@
-import { open } from 'node:fs/promises';
-import { setTimeout as pause } from 'node:timers/promises';
 import { bytesEqual } from '../../../base/index.ts';
 import type { NodeId } from '../../../committee/index.ts';
 import { type Digest, PayloadHasher } from '../../../crypto/index.ts';
 import { CODED_MEMBERS_MIN, storedOf } from '../../../member/index.ts';
+import { pause } from '../../../runtime/index.ts';
 import type { Store } from '../../../store/index.ts';
 import type { ClusterDefinition } from '../../membership/cluster/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { nativeProduct } from '../../platform/galois.ts';
 import { nativeSha256, nativeSha256Begin } from '../../platform/sha256.ts';
+import type { Disk } from '../../storage/index.ts';
+import type { Host } from '../surroundings.ts';
 import type { HistoryClient } from './history-client.ts';
 import type { Holders } from './holders.ts';
 import {
@@ -29,7 +30,7 @@ const LOOK_MS = 50;
 const MANIFEST_ENTRIES = Math.floor(ANSWER_BYTES_MAX / ENTRY_BYTES);
 
 /** Shared by all epochs of a download. */
-export interface DownloadContext {
+export interface DownloadContext extends Pick<Host, 'clock' | 'disk'> {
   readonly client: HistoryClient;
   /** Members that sent wrong data: they get no further requests. */
   readonly liars: Set<NodeId>;
@@ -76,11 +77,15 @@ export async function downloadManifest(
   const { cluster, holders, summary, order } = epoch;
   const isRight = (found: ManifestSummary | undefined): boolean =>
     found?.contents === summary.contents && (order === undefined || found.order === order);
-  if (isRight(await summaryOfFile(path, cluster))) return;
+  const { disk } = context;
+  if (isRight(await summaryOfFile(path, cluster, disk))) return;
   for (;;) {
     const peer = await freeHolder(holders, context);
     const hasher = new ManifestHasher(cluster.committee, cluster.digest);
-    const file = await open(path, 'w', 0o600).catch((cause: unknown) => unwritable(path, cause));
+    const fd = await disk
+      .remove(path)
+      .then(() => disk.open(path, 'new'))
+      .catch((cause: unknown) => unwritable(path, cause));
     let isWhole = true;
     try {
       for (let from = 0; from < summary.entries && isWhole; from += MANIFEST_ENTRIES) {
@@ -90,14 +95,16 @@ export async function downloadManifest(
         if (typeof answered !== 'string' && answered.length === entries * ENTRY_BYTES) {
           const bytes = Buffer.from(answered.buffer, answered.byteOffset, answered.length);
           hasher.add(bytes);
-          await file.appendFile(bytes).catch((cause: unknown) => unwritable(path, cause));
+          await disk
+            .write(fd, [bytes], from * ENTRY_BYTES)
+            .catch((cause: unknown) => unwritable(path, cause));
         } else {
           isWhole = false;
           if (answered !== 'silent') context.blame(peer, 'a manifest that ends early');
         }
       }
     } finally {
-      await file.close();
+      await disk.close(fd);
     }
     if (!isWhole) continue;
     if (isRight(hasher.summary())) return;
@@ -124,12 +131,13 @@ export async function downloadPayloads(
     const first = underWay.shift();
     if (first === undefined) return;
     const { payloads, from } = await first.coming;
+    store.append({ kind: 'clock', atMs: context.clock.wallMs() });
     writePiece(store, first.piece, payloads);
     await store.sync();
     written += first.piece.bytes;
     onProgress(written, from);
   };
-  const pieces = piecesOf(path, store, epoch.cluster, (bytes) => {
+  const pieces = piecesOf(path, context.disk, store, epoch.cluster, (bytes) => {
     written += bytes;
   });
   for await (const piece of pieces) {
@@ -175,7 +183,6 @@ async function fetchPiece(
 }
 
 function writePiece(store: Store, { wanted }: Piece, payloads: readonly Uint8Array[]): void {
-  store.append({ kind: 'clock', atMs: Date.now() });
   let at = 0;
   for (const { sender, instance, digest, firstSeq, count } of wanted) {
     // The payloads of protocol messages are not needed any more, only their instances.
@@ -191,6 +198,7 @@ const NOTHING = new Uint8Array(0);
 /** The part of the manifest that the log lacks. `onKept`: called with the bytes of existing payloads. */
 async function* piecesOf(
   path: string,
+  disk: Disk,
   store: Store,
   cluster: ClusterDefinition,
   onKept: (bytes: number) => void,
@@ -199,7 +207,7 @@ async function* piecesOf(
   const next = cluster.committee.ids.map((id) => ({ instance: 1, seq: streams[id]?.nextSeq ?? 1 }));
   let wanted: Wanted[] = [];
   let total = 0;
-  for await (const { sender, count, bytes, digest } of entriesOfFile(path, cluster)) {
+  for await (const { sender, count, bytes, digest } of entriesOfFile(path, cluster, disk)) {
     const stream = next[sender];
     if (stream === undefined) continue;
     const { instance } = stream;
@@ -220,7 +228,7 @@ async function* piecesOf(
 }
 
 /** The connected member that holds the epoch and has the fewest open requests. */
-async function freeHolder(holders: Holders, { client, check }: DownloadContext): Promise<NodeId> {
+async function freeHolder(holders: Holders, { client, check, clock }: DownloadContext): Promise<NodeId> {
   for (;;) {
     check();
     const [free] = holders
@@ -229,7 +237,7 @@ async function freeHolder(holders: Holders, { client, check }: DownloadContext):
       .sort((a, b) => client.load(a) - client.load(b));
     if (free !== undefined) return free;
     holders.ask();
-    await pause(LOOK_MS);
+    await pause(clock, LOOK_MS);
   }
 }
 

@@ -1,7 +1,7 @@
-import { clearTimeout, setTimeout } from 'node:timers';
 import { WIRE_VERSION_HISTORY } from '../../../codec/index.ts';
 import type { NodeId } from '../../../committee/index.ts';
-import { monotonicMs } from '../../platform/clock.ts';
+import type { Cancel, NodeClock } from '../../../runtime/index.ts';
+import { CLOCK } from '../../platform/clock.ts';
 import {
   ANSWER_BYTES_MAX,
   answerIn,
@@ -22,7 +22,7 @@ interface Open {
   readonly bytesMax: number;
   readonly resolve: (answered: Answered) => void;
   readonly patienceMs: number;
-  timer: NodeJS.Timeout | undefined;
+  cancel: Cancel | undefined;
   bytes: Uint8Array | undefined;
   filled: number;
 }
@@ -30,13 +30,18 @@ interface Open {
 /** Sends requests about past epochs, over the links of the epoch that this member joins. */
 export class HistoryClient {
   readonly #send: (peer: NodeId, frame: Uint8Array) => void;
+  readonly #clock: NodeClock;
   readonly #patienceMs: number;
   readonly #open = new Map<number, Open>();
   readonly #up = new Map<NodeId, number>();
   readonly #restingUntilMs = new Map<NodeId, number>();
   #lastId = 0;
 
-  constructor(send: (peer: NodeId, frame: Uint8Array) => void, patienceMs = PATIENCE_MS) {
+  constructor(
+    send: (peer: NodeId, frame: Uint8Array) => void,
+    { patienceMs = PATIENCE_MS, clock = CLOCK } = {},
+  ) {
+    this.#clock = clock;
     this.#send = send;
     this.#patienceMs = patienceMs;
   }
@@ -56,7 +61,7 @@ export class HistoryClient {
     return (
       this.answers(peer) &&
       this.load(peer) < QUESTIONS_MAX / 2 &&
-      monotonicMs() >= (this.#restingUntilMs.get(peer) ?? 0)
+      this.#clock.nowMs() >= (this.#restingUntilMs.get(peer) ?? 0)
     );
   }
 
@@ -93,7 +98,7 @@ export class HistoryClient {
         bytesMax,
         resolve,
         patienceMs,
-        timer: undefined,
+        cancel: undefined,
         bytes: undefined,
         filled: 0,
       };
@@ -128,16 +133,16 @@ export class HistoryClient {
   }
 
   #wait(id: number, open: Open): void {
-    clearTimeout(open.timer);
-    open.timer = setTimeout(() => {
-      this.#restingUntilMs.set(open.peer, monotonicMs() + open.patienceMs);
+    open.cancel?.();
+    open.cancel = this.#clock.after(open.patienceMs, () => {
+      this.#restingUntilMs.set(open.peer, this.#clock.nowMs() + open.patienceMs);
       this.#end(id, 'silent');
-    }, open.patienceMs);
+    });
   }
 
   #end(id: number, answered: Answered): void {
     const open = this.#open.get(id);
-    clearTimeout(open?.timer);
+    open?.cancel?.();
     this.#open.delete(id);
     open?.resolve(answered);
   }

@@ -1,19 +1,17 @@
-import { readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import * as v from 'valibot';
 import { bytesEqual, codeOf, toHex } from '../../../base/index.ts';
 import type { NodeId } from '../../../committee/index.ts';
 import type { OrderedInstance } from '../../../engine/index.ts';
+import { pause } from '../../../runtime/index.ts';
 import type { Logger } from '../../client/api.ts';
 import { type ClusterDefinition, follows, parseClusterDefinition } from '../../membership/cluster/index.ts';
-import { monotonicMs } from '../../platform/clock.ts';
-import { writeFileDurably } from '../../platform/durable-file.ts';
-import { type Disk, FileStore, openOrderLog } from '../../storage/index.ts';
+import { type Disk, FileStore, filesIn, openOrderLog } from '../../storage/index.ts';
 import { EpochDirectory } from '../epoch-directory.ts';
 import { firstLogStart } from '../epoch-manager.ts';
 import type { ClosedEpoch } from '../multi-epoch-store.ts';
 import { refusedError } from '../refusals.ts';
+import type { Host } from '../surroundings.ts';
 import {
   type DownloadContext,
   downloadManifest,
@@ -40,7 +38,7 @@ export interface HistoryDownloadOptions {
   readonly dir: string;
   readonly client: HistoryClient;
   readonly logger: Logger | undefined;
-  readonly disk: Disk | undefined;
+  readonly host: Host;
   /** Whether to continue without epochs that are lost. */
   readonly lossy?: boolean;
   /** Throws if this member is closing. */
@@ -66,8 +64,15 @@ export class HistoryDownload {
   constructor(options: HistoryDownloadOptions) {
     this.#options = options;
     this.#folder = historyFolder(options.dir);
-    const { client, check } = options;
-    this.#context = { client, check, liars: this.#liars, blame: (peer, what) => this.#blame(peer, what) };
+    const { client, check, host } = options;
+    this.#context = {
+      clock: host.clock,
+      disk: host.disk,
+      client,
+      check,
+      liars: this.#liars,
+      blame: (peer, what) => this.#blame(peer, what),
+    };
   }
 
   /** The progress, or what is missing, in sentences. */
@@ -96,8 +101,9 @@ export class HistoryDownload {
    * @throws QuorumcastError ERR_STORAGE_FAILED, ERR_HISTORY_REFUSED, and errors of `check`
    */
   async run(): Promise<ClosedEpoch[]> {
-    const { dir, disk, logger } = this.#options;
-    const directory = await EpochDirectory.open(this.#folder);
+    const { dir, host, logger } = this.#options;
+    const { disk, clock } = host;
+    const directory = await EpochDirectory.open(this.#folder, host);
     await directory.renew();
     const wanted = await this.#chain(directory);
     const past: ClosedEpoch[] = [];
@@ -111,9 +117,10 @@ export class HistoryDownload {
           cluster: cluster.digest,
           committee: cluster.committee,
           identity: record.identity,
-          seed: seedBehind(past.at(-1), epoch),
+          seed: seedBehind(past.at(-1), epoch, clock.wallMs()),
           self: ownerOf(cluster),
-          ...(disk === undefined ? {} : { disk }),
+          disk,
+          nowMs: clock.wallMs,
         });
         past.push({ store, cluster });
         const manifest = join(this.#folder, `manifest-${cluster.epoch}`);
@@ -124,8 +131,8 @@ export class HistoryDownload {
           this.#note(epoch, bytes, from),
         );
       }
-      await placeAll(dir, wanted, manifests, this.#options.cluster);
-      for (const manifest of manifests) await rm(manifest, { force: true });
+      await placeAll(dir, wanted, manifests, this.#options.cluster, disk);
+      for (const manifest of manifests) await disk.remove(manifest);
     } catch (error) {
       for (const { store } of past) await store.close();
       throw error;
@@ -207,7 +214,7 @@ export class HistoryDownload {
       if (looks % LOOKS_TO_WARN === 0 || (holders.isLost && !isLost))
         logger?.warn('history.missing', { reasons: holders.reasons(epoch), hint: this.#hint(holders) });
       isLost = holders.isLost;
-      await pause(LOOK_MS);
+      await pause(this.#context.clock, LOOK_MS);
     }
     this.#waitsFor = undefined;
   }
@@ -228,7 +235,7 @@ export class HistoryDownload {
       check();
       if (holders.isLost && holders.allAnswered && holders.knowing.length === 0) return undefined;
       holders.ask();
-      await pause(LOOK_MS);
+      await pause(this.#context.clock, LOOK_MS);
     }
   }
 
@@ -248,7 +255,7 @@ export class HistoryDownload {
     this.#progress = `epoch ${epoch} of ${cluster.epoch - 1}, ${percent} %${source}`;
     const isNext = wanted !== this.#wanted;
     this.#wanted = wanted;
-    const now = monotonicMs();
+    const now = this.#context.clock.nowMs();
     if (!isNext && now - this.#reportedMs < REPORT_MS) return;
     this.#reportedMs = now;
     // Log lines of one event are distinguished by their reason.
@@ -268,10 +275,11 @@ async function epochsBegun(directory: EpochDirectory): Promise<readonly number[]
 function seedBehind(
   past: ClosedEpoch | undefined,
   { cluster, holders, isAfterGap }: WantedEpoch,
+  atMs: number,
 ): ReturnType<typeof logStartBehind> {
   const before = isAfterGap ? holders.before?.messages : undefined;
   const starts = cluster.members.map(({ id, name }) => (before?.[id] ?? messagesOf(past, name)) + 1);
-  return logStartBehind(past, cluster, starts, ownerOf(cluster));
+  return logStartBehind(past, cluster, starts, ownerOf(cluster), atMs);
 }
 
 /** Where a log after an earlier one begins, if there is one. Messages between the two are reported to readers as missing. */
@@ -280,6 +288,7 @@ export function logStartBehind(
   cluster: ClusterDefinition,
   starts: readonly number[],
   self: NodeId,
+  atMs: number,
 ): ReturnType<typeof firstLogStart> {
   const deliveredCount = past?.store.deliveredCount ?? 0;
   const gaps = cluster.members.flatMap(({ id: sender, name }) => {
@@ -288,7 +297,7 @@ export function logStartBehind(
       ? []
       : { sender, fromSeq, toSeq, before: deliveredCount + 1 };
   });
-  return { ...firstLogStart(starts, self), deliveredCount, gaps };
+  return { ...firstLogStart(starts, self, atMs), deliveredCount, gaps };
 }
 
 function messagesOf(past: ClosedEpoch | undefined, name: string): number {
@@ -305,6 +314,7 @@ async function placeAll(
   epochs: readonly WantedEpoch[],
   manifests: readonly string[],
   joined: ClusterDefinition,
+  disk: Disk,
 ): Promise<void> {
   const last = epochs.at(-1)?.cluster;
   const from = Math.max(
@@ -316,7 +326,7 @@ async function placeAll(
   if (ordered.length === 0 || ordered.some(({ order }) => order === undefined)) return;
   const placedBefore = epochs[from]?.isAfterGap === true ? epochs[from].holders.before?.ordered : 0;
   if (placedBefore === undefined) return;
-  const log = await openOrderLog(dir);
+  const log = await openOrderLog(dir, false, disk);
   try {
     if (log.state !== undefined) return;
     if (placedBefore > 0) log.begin(placedBefore);
@@ -324,7 +334,7 @@ async function placeAll(
     for (const [i, { cluster }] of epochs.entries()) {
       if (i < from) continue;
       let placed: OrderedInstance[] = [];
-      for await (const { count } of entriesOfFile(manifests[i] ?? '', cluster)) {
+      for await (const { count } of entriesOfFile(manifests[i] ?? '', cluster, disk)) {
         if (count > 0) placed.push({ number, count });
         number += count;
         if (!cluster.ordered || placed.length < PLACED_AT_ONCE) continue;
@@ -364,8 +374,8 @@ export function historyFolder(dir: string): string {
 }
 
 /** Whether this data directory contains a download. */
-export async function hasHistory(dir: string): Promise<boolean> {
-  const found = await stat(historyFolder(dir)).catch((error: unknown) => {
+export async function hasHistory(dir: string, disk: Disk): Promise<boolean> {
+  const found = await disk.list(historyFolder(dir)).catch((error: unknown) => {
     if (codeOf(error) === 'ENOENT') return undefined;
     throw error;
   });
@@ -384,20 +394,19 @@ export function saveStarts(
   dir: string,
   cluster: ClusterDefinition,
   starts: readonly number[],
+  disk: Disk,
 ): Promise<void> {
   const text = `${JSON.stringify({ cluster: toHex(cluster.digest), starts })}\n`;
-  return writeFileDurably(historyFolder(dir), STARTS, text);
+  return filesIn(historyFolder(dir), disk).write(STARTS, text);
 }
 
 /** Reads the stored beginnings of this epoch; undefined if there are none, or the file is damaged: others may still know them. */
 export async function readStarts(
   dir: string,
   cluster: ClusterDefinition,
+  disk: Disk,
 ): Promise<readonly number[] | undefined> {
-  const text = await readFile(join(historyFolder(dir), STARTS), 'utf8').catch((error: unknown) => {
-    if (codeOf(error) === 'ENOENT') return undefined;
-    throw error;
-  });
+  const text = await filesIn(historyFolder(dir), disk).read(STARTS);
   const read = v.safeParse(startsJson, text);
   return read.success && read.output.cluster === toHex(cluster.digest) ? read.output.starts : undefined;
 }

@@ -1,11 +1,9 @@
-import { setTimeout as pause } from 'node:timers/promises';
 import { toHex } from '../../../base/index.ts';
 import type { NodeId } from '../../../committee/index.ts';
 import { TokenBucket } from '../../../engine/index.ts';
+import { type AnswerLinks, type Cancel, type NodeClock, pause } from '../../../runtime/index.ts';
 import type { Loaded } from '../../../store/index.ts';
 import { type ClusterDefinition, serializeClusterDefinition } from '../../membership/cluster/index.ts';
-import { monotonicMs } from '../../platform/clock.ts';
-import type { AnswerLinks } from '../../runtime/cross-epoch-state.ts';
 import type { ClosedEpoch } from '../multi-epoch-store.ts';
 import { type Lacking, listEpoch, type Manifest } from './list-epoch.ts';
 import { ENTRY_BYTES } from './manifest.ts';
@@ -32,6 +30,7 @@ const IDLE_MS = 60_000;
 
 /** Options of `HistoryServer`. */
 export interface HistoryServerOptions {
+  readonly clock: NodeClock;
   /** Whether the member of this name may read earlier epochs. */
   readonly mayRead: (name: string) => boolean;
   /** Past epochs with logs. */
@@ -52,7 +51,7 @@ interface Asked {
 
 interface Listed {
   readonly manifest: Promise<Manifest | Lacking>;
-  timer: NodeJS.Timeout | undefined;
+  cancel: Cancel | undefined;
 }
 
 /** Serves the history of past epochs to members that join: one request of each peer at a time, at the pace of its link. */
@@ -160,13 +159,12 @@ export class HistoryServer {
 
   #manifestOf(epoch: string, past: ClosedEpoch): Promise<Manifest | Lacking> {
     const listed = this.#listed.get(epoch) ?? {
-      manifest: listEpoch(past, this.#options.placeOf),
-      timer: undefined,
+      manifest: listEpoch(past, this.#options.placeOf, this.#options.clock),
+      cancel: undefined,
     };
     this.#listed.set(epoch, listed);
-    clearTimeout(listed.timer);
-    listed.timer = setTimeout(() => this.#listed.delete(epoch), IDLE_MS);
-    listed.timer.unref();
+    listed.cancel?.();
+    listed.cancel = this.#options.clock.after(IDLE_MS, () => this.#listed.delete(epoch), false);
     return listed.manifest;
   }
 
@@ -199,10 +197,12 @@ export class HistoryServer {
     at: number,
     bytes: Uint8Array,
   ): Promise<boolean> {
+    const { clock } = this.#options;
     const sent = this.#sent.get(peer) ?? new TokenBucket(BYTES_PER_SECOND);
     this.#sent.set(peer, sent);
-    while (links.queuedBytes(peer) > LINK_BYTES_BUSY || sent.isOver(monotonicMs())) await pause(WAIT_MS);
-    sent.spend(bytes.length, monotonicMs());
+    while (links.queuedBytes(peer) > LINK_BYTES_BUSY || sent.isOver(clock.nowMs()))
+      await pause(clock, WAIT_MS);
+    sent.spend(bytes.length, clock.nowMs());
     return links.send(peer, answerFrame({ id, total, at, bytes }));
   }
 }

@@ -1,5 +1,5 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { NodeId } from '../../../committee/index.ts';
+import type { Clock } from '../../../engine/index.ts';
 import type { ClosedEpoch } from '../multi-epoch-store.ts';
 import { ENTRY_BYTES, ManifestHasher, writeEntry } from './manifest.ts';
 import type { WholeSummary } from './messages.ts';
@@ -41,6 +41,7 @@ function orderedBefore(heads: readonly Head[]): number | undefined {
 export async function listEpoch(
   { store, cluster }: ClosedEpoch,
   placeOf: (number: number) => number | undefined,
+  clock: Clock,
 ): Promise<Manifest | Lacking> {
   const heads: Head[] = [];
   for (const sender of cluster.committee.ids) {
@@ -72,7 +73,7 @@ export async function listEpoch(
       filled += ENTRY_BYTES;
       if (filled < slice.length) continue;
       endSlice();
-      await nextTurn();
+      await new Promise<void>((resolve) => clock.soon(resolve));
     }
     const next = nextOf(store, placeOf, first.sender, first.instance + 1);
     if (typeof next === 'string') return next;

@@ -1,9 +1,9 @@
 import { createHash, type Hash } from 'node:crypto';
-import { type FileHandle, open } from 'node:fs/promises';
 import { codeOf } from '../../../base/index.ts';
 import type { Committee, NodeId } from '../../../committee/index.ts';
 import { copyDigest, DIGEST_BYTES, type Digest } from '../../../crypto/index.ts';
 import type { ClusterDefinition } from '../../membership/cluster/index.ts';
+import type { Disk } from '../../storage/index.ts';
 
 /** Bytes of an entry: sender u16, messages u32, bytes of the payload u32, digest. */
 export const ENTRY_BYTES = 10 + DIGEST_BYTES;
@@ -105,10 +105,11 @@ const SLICE = 4_096;
 export async function summaryOfFile(
   path: string,
   { committee, digest }: ClusterDefinition,
+  disk: Disk,
 ): Promise<ManifestSummary | undefined> {
   const hasher = new ManifestHasher(committee, digest);
   try {
-    for await (const slice of slicesOf(path)) hasher.add(slice);
+    for await (const slice of slicesOf(path, disk)) hasher.add(slice);
   } catch (error) {
     if (codeOf(error) === 'ENOENT') return undefined;
     throw error;
@@ -120,18 +121,19 @@ export async function summaryOfFile(
 export async function* entriesOfFile(
   path: string,
   { committee }: ClusterDefinition,
+  disk: Disk,
 ): AsyncGenerator<ManifestEntry> {
-  for await (const slice of slicesOf(path)) yield* entriesIn(slice, committee);
+  for await (const slice of slicesOf(path, disk)) yield* entriesIn(slice, committee);
 }
 
-async function* slicesOf(path: string): AsyncGenerator<Buffer> {
-  const file: FileHandle = await open(path, 'r');
+async function* slicesOf(path: string, disk: Disk): AsyncGenerator<Buffer> {
+  const file = await disk.openToRead(path);
   try {
     for (let at = 0; ; ) {
       const slice = Buffer.allocUnsafeSlow(SLICE * ENTRY_BYTES);
       let filled = 0;
       while (filled < slice.length) {
-        const { bytesRead } = await file.read(slice, filled, slice.length - filled, at + filled);
+        const bytesRead = await file.read(slice.subarray(filled), at + filled);
         if (bytesRead === 0) break;
         filled += bytesRead;
       }

@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { EVENT_KINDS, onSettled } from '../../../api/index.ts';
-import { agreementJson } from '../../client/agreements/index.ts';
+import { agreementJson } from '../../client/agreement-json.ts';
 import type { NodeEvents, QuorumcastNode } from '../../client/api.ts';
 import { serverSentEvent } from './stream.ts';
 

@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../../codec/index.ts';
-import { agreementViewJson } from '../../../client/agreements/index.ts';
+import { agreementViewJson } from '../../../client/agreement-json.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
 import { parseJson, readJson } from '../body.ts';
 import { duration, optional, whole } from '../fields.ts';

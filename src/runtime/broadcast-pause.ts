@@ -1,22 +1,33 @@
 import {
   abortError,
+  type Broadcast,
+  type BroadcastManyOptions,
+  type BroadcastOptions,
+  type BroadcastRange,
   checkBroadcast,
   checkBroadcastMany,
   messageBytes,
   PENDING_OVERHEAD_BYTES,
-} from '../../api/index.ts';
-import { checkCall, copyBytes, isBytes, onAbort, SIGNAL_ONLY, type Signal } from '../../base/index.ts';
-import type {
-  Broadcast,
-  BroadcastManyOptions,
-  BroadcastOptions,
-  BroadcastRange,
-  QuorumcastNode,
-} from '../client/api.ts';
-import { QuorumcastError } from '../platform/errors.ts';
-import type { EpochManager } from './epoch-manager.ts';
+  type QuorumcastNode,
+} from '../api/index.ts';
+import {
+  checkCall,
+  copyBytes,
+  isBytes,
+  onAbort,
+  QuorumcastError,
+  SIGNAL_ONLY,
+  type Signal,
+} from '../base/index.ts';
 
-type Epochs = Pick<EpochManager, 'barred' | 'current' | 'pendingBytesMax'>;
+/** Options of `BroadcastPause`. */
+interface BroadcastPauseOptions {
+  /** Makes the calls in the present epoch. */
+  readonly node: Pick<QuorumcastNode, 'broadcast' | 'broadcastMany' | 'agree'>;
+  /** Returns whether broadcasts must wait, or an error if they would wait for ever. */
+  readonly barred: () => QuorumcastError | boolean;
+  readonly pendingBytesMax: number;
+}
 
 /** Makes a held call, or rejects it with the error. */
 type Release = (error?: QuorumcastError) => void;
@@ -28,18 +39,18 @@ const WAITING = 'waiting for the next epoch';
  * copies of their arguments. The limits of the next epoch apply to them then.
  */
 export class BroadcastPause {
-  readonly #epochs: Epochs;
+  readonly #options: BroadcastPauseOptions;
   /** Oldest first. */
   readonly #held = new Set<Release>();
   #bytes = 0;
 
-  constructor(epochs: Epochs) {
-    this.#epochs = epochs;
+  constructor(options: BroadcastPauseOptions) {
+    this.#options = options;
   }
 
   /** Whether broadcasts have to go through here. */
   get isOn(): boolean {
-    return this.#epochs.barred !== false || this.#held.size > 0;
+    return this.#options.barred() !== false || this.#held.size > 0;
   }
 
   async broadcast(payload: Uint8Array | string, options: BroadcastOptions = {}): Promise<Broadcast> {
@@ -47,7 +58,7 @@ export class BroadcastPause {
     const message = messageBytes(payload);
     const bytes = this.#admit([message], options.signal);
     const [copy, asked] = [copyBytes(message), { ...options }];
-    return this.#hold(bytes, options.signal, () => this.#epochs.current.broadcast(copy, asked));
+    return this.#hold(bytes, options.signal, () => this.#options.node.broadcast(copy, asked));
   }
 
   async broadcastMany(
@@ -60,7 +71,7 @@ export class BroadcastPause {
     const bytes = this.#admit(messages, signal);
     const copies = messages.map(copyBytes);
     const asked = { ...options, ...(keys && { idempotencyKeys: [...keys] }) };
-    return this.#hold(bytes, signal, () => this.#epochs.current.broadcastMany(copies, asked));
+    return this.#hold(bytes, signal, () => this.#options.node.broadcastMany(copies, asked));
   }
 
   /** Holds a proposal as well, for the moment in which no epoch runs. */
@@ -68,19 +79,20 @@ export class BroadcastPause {
     checkCall('agree', options, SIGNAL_ONLY);
     const bytes = this.#admit([messageBytes(isBytes(value) ? value : String(value))], options.signal);
     const [copy, asked] = [isBytes(value) ? copyBytes(value) : value, { ...options }];
-    return this.#hold(bytes, options.signal, () => this.#epochs.current.agree(topic, copy, asked));
+    return this.#hold(bytes, options.signal, () => this.#options.node.agree(topic, copy, asked));
   }
 
   /** Makes or rejects the held calls, unless they still have to wait. All in one go, so that none overtakes another. */
   release(): void {
-    const { barred } = this.#epochs;
+    const barred = this.#options.barred();
     if (barred === true) return;
     for (const release of this.#held) release(barred === false ? undefined : barred);
   }
 
   /** The memory that these messages will take. @throws QuorumcastError if they may not wait. */
   #admit(messages: readonly Uint8Array[], signal: Signal | undefined): number {
-    const { barred, pendingBytesMax } = this.#epochs;
+    const { pendingBytesMax } = this.#options;
+    const barred = this.#options.barred();
     if (typeof barred !== 'boolean') throw barred;
     if (signal?.aborted === true) throw unsent(signal);
     const bytes = messages.reduce((sum, { length }) => sum + length + PENDING_OVERHEAD_BYTES, 0);

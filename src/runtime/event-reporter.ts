@@ -1,41 +1,41 @@
-import { setMaxListeners } from 'node:events';
-import { NodeEventTarget } from '../../api/index.ts';
-import { isError, reasonOf } from '../../base/index.ts';
-import { agreementJson } from '../client/agreements/index.ts';
-import type { DeliveryGap, Evidence, InstanceView, Logger, NodeEvents, NodeState } from '../client/api.ts';
-import type { QuorumcastError } from '../platform/errors.ts';
-import type { Refusal } from '../transport/index.ts';
+import {
+  type DeliveryGap,
+  type Evidence,
+  type InstanceView,
+  type Logger,
+  type NodeEvents,
+  NodeEventTarget,
+  type NodeState,
+} from '../api/index.ts';
+import { isError, type QuorumcastError, reasonOf, type Signal } from '../base/index.ts';
+import type { LinkRefusal, NodePlatform } from './ports.ts';
 
 /** Reports what happens to a node, as events and log lines. */
 export class EventReporter {
   readonly events = new NodeEventTarget((kind, error) => this.#threw(kind, error));
   readonly #logger: Logger | undefined;
+  readonly #platform: NodePlatform;
 
-  constructor(logger: Logger | undefined) {
+  constructor(logger: Logger | undefined, platform: NodePlatform) {
     this.#logger = logger;
-    // Node warns about more than ten listeners. Here any number is fine.
-    if (this.events.target instanceof EventTarget) setMaxListeners(0, this.events.target);
+    this.#platform = platform;
+    platform.allowListeners?.(this.events.target);
   }
 
   /** As `events.add`. */
   listen<Kind extends keyof NodeEvents>(
     kind: Kind,
     listener: (event: CustomEvent<NodeEvents[Kind]>) => void,
-    options?: { readonly signal?: AbortSignal; readonly once?: boolean },
+    options?: { readonly signal?: Signal; readonly once?: boolean },
   ): void {
-    // Up to version 22 it warns about more than ten of a signal, too.
-    if (options?.signal instanceof EventTarget) setMaxListeners(0, options.signal);
+    if (options?.signal !== undefined) this.#platform.allowListeners?.(options.signal);
     this.events.add(kind, listener, options);
   }
 
-  /** A listener threw an exception. Without a logger the process prints a warning. */
+  /** A listener threw an exception. Without a logger the platform reports it. */
   #threw(event: string, error: unknown): void {
     const message = `a listener of the event "${event}" threw: ${reasonOf(error)}`;
-    if (this.#logger === undefined)
-      process.emitWarning(message, {
-        code: 'QUORUMCAST_LISTENER',
-        ...(isError(error) && error.stack !== undefined ? { detail: error.stack } : {}),
-      });
+    if (this.#logger === undefined) this.#platform.listenerThrew(message, error);
     else
       this.#logger.error('listener.threw', {
         event,
@@ -56,7 +56,7 @@ export class EventReporter {
   }
 
   /** `name`: of the peer, if it is known. */
-  refused({ peer, address, reason, byPeer, detail }: Refusal, name: string | undefined): void {
+  refused({ peer, address, reason, byPeer, detail }: LinkRefusal, name: string | undefined): void {
     this.events.emit('peer:refused', { peer, reason, byPeer });
     this.#logger?.warn('peer.refused', { peer: name, address, reason, byPeer, detail });
   }
@@ -96,7 +96,6 @@ export class EventReporter {
 
   decided(agreement: NodeEvents['agreement:decided']): void {
     this.events.emit('agreement:decided', agreement);
-    this.#logger?.info('agreement.decided', { ...agreementJson(agreement) });
   }
 
   slow(slow: NodeEvents['consumer:slow']): void {

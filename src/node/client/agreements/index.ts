@@ -1,7 +1,0 @@
-export {
-  type AgreementJson,
-  type AgreementViewJson,
-  agreementJson,
-  agreementViewJson,
-  connectAgreements,
-} from './runner.ts';

@@ -1,0 +1,91 @@
+import { batchBytesMax } from '../../codec/index.ts';
+import { type EpochDefinition, INBOUND_BYTES_MAX, OrderLog, WRITTEN_BYTES_MAX } from '../../engine/index.ts';
+import type { NodeClock, NodePlatform, StoragePort } from '../../runtime/index.ts';
+import type { Logger, NodeLimits, RetentionLimits } from '../client/api.ts';
+import { diskBoundBytes, passNotice, storeRetention } from '../client/store-notices.ts';
+import {
+  DISK,
+  type Disk,
+  FileStore,
+  type FileStoreOptions,
+  filesIn,
+  markStaleLog,
+  type NewLogIdentity,
+  newLogIdentity,
+  openMemoryStore,
+  openOrderLog,
+  refuseStaleLog,
+} from '../storage/index.ts';
+
+/** Options of `diskStorage`. */
+export interface DiskStorageOptions<Definition extends EpochDefinition> {
+  /** The data directory. */
+  readonly dir: string;
+  /** Default: the file system of this machine. */
+  readonly disk: Disk | undefined;
+  readonly clock: NodeClock;
+  readonly random: NodePlatform['random'];
+  readonly retention: RetentionLimits;
+  /** Replaces what follows from `retention`: simulations need smaller logs than operators may choose. */
+  readonly sizes?: Pick<FileStoreOptions, 'retention' | 'segmentBytes'> | undefined;
+  /** Finds the folder and the identity that were recorded for the log of an epoch. Default: the data directory itself. */
+  readonly recordOf?: (
+    cluster: Definition,
+  ) => { readonly dir: string; readonly identity: NewLogIdentity } | undefined;
+  readonly logger?: Logger | undefined;
+}
+
+/** The storage of a node with a data directory, on a real disk or a virtual one. */
+export function diskStorage<Definition extends EpochDefinition>(
+  options: DiskStorageOptions<Definition>,
+): StoragePort<Definition> {
+  const { dir, disk = DISK, clock, random, retention, sizes, recordOf, logger } = options;
+  return {
+    dataDir: dir,
+    files: filesIn(dir, disk),
+    async openLog(cluster, { self, hasher, start, notices }) {
+      const record = recordOf?.(cluster);
+      await refuseStaleLog(record?.dir ?? dir, disk);
+      return FileStore.open({
+        dir: record?.dir ?? dir,
+        cluster: cluster.digest,
+        committee: cluster.committee,
+        self,
+        hasher,
+        // Peers have seen the recorded identity before a later epoch begins. Any other new log must look new to them.
+        identity: (start && record?.identity) ?? newLogIdentity(random),
+        ...(start && { seed: start }),
+        ...(options.disk && { disk }),
+        ...(sizes ?? storeRetention(retention)),
+        nowMs: clock.wallMs,
+        onNotice: (notice) => passNotice(notice, notices, logger),
+      });
+    },
+    openOrder: (_, joined) => openOrderLog(dir, joined, disk),
+    boundBytes: (cluster) => diskBoundOf(cluster, retention),
+    disown: (cluster, error) => markStaleLog(recordOf?.(cluster)?.dir ?? dir, error, disk, clock.wallMs()),
+  };
+}
+
+/** The storage of a node without a data directory: nothing survives its process. */
+export function volatileStorage({ backlogMessages, backlogBytes }: NodeLimits): StoragePort<EpochDefinition> {
+  const backlog = { messages: backlogMessages, bytes: backlogBytes };
+  return {
+    dataDir: undefined,
+    files: undefined,
+    openLog: ({ committee }, { self }) => openMemoryStore({ self, committee, backlog }),
+    openOrder: (_, joined) => new OrderLog([], joined),
+    boundBytes: () => 0,
+  };
+}
+
+/** Upper bound for the log of a member of this cluster. */
+export function diskBoundOf(
+  { committee, limits }: Pick<EpochDefinition, 'committee' | 'limits'>,
+  retention: RetentionLimits,
+): number {
+  const batch = batchBytesMax(limits);
+  // Received frames may take twice their length as records. Own messages and earlier turns come in addition.
+  const turn = 2 * INBOUND_BYTES_MAX + limits.bytesPerSender + batch + WRITTEN_BYTES_MAX;
+  return diskBoundBytes(retention, turn, committee.n * (limits.bytesPerSender + 2 * batch));
+}

@@ -1,0 +1,47 @@
+import type { EpochsView, Evidence, NodeStatus, QuorumcastNode } from '../api/index.ts';
+import type { QuorumcastError } from '../base/index.ts';
+import type { NodeId } from '../committee/index.ts';
+import type { EpochDefinition } from '../engine/index.ts';
+import type { Store } from '../store/index.ts';
+
+/** Decides when a node goes from one epoch to the next. A node without it stays in its first epoch. */
+export interface Epochs<Definition extends EpochDefinition> {
+  /** Answers for the node while it waits for its first epoch to begin. */
+  readonly joining: (StatusSource & { refusal(): QuorumcastError }) | undefined;
+  /** Whether broadcasts must wait; an error if they would wait for ever. */
+  readonly barred: QuorumcastError | boolean;
+  readonly pastEvidence: { readonly list: readonly Evidence[]; readonly total: number };
+  /** Returns the logs of all epochs as one store. The node calls it once, with the log of the first epoch that it runs. */
+  reading(store: Store, cluster: Definition): Store;
+  /** Makes this the present epoch of that store. */
+  turn(store: Store, cluster: Definition): void;
+  /** Starts the change to a definition that an operator has handed to the node. */
+  accept(next: Definition): Promise<void>;
+  view(): EpochsView;
+  /** Adds what a change waits for to the reasons of a status. */
+  explain(reasons: NodeStatus['reasons']): NodeStatus['reasons'];
+  /** The link to a peer is up. */
+  onUp(peer: NodeId): void;
+  /** A peer sent the file of a cluster definition. */
+  onFile(peer: NodeId, body: Uint8Array): void;
+  /** A peer requested data of a past epoch. The answer goes over `links`. */
+  onHistory(peer: NodeId, body: Uint8Array, links: AnswerLinks): void;
+  /** Begins no further step. If one is under way, returns a promise of its end. */
+  stop(): Promise<void> | undefined;
+  /** Closes what outlives the last epoch. */
+  close(): Promise<void>;
+}
+
+/** The calls that a node can answer before it has a log. */
+export type StatusSource = Pick<
+  QuorumcastNode,
+  'id' | 'name' | 'cluster' | 'state' | 'address' | 'peers' | 'evidence' | 'inspect' | 'status'
+>;
+
+/** The links of one epoch, as answers to peers use them. */
+export interface AnswerLinks {
+  readonly nameOf: (peer: NodeId) => string;
+  /** Returns false if the link is down. */
+  readonly send: (peer: NodeId, frames: Uint8Array) => boolean;
+  readonly queuedBytes: (peer: NodeId) => number;
+}

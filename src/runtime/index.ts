@@ -1,0 +1,19 @@
+export { type Cancel, type DrivenClock, type NodeClock, pause, within } from './clock.ts';
+export type { AnswerLinks, Epochs, StatusSource } from './epochs.ts';
+export { EventReporter } from './event-reporter.ts';
+export { Node, type NodeSetup } from './node.ts';
+export type {
+  Files,
+  LinkEvents,
+  LinkPort,
+  LinkRefusal,
+  LogOptions,
+  NodeLinks,
+  NodePlatform,
+  Ports,
+  StorageNotices,
+  StoragePort,
+} from './ports.ts';
+export type { EpochHooks, EpochStart, RunningEpoch } from './running-epoch.ts';
+export { VirtualEndpoint, type VirtualWires } from './virtual-endpoint.ts';
+export { VirtualTimers } from './virtual-timers.ts';

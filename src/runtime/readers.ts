@@ -1,0 +1,62 @@
+import { Consumers, type DeliveryLog, noOrder } from '../api/index.ts';
+import type { NodeId } from '../committee/index.ts';
+import { type EpochDefinition, OrderedStore, type OrderLog } from '../engine/index.ts';
+import type { Store } from '../store/index.ts';
+import type { EventReporter } from './event-reporter.ts';
+import type { Ports } from './ports.ts';
+
+/** Options of `Readers`. */
+export interface ReadersOptions {
+  readonly cluster: EpochDefinition;
+  /** The logs of all epochs. */
+  readonly store: Store;
+  /** Undefined if the cluster has no total order. */
+  readonly order: OrderLog | undefined;
+  /** Asks the orderer of the present epoch. */
+  readonly isOrdered: (sender: NodeId, seq: number) => boolean;
+  /** The number of deliveries that are kept; undefined if retention decides. */
+  readonly backlogMessages: number | undefined;
+  readonly ports: Pick<Ports, 'clock' | 'platform'>;
+  readonly reporter: EventReporter;
+}
+
+/** The readers of a node and the logs that they read. They outlive epochs. */
+export class Readers {
+  readonly store: Store;
+  readonly deliveries: Consumers;
+  /** The total order and its readers; undefined if the cluster has none. */
+  readonly order: { readonly store: OrderedStore; readonly consumers: Consumers } | undefined;
+
+  constructor({ cluster, store, order, isOrdered, backlogMessages, ports, reporter }: ReadersOptions) {
+    const { clock, platform } = ports;
+    const consumersOf = (log: DeliveryLog, backlog?: number): Consumers =>
+      new Consumers({
+        log,
+        cluster,
+        platform,
+        backlogMessages: backlog,
+        onSlow: (slow) => reporter.slow(slow),
+        wait: clock.driven?.read,
+      });
+    this.store = store;
+    this.deliveries = consumersOf(store, backlogMessages);
+    const ordered = order && new OrderedStore(order, store, isOrdered);
+    this.order = ordered && { store: ordered, consumers: consumersOf(ordered) };
+  }
+
+  /** @throws QuorumcastError ERR_USAGE if the cluster has no total order */
+  get ordered(): Consumers {
+    if (this.order === undefined) throw noOrder();
+    return this.order.consumers;
+  }
+
+  get all(): readonly Consumers[] {
+    return this.order === undefined ? [this.deliveries] : [this.deliveries, this.order.consumers];
+  }
+
+  /** The log has dropped the deliveries up to this number. */
+  onDropped(upTo: number): void {
+    this.deliveries.onDropped(upTo);
+    this.order?.store.log.dropBelow(upTo + 1);
+  }
+}
