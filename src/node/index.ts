@@ -123,6 +123,7 @@ export {
   JOIN_HINT,
   type NodeInternals,
   readEpochsOnDisk,
+  refuseJoiningInMemory,
   type StartingMember,
   startingMember,
   startNode,

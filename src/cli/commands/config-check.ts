@@ -14,6 +14,7 @@ import {
   openCoin,
   parseAddress,
   readToken,
+  refuseJoiningInMemory,
   requireIdentity,
   requireMember,
   requireSignatures,
@@ -79,6 +80,7 @@ async function requireDataDir(
   cluster: ClusterDefinition | undefined,
   identity: Identity | undefined,
 ): Promise<void> {
+  if (cluster !== undefined) refuseJoiningInMemory(cluster, dataDir);
   if (dataDir === false) return;
   let place = dataDir;
   while (!(await exists(place)) && dirname(place) !== place) place = dirname(place);

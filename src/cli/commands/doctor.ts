@@ -13,6 +13,7 @@ import {
   type PeerView,
   readEpochsOnDisk,
   readToken,
+  refuseJoiningInMemory,
   requireIdentity,
   type StartingMember,
   startingMember,
@@ -71,6 +72,8 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
     cluster && self && (await report.attempt('coin', () => openCoin(cluster, self.id, config.coin)));
   if (coin !== undefined) report.add(ok('coin', `${config.coin} holds this member's share`));
   report.add(await examineDataDir(config.dataDir));
+  if (cluster !== undefined)
+    await report.attempt('data', async () => refuseJoiningInMemory(cluster, config.dataDir));
   if (cluster !== undefined) report.add(examineMemory(cluster, config));
   const { dataDir } = config;
   if (cluster !== undefined && dataDir !== false) report.add(await examineDisk(cluster, config, dataDir));

@@ -31,6 +31,21 @@ export function alreadyJoined(
   );
 }
 
+/**
+ * Only a member with a data directory learns where the streams of a later epoch begin. Any other would number messages from 1.
+ * @throws QuorumcastError ERR_DATA_DIR
+ */
+export function refuseJoiningInMemory({ epoch, previous }: ClusterDefinition, dataDir: string | false): void {
+  if (dataDir !== false || previous === undefined) return;
+  throw new QuorumcastError(
+    'ERR_DATA_DIR',
+    `a member cannot start in epoch ${epoch} without a data directory`,
+    {
+      hint: 'name one with `dataDir` or --data-dir: in memory a member can start only in the first epoch of a cluster',
+    },
+  );
+}
+
 /** The error for a member that may not read earlier epochs. `folder`: of its download. */
 export function refusedError(
   { committee }: ClusterDefinition,

@@ -25,7 +25,7 @@ import { HistoryDownload, hasHistory, logStartBehind, readStarts, saveStarts } f
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
 import { openPast, pastLogs } from './past-epochs.ts';
-import { alreadyJoined, givenUpError } from './refusals.ts';
+import { alreadyJoined, givenUpError, refuseJoiningInMemory } from './refusals.ts';
 import { type ClusterNode, HOST, type Host, type NodeInternals } from './surroundings.ts';
 
 /** Interval of requests while a member joins. */
@@ -73,6 +73,7 @@ export async function startNode(
       : await loadClusterDefinition(pathOf(options.cluster));
   const keys = await EpochKeys.load(options);
   requireSignatures(given);
+  refuseJoiningInMemory(given, dataDir);
   const { clock = HOST.clock, disk = HOST.disk, random = HOST.random } = internals;
   const host = { clock, disk, random };
   const directory = dataDir === false ? undefined : await EpochDirectory.open(dataDir, host);
