@@ -373,7 +373,7 @@ export interface CloseReport {
   readonly error: QuorumcastError | undefined;
   /** Own messages that never became durable: their `broadcast` was rejected. */
   readonly abandoned: number;
-  /** False if the timeout ended it. */
+  /** False if it stopped with an error, or if the timeout ended it. */
   readonly clean: boolean;
 }
 

@@ -494,7 +494,9 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     }
     if (switching !== undefined) await switching;
     this.#endCalls(error?.message ?? 'asked to close');
-    const { abandoned, clean } = (await this.#current?.close(timeoutMs)) ?? { abandoned: 0, clean: true };
+    const closed = await this.#current?.close(timeoutMs);
+    const abandoned = closed?.abandoned ?? 0;
+    const clean = error === undefined && closed?.clean !== false;
     if (this.hasBegun) logger?.info('node.closed', { abandoned, clean, error: error?.code });
     await this.#epochs?.close().catch((cause: unknown) => logger?.warn('node.close-failed', { cause }));
     release?.();

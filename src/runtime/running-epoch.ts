@@ -440,7 +440,11 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
   async retire(): Promise<void> {
     this.#isRetired = true;
     await this.halt();
-    await this.orderer?.finish();
+    await this.orderer?.finish().catch((error: unknown) => {
+      // No tick is left to notice it, and a file that has failed once takes nothing more.
+      this.#context.onFatal(error);
+      throw error;
+    });
     this.agreements.retire();
     await this.#links?.close();
   }
