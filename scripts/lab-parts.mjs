@@ -9,7 +9,7 @@ import { RECORDED_EVERY } from '../dist/cli/sim/worker.js';
 import { table } from '../dist/cli/terminal.js';
 import { nativeSha256 } from '../dist/node/index.js';
 import * as simulator from '../dist/simulator/index.js';
-import { runNodes } from '../dist/virtual/index.js';
+import { runLedger, runNodes } from '../dist/virtual/index.js';
 import { findKill } from './kill-search.mjs';
 
 const { CAMPAIGNS, countedExplorations, EXPLORATIONS, KILLS, MUTANTS, RARE_PATHS, runScenario, scenario } =
@@ -234,6 +234,25 @@ function attacks(runs, each) {
   });
 }
 
+/** A replicated ledger on whole nodes, through a change of epoch. @param {number} runs */
+function ledgers(runs) {
+  const SIZES = [4, 4, 5, 6, 7];
+  return part({
+    name: 'ledger',
+    title: 'A replicated ledger with liars, torn writes, short retention, a change of epoch and joiners',
+    units: Array.from({ length: runs }, (_, unit) => {
+      const options = { seed: unit + 1, n: SIZES[unit % SIZES.length] };
+      const name = `seed ${options.seed}, n=${options.n}`;
+      const run = async () => (await runLedger(options)).violations.map((one) => `${name}: ${one}`);
+      return { name, runs: 1, run };
+    }),
+    report: (results) => {
+      const wrong = results.filter(({ length }) => length > 0).length;
+      return { bad: results.flat(), text: `${count(results.length)} runs, ${count(wrong)} of them wrong` };
+    },
+  });
+}
+
 /** Two of the longest explorations at a time hold five gigabytes. */
 const ABREAST_BYTES = 12e9;
 
@@ -416,6 +435,7 @@ export function partsOf(quick) {
     // A short sweep has to look at more of its runs.
     sweeps(sweepings, { chunk: 2_500, recordEvery: quick ? 4 : RECORDED_EVERY }),
     sweeps(ofNodes, { chunk: 2_500, recordEvery: quick ? 4 : RECORDED_EVERY, nodes: true }),
+    ledgers(quick ? 5 : 2_000),
     fuzz(quick ? 4_000_000 : 50_000_000, quick ? 2_000_000 : 2_500_000),
     attacks(quick ? 1_000 : 500_000, quick ? 500 : 5_000),
     explorations(!quick),

@@ -1,3 +1,4 @@
+export { type LedgerOptions, type LedgerResult, runLedger } from './ledger.ts';
 export { STRIKES } from './machine.ts';
 export { type NodesOptions, type NodesResult, runNodes } from './run.ts';
 export { nodesScenario } from './scenario.ts';

@@ -48,7 +48,7 @@ test('without a log a request for a dropped message says so, and new readers beg
   await deliver(node, 1, 25);
   expect(await take(node.deliveries(), 10)).toEqual(Array.from({ length: 10 }, (_, i) => `${i + 16}`));
   expect(await errorOf(() => node.delivery({ sender: node.id, seq: 3 }))).toMatchObject({
-    code: 'ERR_RETENTION',
+    code: 'ERR_BACKLOG_FULL',
   });
   expect((await node.delivery({ sender: node.id, seq: 20 }))?.text()).toBe('20');
   expect(await errorOf(() => node.deliveries({ from: 'd3' }).next())).toMatchObject({

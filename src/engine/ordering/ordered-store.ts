@@ -12,7 +12,7 @@ import type { OrderedPlace, OrderLog } from './order-log.ts';
 
 const PAGE_BYTES_MAX = 16_777_216;
 
-/** The total order as a log of deliveries: the numbers are places in the order. */
+/** The total order as a log of deliveries: its numbers are the indexes of the order. */
 export class OrderedStore implements DeliveryLog {
   readonly cursorLetter = 'o';
   readonly gaps = [];
@@ -80,7 +80,7 @@ export class OrderedStore implements DeliveryLog {
     return this.#store.consumers().get(ORDERED_PREFIX + consumer);
   }
 
-  /** Makes the log keep what comes after this place; 0 ends that. Returns the hold. */
+  /** Makes the log keep what comes after this index; 0 ends that. Returns the hold. */
   #hold(consumer: string, index: number): number {
     const number = index === 0 ? 0 : Math.max(1, this.log.floorAt(index) - 1);
     this.#store.append({ kind: 'cursor', consumer: ORDERED_PREFIX + consumer, number });
@@ -154,6 +154,6 @@ export class OrderedStore implements DeliveryLog {
 
 function dropped(from: number, first: number, firstDelivery: number): QuorumcastError {
   return new QuorumcastError('ERR_RETENTION', `place ${from} of the order is not kept here`, {
-    hint: `the order can be read from place ${first} on; ${whyNotKept(firstDelivery)}`,
+    hint: `the order can be read from index ${first} on; ${whyNotKept(firstDelivery)}`,
   });
 }
