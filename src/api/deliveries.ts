@@ -68,7 +68,7 @@ class DeliveredMessage implements Delivery {
     return cursorOf(this.#number, this.#source.log.cursorLetter);
   }
 
-  /** Its place in the total order if it was read from there, else in the local order. */
+  /** Its index in the total order if it was read from there, else in the local order. */
   get index(): number {
     return this.#number;
   }

@@ -100,7 +100,7 @@ export interface Delivery extends InstanceRef {
   ack(): Promise<void>;
 }
 
-/** A delivered message with its place in the total order, which is the same at every correct member. */
+/** A delivered message with its index in the total order, which is the same at every correct member. */
 export interface OrderedDelivery extends Delivery {
   /** From 1, without gaps, through all epochs. */
   readonly index: number;

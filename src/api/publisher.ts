@@ -339,7 +339,7 @@ export class Publisher {
     if (consumers === undefined) throw noOrder();
     const delivery = await consumers.awaitDelivery(this.#options.name, seq, signal);
     if (delivery !== undefined) return delivery;
-    const noun = what === 'ordered' ? 'place in the order' : 'delivery';
+    const noun = what === 'ordered' ? 'index in the order' : 'delivery';
     if (signal?.aborted === true) throw abortError(signal, `waiting for the ${noun} of message ${seq}`);
     throw new QuorumcastError('ERR_CLOSED', `the node closed before message ${seq} was ${what} here`, {
       hint: 'it is accepted: the node resumes it after the next start',

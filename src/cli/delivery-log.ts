@@ -16,7 +16,7 @@ export interface DeliveryLine {
   readonly senderName: string;
   readonly seq: number;
   readonly cursor: string;
-  /** Its place in the total order. */
+  /** Its index in the total order. */
   readonly index?: number;
   /** Missing for messages stored by an earlier version. */
   readonly deliveredAt?: string;

@@ -41,7 +41,7 @@ export class Batcher {
   #nextInstance: number;
   #nextSeq: number;
   #submittedSeq: number;
-  /** Messages may only enter instances below this one: too many earlier messages have no place in the total order yet. */
+  /** Messages may only enter instances below this one: too many earlier messages have no index in the total order yet. */
   #closedFrom = Number.POSITIVE_INFINITY;
   /** Whether it takes no more messages. */
   #isClosed: boolean;

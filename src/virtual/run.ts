@@ -154,7 +154,7 @@ async function complete(run: Run<NodeWorld>, patienceTicks: number): Promise<boo
   }
   world.requireAccepted();
   const unordered = world.findUnordered();
-  if (unordered !== undefined) world.broken(unordered, 'what it delivered has no place in the order');
+  if (unordered !== undefined) world.broken(unordered, 'what it delivered has no index in the order');
   return true;
 }
 

@@ -177,11 +177,11 @@ test('an ordered consumer continues where it acknowledged, also after a restart,
   expect(again.consumers()).toEqual([]);
 });
 
-test('inspecting a message shows its place in the total order, or what it waits for', async () => {
+test('inspecting a message shows its index in the total order, or what it waits for', async () => {
   const stage = new TestCluster({ ordered: true });
   const [first, second, third, last] = await stage.startAll();
   const sent = await first.broadcast('one', { waitFor: 'ordered' });
-  expect(first.inspect(sent)?.explain).toMatch(/Its place in the order is 1\.$/);
+  expect(first.inspect(sent)?.explain).toMatch(/Its index in the order is 1\.$/);
   expect(first.status().order).toMatchObject({ ordered: 1, waiting: 0, first: 1, reasons: [] });
   for (const node of [second, third, last]) await node?.close();
   await first.broadcast('two');

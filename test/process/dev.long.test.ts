@@ -90,7 +90,7 @@ test('with --dir the cluster continues where it was', async () => {
   const sent = await spawned(['send', '--lines', '-', '--wait', 'ordered', '--http', http], {
     input: 'kept\ntoo\n',
   });
-  expect(sent.stdout).toMatch(/2 messages ordered, up to p0#2 .* place 2\n$/);
+  expect(sent.stdout).toMatch(/2 messages ordered, up to p0#2 .* index 2\n$/);
   first.child.kill('SIGTERM');
   expect((await first.result).code).toBe(0);
 

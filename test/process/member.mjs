@@ -326,7 +326,7 @@ const obey = {
         .peers()
         .map(({ name, limited }) => [name, limited]),
     ),
-    refusals: Object.fromEntries(node().refusals),
+    refusals: node().status().refusals,
   }),
   log: () => readLog(),
   order: () => readOrder(),

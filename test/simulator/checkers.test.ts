@@ -143,7 +143,7 @@ describe('a member that skips a message', () => {
     const events = [initial(p0, A, 2), ...delivered, ...second.slice(0, 3), drops(p0), drops(p1), skips];
     const placed = (until: number) => [p0, p1, p2].map((id) => order(id, 0, 1, [0, 1, until]));
     expect(wrong([...events, ...second.slice(3), ...placed(3)])).toEqual([]);
-    const note = 'p0 delivered instance 2 of p0, which has no place in the order';
+    const note = 'p0 delivered instance 2 of p0, which has no index in the order';
     expect(wrong([...events, ...second.slice(3), ...placed(2)])).toEqual([note]);
   });
 });

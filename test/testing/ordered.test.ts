@@ -63,7 +63,7 @@ describe('one order in virtual time', () => {
     const cluster = await createTestCluster({ ordered: true });
     const [node] = cluster.nodes;
     const first = await node.broadcast('a', { waitFor: 'ordered' });
-    expect(node.inspect(first)?.explain).toContain('Its place in the order is 1.');
+    expect(node.inspect(first)?.explain).toContain('Its index in the order is 1.');
     cluster.partition([[0, 1]]);
     const second = await node.broadcast('b');
     await expect(second.ordered()).rejects.toMatchObject({

@@ -43,7 +43,7 @@ interface Accepted {
   readonly duplicate: boolean;
   readonly delivered: boolean;
   readonly cursor?: string;
-  /** Its place in the total order, if that was requested. */
+  /** Its index in the total order, if that was requested. */
   readonly index?: number;
 }
 
@@ -167,7 +167,7 @@ async function sendOne(sending: Sending, payload: Uint8Array): Promise<ExitCode>
     if (index === undefined) return tellUndelivered(sending, name, 'ordered');
     terminal.emit(
       { event: 'ordered', sender, senderName, seq, digest, index, ms: Math.round(elapsedMs()) },
-      `${name} ordered   ${formatDuration(elapsedMs())}  place ${index}`,
+      `${name} ordered   ${formatDuration(elapsedMs())}  index ${index}`,
     );
     return EXIT.ok;
   }
@@ -259,7 +259,7 @@ async function sendLines(sending: Sending, lines: TextLines): Promise<ExitCode> 
     const ms = performance.now() - began;
     terminal.emit(
       { event: 'ordered', sender, senderName, seq, digest, index, ms: Math.round(ms), messages: sent },
-      `${count(sent, 'message')} ordered, up to ${senderName}#${seq}  ${formatDuration(ms)}${index === undefined ? '' : `  place ${index}`}`,
+      `${count(sent, 'message')} ordered, up to ${senderName}#${seq}  ${formatDuration(ms)}${index === undefined ? '' : `  index ${index}`}`,
     );
     return EXIT.ok;
   }

@@ -14,7 +14,7 @@ export interface Ordering {
 /** From this time on the total order counts as stalled: longer than an absent leader would explain. */
 const SLOW_MS = 5_000;
 
-/** The view of a message, and of its place in the order if it has been delivered. */
+/** The view of a message, and of its index in the order if it has been delivered. */
 export function withPlace(
   view: InstanceView | undefined,
   ref: InstanceRef,
@@ -26,7 +26,7 @@ export function withPlace(
   const { reasons } = ordering.orderer.view();
   const why = reasons.length === 0 ? '' : `: ${reasons.join('; ')}`;
   const order =
-    place === undefined ? `It has no place in the order yet${why}.` : `Its place in the order is ${place}.`;
+    place === undefined ? `It has no index in the order yet${why}.` : `Its place in the order is ${place}.`;
   return { ...view, explain: `${view.explain} ${order}` };
 }
 
@@ -103,6 +103,6 @@ export function orderProblems(order: OrderView | undefined): readonly string[] {
   if (order === undefined || order.waitingMs <= SLOW_MS) return [];
   const seconds = Math.round(order.waitingMs / 1_000);
   return [
-    `${order.waiting} messages wait for their place in the order for ${seconds} s: ${order.reasons.join('; ')}`,
+    `${order.waiting} messages wait for their index in the order for ${seconds} s: ${order.reasons.join('; ')}`,
   ];
 }

@@ -153,7 +153,7 @@ export class OrderedStore implements DeliveryLog {
 }
 
 function dropped(from: number, first: number, firstDelivery: number): QuorumcastError {
-  return new QuorumcastError('ERR_RETENTION', `place ${from} of the order is not kept here`, {
+  return new QuorumcastError('ERR_RETENTION', `index ${from} of the order is not kept here`, {
     hint: `the order can be read from index ${first} on; ${whyNotKept(firstDelivery)}`,
   });
 }

@@ -76,7 +76,7 @@ const COMPARED_MAX = 8;
 const OFFERED_BYTES = 4_194_304;
 const OFFER_BYTES_MIN = 65_536;
 
-/** The comparison of states at one place in the order: that of this member, and those that others report. */
+/** The comparison of states at one index in the order: that of this member, and those that others report. */
 interface Compared {
   digest: string | undefined;
   trace: Uint16Array;

@@ -3,7 +3,7 @@ import type { Files } from '../../runtime/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { Snapshot } from './state-machine.ts';
 
-/** A state and its place in the total order, in one file so that they always match. */
+/** A state and its index in the total order, in one file so that they always match. */
 export interface SavedState extends Snapshot {
   readonly index: number;
 }

@@ -21,7 +21,7 @@ export interface StateMachine<State, Command, Result> {
 export interface CommandContext {
   /** Name of the member that submitted it. */
   readonly from: string;
-  /** Its place in the total order. */
+  /** Its index in the total order. */
   readonly index: number;
 }
 

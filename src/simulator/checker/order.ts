@@ -93,7 +93,7 @@ export class OrderChecker extends Checker {
         if (!this.correct(sender)) continue;
         const instance = this.#delivered[node * n + sender] ?? 0;
         if (instance === 0 || (ends !== undefined && instance <= (ends[sender] ?? instance))) continue;
-        const note = `p${node} delivered instance ${instance} of p${sender}, which has no place in the order`;
+        const note = `p${node} delivered instance ${instance} of p${sender}, which has no index in the order`;
         return { note, about: { sender, instance } };
       }
     }

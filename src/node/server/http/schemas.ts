@@ -260,7 +260,7 @@ const delivery = v.object({
   text: v.optional(v.pipe(v.string(), v.description('the message as text, if it is valid UTF-8'))),
 });
 
-const index = v.pipe(count, v.description('its place in the one order of all messages'));
+const index = v.pipe(count, v.description('its index in the one order of all messages'));
 
 const newTopic = v.pipe(
   v.string('"topic" must be a string'),

@@ -18,7 +18,7 @@ export function deliveryView(delivery: Delivery, member: string): JsonOf<'Delive
   return text === undefined ? view : { ...view, text };
 }
 
-/** Like `deliveryView`, with its place in the total order. */
+/** Like `deliveryView`, with its index in the total order. */
 export function orderedView(delivery: OrderedDelivery, member: string): JsonOf<'OrderedDelivery'> {
   return { index: delivery.index, ...deliveryView(delivery, member) };
 }

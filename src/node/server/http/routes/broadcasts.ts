@@ -237,7 +237,7 @@ async function stillKept(delivery: Promise<Delivery | undefined>): Promise<Deliv
   }
 }
 
-/** The same for its place in the total order. @throws QuorumcastError ERR_USAGE if there is none */
+/** The same for its index in the total order. @throws QuorumcastError ERR_USAGE if there is none */
 async function placeIn(accepted: Broadcast, signal: AbortSignal): Promise<number | undefined> {
   try {
     return (await accepted.ordered({ signal })).index;
