@@ -162,11 +162,13 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     if (before.state === 'draining') epoch.health.set('draining', 'asked to drain');
   }
 
-  *#openReaders({ cluster, joined = false }: EpochStart<Definition>, log: Store): Coroutine<Readers> {
+  *#openReaders({ cluster, self, joined = false }: EpochStart<Definition>, log: Store): Coroutine<Readers> {
     const { ports, limits } = this.#setup;
     const isDurable = ports.storage.files !== undefined;
     const store = this.#epochs?.reading(log, cluster) ?? log;
-    const order = cluster.ordered ? yield* wait(ports.storage.openOrder(cluster, joined)) : undefined;
+    const order = cluster.ordered
+      ? yield* wait(ports.storage.openOrder(cluster, joined, { self, logId: log.logId }))
+      : undefined;
     if (isDurable && order?.begun === true && !leadsTo(order.state, cluster)) order.begin(undefined);
     // The order may still name messages that were dropped before the last stop, or deleted with their epoch since.
     order?.dropBelow(store.firstNumber);

@@ -85,7 +85,11 @@ export interface StoragePort<Definition extends EpochDefinition> {
   /** Opens the log of an epoch, or begins it. @throws QuorumcastError */
   openLog(cluster: Definition, options: LogOptions): Store | Promise<Store>;
   /** Opens the order of all epochs. If there is none and the member has `joined`, it must learn where the order stands. */
-  openOrder(cluster: Definition, joined: boolean): OrderLog | Promise<OrderLog>;
+  openOrder(
+    cluster: Definition,
+    joined: boolean,
+    owner: { readonly self: NodeId; readonly logId: Uint8Array },
+  ): OrderLog | Promise<OrderLog>;
   /** Returns the upper bound for the log of this epoch in bytes; 0 if it is not on a disk. */
   boundBytes(cluster: Definition): number;
   /** Remembers that the node has stopped with this error, if that forbids using the log again. Never rejects. */

@@ -130,6 +130,7 @@ export class Archive {
       this.warnings.push({ event, ...fields });
     };
     return new HistoryDownload({
+      owner: { cluster: this.epochs[2], member: 'joiner', logId: new Uint8Array(16) },
       cluster: this.epochs[2],
       dir: this.dir,
       client,

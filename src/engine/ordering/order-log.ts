@@ -17,20 +17,20 @@ export interface OrderState {
   readonly checkpoint: OrderCheckpoint;
 }
 
-/** A place in the order and the instance that holds it. */
+/** An index in the order and the instance that holds it. */
 export interface OrderedPlace extends OrderedInstance {
-  /** The place of its first message. */
+  /** The index of its first message. */
   readonly index: number;
 }
 
 /** What an `OrderLog` remembers across restarts. */
 export type OrderRecord =
-  /** So many messages were ordered before the next place. Undefined: that has to be learned. */
+  /** So many messages were ordered before the next index. Undefined: that has to be learned. */
   | { readonly kind: 'begin'; readonly ordered: number | undefined }
   /** These instances come next. `floor`: the lowest local delivery number that is not ordered then. */
   | { readonly kind: 'placed'; readonly instances: readonly OrderedInstance[]; readonly floor: number }
   | { readonly kind: 'state'; readonly state: OrderState }
-  /** This consumer has all up to this place; 0 forgets it. */
+  /** This consumer has all up to this index; 0 forgets it. */
   | { readonly kind: 'consumer'; readonly consumer: string; readonly index: number };
 
 /** Where the records of an `OrderLog` are kept. */
@@ -49,11 +49,11 @@ export interface OrderJournal {
 const RECORD_INSTANCES_MAX = 8_192;
 
 /**
- * Maps messages to places in the order, and knows the position of each consumer and the point where ordering resumes after a
- * restart. Places follow from the log of the epoch, so they are synced only together with a state.
+ * Maps messages to indexes in the order, and knows the position of each consumer and the point where ordering resumes after a
+ * restart. Indexes follow from the log of the epoch, so they are synced only together with a state.
  */
 export class OrderLog {
-  /** By instance, in order: the place of its first message, its local delivery number, and the lowest number not ordered after its cut. */
+  /** By instance, in order: the index of its first message, its local delivery number, and the lowest number not ordered after its cut. */
   readonly #index = Column.wide();
   readonly #number = Column.wide();
   readonly #floor = Column.wide();
@@ -69,15 +69,20 @@ export class OrderLog {
   constructor(records: readonly OrderRecord[] = [], joined = false, journal?: OrderJournal) {
     this.#journal = journal;
     this.#begun = !joined;
-    const saved = records.findLast((record) => record.kind === 'state');
-    this.#state = saved?.state;
-    this.#durable = this.#state;
-    for (const record of records) this.#restore(record, this.#state?.ordered ?? 0);
+    for (const record of records) if (record.kind === 'consumer') this.#apply(record);
+    const saved = savedIn(records);
+    if (saved !== undefined) {
+      for (const record of saved.records) this.#apply(record);
+      this.#state = saved.state;
+      this.#durable = saved.state;
+    } else if (records.some((record) => record.kind === 'begin' && record.ordered === undefined)) {
+      this.#begun = false;
+    }
   }
 
-  #restore(record: OrderRecord, until: number): void {
+  #apply(record: OrderRecord): void {
     if (record.kind === 'begin') {
-      // Drops existing places: readers expect places without gaps.
+      // Drops existing indexes: readers expect them without gaps.
       for (const column of [this.#index, this.#number, this.#floor]) column.dropBelow(column.length);
       this.#begun = record.ordered !== undefined;
       this.#length = record.ordered ?? 0;
@@ -85,8 +90,7 @@ export class OrderLog {
       if (record.index === 0) this.consumers.delete(record.consumer);
       else this.consumers.set(record.consumer, record.index);
     } else if (record.kind === 'placed') {
-      // What came after the last state is worked out anew.
-      for (const instance of record.instances) if (this.#length < until) this.#push(instance, record.floor);
+      for (const instance of record.instances) this.#push(instance, record.floor);
     }
   }
 
@@ -100,7 +104,7 @@ export class OrderLog {
     return this.#length;
   }
 
-  /** The lowest place that can be read. */
+  /** The lowest index that can be read. */
   get first(): number {
     return this.#index.first < this.#index.length ? this.#index.at(this.#index.first) : this.#length + 1;
   }
@@ -110,7 +114,7 @@ export class OrderLog {
     return this.#durable;
   }
 
-  /** Whether it is known which place comes next. A member that joined has to learn that first. */
+  /** Whether it is known which index comes next. A member that joined has to learn that first. */
   get begun(): boolean {
     return this.#begun;
   }
@@ -118,7 +122,7 @@ export class OrderLog {
   /** So many messages were ordered before the first one here. Undefined: that has to be learned. */
   begin(ordered: number | undefined): void {
     const record = { kind: 'begin', ordered } as const;
-    this.#restore(record, 0);
+    this.#apply(record);
     this.#journal?.append(record);
   }
 
@@ -131,7 +135,7 @@ export class OrderLog {
     for (const instance of instances) this.#push(instance, floor);
   }
 
-  /** The instance that holds this place; undefined if it is not ordered, or kept no more. */
+  /** The instance that holds this index; undefined if it is not ordered, or kept no more. */
   at(index: number): OrderedPlace | undefined {
     return index > this.#length ? undefined : this.#placeAt(this.#index.lastAtMost(index));
   }
@@ -141,7 +145,7 @@ export class OrderLog {
     return this.at(index + count);
   }
 
-  /** The place of a message that is ordered, by its local delivery number; undefined if it is kept no more. */
+  /** The index of a message that is ordered, by its local delivery number; undefined if it is kept no more. */
   indexOf(number: number): number | undefined {
     // All below the floor of a cut are in it or before it: it is not far from there.
     const last = Math.min(this.#floor.lastAtMost(number) + 1, this.#floor.length - 1);
@@ -156,7 +160,7 @@ export class OrderLog {
   }
 
   /**
-   * Local deliveries below the returned number are all ordered, at places up to `index`: a reader that has reached it no
+   * Local deliveries below the returned number are all ordered, at indexes up to `index`: a reader that has reached it no
    * longer needs them.
    */
   floorAt(index: number): number {
@@ -191,10 +195,10 @@ export class OrderLog {
     this.#durable = state;
   }
 
-  /** Durably: this consumer has all up to this place; 0 forgets it. @throws QuorumcastError ERR_STORAGE_FAILED */
+  /** Durably: this consumer has all up to this index; 0 forgets it. @throws QuorumcastError ERR_STORAGE_FAILED */
   async acknowledge(consumer: string, index: number): Promise<void> {
     const record = { kind: 'consumer', consumer, index } as const;
-    this.#restore(record, 0);
+    this.#apply(record);
     this.#journal?.append(record);
     await this.#journal?.sync();
   }
@@ -232,4 +236,35 @@ export class OrderLog {
     const next = row + 1 < this.#index.length ? this.#index.at(row + 1) : this.#length + 1;
     return { index, number: this.#number.at(row), count: next - index };
   }
+}
+
+/**
+ * Returns the last state and the records of the indexes up to it, since later ones are derived again. Returns undefined if
+ * there is no state, or the indexes do not add up to it.
+ */
+function savedIn(
+  all: readonly OrderRecord[],
+): { state: OrderState; records: readonly OrderRecord[] } | undefined {
+  const end = all.findLastIndex(({ kind }) => kind === 'state');
+  const last = all[end];
+  if (last?.kind !== 'state') return undefined;
+  const { state } = last;
+  const records: OrderRecord[] = [];
+  let length = 0;
+  for (const record of all.slice(0, end)) {
+    if (record.kind === 'begin') {
+      length = record.ordered ?? 0;
+      records.push(record);
+    } else if (record.kind === 'placed') {
+      // A compacted journal has the state behind all indexes, also behind those that came after it.
+      const instances: OrderedInstance[] = [];
+      for (const instance of record.instances) {
+        if (length >= state.ordered) break;
+        instances.push(instance);
+        length += instance.count;
+      }
+      records.push({ ...record, instances });
+    }
+  }
+  return length === state.ordered ? { state, records } : undefined;
 }

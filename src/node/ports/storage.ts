@@ -17,6 +17,9 @@ import {
   refuseStaleLog,
 } from '../storage/index.ts';
 
+const ORDER_REPAIRED =
+  'a crash or damage has cut this file short: what followed is derived again from the log or the peers';
+
 /** Options of `diskStorage`. */
 export interface DiskStorageOptions<Definition extends EpochDefinition> {
   /** The data directory. */
@@ -32,6 +35,8 @@ export interface DiskStorageOptions<Definition extends EpochDefinition> {
   readonly recordOf?: (
     cluster: Definition,
   ) => { readonly dir: string; readonly identity: NewLogIdentity } | undefined;
+  /** Lists the epochs that the data directory records. Default: none. */
+  readonly epochs?: () => readonly Definition[];
   readonly logger?: Logger | undefined;
 }
 
@@ -61,7 +66,17 @@ export function diskStorage<Definition extends EpochDefinition>(
         onNotice: (notice) => passNotice(notice, notices, logger),
       });
     },
-    openOrder: (_, joined) => openOrderLog(dir, joined, disk),
+    openOrder: (cluster, joined, { self, logId }) =>
+      openOrderLog(
+        dir,
+        { cluster, member: cluster.member(self).name, logId },
+        {
+          epochs: options.epochs?.(),
+          joined,
+          disk,
+          onDamage: (file, byte) => logger?.warn('order.repaired', { file, byte, hint: ORDER_REPAIRED }),
+        },
+      ),
     boundBytes: (cluster) => diskBoundOf(cluster, retention),
     disown: (cluster, error) => markStaleLog(recordOf?.(cluster)?.dir ?? dir, error, disk, clock.wallMs()),
   };

@@ -173,6 +173,7 @@ function portsOf(
           random,
           retention: retentionOf(options.retention),
           sizes: internals.sizes,
+          epochs: () => directory.records.map(({ cluster }) => cluster),
           recordOf: (cluster) => directory.recordOf(cluster),
           logger,
         });
@@ -283,7 +284,17 @@ async function join(parts: Joining): Promise<void> {
     if (wantsHistory) {
       await saveStarts(dir, cluster, starts, host.disk);
       const lossy = options.history === 'available';
-      download = new HistoryDownload({ cluster, dir, client: bootstrap.history, logger, host, lossy, check });
+      const owner = { cluster, member: cluster.member(self).name, logId: record.identity.logId };
+      download = new HistoryDownload({
+        cluster,
+        dir,
+        owner,
+        client: bootstrap.history,
+        logger,
+        host,
+        lossy,
+        check,
+      });
       past.push(...(await download.run()));
     }
   } finally {

@@ -4,7 +4,7 @@ export { FileStore, type FileStoreOptions } from './file-store.ts';
 export { filesIn, readIfThere } from './files.ts';
 export { openMemoryStore } from './memory-store.ts';
 export { type NewLogIdentity, newLogIdentity, type StoreNotice } from './open-log.ts';
-export { openOrderLog } from './order-file.ts';
+export { type OrderOwner, openOrderLog } from './order-file.ts';
 export { refuseForeignLog } from './recovery.ts';
 export { KEEP_ALL, type Retention } from './retention.ts';
 export { markStaleLog, refuseStaleLog } from './stale-log.ts';

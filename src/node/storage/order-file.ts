@@ -1,28 +1,48 @@
 import { Buffer } from 'node:buffer';
 import { join } from 'node:path';
-import { crc32 } from 'node:zlib';
-import { type OrderJournal, OrderLog, type OrderRecord, type OrderState } from '../../engine/index.ts';
+import { toHex } from '../../base/index.ts';
+import { type OrderJournal, OrderLog, type OrderRecord } from '../../engine/index.ts';
 import { cannotWrite } from '../platform/durable-file.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { DISK, type Disk } from './disk.ts';
 import { readIfThere, replaceFile } from './files.ts';
+import { decodeOrder, ORDER_FORMAT_VERSION, OrderEncoder, type OrderWriter } from './order-format.ts';
 
 const NAME = 'order.qco';
-/** Length, kind, checksum of the content: 4 bytes each. */
-const HEAD_BYTES = 12;
-const KIND = { begin: 1, placed: 2, state: 3, consumer: 4 } as const;
-/** Written again from the beginning once it is so long, and half of it is needed no more. */
+/** The file is written anew once it is so long, and half of it is needed no more. */
 const REWRITE_BYTES = 4_194_304;
-const UNKNOWN = -1;
 
-/**
- * Opens the order of this data directory. If there is none yet and the member has `joined`, it has to learn where the order
- * stands. @throws QuorumcastError ERR_DATA_DIR, ERR_STORAGE_FAILED
- */
-export async function openOrderLog(dir: string, joined = false, disk: Disk = DISK): Promise<OrderLog> {
+/** The member that opens an order, in its present epoch. */
+export interface OrderOwner {
+  readonly cluster: { readonly epoch: number; readonly digest: Uint8Array };
+  /** Its name, which stays the same from epoch to epoch. */
+  readonly member: string;
+  /** The identity of its log in that epoch. */
+  readonly logId: Uint8Array;
+}
+
+/** Options of `openOrderLog`. */
+export interface OrderFileOptions {
+  /** The epochs that the data directory records: the file may have been begun in an earlier one. */
+  readonly epochs?: readonly OrderOwner['cluster'][] | undefined;
+  /** If so and there is no order yet, the member has to learn where the order stands. */
+  readonly joined?: boolean;
+  readonly disk?: Disk;
+  /** Called if the file is valid only before this byte. */
+  readonly onDamage?: (path: string, byte: number) => void;
+}
+
+/** Opens the order of this data directory. @throws QuorumcastError ERR_DATA_DIR, ERR_STORAGE_FAILED */
+export async function openOrderLog(
+  dir: string,
+  { cluster, member, logId }: OrderOwner,
+  options: OrderFileOptions = {},
+): Promise<OrderLog> {
+  const { joined = false, disk = DISK } = options;
   const path = join(dir, NAME);
-  const file = new OrderFile(path, disk);
-  const log = new OrderLog(await read(path, disk), joined, file);
+  const writer = { epoch: cluster.epoch, cluster: toHex(cluster.digest), member, logId: toHex(logId) };
+  const file = new OrderFile(path, writer, disk);
+  const log = new OrderLog(await read(path, writer, options), joined, file);
   await file.begin(() => log.records());
   return log;
 }
@@ -30,15 +50,18 @@ export async function openOrderLog(dir: string, joined = false, disk: Disk = DIS
 /** The records of an `OrderLog` in one file, see `docs/storage.md`. */
 class OrderFile implements OrderJournal {
   readonly #path: string;
+  readonly #writer: OrderWriter;
   readonly #disk: Disk;
+  readonly #encoder = new OrderEncoder();
   #fd: number | undefined;
   #bytes = 0;
-  #waiting: Buffer[] = [];
+  #waiting: OrderRecord[] = [];
   #writing: Promise<void> = Promise.resolve();
   /** Why nothing more is written; undefined while all is well. */
   #failed: QuorumcastError | undefined;
 
-  constructor(path: string, disk: Disk) {
+  constructor(path: string, writer: OrderWriter, disk: Disk) {
+    this.#writer = writer;
     this.#path = path;
     this.#disk = disk;
   }
@@ -54,7 +77,7 @@ class OrderFile implements OrderJournal {
   }
 
   append(record: OrderRecord): void {
-    this.#waiting.push(blockOf(record));
+    this.#waiting.push(record);
     if (this.#waiting.length === 1) this.#enqueue(() => this.#write());
   }
 
@@ -89,7 +112,7 @@ class OrderFile implements OrderJournal {
   }
 
   async #write(): Promise<void> {
-    const blocks = Buffer.concat(this.#waiting);
+    const blocks = this.#encoder.next(this.#waiting);
     this.#waiting = [];
     if (blocks.length === 0 || this.#fd === undefined) return;
     await this.#disk.write(this.#fd, [blocks], this.#bytes);
@@ -105,7 +128,7 @@ class OrderFile implements OrderJournal {
   async #rewrite(records: () => Iterable<OrderRecord>): Promise<void> {
     if (this.#fd === undefined && this.#bytes > 0) return;
     this.#waiting = [];
-    const blocks = Buffer.concat([...records()].map(blockOf));
+    const blocks = Buffer.concat([this.#encoder.begin(this.#writer), this.#encoder.next(records())]);
     const before = this.#fd;
     this.#fd = await replaceFile(this.#path, blocks, this.#disk);
     this.#bytes = blocks.length;
@@ -113,69 +136,46 @@ class OrderFile implements OrderJournal {
   }
 }
 
-async function read(path: string, disk: Disk): Promise<readonly OrderRecord[]> {
+async function read(
+  path: string,
+  own: OrderWriter,
+  { epochs = [], disk = DISK, onDamage }: OrderFileOptions,
+): Promise<readonly OrderRecord[]> {
   const bytes = await readIfThere(path, disk).catch((cause: unknown) => {
     throw new QuorumcastError('ERR_DATA_DIR', `${path} cannot be read`, {
       hint: 'it must belong to the user that runs the node',
       cause,
     });
   });
-  return bytes === undefined ? [] : [...recordsIn(bytes)];
-}
-
-function blockOf(record: OrderRecord): Buffer {
-  const content = contentOf(record);
-  const head = Buffer.alloc(HEAD_BYTES);
-  head.writeUInt32LE(content.length, 0);
-  head.writeUInt32LE(KIND[record.kind], 4);
-  head.writeUInt32LE(crc32(content), 8);
-  return Buffer.concat([head, content]);
-}
-
-function contentOf(record: OrderRecord): Buffer {
-  if (record.kind === 'begin') return numbers([record.ordered ?? UNKNOWN]);
-  if (record.kind === 'state') return json(record.state);
-  if (record.kind === 'consumer') return json({ consumer: record.consumer, index: record.index });
-  return numbers([record.floor, ...record.instances.flatMap(({ number, count }) => [number, count])]);
-}
-
-/** Up to the first that is not whole: what came after it was never synced. */
-function* recordsIn(bytes: Buffer): Iterable<OrderRecord> {
-  for (let at = 0; at + HEAD_BYTES <= bytes.length; ) {
-    const length = bytes.readUInt32LE(at);
-    const kind = bytes.readUInt32LE(at + 4);
-    const content = bytes.subarray(at + HEAD_BYTES, at + HEAD_BYTES + length);
-    if (content.length < length || crc32(content) !== bytes.readUInt32LE(at + 8)) return;
-    at += HEAD_BYTES + length;
-    const record = recordOf(kind, content);
-    if (record !== undefined) yield record;
+  if (bytes === undefined) return [];
+  const { version, writer, records, validBytes } = decodeOrder(bytes);
+  if (version > ORDER_FORMAT_VERSION) {
+    throw new QuorumcastError(
+      'ERR_DATA_DIR',
+      `${path} has format version ${version}; this program knows versions up to ${ORDER_FORMAT_VERSION}`,
+      { hint: 'run the version of quorumcast that wrote it, or a later one' },
+    );
   }
+  const other = writer && otherOwner(writer, own, epochs);
+  if (other !== undefined) {
+    throw new QuorumcastError('ERR_DATA_DIR', `${path} belongs to ${other}`, {
+      hint: "put this member's own file back, or remove this one: the member then derives the order of its epoch again",
+    });
+  }
+  if (validBytes < bytes.length || bytes.length === 0) onDamage?.(path, validBytes);
+  return records;
 }
 
-function recordOf(kind: number, content: Buffer): OrderRecord | undefined {
-  if (kind === KIND.state) return { kind: 'state', state: JSON.parse(String(content)) as OrderState };
-  if (kind === KIND.consumer)
-    return { kind: 'consumer', ...(JSON.parse(String(content)) as { consumer: string; index: number }) };
-  const [first = 0, ...rest] = numbersIn(content);
-  if (kind === KIND.begin) return { kind: 'begin', ordered: first === UNKNOWN ? undefined : first };
-  if (kind !== KIND.placed) return undefined;
-  const instances = Array.from({ length: rest.length / 2 }, (_, i) => ({
-    number: rest[2 * i] ?? 0,
-    count: rest[2 * i + 1] ?? 0,
-  }));
-  return { kind: 'placed', floor: first, instances };
-}
-
-function json(value: unknown): Buffer {
-  return Buffer.from(JSON.stringify(value));
-}
-
-function numbers(values: readonly number[]): Buffer {
-  const bytes = Buffer.allocUnsafe(values.length * 8);
-  for (const [i, value] of values.entries()) bytes.writeDoubleLE(value, i * 8);
-  return bytes;
-}
-
-function numbersIn(bytes: Buffer): readonly number[] {
-  return Array.from({ length: bytes.length / 8 }, (_, i) => bytes.readDoubleLE(i * 8));
+/** Says whose file it is, unless this member began it in this epoch or an earlier one. */
+function otherOwner(
+  found: OrderWriter,
+  own: OrderWriter,
+  epochs: readonly OrderOwner['cluster'][],
+): string | undefined {
+  const isPresent = found.cluster === own.cluster;
+  const isEarlier = found.epoch < own.epoch && epochs.some(({ digest }) => toHex(digest) === found.cluster);
+  if (!isPresent && !isEarlier)
+    return `epoch ${found.epoch} of cluster ${found.cluster.slice(0, 16)}…, in which this data directory has not been`;
+  if (found.member !== own.member) return `member ${found.member}, not to ${own.member}`;
+  return isPresent && found.logId !== own.logId ? 'another log of this member' : undefined;
 }

@@ -6,7 +6,7 @@ import type { OrderedInstance } from '../../../engine/index.ts';
 import { pause } from '../../../runtime/index.ts';
 import type { Logger } from '../../client/api.ts';
 import { type ClusterDefinition, follows, parseClusterDefinition } from '../../membership/cluster/index.ts';
-import { type Disk, FileStore, filesIn, openOrderLog } from '../../storage/index.ts';
+import { type Disk, FileStore, filesIn, type OrderOwner, openOrderLog } from '../../storage/index.ts';
 import { EpochDirectory } from '../epoch-directory.ts';
 import { firstLogStart } from '../epoch-manager.ts';
 import type { ClosedEpoch } from '../multi-epoch-store.ts';
@@ -36,6 +36,8 @@ export interface HistoryDownloadOptions {
   readonly cluster: ClusterDefinition;
   /** Its data directory. */
   readonly dir: string;
+  /** The member, as the file of its order names it. */
+  readonly owner: OrderOwner;
   readonly client: HistoryClient;
   readonly logger: Logger | undefined;
   readonly host: Host;
@@ -101,7 +103,7 @@ export class HistoryDownload {
    * @throws QuorumcastError ERR_STORAGE_FAILED, ERR_HISTORY_REFUSED, and errors of `check`
    */
   async run(): Promise<ClosedEpoch[]> {
-    const { dir, host, logger } = this.#options;
+    const { host, logger } = this.#options;
     const { disk, clock } = host;
     const directory = await EpochDirectory.open(this.#folder, host);
     await directory.renew();
@@ -131,7 +133,7 @@ export class HistoryDownload {
           this.#note(epoch, bytes, from),
         );
       }
-      await placeAll(dir, wanted, manifests, this.#options.cluster, disk);
+      await placeAll(wanted, manifests, this.#options);
       for (const manifest of manifests) await disk.remove(manifest);
     } catch (error) {
       for (const { store } of past) await store.close();
@@ -306,15 +308,13 @@ function messagesOf(past: ClosedEpoch | undefined, name: string): number {
 }
 
 /**
- * Assigns places in the total order to downloaded messages, if it is known. Only for epochs after the last missing one, since
- * readers expect places without gaps. `joined`: the epoch that follows.
+ * Assigns indexes in the total order to downloaded messages, if it is known. Only for epochs after the last missing one, since
+ * readers expect indexes without gaps.
  */
 async function placeAll(
-  dir: string,
   epochs: readonly WantedEpoch[],
   manifests: readonly string[],
-  joined: ClusterDefinition,
-  disk: Disk,
+  { cluster: joined, dir, owner, host: { disk } }: HistoryDownloadOptions,
 ): Promise<void> {
   const last = epochs.at(-1)?.cluster;
   const from = Math.max(
@@ -326,10 +326,10 @@ async function placeAll(
   if (ordered.length === 0 || ordered.some(({ order }) => order === undefined)) return;
   const placedBefore = epochs[from]?.isAfterGap === true ? epochs[from].holders.before?.ordered : 0;
   if (placedBefore === undefined) return;
-  const log = await openOrderLog(dir, false, disk);
+  const log = await openOrderLog(dir, owner, { disk });
   try {
     if (log.state !== undefined) return;
-    if (placedBefore > 0) log.begin(placedBefore);
+    log.begin(placedBefore);
     let number = 1 + epochs.slice(0, from).reduce((sum, { summary }) => sum + summary.messages, 0);
     for (const [i, { cluster }] of epochs.entries()) {
       if (i < from) continue;
