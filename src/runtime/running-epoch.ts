@@ -439,6 +439,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
   /** Ends its work after its epoch; stored messages can still be read. */
   async retire(): Promise<void> {
     this.#isRetired = true;
+    await this.#reportProgress();
     await this.halt();
     await this.orderer?.finish().catch((error: unknown) => {
       // No tick is left to notice it, and a file that has failed once takes nothing more.
@@ -447,6 +448,22 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     });
     this.agreements.retire();
     await this.#links?.close();
+  }
+
+  /**
+   * Sends the peers this member's last STATUS, which waits for the disk like every message. A member that leaves has no other way
+   * to learn that this one is done.
+   */
+  async #reportProgress(): Promise<void> {
+    const { clock } = this.#context.ports;
+    const turn = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
+    this.driver.tick();
+    await turn();
+    // The driver stops the node if the sync fails.
+    await this.store.sync()?.catch(() => undefined);
+    // The driver hears of the same sync, and then needs a turn of its own to send.
+    await turn();
+    await turn();
   }
 
   /** Stops timers and turns. Resolves when all that was written is durable, or can no longer become so. */
