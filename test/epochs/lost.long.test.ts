@@ -140,12 +140,14 @@ test('a member that disappears after its END, without confirming that it has eve
   Object.assign(p2.current, { end: () => undefined });
   const first = moved(stage);
   await p0.changeEpoch(first);
-  await until(() =>
-    [p0, p1].every((node) => node.epochs().next?.members.filter(({ ended }) => ended).length === 3),
-  );
-  await until(() => p2.epochs().next !== undefined);
+  await until(() => nodes.every((node) => node.epochs().next !== undefined));
+  // The others send their ENDs without waiting for p2.
+  for (const node of [p0, p1, p3]) hearClosing(node, 'all-closed', [0, 1, 2, 3]);
+  const endsAt = (node: ClusterNode) => node.member.streams().filter(({ ends }) => ends.length > 0).length;
+  await until(() => [p0, p1].every((node) => endsAt(node) === 3));
   await p3.close({ timeoutMs: 0 });
   end(first.digest);
+  hearClosing(p2, 'all-closed', [0, 1, 2, 3]);
   const word = 'p3 has not confirmed that it delivered all of epoch 1';
   await until(() =>
     [p0, p1, p2].every((node) => node.epochs().next?.reasons.some((why) => why.startsWith(word)) === true),
