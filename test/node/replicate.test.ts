@@ -106,7 +106,7 @@ test('a member whose state diverges stops, and names the first differing command
   await Promise.all(said);
   await until(() => wrong.failed !== undefined);
   expect(wrong.failed).toMatchObject({ code: 'ERR_DIVERGED' });
-  const at = Number(/is message (\d+) of the order/.exec(wrong.failed?.message ?? '')?.[1]);
+  const at = Number(/first differ at index (\d+)/.exec(wrong.failed?.message ?? '')?.[1]);
   const texts: string[] = [];
   for await (const delivery of nodes[0].ordered({ from: `o${at - 1}` })) {
     texts.push(delivery.text());
@@ -235,5 +235,5 @@ test('a false digest does not hide a divergence, whose command is found after a 
   const messages = [...commands, { at: 4_096, digest: 'false', trace: '' }];
   await liar.broadcastMany(messages.map((message) => JSON.stringify({ machine: 'state', ...message })));
   await until(() => wrong.failed !== undefined);
-  expect(wrong.failed?.message).toContain('is message 3000 of the order');
+  expect(wrong.failed?.message).toContain('results first differ at index 3000');
 });

@@ -4,14 +4,14 @@ export type MachineMessage =
   | { readonly command: unknown; readonly id?: string; readonly key?: string }
   /** Has no content: it proves that its sender has applied everything before it. */
   | { readonly sync: string }
-  /** The state after the message at place `at`, and sixteen bits for each command since the last such statement, as base64. */
+  /** The state after the message at index `at`, and sixteen bits for each command since the last such statement, as base64. */
   | { readonly at: number; readonly digest: string; readonly trace: string }
   /**
-   * Its sender has no state and requests the one of all members at this place; `attempt` counts its requests. `exact`: with the
+   * Its sender has no state and requests the one of all members at this index; `attempt` counts its requests. `exact`: with the
    * keys of objects in their own order, not sorted.
    */
   | { readonly wants: string; readonly attempt: number; readonly exact?: boolean }
-  /** Piece `piece` of `pieces` of the state after place `at`. */
+  /** Piece `piece` of `pieces` of the state after index `at`. */
   | { readonly of: number; readonly piece: number; readonly pieces: number; readonly text: string };
 
 /** Encodes a message of the state machine with this name. */

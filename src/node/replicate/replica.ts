@@ -43,7 +43,7 @@ export interface SubmitOptions {
 export interface Replicated<State, Command, Result> extends AsyncDisposable {
   /** The state after the last command that was applied here. Do not modify it. */
   readonly state: State;
-  /** The place of that command in the total order. */
+  /** The index of that command in the total order. */
   readonly index: number;
   /** Why no more commands are applied here; undefined while it works. */
   readonly failed: QuorumcastError | undefined;
@@ -80,8 +80,8 @@ const OFFER_BYTES_MIN = 65_536;
 interface Compared {
   digest: string | undefined;
   trace: Uint16Array;
-  /** The places of the commands in the trace. */
-  places: readonly number[];
+  /** The indexes of the commands in the trace. */
+  indexes: readonly number[];
   readonly others: Map<string, { readonly digest: string; readonly trace: string }>;
 }
 
@@ -320,7 +320,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
     const compared = this.#at(at);
     compared.digest = digestOf(text);
     compared.trace = Uint16Array.from(this.#traced, ({ trace }) => trace);
-    compared.places = this.#traced.map(({ index }) => index);
+    compared.indexes = this.#traced.map(({ index }) => index);
     this.#traced = [];
     const trace = Buffer.from(compared.trace.buffer).toString('base64');
     if (at > this.#repeatedUntil) void this.#say({ at, digest: compared.digest, trace });
@@ -330,7 +330,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
   #at(at: number): Compared {
     const known = this.#compared.get(at);
     if (known !== undefined) return known;
-    const compared = { digest: undefined, trace: new Uint16Array(), places: [], others: new Map() };
+    const compared = { digest: undefined, trace: new Uint16Array(), indexes: [], others: new Map() };
     this.#compared.set(at, compared);
     const [oldest] = this.#compared.keys();
     if (this.#compared.size > COMPARED_MAX && oldest !== undefined) this.#compared.delete(oldest);
@@ -345,7 +345,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
   }
 
   /** If f+1 others agree on another state, one of them is correct, and this one is wrong. */
-  #judge(at: number, { digest, trace, places, others }: Compared): void {
+  #judge(at: number, { digest, trace, indexes, others }: Compared): void {
     if (digest === undefined) return;
     const different = [...others].filter(([, other]) => other.digest !== digest);
     const alike = different
@@ -362,8 +362,8 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
     const first = trace.findIndex((value, i) => i + shift >= 0 && value !== u16(theirs, 2 * (i + shift)));
     const where =
       first < 0
-        ? `the states differ after message ${at} of the order, although all results so far were equal`
-        : `the first command that came to something else is message ${places[first]} of the order`;
+        ? `the states differ after index ${at}, although all results so far were equal`
+        : `results first differ at index ${indexes[first]}`;
     this.failed = new QuorumcastError(
       'ERR_DIVERGED',
       `the state "${this.#name}" of this member differs from that of ${alike.map(([name]) => name).join(', ')}: ${where}`,
@@ -373,7 +373,7 @@ export class Replica<State, Command, Result> implements Replicated<State, Comman
     );
   }
 
-  /** A member without a state needs the one at this place. All members send its digest, and one the state itself. */
+  /** A member without a state needs the one at this index. All members send its digest, and one the state itself. */
   #offer(to: string, { attempt, exact }: Extract<MachineMessage, { wants: string }>, at: number): void {
     if (to === this.#node.name || at <= this.#repeatedUntil) return;
     const offered = this.#offered.get(to) ?? new TokenBucket(OFFERED_BYTES);
