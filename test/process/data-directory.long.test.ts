@@ -69,7 +69,8 @@ describe('a data directory', () => {
     const [p0, p1] = cluster.members;
     if (p0 === undefined || p1 === undefined) throw new Error();
 
-    expect(await startError(other.member(0), { dataDir: dataDir(p0) })).toMatchObject({
+    await p1.close();
+    expect(await startError(p1, { dataDir: dataDir(p0) })).toMatchObject({
       code: 'ERR_DATA_DIR_LOCKED',
       message: expect.stringContaining(dataDir(p0)),
     });
@@ -77,7 +78,6 @@ describe('a data directory', () => {
     expect(await startError(other.member(0), { dataDir: dataDir(p0) })).toMatchObject({
       code: 'ERR_DATA_DIR',
     });
-    await p1.close();
     expect(await startError(p0, { dataDir: dataDir(p1) })).toMatchObject({ code: 'ERR_DATA_DIR' });
     // Neither refusal has left a trace: both go on.
     await Promise.all([p0.start(), p1.start()]);
