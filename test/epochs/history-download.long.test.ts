@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { initCluster } from '../../src/node/membership/cluster/index.ts';
@@ -210,6 +210,23 @@ test('an interrupted download continues with what is missing', async () => {
   const past = await finish(archive.download());
   expect(archive.asked).toBeLessThan(80);
   expect((await textOf(past)).length).toBe(94);
+});
+
+test.each([
+  ['zeros', (bytes: Buffer) => bytes.fill(0, 42, 84)],
+  ['a flipped bit', (bytes: Buffer) => bytes.fill(bytes[5] ^ 1, 5, 6)],
+  ['a cut', (bytes: Buffer) => bytes.subarray(0, 100)],
+])('a manifest with %s is downloaded again', async (_, damage) => {
+  const archive = await Archive.make(4);
+  for (const id of [0, 1, 2]) archive.member(id, [FIRST, FIRST]);
+  const stop = new Error('stopped');
+  const download = archive.download(() => {
+    if (archive.asked > 0) throw stop;
+  });
+  await expect(download.run()).rejects.toBe(stop);
+  const path = join(historyFolder(archive.dir), 'manifest-1');
+  writeFileSync(path, damage(readFileSync(path)));
+  expect((await textOf(await finish(archive.download()))).length).toBe(8);
 });
 
 test('a full disk gives an error with the remedy, and loses nothing that was written', async () => {

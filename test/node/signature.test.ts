@@ -150,7 +150,12 @@ describe('cards and definitions', () => {
     await first.close();
     const path = join(dataDir, 'epoch-1.json');
     const original = readFileSync(path, 'utf8');
-    writeFileSync(path, original.replace(toHex(good.signatures.get('acme')), toHex(weakSignature)));
+    // The releases that accepted such a signature wrote neither of these fields.
+    const { checksum: _, member: __, ...released } = JSON.parse(original);
+    writeFileSync(
+      path,
+      JSON.stringify(released).replace(toHex(good.signatures.get('acme')), toHex(weakSignature)),
+    );
 
     await expect(start(weak)).rejects.toMatchObject({
       code: 'ERR_CLUSTER_UNSIGNED',
@@ -160,6 +165,7 @@ describe('cards and definitions', () => {
     const { seq } = await second.broadcast('after');
     await second.close();
     expect(seq).toBe(2);
-    expect(readFileSync(path, 'utf8')).toBe(original);
+    expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual({ ...released, checksum: expect.any(String) });
+    await (await start(good)).close();
   });
 });

@@ -45,10 +45,10 @@ export class EvidenceBook extends FaultLog {
     const { cluster, folder, onTrouble } = options;
     const book = new EvidenceBook(options);
     const onBad = (path: string, cause: unknown): void => onTrouble(`${path} is no evidence`, cause);
-    for (const document of (await folder?.read(onBad)) ?? []) {
+    for (const { path, document } of (await folder?.read(onBad)) ?? []) {
       const { proven, complaint } = checkProof(document, cluster);
       if (proven) book.recall(document);
-      else onTrouble(`evidence about ${document.accused.name} proves nothing: ${complaint}`, undefined);
+      else onTrouble(`${path} proves nothing about ${document.accused.name}: ${complaint}`, undefined);
     }
     return book;
   }
@@ -85,6 +85,11 @@ const NAME = /^[0-9]{1,3}-[0-9]{1,16}\.json$/;
 /** Most files that are read: more than the largest cluster can leave. */
 const FILES_MAX = 4_096;
 
+interface ProofFile {
+  readonly path: string;
+  readonly document: ProofDocument;
+}
+
 /** Stores proofs as files in the data directory, so that they survive restarts. */
 export class ProofFolder {
   readonly #dir: string;
@@ -96,24 +101,24 @@ export class ProofFolder {
   }
 
   /** Reads all proofs in the folder. Leaves alone what is unreadable, and reports it. */
-  async read(onBad: (path: string, error: unknown) => void): Promise<readonly ProofDocument[]> {
+  async read(onBad: (path: string, error: unknown) => void): Promise<readonly ProofFile[]> {
     const names = await this.#disk.list(this.#dir).catch((error: unknown) => {
       if (codeOf(error) !== 'ENOENT') onBad(this.#dir, error);
       return [];
     });
-    const documents: ProofDocument[] = [];
+    const files: ProofFile[] = [];
     for (const name of names
       .filter((one) => NAME.test(one))
       .sort()
       .slice(0, FILES_MAX)) {
       const path = join(this.#dir, name);
       try {
-        documents.push(parseProof((await this.#disk.read(path)).toString('utf8'), path));
+        files.push({ path, document: parseProof((await this.#disk.read(path)).toString('utf8'), path) });
       } catch (error) {
         onBad(path, error);
       }
     }
-    return documents;
+    return files;
   }
 
   /** Writes a proof, unless there is a file for the same instance. @throws errors of the file system */

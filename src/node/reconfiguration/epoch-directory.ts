@@ -12,7 +12,15 @@ import {
 import { fileKind } from '../membership/identity/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { parseStrictJson } from '../platform/strict-json.ts';
-import { type Disk, filesIn, newLogIdentity } from '../storage/index.ts';
+import {
+  checksumField,
+  checksummedJson,
+  type Disk,
+  filesIn,
+  matchesChecksum,
+  newLogIdentity,
+  readIfThere,
+} from '../storage/index.ts';
 import { HOST, type Host } from './surroundings.ts';
 
 /** One epoch in a data directory. */
@@ -22,6 +30,8 @@ export interface EpochRecord {
   readonly dir: string;
   /** The identity of its log. It is chosen before the log exists, since peers may have seen it. */
   readonly identity: { readonly logId: Uint8Array; readonly sentinel: number };
+  /** The name of the member that recorded it. Downloaded epochs and files of earlier releases have none. */
+  readonly member?: string | undefined;
   /** When it was recorded, wall clock, ISO 8601. */
   readonly since: string;
 }
@@ -33,11 +43,14 @@ const schema = v.object({
   mark: v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(0xffff_ffff)),
   since: v.string(),
   cluster: v.string(),
+  member: v.optional(v.string()),
+  checksum: checksumField,
 });
 
 const NAME = /^epoch-([1-9][0-9]{0,9})(-[1-9][0-9]{0,2})?\.json$/;
 /** Names the definition without this member, once no other member needs it any more. */
 const LEFT = 'left';
+const PUT_BACK = 'this file is written by the node and not edited; put the right one back';
 /** File names of log segments. */
 export const SEGMENT = /^log-[0-9a-f]{16}\.qcl$/;
 
@@ -50,6 +63,7 @@ export const SEGMENT = /^log-[0-9a-f]{16}\.qcl$/;
 export class EpochDirectory {
   readonly dir: string;
   readonly host: Host;
+  readonly #member: string | undefined;
   readonly #records: EpochRecord[];
   /** Files that existed at the start. */
   readonly #found: readonly string[];
@@ -60,33 +74,38 @@ export class EpochDirectory {
   private constructor(
     dir: string,
     host: Host,
+    member: string | undefined,
     records: EpochRecord[],
     found: readonly string[],
     left: string,
   ) {
     this.dir = dir;
     this.host = host;
+    this.#member = member;
     this.#records = records;
     this.#found = found;
     this.#left = left;
   }
 
-  /** A missing directory has no epochs. @throws QuorumcastError ERR_DATA_DIR for a file that is damaged or cannot be read */
-  static async open(dir: string, host: Host = HOST): Promise<EpochDirectory> {
+  /**
+   * A missing directory has no epochs. New files name `member`.
+   * @throws QuorumcastError ERR_DATA_DIR for a file that is damaged, does not belong here or cannot be read
+   */
+  static async open(dir: string, host: Host = HOST, member?: string): Promise<EpochDirectory> {
     const { disk } = host;
     const names = (await disk.list(dir).catch((error: unknown) => absent(dir, error))).filter((name) =>
       NAME.test(name),
     );
-    const records = await Promise.all(names.map((name) => read(dir, name, disk)));
-    return new EpochDirectory(
-      dir,
-      host,
-      records.sort(
-        (a, b) => a.cluster.epoch - b.cluster.epoch || a.cluster.givenUp.length - b.cluster.givenUp.length,
-      ),
-      names,
-      await disk.read(join(dir, LEFT)).then(String, () => ''),
+    const files = await Promise.all(
+      names.map(async (name) => ({ path: join(dir, name), record: await read(dir, name, disk) })),
     );
+    for (const file of files) refuseForeign(file, files);
+    const records = files
+      .map(({ record }) => record)
+      .sort(
+        (a, b) => a.cluster.epoch - b.cluster.epoch || a.cluster.givenUp.length - b.cluster.givenUp.length,
+      );
+    return new EpochDirectory(dir, host, member, records, names, await readLeft(dir, records, disk));
   }
 
   /**
@@ -109,11 +128,23 @@ export class EpochDirectory {
       const cluster = withoutWeakSignatures(record.cluster, given);
       if (cluster === undefined) continue;
       const file: object = JSON.parse(String(await this.host.disk.read(join(this.dir, name))));
-      const text = JSON.stringify({ ...file, cluster: serializeClusterDefinition(cluster) });
-      await this.#write(name, `${text}\n`);
+      await this.#write(name, checksummedJson({ ...file, cluster: serializeClusterDefinition(cluster) }));
       const at = this.#records.findIndex((known) => bytesEqual(known.cluster.digest, cluster.digest));
       this.#records[at] = { ...record, cluster };
     }
+  }
+
+  /** Returns the error for a file that another member has written; undefined if there is none. */
+  async otherMember(): Promise<QuorumcastError | undefined> {
+    for (const name of this.#found) {
+      const { member } = await read(this.dir, name, this.host.disk);
+      if (member === undefined || this.#member === undefined || member === this.#member) continue;
+      const message = `${join(this.dir, name)} belongs to member ${member}, not to ${this.#member}`;
+      return new QuorumcastError('ERR_DATA_DIR', message, {
+        hint: "each member needs its own data directory: name this member's, or put its own file back",
+      });
+    }
+    return undefined;
   }
 
   /** Oldest first. */
@@ -144,9 +175,10 @@ export class EpochDirectory {
       mark: identity.sentinel,
       since,
       cluster: serializeClusterDefinition(cluster),
+      ...(this.#member !== undefined && { member: this.#member }),
     };
-    await this.#write(`${name}.json`, `${JSON.stringify(file)}\n`);
-    const record = { cluster, dir: join(this.dir, folder), identity, since };
+    await this.#write(`${name}.json`, checksummedJson(file));
+    const record = { cluster, dir: join(this.dir, folder), identity, member: this.#member, since };
     this.#records.push(record);
     return record;
   }
@@ -202,14 +234,46 @@ function unreadable(path: string, cause: unknown): never {
 async function read(dir: string, name: string, disk: Disk): Promise<EpochRecord> {
   const path = join(dir, name);
   const text = await disk.read(path).then(String, (error: unknown) => unreadable(path, error));
-  const file = parseStrictJson(text, path, schema, {
-    code: 'ERR_DATA_DIR',
-    hint: 'this file is written by the node and not edited; put the right one back',
-  });
+  const file = parseStrictJson(text, path, schema, { code: 'ERR_DATA_DIR', hint: PUT_BACK });
+  if (!matchesChecksum(file)) throw wrongFile(`${path} does not match its checksum`);
+  const cluster = parseClusterDefinition(file.cluster, path);
+  if (cluster.epoch !== Number(NAME.exec(name)?.[1]))
+    throw wrongFile(`${path} has the definition of epoch ${cluster.epoch}`);
+  if (file.folder !== '.' && `${file.folder}.json` !== name)
+    throw wrongFile(`${path} names the folder of another epoch`);
   return {
-    cluster: parseClusterDefinition(file.cluster, path),
+    cluster,
     dir: join(dir, file.folder),
     identity: { logId: fromHex(file.logId) ?? new Uint8Array(LOG_ID_BYTES), sentinel: file.mark },
+    member: file.member,
     since: file.since,
   };
+}
+
+interface EpochFile {
+  readonly path: string;
+  readonly record: EpochRecord;
+}
+
+/** @throws QuorumcastError ERR_DATA_DIR if the file does not follow the epoch before it */
+function refuseForeign({ path, record }: EpochFile, all: readonly EpochFile[]): void {
+  const before = all.filter((other) => other.record.cluster.epoch === record.cluster.epoch - 1);
+  if (before[0] !== undefined && !before.some((other) => follows(other.record.cluster, record.cluster)))
+    throw wrongFile(`${path} does not follow ${before[0].path}: one of them belongs to another cluster`);
+}
+
+/** Returns the digest in the file `left`; empty without one. @throws QuorumcastError ERR_DATA_DIR */
+async function readLeft(dir: string, records: readonly EpochRecord[], disk: Disk): Promise<string> {
+  const path = join(dir, LEFT);
+  const bytes = await readIfThere(path, disk).catch((error: unknown) => unreadable(path, error));
+  if (bytes === undefined) return '';
+  const digest = String(bytes);
+  if (records.some(({ cluster }) => toHex(cluster.digest) === digest)) return digest;
+  throw new QuorumcastError('ERR_DATA_DIR', `${path} names no epoch of this data directory`, {
+    hint: 'it only notes that this member has left the cluster: remove it',
+  });
+}
+
+function wrongFile(message: string): QuorumcastError {
+  return new QuorumcastError('ERR_DATA_DIR', message, { hint: PUT_BACK });
 }

@@ -8,6 +8,7 @@ import { EpochKeys } from './epoch-keys.ts';
 import { historyFolder } from './history/index.ts';
 import { checkPast, pastLogs } from './past-epochs.ts';
 import { startPointOf } from './start.ts';
+import { HOST } from './surroundings.ts';
 
 /** The epochs in a data directory whose node is not running. */
 export interface EpochsOnDisk {
@@ -77,8 +78,15 @@ export async function startingMember(
   return { cluster, identity: key, joins: place?.joins === true };
 }
 
-async function placeOf(dataDir: string, given: ClusterDefinition): ReturnType<typeof startPointOf> {
-  return startPointOf(await EpochDirectory.open(dataDir), given, dataDir);
+async function placeOf(
+  dataDir: string,
+  given: ClusterDefinition,
+  name?: string,
+): ReturnType<typeof startPointOf> {
+  const directory = await EpochDirectory.open(dataDir, HOST, name);
+  const error = await directory.otherMember();
+  if (error !== undefined) throw error;
+  return startPointOf(directory, given, dataDir);
 }
 
 /**
@@ -86,7 +94,7 @@ async function placeOf(dataDir: string, given: ClusterDefinition): ReturnType<ty
  * @throws QuorumcastError as a start would
  */
 export async function checkDataDir(dataDir: string, given: ClusterDefinition, name: string): Promise<void> {
-  const { now } = await placeOf(dataDir, given);
+  const { now } = await placeOf(dataDir, given, name);
   const self = now.cluster.memberNamed(name)?.id;
   if (self !== undefined) await refuseForeignLog(now.dir, { cluster: now.cluster.digest, self });
 }
@@ -102,7 +110,7 @@ export async function checkLogs(
   name: string,
   onProgress: LogProgress = () => undefined,
 ): Promise<number | undefined> {
-  const place = await placeOf(dataDir, given);
+  const place = await placeOf(dataDir, given, name);
   const { cluster, dir } = place.now;
   const self = cluster.memberNamed(name)?.id;
   if (self === undefined) return undefined;

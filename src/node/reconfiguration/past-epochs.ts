@@ -1,7 +1,7 @@
 import type { NodeId } from '../../committee/index.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
+import { type ClusterDefinition, follows } from '../membership/cluster/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { checkLog, FileStore, type LogProgress } from '../storage/index.ts';
+import { checkLog, deliveredBefore, FileStore, type LogProgress } from '../storage/index.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import { historyFolder, ownerOf } from './history/index.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
@@ -12,6 +12,8 @@ interface PastLog {
   readonly dir: string;
   readonly cluster: ClusterDefinition;
   readonly self: NodeId;
+  /** The number of its last delivery, according to the log of the next epoch; undefined if that no longer says it. */
+  readonly lastNumber: number | undefined;
 }
 
 /**
@@ -20,7 +22,15 @@ interface PastLog {
  */
 export async function pastLogs(
   dataDir: string,
-  { past, joins }: { readonly past: readonly EpochRecord[]; readonly joins: boolean },
+  {
+    past,
+    now,
+    joins,
+  }: {
+    readonly past: readonly EpochRecord[];
+    readonly now: Pick<EpochRecord, 'cluster' | 'dir'>;
+    readonly joins: boolean;
+  },
   name: string,
   host: Host = HOST,
 ): Promise<readonly PastLog[]> {
@@ -33,13 +43,23 @@ export async function pastLogs(
   const found: PastLog[] = [];
   for (const { record, self } of logs) {
     const { dir, cluster } = record;
-    if (self !== undefined && (await history.hasBegun(record))) found.push({ dir, cluster, self });
+    if (self === undefined || !(await history.hasBegun(record))) continue;
+    const next = [...downloaded, ...past, now].find((later) => follows(cluster, later.cluster));
+    const lastNumber =
+      next &&
+      (await deliveredBefore(
+        next.dir,
+        { cluster: next.cluster.digest, committee: next.cluster.committee },
+        host.disk,
+      ));
+    found.push({ dir, cluster, self, lastNumber });
   }
   return found;
 }
 
 /** Opens a log for reading. @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED */
-export async function openPast({ dir, cluster, self }: PastLog, { disk, clock }: Host): Promise<ClosedEpoch> {
+export async function openPast(log: PastLog, { disk, clock }: Host): Promise<ClosedEpoch> {
+  const { dir, cluster, self } = log;
   const { digest, committee } = cluster;
   const opening = FileStore.open({
     dir,
@@ -50,14 +70,28 @@ export async function openPast({ dir, cluster, self }: PastLog, { disk, clock }:
     nowMs: clock.wallMs,
     isOver: true,
   });
-  return { store: await opening.catch((error: unknown) => dispensable(error, dir, cluster)), cluster };
+  const store = await opening.catch((error: unknown) => dispensable(error, dir, cluster));
+  if (store.deliveredCount >= (log.lastNumber ?? 0)) return { store, cluster };
+  await store.close();
+  return dispensable(endsEarly(log, store.deliveredCount), dir, cluster);
 }
 
 /** Reads a log as `openPast` does, and changes nothing in it. @throws QuorumcastError */
-export async function checkPast({ dir, cluster, self }: PastLog, onProgress: LogProgress): Promise<void> {
+export async function checkPast(log: PastLog, onProgress: LogProgress): Promise<void> {
+  const { dir, cluster, self } = log;
   const { digest, committee } = cluster;
   const reading = checkLog(dir, { cluster: digest, committee, self }, onProgress);
-  await reading.catch((error: unknown) => dispensable(error, dir, cluster));
+  const delivered = await reading.catch((error: unknown) => dispensable(error, dir, cluster));
+  if (delivered !== undefined && delivered < (log.lastNumber ?? 0))
+    dispensable(endsEarly(log, delivered), dir, cluster);
+}
+
+/** A log that has lost its end looks like one whose process was killed, and no peer checks those of past epochs. */
+function endsEarly({ dir, lastNumber }: PastLog, delivered: number): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_STORAGE_CORRUPT',
+    `the log in ${dir} ends with delivery ${delivered}, but the next epoch began after delivery ${lastNumber}`,
+  );
 }
 
 /** A damaged log of the present epoch ends a member, but it can do without those before. */

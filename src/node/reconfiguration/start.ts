@@ -76,7 +76,9 @@ export async function startNode(
   refuseJoiningInMemory(given, dataDir);
   const { clock = HOST.clock, disk = HOST.disk, random = HOST.random } = internals;
   const host = { clock, disk, random };
-  const directory = dataDir === false ? undefined : await EpochDirectory.open(dataDir, host);
+  const directory =
+    dataDir === false ? undefined : await EpochDirectory.open(dataDir, host, keys.present.name);
+  if (directory !== undefined) await refuseOtherMember(directory);
   await directory?.correctSignatures(given);
   const place = directory && (await startPointOf(directory, given, directory.dir));
   const now = place?.now.cluster ?? given;
@@ -178,6 +180,15 @@ function portsOf(
           logger,
         });
   return { clock, links, storage, platform: { ...NODE_PLATFORM, random } };
+}
+
+/** @throws QuorumcastError ERR_DATA_DIR, or ERR_DATA_DIR_LOCKED if that member is running, which says more */
+async function refuseOtherMember(directory: EpochDirectory): Promise<void> {
+  const error = await directory.otherMember();
+  if (error === undefined) return;
+  const lock = await directory.host.disk.lock(directory.dir);
+  await lock.release();
+  throw error;
 }
 
 function refuseAborted(signal: AbortSignal | undefined): void {

@@ -4,7 +4,7 @@ import type { Committee, NodeId } from '../../committee/index.ts';
 import type { LogIndex, LogSummary, StoreRecord } from '../../store/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { chainOn, checksumBytes } from './commit-group.ts';
-import { DISK } from './disk.ts';
+import { DISK, type Disk } from './disk.ts';
 import { decodeSummary, encodeSummary } from './log-summary.ts';
 import {
   bodyOffset,
@@ -165,6 +165,24 @@ export async function refuseForeignLog(dir: string, owner: Pick<Owner, 'cluster'
   } finally {
     await file.close();
   }
+}
+
+/**
+ * Returns how many messages were delivered before this log began. Returns undefined if its first segment is gone, or is not
+ * valid, which opening the log reports.
+ */
+export async function deliveredBefore(
+  dir: string,
+  { cluster, committee }: Omit<Owner, 'self'>,
+  disk: Disk,
+): Promise<number | undefined> {
+  const bytes = await disk.read(join(dir, segmentName(1))).catch(() => undefined);
+  if (bytes === undefined) return undefined;
+  const header = decodeHeader(bytes);
+  if (header === 'damaged' || 'unknownVersion' in header) return undefined;
+  if (!header.summarised || !bytesEqual(header.cluster, cluster)) return undefined;
+  const withHashes = header.version >= FORMAT_VERSIONS.runningHashes;
+  return decodeSummary(bytes, HEADER_BYTES, committee, header.withSkips, withHashes)?.summary.deliveredCount;
 }
 
 function requireOwn(path: string, bytes: Buffer, owner: Pick<Owner, 'cluster' | 'self'>): SegmentHeader {

@@ -6,7 +6,16 @@ import type { OrderedInstance } from '../../../engine/index.ts';
 import { pause } from '../../../runtime/index.ts';
 import type { Logger } from '../../client/api.ts';
 import { type ClusterDefinition, follows, parseClusterDefinition } from '../../membership/cluster/index.ts';
-import { type Disk, FileStore, filesIn, type OrderOwner, openOrderLog } from '../../storage/index.ts';
+import {
+  checksumField,
+  checksummedJson,
+  type Disk,
+  FileStore,
+  filesIn,
+  matchesChecksum,
+  type OrderOwner,
+  openOrderLog,
+} from '../../storage/index.ts';
 import { EpochDirectory } from '../epoch-directory.ts';
 import { firstLogStart } from '../epoch-manager.ts';
 import type { ClosedEpoch } from '../multi-epoch-store.ts';
@@ -362,10 +371,13 @@ const STARTS = 'starts.json';
 const startsJson = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({
+  v.strictObject({
+    version: v.optional(v.literal(1)),
+    checksum: checksumField,
     cluster: v.string(),
     starts: v.array(v.pipe(v.number(), v.safeInteger(), v.minValue(1))),
   }),
+  v.check((file) => matchesChecksum(file)),
 );
 
 /** The folder of downloaded epochs, which is organised like a data directory. */
@@ -396,7 +408,7 @@ export function saveStarts(
   starts: readonly number[],
   disk: Disk,
 ): Promise<void> {
-  const text = `${JSON.stringify({ cluster: toHex(cluster.digest), starts })}\n`;
+  const text = checksummedJson({ version: 1, cluster: toHex(cluster.digest), starts });
   return filesIn(historyFolder(dir), disk).write(STARTS, text);
 }
 
