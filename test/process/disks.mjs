@@ -34,14 +34,22 @@ export function volatileDisk() {
 }
 
 /**
- * Says of every sync at once that it is done, and does it later: what no member can survive, and a test has to notice.
+ * Says of every sync of the log at once that it is done, and does it later: what no member can survive, and a test has to notice.
  * @returns {Disk}
  */
 export function lyingDisk() {
   const honest = volatileDisk();
+  const ofTheLog = new Set();
   return {
     ...honest,
+    open: async (path, how) => {
+      const fd = await honest.open(path, how);
+      if (path.includes('.qcl')) ofTheLog.add(fd);
+      else ofTheLog.delete(fd);
+      return fd;
+    },
     sync: async (fd) => {
+      if (!ofTheLog.has(fd)) return honest.sync(fd);
       setTimeout(() => void honest.sync(fd).catch(() => undefined), LIE_MS);
     },
   };
