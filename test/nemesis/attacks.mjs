@@ -155,12 +155,17 @@ export const MEMBER_ATTACKS = {
   /** The longest requests about past epochs. */
   histories: () =>
     once('histories', () => {
-      const of = Array.from({ length: 1_024 }, () => [1, Number.MAX_SAFE_INTEGER]);
-      const question = { id: 1, epoch: 'a'.repeat(64), request: { ask: 'payloads', of } };
-      const body = Buffer.from(`\0${JSON.stringify(question)}`);
-      const one = frame(body.length + 2, body);
-      one[5] = FRAME_KIND.pastEpoch;
-      return new Uint8Array(Buffer.alloc(16 * one.length, one));
+      const questionOf = (length) => {
+        const of = Array.from({ length }, () => [1, Number.MAX_SAFE_INTEGER]);
+        const question = { id: 1, epoch: 'a'.repeat(64), request: { ask: 'payloads', of } };
+        const body = Buffer.from(`\0${JSON.stringify(question)}`);
+        const one = frame(body.length + 2, body);
+        one[5] = FRAME_KIND.pastEpoch;
+        return one;
+      };
+      // The long ones cost time. The short ones exceed the limit on requests however slow the machine is.
+      const some = Buffer.concat([questionOf(1_024), ...Array(128).fill(questionOf(1))]);
+      return new Uint8Array(Buffer.alloc(16 * some.length, some));
     }),
   /** Requests for everything that another member has sent, again and again. */
   fetches: (aim) =>

@@ -69,15 +69,17 @@ export class HistoryServer {
 
   /** Handles a frame of a peer. Ignores requests above the rate limit, which the peer repeats. */
   take(peer: NodeId, body: Uint8Array, links: AnswerLinks): void {
+    const queue = this.#queues.get(peer);
+    // A long question takes long to parse, so one that finds no room is not read at all.
+    if (queue !== undefined && queue.length >= QUESTIONS_MAX) return;
     const question = questionIn(body);
     if (question === undefined) return;
     const asked = { question, peer, links };
-    const queue = this.#queues.get(peer);
     if (queue === undefined) {
       const begun = [asked];
       this.#queues.set(peer, begun);
       void this.#work(begun).finally(() => this.#queues.delete(peer));
-    } else if (queue.length < QUESTIONS_MAX) queue.push(asked);
+    } else queue.push(asked);
   }
 
   async #work(queue: Asked[]): Promise<void> {
