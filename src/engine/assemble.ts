@@ -11,7 +11,7 @@ import {
   type Participant,
   storedOf,
 } from '../member/index.ts';
-import type { Store } from '../store/index.ts';
+import type { Store, StoreMemory } from '../store/index.ts';
 import { AgreementRunner, type AgreementRunnerOptions } from './agreement-runner.ts';
 import type { Clock } from './clock.ts';
 import { type Coroutine, wait } from './coroutine.ts';
@@ -71,8 +71,9 @@ export interface EngineOptions extends Pick<DriverOptions, 'keyRecords' | 'onFil
   readonly checks: Checks;
   readonly clock: Clock;
   readonly links: Transport;
-  /** The log of this epoch. Nothing may have been appended to it since it was opened. */
+  /** The log of this epoch, and what it held when it was opened. */
   readonly store: Store;
+  readonly memory: StoreMemory;
   /** The logs of all epochs. */
   readonly reading: Store;
   /** Undefined if the cluster has no total order. */
@@ -95,10 +96,9 @@ export interface Engine {
 
 /** Builds the engine of an epoch from what its log holds. Every node, real or virtual, gets its engine here. */
 export function* assemble(options: EngineOptions): Coroutine<Engine> {
-  const { cluster, self, sha256, checks, clock, links, store, order, observer, hooks } = options;
+  const { cluster, self, sha256, checks, clock, links, store, memory, order, observer, hooks } = options;
   const { committee, form, limits, epoch } = cluster;
   const send = (peer: NodeId, frames: Uint8Array): void => void links.send(peer, frames);
-  const memory = store.restored();
   const validator = new Validator(checks.validate, observer.misused);
   const values = new ValueCheck(checks.validateValue, observer.misused);
   const check = checks.validate && { validate: validator.accepts };

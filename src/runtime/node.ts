@@ -123,6 +123,8 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     const store = yield* wait(
       ports.storage.openLog(cluster, { self, hasher: member.hasher, start: log, notices: this.#notices() }),
     );
+    // A store forgets this at the first append, and readers may append cursors when they open.
+    const memory = store.restored();
     const before = this.#current;
     let readers = this.#readers;
     let epoch: RunningEpoch<Definition>;
@@ -141,6 +143,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
           onFatal: (cause) => this.#onFatal(cause),
         },
         store,
+        memory,
       );
     } catch (error) {
       if (before === undefined) yield* wait(readers?.order?.store.log.close());

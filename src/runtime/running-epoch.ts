@@ -54,7 +54,7 @@ import {
   withPlace,
 } from '../engine/index.ts';
 import type { Member, MemberEffect } from '../member/index.ts';
-import type { LogSummary, Store } from '../store/index.ts';
+import type { LogSummary, Store, StoreMemory } from '../store/index.ts';
 import { type Cancel, within } from './clock.ts';
 import type { AnswerLinks, Epochs, StatusSource } from './epochs.ts';
 import type { EventReporter } from './event-reporter.ts';
@@ -195,6 +195,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     start: EpochStart<Definition>,
     context: EpochContext<Definition>,
     store: Store,
+    memory: StoreMemory,
   ): Coroutine<RunningEpoch<Definition>> {
     const { cluster, self, member, coin, hooks = {} } = start;
     const { ports, checks, reporter, readers, epochs } = context;
@@ -239,6 +240,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       clock: { ...ports.clock, nowMs: ports.clock.rateMs ?? ports.clock.nowMs },
       links,
       store,
+      memory,
       reading: readers.store,
       order: readers.order?.store.log,
       keyRecords: (firstSeq, count) => epoch.publisher.keyRecords(firstSeq, count),

@@ -26,7 +26,7 @@ export function withPlace(
   const { reasons } = ordering.orderer.view();
   const why = reasons.length === 0 ? '' : `: ${reasons.join('; ')}`;
   const order =
-    place === undefined ? `It has no index in the order yet${why}.` : `Its place in the order is ${place}.`;
+    place === undefined ? `It has no index in the order yet${why}.` : `Its index in the order is ${place}.`;
   return { ...view, explain: `${view.explain} ${order}` };
 }
 

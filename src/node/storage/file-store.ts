@@ -222,8 +222,7 @@ export class FileStore extends IndexedStore implements Store {
   append(record: StoreRecord): void {
     if (this.#closing !== undefined) throw closedError();
     if (this.#failed !== undefined) return;
-    // A start may copy cursors from the previous epoch before the member is restored, and they change nothing of its memory.
-    if (record.kind !== 'cursor') this.#memory = undefined;
+    this.#memory = undefined;
     if (!this.#logIndex.apply(record)) return;
     if (record.kind === 'hashed' && !this.#storesHashes) return;
     if (record.kind === 'keep') {
