@@ -10,8 +10,10 @@ export const WIRE_VERSION_HISTORY = 5;
 export const WIRE_VERSION_CLOSING = 6;
 /** The first version with running hashes of streams. */
 export const WIRE_VERSION_HASHES = 6;
+/** The first version with channels. */
+export const WIRE_VERSION_CHANNELS = 7;
 /** The highest version that HELLO offers. It is used if both ends support it. */
-export const WIRE_VERSION_MAX = WIRE_VERSION_CLOSING;
+export const WIRE_VERSION_MAX = WIRE_VERSION_CHANNELS;
 
 /** Bytes before a frame's body: length (u32, of all that follows it), version (u8), kind (u8). */
 export const FRAME_HEADER_BYTES = 6;
@@ -31,11 +33,13 @@ export const FRAME_KIND = {
   order: 19,
   /** Requests about past epochs, and answers. */
   pastEpoch: 20,
+  /** Messages between two members about a topic, outside the order. */
+  channel: 21,
 } as const;
 
 /** Whether frames of this kind are for the member, not for the link itself. */
 export function isOfMember(kind: number): boolean {
-  return kind >= FRAME_KIND.messages && kind <= FRAME_KIND.pastEpoch;
+  return kind >= FRAME_KIND.messages && kind <= FRAME_KIND.channel;
 }
 
 /** Frames of the link itself are equal in all versions, so that members can report an incompatible version. */

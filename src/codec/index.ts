@@ -46,6 +46,12 @@ export {
 } from './batch.ts';
 export { ByteReader, type Decoded, type DecodeError, refuse } from './byte-reader.ts';
 export { ByteWriter } from './byte-writer.ts';
+export {
+  CHANNEL_BODY_BYTES_MAX,
+  CHANNEL_TOPIC_BYTES_MAX,
+  channelFrame,
+  channelMessageIn,
+} from './channel-frame.ts';
 export { answerBytesMax, STORED_SHARDS_HEAD_BYTES } from './coded-codec.ts';
 export {
   claimsOf,
@@ -64,6 +70,7 @@ export {
   RANGE_INSTANCES_MAX,
   versionOf,
   WIRE_VERSION,
+  WIRE_VERSION_CHANNELS,
   WIRE_VERSION_CLOSING,
   WIRE_VERSION_HASHES,
   WIRE_VERSION_HISTORY,

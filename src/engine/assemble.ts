@@ -58,7 +58,8 @@ export interface EngineObserver extends DriverObserver, Pick<AgreementRunnerOpti
 }
 
 /** Options of `assemble`. */
-export interface EngineOptions extends Pick<DriverOptions, 'keyRecords' | 'onFile' | 'onHistory'> {
+export interface EngineOptions
+  extends Pick<DriverOptions, 'keyRecords' | 'onFile' | 'onHistory' | 'onChannel'> {
   readonly cluster: EpochDefinition;
   readonly self: NodeId;
   /** What the definition does not say about the member. */
@@ -158,7 +159,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
   });
 
   const peerLogs = new PeerLogs(store, clock);
-  const { reading, keyRecords, onFile, onHistory } = options;
+  const { reading, keyRecords, onFile, onHistory, onChannel } = options;
   driver = new Driver(
     {
       clock,
@@ -178,6 +179,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
       keyRecords,
       ...(onFile && { onFile }),
       ...(onHistory && { onHistory }),
+      ...(onChannel && { onChannel }),
     },
     participant.restore(memory),
   );

@@ -43,6 +43,7 @@ interface FrameCost {
 }
 
 const ONE_MESSAGE: FrameCost = { messages: 1, faults: 0, questions: 0 };
+const ONE_FAULT: FrameCost = { messages: 1, faults: 1, questions: 0 };
 const ONE_QUESTION: FrameCost = { messages: 1, faults: 0, questions: 1 };
 
 /** Handles a frame, and adds to the effects of the turn. Returns undefined if the frame is ignored or ends its link. */
@@ -214,6 +215,11 @@ export class Driver {
 
   linkDrained(peer: NodeId): void {
     this.#catchUpServers.get(peer)?.drained();
+  }
+
+  /** This member has asked a peer for so many bytes: they do not count against its rate limits. */
+  expect(peer: NodeId, bytes: number): void {
+    this.#messageLimiter.requested(peer, bytes);
   }
 
   /** Fifty milliseconds have passed. Skips ticks if the disk is too slow. */
@@ -436,8 +442,16 @@ export class Driver {
       [FRAME_KIND.agreement, (from, body) => agreements?.frame(from, body)],
       [FRAME_KIND.epoch, costing(ONE_MESSAGE, onFile)],
       [FRAME_KIND.pastEpoch, costing(ONE_QUESTION, onHistory)],
+      [FRAME_KIND.channel, (from, body, effects) => this.#handleChannel(from, body, effects)],
       [FRAME_KIND.order, costing(ONE_MESSAGE, (from, body) => order?.frame(from, body))],
     ]);
+  }
+
+  #handleChannel(from: NodeId, body: Uint8Array, effects: MemberEffect[]): FrameCost {
+    if (this.#options.onChannel?.(from, body) !== false) return ONE_MESSAGE;
+    this.counters.malformedFrames += 1;
+    effects.push({ kind: 'fault', accused: from, code: 'malformed-message' });
+    return ONE_FAULT;
   }
 
   #handleMessages(from: NodeId, body: Uint8Array, effects: MemberEffect[]): FrameCost | undefined {
@@ -725,6 +739,8 @@ export interface DriverOptions {
   readonly onFile?: (peer: NodeId, body: Uint8Array) => void;
   /** A peer requested data of a past epoch. */
   readonly onHistory?: (peer: NodeId, body: Uint8Array) => void;
+  /** Takes the frame of a channel. Returns false if it is malformed. */
+  readonly onChannel?: (peer: NodeId, body: Uint8Array) => boolean;
   readonly bounds: MessageBounds;
   readonly hasher: PayloadHasher;
   readonly observer: DriverObserver;

@@ -74,6 +74,13 @@ export class MessageRateLimiter {
     this.#bytesEarned += 2 * messages * MESSAGE_BYTES;
   }
 
+  /** This member has asked a peer for an answer of this length. */
+  requested(peer: NodeId, bytes: number): void {
+    const account = this.#account(peer);
+    account.messages.earn(Math.ceil(bytes / MESSAGE_BYTES));
+    account.bytes.earn(bytes + MESSAGE_BYTES);
+  }
+
   /** Whether the frames of this peer must wait. */
   isOver(peer: NodeId, nowMs: number): boolean {
     const account = this.#accounts.get(peer);

@@ -1,3 +1,4 @@
+export { type Channel, type ChannelLink, type ChannelListener, Channels } from './channels.ts';
 export { type Cancel, type DrivenClock, type NodeClock, pause, within } from './clock.ts';
 export type { AnswerLinks, Epochs, StatusSource } from './epochs.ts';
 export { EventReporter } from './event-reporter.ts';

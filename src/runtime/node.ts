@@ -44,6 +44,7 @@ import {
 } from '../engine/index.ts';
 import type { Store } from '../store/index.ts';
 import { BroadcastPause } from './broadcast-pause.ts';
+import { Channels } from './channels.ts';
 import { within } from './clock.ts';
 import type { Epochs, StatusSource } from './epochs.ts';
 import { EventReporter } from './event-reporter.ts';
@@ -76,6 +77,8 @@ type WithSignal = { readonly signal?: Signal };
 export class Node<Definition extends EpochDefinition = EpochDefinition> implements QuorumcastNode {
   readonly ports: Ports<Definition>;
   readonly closed: Promise<CloseReport>;
+  /** Carries messages between members outside the order. It is not part of the public interface. */
+  readonly channels: Channels;
   readonly #setup: NodeSetup<Definition>;
   readonly #reporter: EventReporter;
   readonly #epochs: Epochs<Definition> | undefined;
@@ -94,6 +97,10 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     this.ports = ports;
     this.#startedMs = ports.clock.nowMs();
     this.#reporter = setup.reporter ?? new EventReporter(logger, ports.platform);
+    this.channels = new Channels(ports.platform.sha256, (topic, cause) => {
+      if (logger === undefined) ports.platform.listenerThrew(`the channel "${topic}" failed`, cause);
+      else logger.error('channel.failed', { topic, cause });
+    });
     const { promise, resolve } = deferred<CloseReport>();
     this.closed = promise;
     this.#resolveClosed = resolve;
@@ -139,6 +146,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
           logger,
           reporter: this.#reporter,
           readers,
+          channels: this.channels,
           epochs: this.#epochs,
           onFatal: (cause) => this.#onFatal(cause),
         },

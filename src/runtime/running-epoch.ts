@@ -30,6 +30,7 @@ import {
   workStatus,
 } from '../api/index.ts';
 import { UsageError } from '../base/index.ts';
+import { WIRE_VERSION_CHANNELS } from '../codec/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import {
   assemble,
@@ -55,6 +56,7 @@ import {
 } from '../engine/index.ts';
 import type { Member, MemberEffect } from '../member/index.ts';
 import type { LogSummary, Store, StoreMemory } from '../store/index.ts';
+import type { Channels } from './channels.ts';
 import { type Cancel, within } from './clock.ts';
 import type { AnswerLinks, Epochs, StatusSource } from './epochs.ts';
 import type { EventReporter } from './event-reporter.ts';
@@ -100,6 +102,7 @@ export interface EpochContext<Definition extends EpochDefinition> {
   readonly logger: Logger | undefined;
   readonly reporter: EventReporter;
   readonly readers: Readers;
+  readonly channels: Channels;
   readonly epochs: Epochs<Definition> | undefined;
   /** The node must stop. */
   readonly onFatal: (cause: unknown) => void;
@@ -246,6 +249,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       keyRecords: (firstSeq, count) => epoch.publisher.keyRecords(firstSeq, count),
       onFile: (peer, body) => epochs?.onFile(peer, body),
       onHistory: (peer, body) => epochs?.onHistory(peer, body, links),
+      onChannel: (peer, body) => context.channels.take(nameOf(peer), body),
       observer: watcher === undefined ? observer : watched(observer, watcher),
       hooks,
     });
@@ -262,7 +266,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
   }
 
   #linkEvents(): LinkEvents {
-    const { reporter, epochs } = this.#context;
+    const { reporter, epochs, channels } = this.#context;
     const { driver, store, engine } = this;
     const named = (peer: NodeId) => ({ peer, name: this.#nameOf(peer) });
     return {
@@ -272,10 +276,17 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
         driver.linkUp(peer, wireVersion);
         reporter.connected(named(peer));
         epochs?.onUp(peer);
+        if (wireVersion >= WIRE_VERSION_CHANNELS)
+          channels.linkUp(this.#nameOf(peer), {
+            send: (frame) => this.#links?.send(peer, frame) ?? false,
+            expect: (bytes) => driver.expect(peer, bytes),
+            queuedBytes: () => this.#links?.queuedBytes(peer) ?? 0,
+          });
         this.review();
       },
       onDown: (peer, reason, detail) => {
         driver.linkDown(peer);
+        channels.linkDown(this.#nameOf(peer));
         reporter.disconnected(named(peer), reason, detail);
         this.review();
       },
@@ -296,6 +307,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       return;
     }
     this.driver.tick();
+    this.#context.channels.tick();
     this.#ticks += 1;
     if (this.#ticks % TRIM_TICKS === 0) void this.trim();
     if (this.#ticks % LOOK_TICKS === 0) {
@@ -428,6 +440,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
 
   /** Closes its links. `relink` opens new ones. */
   async unlink(): Promise<void> {
+    this.#context.channels.unlink();
     await this.#links?.close();
     for (const id of this.definition.committee.ids) if (id !== this.id) this.driver.linkDown(id);
   }
@@ -449,6 +462,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       throw error;
     });
     this.agreements.retire();
+    this.#context.channels.unlink();
     await this.#links?.close();
   }
 
@@ -490,6 +504,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
 
   async #closeParts(halted: Promise<void>, timeoutMs: number): Promise<true> {
     await halted;
+    this.#context.channels.unlink();
     await this.#links?.close(Math.min(1_000, timeoutMs / 2));
     if (this.store.failed === undefined) this.engine.peerLogs.write(true);
     await this.orderer?.save();

@@ -155,7 +155,7 @@ describe('refused by the hello', () => {
   test.each([
     [WIRE_VERSION, WIRE_VERSION],
     [WIRE_VERSION_MAX, WIRE_VERSION_MAX],
-    [7, WIRE_VERSION_MAX],
+    [WIRE_VERSION_MAX + 1, WIRE_VERSION_MAX],
   ])(
     'a peer that supports versions up to %i is accepted, and version %i is used',
     async (versionMax, spoken) => {
