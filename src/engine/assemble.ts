@@ -11,6 +11,7 @@ import {
   type Participant,
   storedOf,
 } from '../member/index.ts';
+import type { RecordDefinition } from '../proof/index.ts';
 import type { Store, StoreMemory } from '../store/index.ts';
 import { AgreementRunner, type AgreementRunnerOptions } from './agreement-runner.ts';
 import type { Clock } from './clock.ts';
@@ -28,6 +29,8 @@ export interface EpochDefinition extends Members, Pick<OrderedCluster, 'orderVer
   readonly digest: Uint8Array;
   /** The digest of the epoch before; undefined for the first. */
   readonly previous?: Uint8Array | undefined;
+  /** The origin and the keys of the record; undefined if the cluster has none. */
+  readonly record?: RecordDefinition | undefined;
 }
 
 /** The application's checks of messages and values, as in the options of a node. */

@@ -77,6 +77,8 @@ export interface EpochStart<Definition extends EpochDefinition>
   extends Pick<EngineOptions, 'self' | 'member'> {
   readonly cluster: Definition;
   readonly coin?: EngineOptions['coin'];
+  /** Signs with this member's record key; undefined if the cluster has no record. */
+  readonly cosign?: ((message: Uint8Array) => Uint8Array) | undefined;
   /** Where a new log begins, if this is not the first epoch. */
   readonly log?: LogSummary | undefined;
   /** Whether this member has just joined, and knows nothing of earlier epochs. */

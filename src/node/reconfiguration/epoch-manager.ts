@@ -264,6 +264,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
         cluster,
         self,
         coin,
+        cosign: cluster.record && ((message) => identity.cosign(message)),
         evidence,
         member: {
           hasher,

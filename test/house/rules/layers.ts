@@ -6,6 +6,7 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['base'],
   ['committee', 'crypto'],
   ['codec', 'order'],
+  ['proof'],
   ['protocol'],
   ['broadcast', 'coin'],
   ['stream', 'agreement', 'bls'],

@@ -1,21 +1,15 @@
-import { bytesEqual } from '../../../base/index.ts';
+import {
+  type ApprovalReport,
+  approvedBytes,
+  checkApprovals,
+  follows,
+  whyNotNext,
+} from '../../../proof/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { type Identity, verifyBytes } from '../identity/index.ts';
 import type { ClusterDefinition } from './definition.ts';
 import { whyNotWithout } from './next.ts';
 import { requireMember, requireSignatures } from './signatures.ts';
-
-/** The members of an epoch that have approved the next definition, by name. */
-export interface ApprovalReport {
-  readonly approved: readonly string[];
-  readonly missing: readonly string[];
-  /** Members whose approval is not by their key in the previous epoch. */
-  readonly invalid: readonly string[];
-  /** Number of approvals needed. */
-  readonly need: number;
-}
-
-const DOMAIN = Buffer.from('quorumcast/cluster-approval/1\0');
 
 /**
  * Returns the same definition, approved by this member of the previous epoch. A member approves one successor of an epoch,
@@ -35,22 +29,7 @@ export function approveCluster(
 
 /** Verifies every approval of `next` by the keys of `before`. */
 export function verifyApprovals(before: ClusterDefinition, next: ClusterDefinition): ApprovalReport {
-  const message = approvedBytes(next);
-  const approved: string[] = [];
-  const missing: string[] = [];
-  const invalid: string[] = [];
-  for (const { name, publicKey } of before.members) {
-    const approval = next.approvals.get(name);
-    if (approval === undefined) missing.push(name);
-    else if (verifyBytes(publicKey, message, approval)) approved.push(name);
-    else invalid.push(name);
-  }
-  return { approved, missing, invalid, need: before.committee.quorums.approve };
-}
-
-/** Whether `next` names `before` as its predecessor. */
-export function follows(before: ClusterDefinition, next: ClusterDefinition): boolean {
-  return next.previous !== undefined && bytesEqual(next.previous, before.digest);
+  return checkApprovals(before, next, verifyBytes);
 }
 
 /**
@@ -86,16 +65,12 @@ function whyNot(before: ClusterDefinition, next: ClusterDefinition): string | un
   if (!follows(before, next)) {
     return `${about} does not follow the one of epoch ${before.epoch} (${before.shortDigest})`;
   }
-  if (next.epoch !== before.epoch + 1) return `${about} skips epochs: it follows epoch ${before.epoch}`;
   const without = whyNotWithout(before, next);
   if (without !== undefined) return `${about} cannot be: ${without.why}`;
-  if (next.name !== before.name) return `${about} has another name, "${next.name}": "${before.name}" stays`;
   if (next.ordered !== before.ordered)
     return `${about} ${next.ordered ? 'adds' : 'removes'} the order of all messages, which needs a pause: docs/operations.md`;
+  const broken = whyNotNext(before, next);
+  if (broken !== undefined) return `${about} ${broken}`;
   const same = next.form === before.form && JSON.stringify(next.limits) === JSON.stringify(before.limits);
   return same ? undefined : `${about} changes limits or broadcast, which needs a pause: docs/operations.md`;
-}
-
-function approvedBytes(next: ClusterDefinition): Uint8Array {
-  return Buffer.concat([DOMAIN, next.digest]);
 }

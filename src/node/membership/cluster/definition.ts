@@ -1,4 +1,3 @@
-import { createHash } from 'node:crypto';
 import { closestMatch } from 'leven';
 import * as v from 'valibot';
 import { fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
@@ -11,12 +10,20 @@ import {
   type NodeId,
   quorums,
 } from '../../../committee/index.ts';
+import {
+  CLUSTER_BYTES_MAX,
+  canonicalDefinition,
+  definitionDigest,
+  isOriginOf,
+  type RecordDefinition,
+  recordOf,
+} from '../../../proof/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { readTextFile } from '../../platform/file-kind.ts';
+import { nativeSha256 } from '../../platform/sha256.ts';
 import { type JsonPath, parseStrictJson } from '../../platform/strict-json.ts';
 import {
   addressesField,
-  canonicalJson,
   digestField,
   fileKind,
   keyField,
@@ -37,8 +44,6 @@ export interface ClusterMember {
   readonly addresses: readonly string[];
 }
 
-const DOMAIN = 'quorumcast/cluster/1\0';
-
 /**
  * The members and rules of a cluster. Members with different definitions refuse each other. Immutable. Made by
  * `parseClusterDefinition` and `initCluster`, which check it.
@@ -58,6 +63,8 @@ export class ClusterDefinition {
   readonly orderVersion: 1 | 2 | 3;
   /** If there is a common coin: the public key of each member's share, 96 bytes, by NodeId. */
   readonly coinKeys: readonly Uint8Array[] | undefined;
+  /** The origin and the keys of the record that anybody can verify; undefined if the cluster has none. */
+  readonly record: RecordDefinition | undefined;
   readonly committee: Committee;
   /** By NodeId: the order in the file. */
   readonly members: readonly ClusterMember[];
@@ -94,7 +101,8 @@ export class ClusterDefinition {
       }),
     );
     this.#idsByKey = new Map(this.members.map(({ publicKey, id }) => [toHex(publicKey), id]));
-    this.digest = new Uint8Array(createHash('sha256').update(DOMAIN).update(this.canonical()).digest());
+    this.digest = new Uint8Array(definitionDigest(file, nativeSha256));
+    this.record = recordOf(file, this.digest);
     this.shortDigest = shortDigest(this.digest);
     const names = this.members.map(({ name }) => name).filter((name) => Object.hasOwn(file.signatures, name));
     this.signatures = new Map(names.map((name) => [name, fromHex(file.signatures[name] ?? '') ?? NOTHING]));
@@ -122,24 +130,7 @@ export class ClusterDefinition {
 
   /** The text that `digest` covers: canonical JSON of everything except signatures and approvals, with defaults filled in. */
   canonical(): string {
-    const {
-      signatures: _signatures,
-      approvals: _approvals,
-      previous,
-      givenUp,
-      ordered,
-      orderVersion,
-      coin,
-      ...signed
-    } = this.#file;
-    return canonicalJson({
-      ...signed,
-      ...(previous === undefined ? {} : { previous }),
-      ...(givenUp === undefined ? {} : { givenUp: this.givenUp }),
-      ...(ordered === undefined ? {} : { ordered }),
-      ...(orderVersion === undefined ? {} : { orderVersion }),
-      ...(coin === undefined ? {} : { coin }),
-    });
+    return canonicalDefinition(this.#file);
   }
 
   /** A copy with this signature, which replaces an earlier one of the same member. */
@@ -243,10 +234,25 @@ const clusterSchema = v.object({
   ordered: v.optional(v.literal(true, 'must be true, or be left out')),
   /** The rules of that order. Missing in clusters that have the first ones. */
   orderVersion: v.optional(v.picklist([2, 3], 'must be 2 or 3, or be left out')),
+  /** The record, if it began in an earlier epoch. */
+  record: v.optional(
+    v.object({
+      origin: v.string(),
+      since: integer(1, 0xffff_ffff),
+      midway: v.optional(v.literal(true, 'must be true, or be left out')),
+    }),
+  ),
   /** If there is a common coin: the public key of each member's share, in their order. */
   coin: v.optional(coinSchema),
   members: v.pipe(
-    v.array(v.object({ name: nameField, publicKey: keyField, addresses: addressesField })),
+    v.array(
+      v.object({
+        name: nameField,
+        publicKey: keyField,
+        recordKey: v.optional(keyField),
+        addresses: addressesField,
+      }),
+    ),
     v.minLength(1, 'must name at least one member'),
     v.maxLength(MEMBERS_MAX, `must name at most ${MEMBERS_MAX} members`),
   ),
@@ -281,9 +287,6 @@ export function parseClusterDefinition(text: string, fileName: string): ClusterD
   });
   return new ClusterDefinition(file);
 }
-
-/** More than the file of 256 members with all signatures and approvals. */
-export const CLUSTER_BYTES_MAX = 524_288;
 
 /** Call it before reading a file from elsewhere. @throws QuorumcastError ERR_CLUSTER_INVALID */
 export function requireClusterBytes(bytes: number): void {
@@ -321,6 +324,7 @@ type Report = (path: JsonPath, message: string) => void;
 /** Checks rules that concern several fields. */
 function checkCluster(file: ClusterFile, report: Report): void {
   checkUnique(file, report);
+  checkRecord(file, report);
   try {
     quorums(file.members.length, file.faulty);
   } catch (error) {
@@ -356,6 +360,22 @@ function checkCluster(file: ClusterFile, report: Report): void {
   }
 }
 
+function checkRecord({ name, epoch, members, record, ordered, previous }: ClusterFile, report: Report): void {
+  const hasKeys = members.some(({ recordKey }) => recordKey !== undefined);
+  if (hasKeys && ordered !== true)
+    report(['members'], 'record keys are only for clusters with "ordered": true');
+  for (const [index, member] of members.entries()) {
+    if (hasKeys && member.recordKey === undefined)
+      report(['members', index], `"${member.name}" has no recordKey: all members have one, or none`);
+  }
+  if (record === undefined) return;
+  if (!hasKeys || previous === undefined)
+    report(['record'], 'is only for a definition with record keys that follows another');
+  if (record.since >= epoch) report(['record', 'since'], 'must be an earlier epoch');
+  if (!isOriginOf(name, record.origin))
+    report(['record', 'origin'], `must be "quorumcast/${name}/" and 32 digits of lower-case hex`);
+}
+
 function checkUnique(file: ClusterFile, report: Report): void {
   const seen = new Map<string, string>();
   const claim = (what: string, value: string, owner: string, path: JsonPath): void => {
@@ -363,9 +383,11 @@ function checkUnique(file: ClusterFile, report: Report): void {
     if (earlier !== undefined) report(path, `${what} "${value}" of ${owner} is already that of ${earlier}`);
     seen.set(`${what} ${value}`, owner);
   };
-  for (const [index, { name, publicKey, addresses }] of file.members.entries()) {
+  for (const [index, { name, publicKey, recordKey, addresses }] of file.members.entries()) {
     claim('name', name, `member ${index + 1}`, ['members', index, 'name']);
     claim('public key', publicKey, name, ['members', index, 'publicKey']);
+    // A cosignature does not name its signer, so a shared key would count twice.
+    if (recordKey !== undefined) claim('public key', recordKey, name, ['members', index, 'recordKey']);
     for (const [place, address] of addresses.entries()) {
       claim('address', address, name, ['members', index, 'addresses', place]);
     }

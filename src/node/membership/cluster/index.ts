@@ -1,13 +1,16 @@
 export {
   type ApprovalReport,
-  approveCluster,
+  CLUSTER_BYTES_MAX,
   follows,
+  type SignatureReport,
+} from '../../../proof/index.ts';
+export {
+  approveCluster,
   requireSuccessor,
   verifyApprovals,
 } from './approvals.ts';
 export {
   type BroadcastForm,
-  CLUSTER_BYTES_MAX,
   ClusterDefinition,
   type ClusterMember,
   loadClusterDefinition,
@@ -17,12 +20,18 @@ export {
   shortDigest,
 } from './definition.ts';
 export { type InitClusterOptions, initCluster } from './init.ts';
-export { diffClusters, joinCluster, type NextClusterOptions, nextCluster, supersedes } from './next.ts';
+export {
+  diffClusters,
+  joinCluster,
+  missingRecordKeys,
+  type NextClusterOptions,
+  nextCluster,
+  supersedes,
+} from './next.ts';
 export {
   notAMember,
   requireMember,
   requireSignatures,
-  type SignatureReport,
   signCluster,
   verifySignatures,
   withoutWeakSignatures,

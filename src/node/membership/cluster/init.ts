@@ -14,7 +14,10 @@ export interface InitClusterOptions {
   /** Default 'early'. */
   readonly broadcast?: BroadcastForm;
   readonly limits?: Partial<Limits>;
-  /** Whether all messages have a total order: `docs/protocols/order.md`. Default: false. */
+  /**
+   * Whether all messages have a total order: `docs/protocols/order.md`. Such a cluster has a record, unless a card lacks
+   * its record key. Default: false.
+   */
   readonly ordered?: boolean;
 }
 
@@ -26,6 +29,7 @@ export interface InitClusterOptions {
 export function initCluster(cards: readonly Card[], options: InitClusterOptions): ClusterDefinition {
   refuseBadCards(cards);
   const { ordered, ...limits }: Partial<Limits> = options.limits ?? {};
+  const isOrdered = (options.ordered ?? ordered) === true;
   const file = {
     quorumcast: 'cluster',
     version: 1,
@@ -34,12 +38,31 @@ export function initCluster(cards: readonly Card[], options: InitClusterOptions)
     faulty: options.faulty ?? faultyMax(cards.length),
     broadcast: options.broadcast ?? 'early',
     limits,
-    ...((options.ordered ?? ordered) === true ? { ordered: true, orderVersion: ORDER_VERSION } : {}),
-    members: cards
-      .map(({ name, publicKey, addresses }) => ({ name, publicKey, addresses }))
-      .sort((a, b) => (a.name < b.name ? -1 : 1)),
+    ...(isOrdered ? { ordered: true, orderVersion: ORDER_VERSION } : {}),
+    members: listMembers(cards, isOrdered),
   };
   return parseClusterDefinition(JSON.stringify(file, undefined, 2), 'cluster');
+}
+
+/** A member as a cluster file lists it. */
+export interface ListedMember {
+  readonly name: string;
+  readonly publicKey: string;
+  readonly recordKey?: string | undefined;
+  readonly addresses: readonly string[];
+}
+
+/** The members in the order of their names. They keep their record keys if a record is wanted and all have one. */
+export function listMembers(members: readonly ListedMember[], wantsRecord: boolean): readonly ListedMember[] {
+  const hasRecord = wantsRecord && members.every(({ recordKey }) => recordKey !== undefined);
+  return members
+    .map(({ name, publicKey, recordKey, addresses }) => ({
+      name,
+      publicKey,
+      recordKey: hasRecord ? recordKey : undefined,
+      addresses,
+    }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /** @throws QuorumcastError ERR_IDENTITY for a card whose signature is bad or that repeats a member */

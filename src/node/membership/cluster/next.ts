@@ -3,14 +3,14 @@ import { batchBytesMax, endBytesMax } from '../../../codec/index.ts';
 import { faultyMax } from '../../../committee/index.ts';
 import { ORDER_VERSION } from '../../../order/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import type { Card } from '../identity/index.ts';
+import { type Card, type SignedRecordKey, verifyRecordKey } from '../identity/index.ts';
 import {
   type ClusterDefinition,
   type ClusterMember,
   parseClusterDefinition,
   shortDigest,
 } from './definition.ts';
-import { refuseBadCards } from './init.ts';
+import { type ListedMember, listMembers, refuseBadCards } from './init.ts';
 
 /** How the next epoch differs from the present one. */
 export interface NextClusterOptions {
@@ -26,13 +26,21 @@ export interface NextClusterOptions {
   readonly faulty?: number;
   /** `true` takes the newest rules of the order. A cluster cannot gain or lose its order while it runs. */
   readonly ordered?: boolean;
+  /** For an ordered cluster without a record: the record keys of remaining members, as `node.recordKeys()` returns them. */
+  readonly recordKeys?: readonly SignedRecordKey[];
+  /**
+   * Whether the next epoch has a record. Default: an ordered cluster gets one if the record keys of all members are known.
+   * `true` throws if one is missing. A cluster keeps the record that it has.
+   */
+  readonly record?: boolean;
 }
 
 /**
  * Makes an unsigned definition of the epoch after `current`. Everything that is not named stays the same. Members are in the
  * order of their names, so the same files and options give the same digest.
  * @throws QuorumcastError ERR_IDENTITY for a card whose signature is bad or that is repeated, ERR_CLUSTER_INVALID for an
- * impossible cluster, ERR_USAGE for an unknown name, for members that cannot be given up, and for adding or removing the order.
+ * impossible cluster, ERR_USAGE for an unknown name, for members that cannot be given up, for adding or removing the order, and
+ * for a record that lacks keys.
  */
 export function nextCluster(current: ClusterDefinition, options: NextClusterOptions): ClusterDefinition {
   const { cards = [], without = [], givenUp = [], addresses = new Map() } = options;
@@ -52,26 +60,14 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
       hint: `its members are ${current.members.map((member) => member.name).join(', ')}`,
     });
   }
-  const brought = new Map(cards.map((card) => [card.name, card]));
-  for (const name of brought.keys()) {
+  for (const { name } of cards) {
     if (!leaving.has(name)) continue;
     throw new QuorumcastError('ERR_USAGE', `"${name}" is both added and removed`, {
       hint: 'to replace a key give the new card alone; a member that leaves has none',
     });
   }
-  const staying = current.members
-    .filter(({ name }) => !leaving.has(name) && !givenUp.includes(name) && !brought.has(name))
-    .map(({ name, publicKey, addresses: known }) => ({
-      name,
-      publicKey: toHex(publicKey),
-      addresses: addresses.get(name) ?? known,
-    }));
-  const coming = cards.map(({ name, publicKey, addresses: told }) => ({
-    name,
-    publicKey,
-    addresses: addresses.get(name) ?? told,
-  }));
-  const members = [...staying, ...coming].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const members = listMembers(nextMembers(current, options), current.ordered && options.record !== false);
+  requireRecord(current, options);
   // A coin is dealt to the members of one epoch. The next epoch needs a new one.
   const {
     signatures: _1,
@@ -82,6 +78,7 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     orderVersion,
     ...kept
   } = current.toJSON();
+  const { record } = current;
   const isOrdered = options.ordered ?? ordered === true;
   // Asked for anew, it gets the newest rules.
   const rules = options.ordered === true ? ORDER_VERSION : orderVersion;
@@ -92,6 +89,7 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     ...(givenUp.length === 0 ? {} : { givenUp: [...new Set(givenUp)].sort() }),
     ...(isOrdered ? { ordered: true } : {}),
     ...(isOrdered && rules !== undefined ? { orderVersion: rules } : {}),
+    record: record && { origin: record.origin, since: record.since, midway: record.midway || undefined },
     faulty: options.faulty ?? faultyMax(members.length),
     members,
   };
@@ -99,6 +97,56 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
   const wrong = whyNotWithout(current, next);
   if (wrong !== undefined) throw new QuorumcastError('ERR_USAGE', wrong.why, { hint: wrong.hint });
   return next;
+}
+
+/** The members after a change, each with its record key if that is known. */
+function nextMembers(current: ClusterDefinition, options: NextClusterOptions): readonly ListedMember[] {
+  const { cards = [], without = [], givenUp = [], addresses, recordKeys = [] } = options;
+  const replaced = new Set([...without, ...givenUp, ...cards.map(({ name }) => name)]);
+  const present: readonly ListedMember[] = current.toJSON().members;
+  const knownKey = ({ name, publicKey }: ListedMember): string | undefined => {
+    const member = current.memberNamed(name);
+    if (member === undefined || toHex(member.publicKey) !== publicKey) return undefined;
+    const told = (key: SignedRecordKey): boolean =>
+      key.name === name && verifyRecordKey(key, member.publicKey);
+    return present[member.id]?.recordKey ?? recordKeys.find(told)?.recordKey;
+  };
+  const members: readonly ListedMember[] = [...present.filter(({ name }) => !replaced.has(name)), ...cards];
+  return members.map((member) => ({
+    ...member,
+    recordKey: member.recordKey ?? knownKey(member),
+    addresses: addresses?.get(member.name) ?? member.addresses,
+  }));
+}
+
+/** The names of the members of the next epoch whose record keys neither the definition nor the options contain. */
+export function missingRecordKeys(
+  current: ClusterDefinition,
+  options: NextClusterOptions,
+): readonly string[] {
+  return nextMembers(current, options)
+    .flatMap(({ name, recordKey }) => (recordKey === undefined ? [name] : []))
+    .sort();
+}
+
+/** @throws QuorumcastError ERR_USAGE if the next epoch must have a record and cannot */
+function requireRecord(current: ClusterDefinition, options: NextClusterOptions): void {
+  if (current.record === undefined && options.record !== true) return;
+  if (options.record === false) {
+    throw new QuorumcastError('ERR_USAGE', 'a cluster keeps the record that it has', {
+      hint: 'leave the option out',
+    });
+  }
+  if (!current.ordered) {
+    throw new QuorumcastError('ERR_USAGE', 'only a cluster with an order of all messages has a record', {
+      hint: 'docs/operations.md tells under "A change with a pause" how it gets one',
+    });
+  }
+  const missing = missingRecordKeys(current, options);
+  if (missing.length === 0) return;
+  throw new QuorumcastError('ERR_USAGE', `the record needs the record key of ${missing.join(', ')}`, {
+    hint: 'a running member tells its key to its peers once it is upgraded; a new member needs a card of this version',
+  });
 }
 
 /** Explains why the members that `next` gives up cannot be given up, and what to do; undefined if they can. */
@@ -168,11 +216,7 @@ export function joinCluster(current: ClusterDefinition, cards: readonly Card[]):
       },
     );
   }
-  const staying = current.members
-    .filter(({ name }) => cards.every((card) => card.name !== name))
-    .map(({ name, publicKey, addresses }) => ({ name, publicKey: toHex(publicKey), addresses }));
-  const coming = cards.map(({ name, publicKey, addresses }) => ({ name, publicKey, addresses }));
-  const members = [...staying, ...coming].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const members = listMembers(nextMembers(current, { cards }), current.ordered);
   const { n, f } = current.committee;
   // Keeps f at the maximum if it was the maximum. Any other number stays unchanged.
   const faulty = f === faultyMax(n) ? faultyMax(members.length) : f;
@@ -219,6 +263,10 @@ export function diffClusters(a: ClusterDefinition, b: ClusterDefinition): readon
     found.push('coin differs: each was dealt by itself');
   compare('ordered', String(a.ordered), String(b.ordered));
   compare('orderVersion', a.orderVersion, b.orderVersion);
+  // The origin of a new record follows from the digest, so it differs whenever anything else does.
+  const record = ({ record, epoch }: ClusterDefinition): string =>
+    record === undefined ? 'none' : record.since === epoch ? 'new' : record.origin;
+  compare('record', record(a), record(b));
   for (const key of ['payloadBytes', 'window', 'bytesPerSender', 'messagesPerInstance'] as const) {
     compare(`limits.${key}`, a.limits[key], b.limits[key]);
   }
@@ -226,6 +274,10 @@ export function diffClusters(a: ClusterDefinition, b: ClusterDefinition): readon
     const other = b.memberNamed(member.name);
     if (other === undefined) found.push(`members.${member.name} is only in the first`);
     else found.push(...diffMembers(member, other));
+    const [ours, theirs] = [a.record?.keys[member.id], other && b.record?.keys[other.id]];
+    // Another identity key brings another record key.
+    if (ours && theirs && other && bytesEqual(member.publicKey, other.publicKey) && !bytesEqual(ours, theirs))
+      found.push(`members.${member.name}.recordKey differs`);
   }
   for (const { name } of b.members) {
     if (a.memberNamed(name) === undefined) found.push(`members.${name} is only in the second`);

@@ -1,25 +1,39 @@
 import { bytesEqual } from '../../../base/index.ts';
+import { checkSignatures, type SignatureReport, signedBytes } from '../../../proof/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { type Identity, isWeakKey, isWeakSignature, verifyBytes } from '../identity/index.ts';
 import type { ClusterDefinition, ClusterMember } from './definition.ts';
 
-/** The members that have signed a cluster definition and those that have not, by name, in the order of the members. */
-export interface SignatureReport {
-  readonly signed: readonly string[];
-  readonly missing: readonly string[];
-  /** Members whose signature is not by their key over this digest. */
-  readonly invalid: readonly string[];
-}
-
-const DOMAIN = Buffer.from('quorumcast/cluster-signature/1\0');
-
 /**
  * A copy that is also signed by this member.
- * @throws QuorumcastError ERR_NOT_A_MEMBER if the cluster does not name this identity with this key.
+ * @throws QuorumcastError ERR_NOT_A_MEMBER if the cluster does not name this identity with this key and its record key;
+ * ERR_CLUSTER_INVALID for a weak record key.
  */
 export function signCluster(definition: ClusterDefinition, identity: Identity): ClusterDefinition {
   const member = requireMember(definition, identity);
+  const recordKey = definition.record?.keys[member.id];
+  if (recordKey !== undefined && !bytesEqual(recordKey, identity.recordKey)) {
+    throw new QuorumcastError(
+      'ERR_NOT_A_MEMBER',
+      `cluster "${definition.name}" names another record key for "${identity.name}" than its key file yields`,
+      { hint: 'whoever has that key could cosign in your name: make the definition again, from your card' },
+    );
+  }
+  refuseWeakRecordKeys(definition);
   return definition.withSignature(member.name, identity.sign(signedBytes(definition)));
+}
+
+/** @throws QuorumcastError ERR_CLUSTER_INVALID */
+function refuseWeakRecordKeys({ name, members, record }: ClusterDefinition): void {
+  const weak = (record?.keys ?? []).flatMap((key, id) => (isWeakKey(key) ? [members[id]?.name] : []));
+  if (weak.length === 0) return;
+  throw new QuorumcastError(
+    'ERR_CLUSTER_INVALID',
+    `cluster "${name}" has a weak or damaged record key for ${weak.join(', ')}`,
+    {
+      hint: 'no cosignature counts for such a key: make the definition again, from cards of `quorumcast keygen`',
+    },
+  );
 }
 
 /** The member with this identity. @throws QuorumcastError ERR_NOT_A_MEMBER that explains the difference. */
@@ -45,26 +59,19 @@ export function notAMember(definition: ClusterDefinition, identity: Identity): Q
 
 /** Verifies every signature of a cluster definition. */
 export function verifySignatures(definition: ClusterDefinition): SignatureReport {
-  const message = signedBytes(definition);
-  const signed: string[] = [];
-  const missing: string[] = [];
-  const invalid: string[] = [];
-  for (const { name, publicKey } of definition.members) {
-    const signature = definition.signatures.get(name);
-    if (signature === undefined) missing.push(name);
-    else if (verifyBytes(publicKey, message, signature)) signed.push(name);
-    else invalid.push(name);
-  }
-  return { signed, missing, invalid };
+  return checkSignatures(definition, verifyBytes);
 }
 
 /**
  * Checks that all members have signed: no node runs an incompletely signed definition.
- * @throws QuorumcastError ERR_CLUSTER_UNSIGNED with the missing ones.
+ * @throws QuorumcastError ERR_CLUSTER_UNSIGNED with the missing ones, ERR_CLUSTER_INVALID for a weak record key.
  */
 export function requireSignatures(definition: ClusterDefinition): void {
   const { signed, missing, invalid } = verifySignatures(definition);
-  if (missing.length === 0 && invalid.length === 0) return;
+  if (missing.length === 0 && invalid.length === 0) {
+    refuseWeakRecordKeys(definition);
+    return;
+  }
   refuseWeak(definition);
   const parts = [`cluster "${definition.name}" is signed ${signed.length}/${definition.members.length}`];
   if (missing.length > 0) parts.push(`missing: ${missing.join(', ')}`);
@@ -126,8 +133,4 @@ export function withoutWeakSignatures(
     if (!weakApprovers.includes(name) || !given.approvals.has(name))
       corrected = corrected.withApproval(name, approval);
   return corrected;
-}
-
-function signedBytes(definition: ClusterDefinition): Uint8Array {
-  return Buffer.concat([DOMAIN, definition.digest]);
 }

@@ -1,11 +1,11 @@
 import * as v from 'valibot';
 import { fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
+import { canonicalDocument } from '../../../proof/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { readTextFile } from '../../platform/file-kind.ts';
 import { parseStrictJson } from '../../platform/strict-json.ts';
 import {
   addressesField,
-  canonicalJson,
   fileKind,
   type Identity,
   keyField,
@@ -13,6 +13,7 @@ import {
   signatureField,
   writeNewFile,
 } from './identity.ts';
+import { signRecordKey, verifyRecordKey } from './record-key.ts';
 import { isWeakKey, verifyBytes } from './signature.ts';
 
 /**
@@ -27,6 +28,10 @@ export interface Card {
   readonly addresses: readonly string[];
   /** Lower-case hex. */
   readonly signature: string;
+  /** Lower-case hex of the key with which the member cosigns the record. Cards of earlier versions have none. */
+  readonly recordKey?: string;
+  /** Lower-case hex. The record key is signed by itself, so that nodes can pass it on without addresses. */
+  readonly recordKeySignature?: string;
 }
 
 const DOMAIN = 'quorumcast/card/1\0';
@@ -37,12 +42,18 @@ const cardSchema = v.object({
   publicKey: keyField,
   addresses: addressesField,
   signature: signatureField,
+  recordKey: v.optional(keyField),
+  recordKeySignature: v.optional(signatureField),
 });
 
 /** Creates the card of an identity with these addresses. @throws QuorumcastError ERR_IDENTITY */
 export function makeCard(identity: Identity, addresses: readonly string[]): Card {
   const unsigned = { name: identity.name, publicKey: toHex(identity.publicKey), addresses };
-  const card = { ...unsigned, signature: toHex(identity.sign(signedBytes(unsigned))) };
+  const card = {
+    ...unsigned,
+    ...signRecordKey(identity),
+    signature: toHex(identity.sign(signedBytes(unsigned))),
+  };
   return parseCard(serializeCard(card), 'card');
 }
 
@@ -51,7 +62,10 @@ export function verifyCard(card: Card): boolean {
   const publicKey = fromHex(card.publicKey);
   const signature = fromHex(card.signature);
   if (publicKey === undefined || signature === undefined) return false;
-  return verifyBytes(publicKey, signedBytes(card), signature);
+  if (!verifyBytes(publicKey, signedBytes(card), signature)) return false;
+  const { name, recordKey = '', recordKeySignature = '' } = card;
+  if (recordKey === '' && recordKeySignature === '') return true;
+  return verifyRecordKey({ name, recordKey, recordKeySignature }, publicKey);
 }
 
 /** @throws QuorumcastError ERR_IDENTITY for a weak key or a signature that is not valid */
@@ -59,8 +73,8 @@ export function requireValidCard(card: Card, fileName?: string): void {
   if (verifyCard(card)) return;
   const { name } = card;
   const where = fileName === undefined ? '' : `${fileName}: `;
-  const publicKey = fromHex(card.publicKey);
-  if (publicKey !== undefined && isWeakKey(publicKey)) {
+  const keys = [card.publicKey, card.recordKey ?? card.publicKey].map(fromHex);
+  if (keys.some((key) => key !== undefined && isWeakKey(key))) {
     throw new QuorumcastError('ERR_IDENTITY', `${where}the key of card "${name}" is weak or damaged`, {
       hint: `\`quorumcast keygen\` makes no such key: ask ${name} for a card that it made`,
     });
@@ -72,18 +86,27 @@ export function requireValidCard(card: Card, fileName?: string): void {
 
 /** The contents of a card file. */
 export function serializeCard(card: Card): string {
-  const { name, publicKey, addresses, signature } = card;
-  return `${JSON.stringify({ quorumcast: 'card', version: 1, name, publicKey, addresses, signature }, undefined, 2)}\n`;
+  const { name, publicKey, addresses, signature, recordKey, recordKeySignature } = card;
+  const fields = { name, publicKey, addresses, signature, recordKey, recordKeySignature };
+  return `${JSON.stringify({ quorumcast: 'card', version: 1, ...fields }, undefined, 2)}\n`;
 }
 
 /** Parses and verifies the contents of a card file. @throws QuorumcastError ERR_IDENTITY */
 export function parseCard(text: string, fileName: string): Card {
-  const { name, publicKey, addresses, signature } = parseStrictJson(text, fileName, cardSchema, {
+  const file = parseStrictJson(text, fileName, cardSchema, {
     code: 'ERR_IDENTITY',
     kind: 'card',
     hint: 'a card is made by `quorumcast keygen NAME --address HOST:PORT`',
   });
-  const card: Card = { name, publicKey, addresses, signature };
+  const { name, publicKey, addresses, signature, recordKey, recordKeySignature } = file;
+  const card: Card = {
+    name,
+    publicKey,
+    addresses,
+    signature,
+    ...(recordKey === undefined ? {} : { recordKey }),
+    ...(recordKeySignature === undefined ? {} : { recordKeySignature }),
+  };
   requireValidCard(card, fileName);
   return card;
 }
@@ -109,5 +132,5 @@ export async function writeCard(card: Card, path: string): Promise<void> {
 
 function signedBytes({ name, publicKey, addresses }: Omit<Card, 'signature'>): Uint8Array {
   const document = { quorumcast: 'card', version: 1, name, publicKey, addresses };
-  return Buffer.from(DOMAIN + canonicalJson(document));
+  return Buffer.from(DOMAIN + canonicalDocument(document));
 }

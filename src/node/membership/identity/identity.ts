@@ -1,4 +1,4 @@
-import { createPrivateKey, createPublicKey, type KeyObject, randomBytes, sign } from 'node:crypto';
+import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import * as v from 'valibot';
@@ -13,6 +13,8 @@ import { KEY_BYTES, SIGNATURE_BYTES } from './signature.ts';
 // RFC 8410: the bytes before the 32-byte key in PKCS#8 and SubjectPublicKeyInfo.
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex');
+
+const RECORD_KEY_INFO = 'quorumcast/record-key/1';
 
 /** 32 bytes from the system's generator. */
 function randomSeed(): Uint8Array {
@@ -100,8 +102,11 @@ export class Identity {
   readonly name: string;
   /** Raw, 32 bytes. */
   readonly publicKey: Uint8Array;
+  /** The raw public key with which this member cosigns checkpoints of the record, 32 bytes. */
+  readonly recordKey: Uint8Array;
   readonly #seed: Uint8Array;
   readonly #secretKey: KeyObject;
+  readonly #recordSecret: KeyObject;
 
   /** `seed`: 32 secret bytes, copied. @throws QuorumcastError ERR_IDENTITY for an invalid name. */
   constructor(name: string, seed: Uint8Array) {
@@ -114,11 +119,20 @@ export class Identity {
     this.#seed = copyBytes(seed);
     this.#secretKey = secretKeyOf(this.#seed);
     this.publicKey = rawPublicKey(this.#secretKey) ?? new Uint8Array(0);
+    // A cosignature has a foreign format, which the key of the links must never sign.
+    const recordSeed = hkdfSync('sha256', this.#seed, new Uint8Array(0), RECORD_KEY_INFO, KEY_BYTES);
+    this.#recordSecret = secretKeyOf(new Uint8Array(recordSeed));
+    this.recordKey = rawPublicKey(this.#recordSecret) ?? new Uint8Array(0);
   }
 
   /** The 64-byte Ed25519 signature. */
   sign(message: Uint8Array): Uint8Array {
     return signBytes(this.#secretKey, message);
+  }
+
+  /** The 64-byte Ed25519 signature by the record key. */
+  cosign(message: Uint8Array): Uint8Array {
+    return signBytes(this.#recordSecret, message);
   }
 
   /** The TLS credentials: the secret key and a self-signed certificate, both PEM. Never log them. */
@@ -286,23 +300,4 @@ function der(tag: number, ...contents: readonly Uint8Array[]): Buffer {
   if (length < 0x80) return Buffer.concat([Buffer.from([tag, length]), body]);
   if (length < 0x100) return Buffer.concat([Buffer.from([tag, 0x81, length]), body]);
   return Buffer.concat([Buffer.from([tag, 0x82, length >> 8, length & 0xff]), body]);
-}
-
-/** The values of canonical JSON. */
-export type CanonicalValue =
-  | string
-  | number
-  | boolean
-  | readonly CanonicalValue[]
-  | { readonly [key: string]: CanonicalValue };
-
-/**
- * JSON with a unique encoding: keys sorted by UTF-16 unit, no white space (RFC 8785, for the values that occur here:
- * integers, booleans and strings of printable ASCII without quote and backslash). Used for hashes and signatures.
- */
-export function canonicalJson(value: CanonicalValue): string {
-  if (typeof value !== 'object') return JSON.stringify(value);
-  if (Array.isArray(value)) return `[${value.map(canonicalJson).join(',')}]`;
-  const members = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
-  return `{${members.map(([key, child]) => `${JSON.stringify(key)}:${canonicalJson(child)}`).join(',')}}`;
 }

@@ -11,8 +11,6 @@ export {
 export {
   addressesField,
   addressField,
-  type CanonicalValue,
-  canonicalJson,
   digestField,
   fileKind,
   generateIdentity,
@@ -26,4 +24,5 @@ export {
   writeIdentity,
   writeNewFile,
 } from './identity.ts';
+export { type SignedRecordKey, signRecordKey, verifyRecordKey } from './record-key.ts';
 export { isWeakKey, isWeakSignature, KEY_BYTES, SIGNATURE_BYTES, verifyBytes } from './signature.ts';

@@ -1,0 +1,33 @@
+import { fromHex, toHex } from '../../../base/index.ts';
+import type { Identity } from './identity.ts';
+import { isWeakKey, verifyBytes } from './signature.ts';
+
+/** The record key of a member, vouched for by its identity key. Cards contain it, and nodes tell it to their peers. */
+export interface SignedRecordKey {
+  readonly name: string;
+  /** Lower-case hex of the raw Ed25519 key with which the member cosigns checkpoints. */
+  readonly recordKey: string;
+  /** Lower-case hex of the identity key's signature over the name and the record key. */
+  readonly recordKeySignature: string;
+}
+
+const DOMAIN = 'quorumcast/record-key/1\0';
+
+/** The record key of this identity, signed by it. */
+export function signRecordKey(identity: Identity): SignedRecordKey {
+  const { name } = identity;
+  const recordKey = toHex(identity.recordKey);
+  return { name, recordKey, recordKeySignature: toHex(identity.sign(signedBytes(name, recordKey))) };
+}
+
+/** Whether the owner of `publicKey` has signed this record key, and the key is not weak. */
+export function verifyRecordKey(signed: SignedRecordKey, publicKey: Uint8Array): boolean {
+  const key = fromHex(signed.recordKey);
+  const signature = fromHex(signed.recordKeySignature);
+  if (key === undefined || signature === undefined) return false;
+  return verifyBytes(publicKey, signedBytes(signed.name, signed.recordKey), signature) && !isWeakKey(key);
+}
+
+function signedBytes(name: string, recordKey: string): Uint8Array {
+  return Buffer.from(`${DOMAIN}${name}\0${recordKey}`);
+}

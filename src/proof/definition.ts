@@ -1,0 +1,321 @@
+import { bytesEqual, concatBytes, encodeUtf8, fromHex, QuorumcastError, toHex } from '../base/index.ts';
+import { Committee, LIMITS_DEFAULT } from '../committee/index.ts';
+import type { Sha256 } from '../crypto/index.ts';
+
+/** What a definition says about the record of its cluster. */
+export interface RecordDefinition {
+  /** The name of the record in checkpoints. It is the same in all epochs. */
+  readonly origin: string;
+  /** The raw Ed25519 key with which each member cosigns, by NodeId. */
+  readonly keys: readonly Uint8Array[];
+  /** The epoch with which the record begins. */
+  readonly since: number;
+  /** Whether the order is older than the record: then its first leaf need not be the message with index 1. */
+  readonly midway: boolean;
+}
+
+/** The part of a cluster definition that decides whose signatures count. */
+export interface SignedDefinition {
+  readonly name: string;
+  readonly epoch: number;
+  /** SHA-256 over everything except signatures and approvals. */
+  readonly digest: Uint8Array;
+  /** The digest of the definition that this one replaces; undefined if it replaces none. */
+  readonly previous: Uint8Array | undefined;
+  /** Names of members of the previous epoch that are gone. */
+  readonly givenUp: readonly string[];
+  readonly committee: Committee;
+  /** By NodeId. */
+  readonly members: readonly {
+    readonly name: string;
+    readonly publicKey: Uint8Array;
+    readonly addresses: readonly string[];
+  }[];
+  readonly record: RecordDefinition | undefined;
+  /** By member name. Not verified. */
+  readonly signatures: ReadonlyMap<string, Uint8Array>;
+  /** By name of a member of the previous epoch. Not verified. */
+  readonly approvals: ReadonlyMap<string, Uint8Array>;
+}
+
+/** The members that have signed a cluster definition and those that have not, by name, in the order of the members. */
+export interface SignatureReport {
+  readonly signed: readonly string[];
+  readonly missing: readonly string[];
+  /** Members whose signature is not by their key over this digest. */
+  readonly invalid: readonly string[];
+}
+
+/** The members of an epoch that have approved the next definition, by name. */
+export interface ApprovalReport {
+  readonly approved: readonly string[];
+  readonly missing: readonly string[];
+  /** Members whose approval is not by their key in the previous epoch. */
+  readonly invalid: readonly string[];
+  /** Number of approvals needed. */
+  readonly need: number;
+}
+
+type VerifySignature = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
+
+/** More than the file of 256 members with all signatures and approvals. */
+export const CLUSTER_BYTES_MAX = 524_288;
+
+const DIGEST_DOMAIN = encodeUtf8('quorumcast/cluster/1\0');
+const SIGNATURE_DOMAIN = encodeUtf8('quorumcast/cluster-signature/1\0');
+const APPROVAL_DOMAIN = encodeUtf8('quorumcast/cluster-approval/1\0');
+/** The bytes of a digest that an origin shows. */
+const ORIGIN_BYTES = 16;
+const NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
+/** A valid definition is nested four levels deep. */
+const DEPTH_MAX = 16;
+
+/**
+ * JSON with a unique encoding: keys sorted by UTF-16 unit, no white space (RFC 8785, for the values that occur in cards and
+ * definitions: integers, booleans and strings of printable ASCII). Keys whose value is undefined are left out.
+ * @throws RangeError for a value that is nested too deeply
+ */
+export function canonicalDocument(value: unknown, depth = 0): string {
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  if (depth > DEPTH_MAX) throw new RangeError(`it is nested deeper than ${DEPTH_MAX}`);
+  const inner = (child: unknown): string => canonicalDocument(child, depth + 1);
+  if (Array.isArray(value)) return `[${value.map(inner).join(',')}]`;
+  const fields = Object.entries(value)
+    .filter(([, child]) => child !== undefined)
+    .sort(([a], [b]) => (a < b ? -1 : 1));
+  return `{${fields.map(([key, child]) => `${JSON.stringify(key)}:${inner(child)}`).join(',')}}`;
+}
+
+/** The keys of a cluster file that the canonical form does not take as they are. */
+interface CanonicalParts {
+  readonly broadcast?: unknown;
+  readonly limits?: object | undefined;
+  readonly givenUp?: readonly string[] | undefined;
+}
+
+/** The text that the digest of a cluster file covers: all but signatures and approvals, with defaults filled in. */
+export function canonicalDefinition(file: CanonicalParts): string {
+  return canonicalDocument({
+    ...file,
+    broadcast: file.broadcast ?? 'early',
+    limits: { ...LIMITS_DEFAULT, ...file.limits },
+    givenUp: file.givenUp && [...file.givenUp].sort(),
+    signatures: undefined,
+    approvals: undefined,
+  });
+}
+
+/** The digest of a cluster file: 32 bytes. */
+export function definitionDigest(file: CanonicalParts, sha256: Sha256): Uint8Array {
+  return sha256(DIGEST_DOMAIN, encodeUtf8(canonicalDefinition(file)));
+}
+
+/** The keys of a cluster file that describe its record. */
+interface RecordParts {
+  readonly name: string;
+  readonly epoch: number;
+  readonly previous?: unknown;
+  readonly record?:
+    | { readonly origin: string; readonly since: number; readonly midway?: true | undefined }
+    | undefined;
+  readonly members: readonly { readonly recordKey?: string | undefined }[];
+}
+
+/** The record of a cluster file with this digest. A file that continues none begins the record, and names it by its digest. */
+export function recordOf(file: RecordParts, digest: Uint8Array): RecordDefinition | undefined {
+  const keys = file.members.flatMap(({ recordKey }) => (recordKey && fromHex(recordKey)) || []);
+  if (keys.length < file.members.length) return undefined;
+  const { record } = file;
+  if (record !== undefined)
+    return { origin: record.origin, keys, since: record.since, midway: record.midway === true };
+  const origin = `quorumcast/${file.name}/${toHex(digest.subarray(0, ORIGIN_BYTES))}`;
+  return { origin, keys, since: file.epoch, midway: file.previous !== undefined };
+}
+
+/** Whether this text can be the origin of a record of the cluster with this name. */
+export function isOriginOf(name: string, origin: string): boolean {
+  const prefix = `quorumcast/${name}/`;
+  return origin.startsWith(prefix) && /^[0-9a-f]{32}$/.test(origin.slice(prefix.length));
+}
+
+/** What each member of a definition signs. */
+export function signedBytes({ digest }: Pick<SignedDefinition, 'digest'>): Uint8Array {
+  return concatBytes(SIGNATURE_DOMAIN, digest);
+}
+
+/** What members of the previous epoch sign to approve a definition. */
+export function approvedBytes({ digest }: Pick<SignedDefinition, 'digest'>): Uint8Array {
+  return concatBytes(APPROVAL_DOMAIN, digest);
+}
+
+/** Verifies every signature of a definition. */
+export function checkSignatures(definition: SignedDefinition, verify: VerifySignature): SignatureReport {
+  return tally(definition, definition.signatures, signedBytes(definition), verify);
+}
+
+/** Verifies every approval of `next` by the keys of `before`. */
+export function checkApprovals(
+  before: SignedDefinition,
+  next: SignedDefinition,
+  verify: VerifySignature,
+): ApprovalReport {
+  const { signed, missing, invalid } = tally(before, next.approvals, approvedBytes(next), verify);
+  return { approved: signed, missing, invalid, need: before.committee.quorums.approve };
+}
+
+function tally(
+  { members }: SignedDefinition,
+  signatures: ReadonlyMap<string, Uint8Array>,
+  message: Uint8Array,
+  verify: VerifySignature,
+): SignatureReport {
+  const signed: string[] = [];
+  const missing: string[] = [];
+  const invalid: string[] = [];
+  for (const { name, publicKey } of members) {
+    const signature = signatures.get(name);
+    if (signature === undefined) missing.push(name);
+    else if (verify(publicKey, message, signature)) signed.push(name);
+    else invalid.push(name);
+  }
+  return { signed, missing, invalid };
+}
+
+/** Whether `next` names `before` as its predecessor. */
+export function follows(before: SignedDefinition, next: SignedDefinition): boolean {
+  return next.previous !== undefined && bytesEqual(next.previous, before.digest);
+}
+
+/**
+ * Explains why `next` does not continue the cluster and the record of `before`, in words that follow "the definition";
+ * undefined if it does. Checks no signatures.
+ */
+export function whyNotNext(before: SignedDefinition, next: SignedDefinition): string | undefined {
+  if (!follows(before, next)) return `does not follow the one of epoch ${before.epoch}`;
+  if (next.epoch !== before.epoch + 1) return `skips epochs: it follows epoch ${before.epoch}`;
+  if (next.name !== before.name) return `has another name, "${next.name}": "${before.name}" stays`;
+  if (before.record === undefined) {
+    return next.record !== undefined && next.record.since !== next.epoch
+      ? `continues a record, and epoch ${before.epoch} has none`
+      : undefined;
+  }
+  if (next.record === undefined) return 'has no record keys: a cluster keeps its record';
+  const { origin, since, midway } = before.record;
+  return next.record.origin === origin && next.record.since === since && next.record.midway === midway
+    ? undefined
+    : `has another record: ${origin}, which began with epoch ${since}, stays`;
+}
+
+/**
+ * Reads what a verifier needs of a cluster file. Other keys count only towards the digest. Verifies no signature.
+ * @throws QuorumcastError ERR_CLUSTER_INVALID
+ */
+export function readDefinition(text: string, sha256: Sha256): SignedDefinition {
+  try {
+    check(text.length <= CLUSTER_BYTES_MAX, `it is longer than ${CLUSTER_BYTES_MAX} characters`);
+    return definitionOf(fieldsOf(JSON.parse(text.replace(/^\ufeff/, '')), 'the file'), sha256);
+  } catch (cause) {
+    if (!(cause instanceof RangeError || cause instanceof SyntaxError)) throw cause;
+    // The message of a SyntaxError quotes the file, which may be hostile.
+    const why = cause instanceof RangeError ? cause.message : 'it is no JSON';
+    throw new QuorumcastError('ERR_CLUSTER_INVALID', `this is no cluster definition: ${why}`, {
+      hint: 'use the cluster.json that the members signed',
+      cause,
+    });
+  }
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function definitionOf(file: Fields, sha256: Sha256): SignedDefinition {
+  const { quorumcast, version, name: called, epoch, faulty, previous, record, limits = {} } = file;
+  const { members: listed, givenUp: gone, signatures = {}, approvals = {} } = file;
+  check(quorumcast === 'cluster', 'it is another kind of file');
+  check(version === 1, 'its version needs a newer quorumcast');
+  const name = nameOf(called, 'name');
+  check(
+    typeof epoch === 'number' && Number.isSafeInteger(epoch) && epoch >= 1,
+    '"epoch" is no number of one',
+  );
+  check(typeof faulty === 'number' && Number.isSafeInteger(faulty), '"faulty" is no integer');
+  const continued = record === undefined ? undefined : continuedOf(record, name, epoch);
+  const members = listOf(listed, 'members').map(memberOf);
+  const committee = new Committee(members.length, faulty);
+  // A key that is listed twice would count twice towards a quorum.
+  const names = members.map((member) => member.name);
+  const keys = members.flatMap(({ publicKey, recordKey }) => [toHex(publicKey), recordKey ?? []].flat());
+  check(isUnique(names) && isUnique(keys), 'two members share a name or a key');
+  const givenUp =
+    gone === undefined ? undefined : listOf(gone, 'givenUp').map((one) => nameOf(one, 'givenUp'));
+  const digest = definitionDigest({ ...file, limits: fieldsOf(limits, '"limits"'), givenUp }, sha256);
+  return {
+    name,
+    epoch,
+    digest,
+    previous: previous === undefined ? undefined : bytesOf(previous, 32, 'previous'),
+    givenUp: (givenUp ?? []).sort(),
+    committee,
+    members,
+    record: recordOf({ name, epoch, previous, record: continued, members }, digest),
+    signatures: signaturesOf(signatures, 'signatures'),
+    approvals: signaturesOf(approvals, 'approvals'),
+  };
+}
+
+function continuedOf(value: unknown, name: string, epoch: number): RecordParts['record'] {
+  const { origin, since, midway } = fieldsOf(value, '"record"');
+  check(typeof origin === 'string' && isOriginOf(name, origin), '"origin" names no record of this cluster');
+  check(
+    typeof since === 'number' && Number.isInteger(since) && since >= 1 && since < epoch,
+    '"since" is no earlier epoch',
+  );
+  check(midway === undefined || midway === true, '"midway" must be true, or be left out');
+  return { origin, since, midway };
+}
+
+function memberOf(value: unknown): SignedDefinition['members'][number] & RecordParts['members'][number] {
+  const { name, publicKey, recordKey, addresses } = fieldsOf(value, 'a member');
+  return {
+    name: nameOf(name, 'members'),
+    publicKey: bytesOf(publicKey, 32, 'publicKey'),
+    recordKey: recordKey === undefined ? undefined : toHex(bytesOf(recordKey, 32, 'recordKey')),
+    addresses: listOf(addresses, 'addresses').map((address) => {
+      check(typeof address === 'string' && /^[!-~]+$/.test(address), '"addresses" holds no address');
+      return address;
+    }),
+  };
+}
+
+function signaturesOf(value: unknown, key: string): ReadonlyMap<string, Uint8Array> {
+  const fields = Object.entries(fieldsOf(value, `"${key}"`));
+  return new Map(fields.map(([name, signature]) => [name, bytesOf(signature, 64, key)]));
+}
+
+function fieldsOf(value: unknown, what: string): Fields {
+  check(typeof value === 'object' && value !== null && !Array.isArray(value), `${what} is no object`);
+  return value as Fields;
+}
+
+function listOf(value: unknown, key: string): readonly unknown[] {
+  check(Array.isArray(value), `"${key}" is no list`);
+  return value;
+}
+
+function nameOf(value: unknown, key: string): string {
+  check(typeof value === 'string' && NAME.test(value), `"${key}" holds no valid name`);
+  return value;
+}
+
+function bytesOf(value: unknown, length: number, key: string): Uint8Array {
+  const bytes = typeof value === 'string' && /^[0-9a-f]*$/.test(value) ? fromHex(value) : undefined;
+  check(bytes?.length === length, `"${key}" needs ${2 * length} digits of lower-case hex`);
+  return bytes;
+}
+
+function isUnique(texts: readonly string[]): boolean {
+  return new Set(texts).size === texts.length;
+}
+
+function check(holds: boolean, otherwise: string): asserts holds {
+  if (!holds) throw new RangeError(otherwise);
+}
