@@ -5,11 +5,7 @@ import { BcastByz } from './bcast-byz.ts';
 import { holds } from './holds.ts';
 
 describe('all reachable states of one broadcast', () => {
-  // Three values from a liar take as long as all the others and have a file of their own.
-  test.each(EXPLORATIONS.filter(({ long, name }) => !long && !name.includes('faulty sender, three')))(
-    '$name: all properties hold in $states states',
-    holds,
-  );
+  test.each(EXPLORATIONS.filter(({ long }) => !long))('$name: all properties hold in $states states', holds);
 });
 
 test('docs/explorer.md names the smallest and the largest of these counts', () => {

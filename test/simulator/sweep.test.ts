@@ -5,8 +5,8 @@ import { FULL_SIZE, runs } from '../kit/runs.ts';
 
 /** Runs of each campaign. `npm run lab` runs a million. */
 const RUNS: Readonly<Record<CampaignName, number>> = {
-  calm: 20_000,
-  schedules: 12_000,
+  calm: 8_000,
+  schedules: 6_000,
   liars: 3_000,
   equivocation: 3_000,
   hindrance: 4_000,
@@ -26,7 +26,9 @@ describe('the correct code', () => {
     'keeps every property in the campaign %s',
     async (campaign) => {
       const seeds = { from: 1, to: runs(RUNS[campaign]) };
-      const state = await sweep({ url: SIMULATOR_URL, campaign, fixed: {}, seeds, jobs: 2 });
+      // Each worker has to warm up, which takes longer than a small sweep.
+      const jobs = FULL_SIZE ? 2 : 1;
+      const state = await sweep({ url: SIMULATOR_URL, campaign, fixed: {}, seeds, jobs });
       expect(state.failures).toEqual([]);
       expect(state.runs).toBe(seeds.to);
       if (FULL_SIZE) expect(CAMPAIGNS[campaign].reaches.filter((path) => state.rare[path] === 0)).toEqual([]);

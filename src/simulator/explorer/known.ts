@@ -33,6 +33,7 @@ export const EXPLORATIONS: readonly KnownExploration[] = [
     'early, correct sender, DONE too',
     { n: 4, sender: 'correct', messages: 'all' },
     [71_857, 688_463, 13],
+    true,
   ),
   known(
     'early, shards of a faulty sender that fit to no payload',
@@ -62,8 +63,13 @@ export const EXPLORATIONS: readonly KnownExploration[] = [
     true,
   ),
   known('early, faulty sender, DONE too', { n: 4, messages: 'all' }, [122_773, 1_225_558, 15], true),
-  known('early, faulty sender, three values', { n: 4, values: 3 }, [194_543, 1_673_257, 15]),
-  known('early, correct sender, three values', { n: 4, sender: 'correct', values: 3 }, [46_040, 376_226, 13]),
+  known('early, faulty sender, three values', { n: 4, values: 3 }, [194_543, 1_673_257, 15], true),
+  known(
+    'early, correct sender, three values',
+    { n: 4, sender: 'correct', values: 3 },
+    [46_040, 376_226, 13],
+    true,
+  ),
   known(
     'classic, correct sender, three values',
     { n: 4, form: 'classic', sender: 'correct', values: 3 },
