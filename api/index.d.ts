@@ -25,6 +25,7 @@ export {
   Delivery,
   DeliveryBatch,
   DeliveryGap,
+  Divergence,
   ERROR_CODES,
   EpochMemberView,
   EpochsView,
@@ -36,6 +37,9 @@ export {
   InstanceRef,
   InstanceView,
   Logger,
+  MachineState,
+  MachineStatus,
+  MachineWait,
   NextClusterOptions,
   NodeEvents,
   NodeId,
@@ -149,6 +153,54 @@ interface Logger {
     info(event: string, fields: Record<string, unknown>): void;
     warn(event: string, fields: Record<string, unknown>): void;
     error(event: string, fields: Record<string, unknown>): void;
+}
+
+// api/machines
+type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
+interface MachineWait {
+    readonly code: 'state' | 'pieces' | 'beginning' | 'seal' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator';
+    readonly members: readonly string[];
+    readonly text: string;
+}
+interface FetchProgress {
+    readonly pieces: number;
+    readonly of: number;
+}
+interface Divergence {
+    readonly members: readonly string[];
+    readonly index: number | undefined;
+    readonly at: 'command' | 'seal' | undefined;
+    readonly keys: readonly string[];
+}
+interface MachineStatus {
+    readonly name: string;
+    readonly form: 'object' | 'keys';
+    readonly state: MachineState;
+    readonly ready: boolean;
+    readonly reasons: readonly string[];
+    readonly waitsFor: readonly MachineWait[];
+    readonly error: string | undefined;
+    readonly index: number;
+    readonly lag: number;
+    readonly saved: number;
+    readonly seal: {
+        readonly index: number;
+        readonly root: string;
+    } | undefined;
+    readonly version: number;
+    readonly outcomes: {
+        readonly base: number;
+        readonly size: number;
+        readonly certified: number;
+    } | undefined;
+    readonly pending: number;
+    readonly progress: FetchProgress | undefined;
+    readonly divergence: Divergence | undefined;
+    readonly repairs: number;
+    readonly members: readonly {
+        readonly name: string;
+        readonly runtime: string;
+    }[];
 }
 
 // api/node
@@ -351,6 +403,7 @@ interface NodeStatus {
         readonly lost: number;
     };
     readonly order?: OrderView | undefined;
+    readonly machines?: readonly MachineStatus[] | undefined;
     readonly memoryBoundBytes: number;
 }
 interface OrderView {
@@ -425,6 +478,12 @@ interface NodeEvents {
     'consumer:lost': {
         readonly consumer: string;
         readonly lost: number;
+    };
+    'machine:state': {
+        readonly name: string;
+        readonly from: MachineState;
+        readonly to: MachineState;
+        readonly reason: string;
     };
     warning: {
         readonly code: string;
@@ -612,12 +671,6 @@ interface RetentionLimits {
 }
 
 // node/membership/cluster/approvals
-interface ApprovalReport {
-    readonly approved: readonly string[];
-    readonly missing: readonly string[];
-    readonly invalid: readonly string[];
-    readonly need: number;
-}
 declare function approveCluster(before: ClusterDefinition, next: ClusterDefinition, identity: Identity): ClusterDefinition;
 declare function verifyApprovals(before: ClusterDefinition, next: ClusterDefinition): ApprovalReport;
 declare function requireSuccessor(before: ClusterDefinition, next: ClusterDefinition): void;
@@ -641,6 +694,7 @@ declare class ClusterDefinition {
     readonly ordered: boolean;
     readonly orderVersion: 1 | 2 | 3;
     readonly coinKeys: readonly Uint8Array[] | undefined;
+    readonly record: RecordDefinition | undefined;
     readonly committee: Committee;
     readonly members: readonly ClusterMember[];
     readonly digest: Uint8Array;
@@ -676,6 +730,11 @@ declare const clusterSchema: v.ObjectSchema<{
     }, undefined>, {}>;
     readonly ordered: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
     readonly orderVersion: v.OptionalSchema<v.PicklistSchema<[2, 3], "must be 2 or 3, or be left out">, undefined>;
+    readonly record: v.OptionalSchema<v.ObjectSchema<{
+        readonly origin: v.StringSchema<undefined>;
+        readonly since: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+        readonly midway: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
+    }, undefined>, undefined>;
     readonly coin: v.OptionalSchema<v.ObjectSchema<{
         readonly kind: v.PicklistSchema<["bls12-381"], undefined>;
         readonly keys: v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 192 digits of lower-case hex">]>, undefined>, v.MaxLengthAction<string[], 256, "must hold at most 256 keys">]>;
@@ -683,14 +742,17 @@ declare const clusterSchema: v.ObjectSchema<{
     readonly members: v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
         readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
         readonly publicKey: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 64 digits of lower-case hex">]>;
+        readonly recordKey: v.OptionalSchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 64 digits of lower-case hex">]>, undefined>;
         readonly addresses: v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.CheckAction<string, "must be a lower-case HOST:PORT or [IPV6]:PORT with a port from 1 to 65535">]>, undefined>, v.MinLengthAction<string[], 1, "must name at least one HOST:PORT">, v.MaxLengthAction<string[], 8, "must name at most 8 addresses">]>;
     }, undefined>, undefined>, v.MinLengthAction<{
         name: string;
         publicKey: string;
+        recordKey?: string | undefined;
         addresses: string[];
     }[], 1, "must name at least one member">, v.MaxLengthAction<{
         name: string;
         publicKey: string;
+        recordKey?: string | undefined;
         addresses: string[];
     }[], 256, "must name at most 256 members">]>;
     readonly signatures: v.OptionalSchema<v.RecordSchema<v.StringSchema<undefined>, v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 128 digits of lower-case hex">]>, undefined>, {}>;
@@ -720,15 +782,12 @@ interface NextClusterOptions {
     readonly addresses?: ReadonlyMap<string, readonly string[]>;
     readonly faulty?: number;
     readonly ordered?: boolean;
+    readonly recordKeys?: readonly SignedRecordKey[];
+    readonly record?: boolean;
 }
 declare function nextCluster(current: ClusterDefinition, options: NextClusterOptions): ClusterDefinition;
 
 // node/membership/cluster/signatures
-interface SignatureReport {
-    readonly signed: readonly string[];
-    readonly missing: readonly string[];
-    readonly invalid: readonly string[];
-}
 declare function signCluster(definition: ClusterDefinition, identity: Identity): ClusterDefinition;
 declare function verifySignatures(definition: ClusterDefinition): SignatureReport;
 
@@ -738,6 +797,8 @@ interface Card {
     readonly publicKey: string;
     readonly addresses: readonly string[];
     readonly signature: string;
+    readonly recordKey?: string;
+    readonly recordKeySignature?: string;
 }
 declare function makeCard(identity: Identity, addresses: readonly string[]): Card;
 declare function loadCard(path: string): Promise<Card>;
@@ -748,8 +809,10 @@ declare class Identity {
     #private;
     readonly name: string;
     readonly publicKey: Uint8Array;
+    readonly recordKey: Uint8Array;
     constructor(name: string, seed: Uint8Array);
     sign(message: Uint8Array): Uint8Array;
+    cosign(message: Uint8Array): Uint8Array;
     tlsCredentials(): {
         readonly key: string;
         readonly cert: string;
@@ -759,6 +822,13 @@ declare class Identity {
 declare function generateIdentity(name: string): Identity;
 declare function loadIdentity(path: string): Promise<Identity>;
 declare function writeIdentity(identity: Identity, path: string): Promise<void>;
+
+// node/membership/identity/record-key
+interface SignedRecordKey {
+    readonly name: string;
+    readonly recordKey: string;
+    readonly recordKeySignature: string;
+}
 
 // node/reconfiguration/api
 interface ChangingNode {
@@ -826,6 +896,25 @@ interface ServeHttpOptions {
     readonly logger?: Logger;
 }
 declare function serveHttp(node: QuorumcastNode, options?: ServeHttpOptions): Promise<HttpServer>;
+
+// proof/definition
+interface RecordDefinition {
+    readonly origin: string;
+    readonly keys: readonly Uint8Array[];
+    readonly since: number;
+    readonly midway: boolean;
+}
+interface SignatureReport {
+    readonly signed: readonly string[];
+    readonly missing: readonly string[];
+    readonly invalid: readonly string[];
+}
+interface ApprovalReport {
+    readonly approved: readonly string[];
+    readonly missing: readonly string[];
+    readonly invalid: readonly string[];
+    readonly need: number;
+}
 
 // protocol/protocol
 declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash'];

@@ -74,6 +74,54 @@ interface AgreeingNode {
     agreements(limit?: number): readonly AgreementView[];
 }
 
+// api/machines
+type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
+interface MachineWait {
+    readonly code: 'state' | 'pieces' | 'beginning' | 'seal' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator';
+    readonly members: readonly string[];
+    readonly text: string;
+}
+interface FetchProgress {
+    readonly pieces: number;
+    readonly of: number;
+}
+interface Divergence {
+    readonly members: readonly string[];
+    readonly index: number | undefined;
+    readonly at: 'command' | 'seal' | undefined;
+    readonly keys: readonly string[];
+}
+interface MachineStatus {
+    readonly name: string;
+    readonly form: 'object' | 'keys';
+    readonly state: MachineState;
+    readonly ready: boolean;
+    readonly reasons: readonly string[];
+    readonly waitsFor: readonly MachineWait[];
+    readonly error: string | undefined;
+    readonly index: number;
+    readonly lag: number;
+    readonly saved: number;
+    readonly seal: {
+        readonly index: number;
+        readonly root: string;
+    } | undefined;
+    readonly version: number;
+    readonly outcomes: {
+        readonly base: number;
+        readonly size: number;
+        readonly certified: number;
+    } | undefined;
+    readonly pending: number;
+    readonly progress: FetchProgress | undefined;
+    readonly divergence: Divergence | undefined;
+    readonly repairs: number;
+    readonly members: readonly {
+        readonly name: string;
+        readonly runtime: string;
+    }[];
+}
+
 // api/node
 type Cursor = string;
 type NodeState = 'joining' | 'ready' | 'degraded' | 'draining' | 'closed';
@@ -274,6 +322,7 @@ interface NodeStatus {
         readonly lost: number;
     };
     readonly order?: OrderView | undefined;
+    readonly machines?: readonly MachineStatus[] | undefined;
     readonly memoryBoundBytes: number;
 }
 interface OrderView {
@@ -348,6 +397,12 @@ interface NodeEvents {
     'consumer:lost': {
         readonly consumer: string;
         readonly lost: number;
+    };
+    'machine:state': {
+        readonly name: string;
+        readonly from: MachineState;
+        readonly to: MachineState;
+        readonly reason: string;
     };
     warning: {
         readonly code: string;

@@ -33,6 +33,7 @@ export const EVENT_KINDS = Object.keys({
   skipped: true,
   'consumer:slow': true,
   'consumer:lost': true,
+  'machine:state': true,
   warning: true,
 } satisfies Record<keyof NodeEvents, true>) as readonly (keyof NodeEvents)[];
 

@@ -34,6 +34,7 @@ export {
   type StoredDelivery,
 } from './log.ts';
 export type { Logger } from './logger.ts';
+export type { Divergence, FetchProgress, MachineState, MachineStatus, MachineWait } from './machines.ts';
 export type { MemberInfo, Members, Platform } from './members.ts';
 export type {
   Broadcast,

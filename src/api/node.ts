@@ -4,6 +4,7 @@ import type { Phase } from '../broadcast/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { FaultCode } from '../protocol/index.ts';
 import type { AgreeingNode, AgreementCounts, AnyAgreement } from './agreement.ts';
+import type { MachineState, MachineStatus } from './machines.ts';
 
 declare global {
   /** Repeats the platform's type, so that this compiles without it. */
@@ -296,6 +297,8 @@ export interface NodeStatus {
   };
   /** The state of the total order; undefined if the cluster has none. */
   readonly order?: OrderView | undefined;
+  /** The state machines that run at this node. Absent if there are none. */
+  readonly machines?: readonly MachineStatus[] | undefined;
   /** Upper bound of protocol memory, bytes: docs/limits.md. */
   readonly memoryBoundBytes: number;
 }
@@ -393,6 +396,13 @@ export interface NodeEvents {
   'consumer:slow': { readonly consumer: string | undefined; readonly lag: number };
   /** A consumer was too slow: this number of messages was dropped before it acknowledged them. */
   'consumer:lost': { readonly consumer: string; readonly lost: number };
+  /** A state machine has gone to another state. */
+  'machine:state': {
+    readonly name: string;
+    readonly from: MachineState;
+    readonly to: MachineState;
+    readonly reason: string;
+  };
   warning: { readonly code: string; readonly message: string; readonly hint: string };
 }
 

@@ -62,7 +62,7 @@ export interface EngineObserver extends DriverObserver, Pick<AgreementRunnerOpti
 
 /** Options of `assemble`. */
 export interface EngineOptions
-  extends Pick<DriverOptions, 'keyRecords' | 'onFile' | 'onHistory' | 'onChannel'> {
+  extends Pick<DriverOptions, 'keyRecords' | 'isBraking' | 'onFile' | 'onHistory' | 'onChannel'> {
   readonly cluster: EpochDefinition;
   readonly self: NodeId;
   /** What the definition does not say about the member. */
@@ -180,6 +180,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
       bounds: { committee, limits, epoch },
       observer,
       keyRecords,
+      isBraking: options.isBraking,
       ...(onFile && { onFile }),
       ...(onHistory && { onHistory }),
       ...(onChannel && { onChannel }),

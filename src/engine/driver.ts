@@ -295,8 +295,9 @@ export class Driver {
     });
   }
 
-  /** Whether turns have to wait for the disk. */
+  /** Whether turns have to wait for the disk, or for a state machine. */
   get #isBehind(): boolean {
+    if (this.#options.isBraking?.() === true) return true;
     return this.#written.bytes + (this.#syncing?.bytes ?? 0) >= WRITTEN_BYTES_MAX;
   }
 
@@ -741,6 +742,8 @@ export interface DriverOptions {
   readonly onHistory?: (peer: NodeId, body: Uint8Array) => void;
   /** Takes the frame of a channel. Returns false if it is malformed. */
   readonly onChannel?: (peer: NodeId, body: Uint8Array) => boolean;
+  /** While this is true no turn begins, so peers and callers wait. Call `wake` when it ends. */
+  readonly isBraking?: (() => boolean) | undefined;
   readonly bounds: MessageBounds;
   readonly hasher: PayloadHasher;
   readonly observer: DriverObserver;

@@ -108,6 +108,15 @@ export class EventReporter {
     this.#logger?.warn('consumer.lost', { ...lost });
   }
 
+  machine(change: NodeEvents['machine:state'], hint: string | undefined): void {
+    this.events.emit('machine:state', change);
+    const { name: machine, to, reason } = change;
+    const fields = { machine, reason, hint };
+    if (to === 'diverged' || to === 'stopped') this.#logger?.error(`machine.${to}`, fields);
+    else if (to === 'waiting' || to === 'lagging') this.#logger?.warn(`machine.${to}`, fields);
+    else this.#logger?.info(`machine.${to}`, fields);
+  }
+
   /** At the start, when nobody listens yet. */
   positionLost(consumer: string): void {
     const hint =

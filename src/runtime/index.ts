@@ -2,7 +2,8 @@ export { type Channel, type ChannelLink, type ChannelListener, Channels } from '
 export { type Cancel, type DrivenClock, type NodeClock, pause, within } from './clock.ts';
 export type { AnswerLinks, Epochs, StatusSource } from './epochs.ts';
 export { EventReporter } from './event-reporter.ts';
-export { Node, type NodeSetup } from './node.ts';
+export type { HostedMachine } from './machines.ts';
+export { Node, type NodeSetup, nodeBehind } from './node.ts';
 export type {
   Files,
   LinkEvents,

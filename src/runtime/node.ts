@@ -16,6 +16,7 @@ import {
   type InstanceView,
   ignoreUnhandledClose,
   type Logger,
+  type Members,
   type NodeEvents,
   type NodeState,
   type NodeStatus,
@@ -48,6 +49,7 @@ import { Channels } from './channels.ts';
 import { within } from './clock.ts';
 import type { Epochs, StatusSource } from './epochs.ts';
 import { EventReporter } from './event-reporter.ts';
+import { Machines } from './machines.ts';
 import type { Ports, StorageNotices } from './ports.ts';
 import { Readers } from './readers.ts';
 import { type EpochStart, RunningEpoch } from './running-epoch.ts';
@@ -68,6 +70,14 @@ export interface NodeSetup<Definition extends EpochDefinition> extends Checks {
   readonly onFatal?: (cause: unknown) => void;
 }
 
+/** By the `cluster` of a status: the node that reported it. */
+const REPORTED_BY = new WeakMap<ClusterInfo, Node>();
+
+/** Finds the node behind the handle of a test cluster or a program's own wrapper, which pass on its status. */
+export function nodeBehind(node: Pick<QuorumcastNode, 'status'>): Node | undefined {
+  return REPORTED_BY.get(node.status().cluster);
+}
+
 type WithSignal = { readonly signal?: Signal };
 
 /**
@@ -79,6 +89,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   readonly closed: Promise<CloseReport>;
   /** Carries messages between members outside the order. It is not part of the public interface. */
   readonly channels: Channels;
+  readonly machines = new Machines(() => this.#current?.driver.wake());
   readonly #setup: NodeSetup<Definition>;
   readonly #reporter: EventReporter;
   readonly #epochs: Epochs<Definition> | undefined;
@@ -132,6 +143,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     );
     // A store forgets this at the first append, and readers may append cursors when they open.
     const memory = store.restored();
+    store.pin?.(() => this.#pinned());
     const before = this.#current;
     let readers = this.#readers;
     let epoch: RunningEpoch<Definition>;
@@ -148,6 +160,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
           readers,
           channels: this.channels,
           epochs: this.#epochs,
+          isBraking: () => this.machines.isBraking,
           onFatal: (cause) => this.#onFatal(cause),
         },
         store,
@@ -192,6 +205,24 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
       ports,
       reporter: this.#reporter,
     });
+  }
+
+  /** The lowest delivery number that a state machine still needs. */
+  #pinned(): number {
+    const { pinned } = this.machines;
+    const order = this.#readers?.order?.store.log;
+    return pinned === undefined || order === undefined ? Number.POSITIVE_INFINITY : order.floorAt(pinned);
+  }
+
+  /** The epoch in which the message at this index of the order was sent. */
+  epochAt(index: number): Members {
+    const { order, store } = this.readers;
+    const place = order?.store.log.at(index);
+    return (place && store.clusterOf?.(place.number)) ?? this.current.definition;
+  }
+
+  get reporter(): EventReporter {
+    return this.#reporter;
   }
 
   #notices(): StorageNotices {
@@ -369,11 +400,19 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
 
   status(): NodeStatus {
     const status = this.#source.status();
+    const machines = this.machines.all.map((machine) => machine.status());
+    REPORTED_BY.set(status.cluster, this as unknown as Node);
     return {
       ...status,
       uptimeMs: this.ports.clock.nowMs() - this.#startedMs,
       evidence: status.evidence + (this.#epochs?.pastEvidence.total ?? 0),
-      reasons: this.#epochs?.explain(status.reasons) ?? status.reasons,
+      reasons: [
+        ...(this.#epochs?.explain(status.reasons) ?? status.reasons),
+        ...machines.flatMap(({ name, ready, reasons }) =>
+          ready ? [] : reasons.map((reason) => `state machine "${name}": ${reason}`),
+        ),
+      ],
+      ...(machines.length > 0 && { machines }),
     };
   }
 
@@ -474,6 +513,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     void this.#epochs?.stop();
     this.#pause.release();
     this.#endCalls('crashed');
+    for (const machine of this.machines.all) machine.crash();
     for (const consumers of this.#readers?.all ?? []) consumers.dropReaders();
     void this.#current?.halt();
     const abandoned = this.#current?.publisher.close(false) ?? 0;
@@ -507,9 +547,12 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     }
     if (switching !== undefined) await switching;
     this.#endCalls(error?.message ?? 'asked to close');
-    const closed = await this.#current?.close(timeoutMs);
+    // Machines acknowledge what they save, so they close before the logs.
+    const saving = this.machines.close()?.then(() => true);
+    const isSaved = saving === undefined || (await within(ports.clock, saving, timeoutMs / 2, false));
+    const closed = await this.#current?.close(isSaved ? timeoutMs : timeoutMs / 2);
     const abandoned = closed?.abandoned ?? 0;
-    const clean = error === undefined && closed?.clean !== false;
+    const clean = error === undefined && isSaved && closed?.clean !== false;
     if (this.hasBegun) logger?.info('node.closed', { abandoned, clean, error: error?.code });
     await this.#epochs?.close().catch((cause: unknown) => logger?.warn('node.close-failed', { cause }));
     release?.();

@@ -106,6 +106,8 @@ export interface EpochContext<Definition extends EpochDefinition> {
   readonly readers: Readers;
   readonly channels: Channels;
   readonly epochs: Epochs<Definition> | undefined;
+  /** Whether a state machine is so far behind that the member must take no messages. */
+  readonly isBraking: () => boolean;
   /** The node must stop. */
   readonly onFatal: (cause: unknown) => void;
 }
@@ -248,6 +250,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       memory,
       reading: readers.store,
       order: readers.order?.store.log,
+      isBraking: context.isBraking,
       keyRecords: (firstSeq, count) => epoch.publisher.keyRecords(firstSeq, count),
       onFile: (peer, body) => epochs?.onFile(peer, body),
       onHistory: (peer, body) => epochs?.onHistory(peer, body, links),

@@ -193,6 +193,10 @@ export class MemoryStore extends IndexedStore implements Store {
   /** Does nothing: only the backlog limits decide what a store in memory drops. */
   holdBack(): void {}
 
+  pin(needed: () => number): void {
+    this.#horizon.pin(needed);
+  }
+
   holdIndex(needed: (sender: NodeId) => number, instancesMax: number): void {
     this.#held = { needed, instancesMax };
   }
@@ -338,6 +342,11 @@ export class MemoryPayloads {
   }
 }
 
+/** How far a pin can take a store in memory beyond its backlog. A stream that the order cannot pass would pin it for ever. */
+const PINNED_BYTES_MAX = 268_435_456;
+/** Approximate memory of an instance in addition to its payload. */
+const INSTANCE_BYTES = 256;
+
 /** How much a store in memory keeps of what was delivered. */
 export interface Backlog {
   readonly messages: number;
@@ -355,6 +364,7 @@ class MemoryRetention {
   readonly #lengths = Column.narrow();
   #bytes = 0;
   #firstNumber = 1;
+  #needed = (): number => Number.POSITIVE_INFINITY;
 
   constructor(backlog: Backlog) {
     this.#backlog = backlog;
@@ -375,6 +385,10 @@ class MemoryRetention {
     return this.#lengths.length;
   }
 
+  pin(needed: () => number): void {
+    this.#needed = needed;
+  }
+
   /** The next instance in the local order is delivered: its payload's length, and the number of its last message. */
   delivered(bytes: number, lastNumber: number): void {
     this.#lastNumbers.push(lastNumber);
@@ -393,6 +407,9 @@ class MemoryRetention {
     const { first, length } = this.#lengths;
     if (first >= length - 1) return false;
     const { messages, bytes } = this.#backlog;
-    return this.#bytes > bytes || lastNumber - this.#lastNumbers.at(first) >= messages;
+    const oldest = this.#lastNumbers.at(first);
+    if (this.#bytes <= bytes && lastNumber - oldest < messages) return false;
+    const held = this.#bytes + INSTANCE_BYTES * (length - first);
+    return oldest < this.#needed() || held > bytes + PINNED_BYTES_MAX;
   }
 }

@@ -1,4 +1,4 @@
-import type { CallerRecord, NodeLog } from '../api/index.ts';
+import type { CallerRecord, Members, NodeLog } from '../api/index.ts';
 import type { QuorumcastError } from '../base/index.ts';
 import type { InstanceMessage } from '../codec/index.ts';
 import type { NodeId } from '../committee/index.ts';
@@ -180,6 +180,12 @@ export interface Store extends NodeLog {
    * without their payloads, until they are `instancesMax` instances behind the oldest payload.
    */
   holdIndex?(needed: (sender: NodeId) => number, instancesMax: number): void;
+
+  /** From now on deliveries from the number `needed()` on are kept beyond retention, since a state machine has yet to apply them. */
+  pin?(needed: () => number): void;
+
+  /** Returns the epoch that delivered this number. Only a store that spans epochs has this method. */
+  clusterOf?(number: number): Members;
 
   /** Drops what retention no longer keeps. Call it periodically. Never rejects. */
   trim(): Promise<void>;

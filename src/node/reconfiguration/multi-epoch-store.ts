@@ -164,6 +164,10 @@ export class MultiEpochStore implements Store {
     return found && this.#asNow(found, cluster);
   }
 
+  clusterOf(number: number): ClusterDefinition {
+    return this.#epochOf(number).cluster;
+  }
+
   /** The epoch that delivered this number, past or present. */
   #epochOf(number: number): ClosedEpoch {
     const past = this.#past.find(({ store }) => number <= store.deliveredCount);

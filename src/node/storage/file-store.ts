@@ -87,6 +87,7 @@ export class FileStore extends IndexedStore implements Store {
   #segment: Segment;
   readonly #trimmer: Trimmer;
   #settled: (sender: NodeId) => number = () => Number.POSITIVE_INFINITY;
+  #pinned = (): number => Number.POSITIVE_INFINITY;
   /** Nothing is dropped before: payloads are being read, and nobody has said yet what others still need. */
   #isOpen = false;
   readonly #nowMs: () => number;
@@ -144,6 +145,7 @@ export class FileStore extends IndexedStore implements Store {
       lastBytes: () => this.#segment.allocated,
       deliveredCount: () => this.#deliveredCount,
       settled: () => this.#settled,
+      pinned: () => this.#pinned(),
       writeAgain: (row) => this.#writeAgain(row),
       sync: () => this.#sync(),
       stopped: () => !this.#isOpen || this.#closing !== undefined || this.#failed !== undefined,
@@ -389,6 +391,10 @@ export class FileStore extends IndexedStore implements Store {
 
   holdBack(settled: (sender: NodeId) => number): void {
     this.#settled = settled;
+  }
+
+  pin(needed: () => number): void {
+    this.#pinned = needed;
   }
 
   async trim(): Promise<void> {

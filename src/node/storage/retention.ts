@@ -59,6 +59,8 @@ export interface LogState {
   readonly settledUntil: number;
   /** The number that each named consumer has acknowledged. */
   readonly consumers: ReadonlyMap<string, number>;
+  /** Deliveries from this number on stay, however long the log is: a running state machine needs them. */
+  readonly pinned?: number;
 }
 
 /**
@@ -88,6 +90,7 @@ function segmentsToDrop(log: LogState, nowMs: number, retention: Retention, ackn
       deliveredCount - watermark.deliveredCount >= retention.messages ||
       (atMs !== undefined && nowMs - atMs >= retention.ageMs);
     if (watermark.order > log.settledUntil) return index;
+    if (watermark.deliveredCount >= (log.pinned ?? Number.POSITIVE_INFINITY)) return index;
     const isAwaited = acknowledged < watermark.deliveredCount;
     if (!isOver || (isAwaited && bytes <= retention.bytes + retention.laggardBytes)) return index;
     bytes -= segment.bytes;

@@ -25,6 +25,8 @@ export interface TrimmerOptions {
   readonly deliveredCount: () => number;
   /** By sender: the instance below which peers need nothing from this log. */
   readonly settled: () => (sender: NodeId) => number;
+  /** The lowest delivery number that a state machine still needs. */
+  readonly pinned: () => number;
   /** Appends the payload of this row again. */
   readonly writeAgain: (row: number) => Promise<void>;
   readonly sync: () => Promise<void>;
@@ -117,6 +119,7 @@ export class Trimmer {
       deliveredCount: this.#options.deliveredCount(),
       settledUntil: logIndex.settledUntil(this.#options.settled()),
       consumers: logIndex.consumers,
+      pinned: this.#options.pinned(),
     };
     const { drop, heldBack } = planDrop(state, nowMs(), retention);
     this.#laggards.look(state, drop, heldBack, retention);

@@ -1,0 +1,110 @@
+/**
+ * - `starting`: it opens its state, or applies what was ordered before its start.
+ * - `fetching`: it takes the state from other members.
+ * - `running`: it applies commands as they are ordered.
+ * - `lagging`: it applies them, and has been behind the order for some seconds.
+ * - `waiting`: it applies nothing at present, and goes on by itself once the reason is gone.
+ * - `diverged`: its state or its results differ from those of other members. It answers no calls.
+ * - `stopped`: it applies nothing until it is started again.
+ * - `closed`: it was closed. Only the last event has this.
+ */
+export type MachineState =
+  | 'starting'
+  | 'fetching'
+  | 'running'
+  | 'lagging'
+  | 'waiting'
+  | 'diverged'
+  | 'stopped'
+  | 'closed';
+
+/** One thing that a state machine waits for, or that is wrong with it. */
+export interface MachineWait {
+  /**
+   * - `state`: f+1 members must offer the same state, or n−f must agree that the machine is new.
+   * - `pieces`: the pieces of a state.
+   * - `beginning`: f+1 members must run this release before states are compared. Commands are applied meanwhile.
+   * - `seal`: f+1 members must ask for a seal before keys can be proven. Commands are applied meanwhile.
+   * - `backlog`: its own work on what is ordered.
+   * - `disk`: a write has failed, and is repeated.
+   * - `majority`: it has diverged, and no majority of the members has one state.
+   * - `differing`: these members have another state or other results. This one goes on.
+   * - `operator`: it cannot go on by itself.
+   */
+  readonly code:
+    | 'state'
+    | 'pieces'
+    | 'beginning'
+    | 'seal'
+    | 'backlog'
+    | 'disk'
+    | 'majority'
+    | 'differing'
+    | 'operator';
+  /** The names of the members that the code speaks of. */
+  readonly members: readonly string[];
+  /** The sentence in `MachineStatus.reasons`. */
+  readonly text: string;
+}
+
+/** Progress of a download. */
+export interface FetchProgress {
+  readonly pieces: number;
+  /** An estimate, until the last piece. */
+  readonly of: number;
+}
+
+/** Where a member differs from others. */
+export interface Divergence {
+  /** The members that differ from this one. */
+  readonly members: readonly string[];
+  /**
+   * The index of the first command whose outcome differs, or of the first seal whose state does. Undefined until the others
+   * have answered.
+   */
+  readonly index: number | undefined;
+  /** What stands at that index. At a `seal` all results before it were equal. */
+  readonly at: 'command' | 'seal' | undefined;
+  /** Some of the keys whose values differ, as JSON; paths for a plain object. Empty if only results differ. */
+  readonly keys: readonly string[];
+}
+
+/** A state machine as its node reports it. */
+export interface MachineStatus {
+  readonly name: string;
+  /** `object` has `initial` and `apply`, `keys` has `transact`. */
+  readonly form: 'object' | 'keys';
+  readonly state: MachineState;
+  /** Whether it answers calls with a current state. */
+  readonly ready: boolean;
+  /** What it waits for and what is wrong, in sentences. */
+  readonly reasons: readonly string[];
+  /** The same reasons with codes, for programs. */
+  readonly waitsFor: readonly MachineWait[];
+  /** The code of the error that calls get; undefined while it works. */
+  readonly error: string | undefined;
+  /** It has applied the order up to this index, and `lag` messages come after it. */
+  readonly index: number;
+  readonly lag: number;
+  /** The index from which it continues after a restart. */
+  readonly saved: number;
+  /** The last seal since its start, with the root of the state in hexadecimal. */
+  readonly seal: { readonly index: number; readonly root: string } | undefined;
+  /** The version of the rules in force. */
+  readonly version: number;
+  /**
+   * The outcome log: the index after which it begins, its entries, and how many of them a quorum has confirmed. Undefined
+   * until the members have agreed where it begins.
+   */
+  readonly outcomes: { readonly base: number; readonly size: number; readonly certified: number } | undefined;
+  /** Calls of `submit` and `sync` that wait. */
+  readonly pending: number;
+  /** Undefined unless it is fetching. */
+  readonly progress: FetchProgress | undefined;
+  /** The last divergence since its start, also if it is repaired by now. */
+  readonly divergence: Divergence | undefined;
+  /** How often it has replaced its state by that of the majority lately. */
+  readonly repairs: number;
+  /** The members that have said that they run it, this one included, each with its version of Node.js. */
+  readonly members: readonly { readonly name: string; readonly runtime: string }[];
+}

@@ -1,0 +1,77 @@
+import type { MachineStatus } from '../api/index.ts';
+import { QuorumcastError } from '../base/index.ts';
+
+/** A state machine, as the node that runs it knows it. */
+export interface HostedMachine {
+  readonly name: string;
+  /** The log keeps what is ordered after this index; undefined leaves that to retention. */
+  readonly pinned: number | undefined;
+  /** Whether the member must take no more messages until `Machines.release` is called. */
+  readonly isBraking: boolean;
+  /** Whether a caller waits for something that only a timer brings about. Test clusters then let time pass. */
+  readonly isBusy: boolean;
+  status(): MachineStatus;
+  /** Saves its state and stops. */
+  close(): Promise<void>;
+  /** Stops without writing anything more. */
+  crash(): void;
+}
+
+/** The state machines that run at one node. */
+export class Machines {
+  readonly #byName = new Map<string, HostedMachine>();
+  /** Lets the member take messages again. */
+  readonly release: () => void;
+
+  constructor(release: () => void) {
+    this.release = release;
+  }
+
+  /** @throws QuorumcastError ERR_CONSUMER_BUSY if one with its name runs */
+  add(machine: HostedMachine): void {
+    const { name } = machine;
+    if (this.#byName.has(name))
+      throw new QuorumcastError(
+        'ERR_CONSUMER_BUSY',
+        `the state machine "${name}" runs already at this node`,
+        {
+          hint: 'close it first, or give each state machine a `name` of its own',
+          retryable: true,
+        },
+      );
+    this.#byName.set(name, machine);
+  }
+
+  remove(machine: HostedMachine): void {
+    if (this.#byName.get(machine.name) === machine) this.#byName.delete(machine.name);
+    this.release();
+  }
+
+  get(name: string): HostedMachine | undefined {
+    return this.#byName.get(name);
+  }
+
+  get all(): readonly HostedMachine[] {
+    return [...this.#byName.values()];
+  }
+
+  /** The lowest index that a machine has pinned. */
+  get pinned(): number | undefined {
+    let lowest: number | undefined;
+    for (const { pinned } of this.#byName.values())
+      if (pinned !== undefined) lowest = Math.min(pinned, lowest ?? pinned);
+    return lowest;
+  }
+
+  get isBraking(): boolean {
+    if (this.#byName.size === 0) return false;
+    for (const { isBraking } of this.#byName.values()) if (isBraking) return true;
+    return false;
+  }
+
+  /** Never rejects: a machine that cannot save reports that itself. Returns undefined if none runs. */
+  close(): Promise<unknown> | undefined {
+    if (this.#byName.size === 0) return undefined;
+    return Promise.allSettled(this.all.map((machine) => machine.close()));
+  }
+}
