@@ -14,6 +14,15 @@ export {
   type Verify,
 } from './digest.ts';
 export {
+  isWeakKey,
+  isWeakSignature,
+  KEY_BYTES,
+  type KeyPair,
+  type ProofCrypto,
+  portableCrypto,
+  type VerifyBytes,
+} from './ed25519.ts';
+export {
   ErasureCode,
   fastProduct,
   type GaloisProduct,

@@ -1,4 +1,20 @@
 export {
+  type Checkpoint,
+  type Cosignature,
+  type CosignatureReport,
+  type Cosigner,
+  checkCosignatures,
+  cosign,
+  formatCheckpoint,
+  type Policy,
+  parseCheckpoint,
+  type SignedCheckpoint,
+  type Signer,
+  signedCheckpoint,
+  verifyCheckpoint,
+  verifyCosignature,
+} from './checkpoint.ts';
+export {
   type ApprovalReport,
   approvedBytes,
   CLUSTER_BYTES_MAX,
@@ -17,3 +33,62 @@ export {
   signedBytes,
   whyNotNext,
 } from './definition.ts';
+export { decodeEntry, type Entry, encodeEntry } from './entry.ts';
+export { PROOF_REASONS, ProofError, type ProofReason } from './error.ts';
+export {
+  type EpochEnd,
+  epochEndBytes,
+  formatHandover,
+  type Handover,
+  handoverSigners,
+  parseHandover,
+  sameEnd,
+} from './handover.ts';
+export {
+  BUNDLED_BYTES_MAX,
+  type BundledPayload,
+  CHECKPOINT_PATH,
+  decodePayloads,
+  type EpochFile,
+  encodePayloads,
+  epochPath,
+  longPayloadPath,
+  parsePayloadsPath,
+  payloadsPath,
+  RECORD_FILE_BYTES_MAX,
+} from './layout.ts';
+export { PROOF_BYTES_MAX, type TextInput } from './lines.ts';
+export { formatPolicy, parsePolicy } from './policy.ts';
+export { formatReceipt, parseReceipt, type ReceiptParts, requireIncluded } from './receipt.ts';
+export {
+  decodeBundle,
+  encodeBundle,
+  parseTilePath,
+  rootOver,
+  spanOf,
+  TILE_HEIGHT,
+  TILE_WIDTH,
+  type Tile,
+  type TileSpan,
+  tileAt,
+  tileLevels,
+  tilePath,
+  tilesAdded,
+} from './tile.ts';
+export {
+  consistencyPlan,
+  edgeSubtrees,
+  foldSubtrees,
+  inclusionPlan,
+  leafHash,
+  makeProof,
+  nodeHash,
+  type ProofPlan,
+  type Subtree,
+  sameHead,
+  splitHashes,
+  TreeEdge,
+  type TreeHead,
+  verifyConsistency,
+  verifyInclusion,
+} from './tree.ts';

@@ -5,6 +5,7 @@ import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, hexToBytes, numberToBytesLE } from '@noble/curves/utils.js';
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../src/base/index.ts';
+import { isWeakKey, isWeakSignature } from '../../src/crypto/index.ts';
 import { createNode } from '../../src/index.ts';
 import {
   initCluster,
@@ -17,8 +18,6 @@ import {
 } from '../../src/node/membership/cluster/index.ts';
 import {
   Identity,
-  isWeakKey,
-  isWeakSignature,
   makeCard,
   parseCard,
   serializeCard,

@@ -1,7 +1,8 @@
 import { bytesEqual } from '../../../base/index.ts';
+import { isWeakKey, isWeakSignature } from '../../../crypto/index.ts';
 import { checkSignatures, type SignatureReport, signedBytes } from '../../../proof/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import { type Identity, isWeakKey, isWeakSignature, verifyBytes } from '../identity/index.ts';
+import { type Identity, verifyBytes } from '../identity/index.ts';
 import type { ClusterDefinition, ClusterMember } from './definition.ts';
 
 /**

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
 import { fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
+import { isWeakKey } from '../../../crypto/index.ts';
 import { canonicalDocument } from '../../../proof/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { readTextFile } from '../../platform/file-kind.ts';
@@ -14,7 +15,7 @@ import {
   writeNewFile,
 } from './identity.ts';
 import { signRecordKey, verifyRecordKey } from './record-key.ts';
-import { isWeakKey, verifyBytes } from './signature.ts';
+import { verifyBytes } from './signature.ts';
 
 /**
  * The public data of a member, for the others that make a cluster with it. Signed with its own key, so that damage is

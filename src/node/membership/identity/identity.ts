@@ -1,17 +1,17 @@
-import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, randomBytes, sign } from 'node:crypto';
+import { createPublicKey, hkdfSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import * as v from 'valibot';
-import { assert, codeOf, copyBytes, fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
+import { codeOf, copyBytes, fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
+import { KEY_BYTES, SIGNATURE_BYTES } from '../../../crypto/index.ts';
 import { formatAddress, parseAddress } from '../../platform/address.ts';
 import { syncFile } from '../../platform/durable-file.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { readTextFile } from '../../platform/file-kind.ts';
 import { parseStrictJson } from '../../platform/strict-json.ts';
-import { KEY_BYTES, SIGNATURE_BYTES } from './signature.ts';
+import { secretKeyOf } from './signature.ts';
 
-// RFC 8410: the bytes before the 32-byte key in PKCS#8 and SubjectPublicKeyInfo.
-const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
+// RFC 8410: the bytes before the 32-byte key in SubjectPublicKeyInfo.
 const SPKI_PREFIX = Buffer.from('302a300506032b6570032100', 'hex');
 
 const RECORD_KEY_INFO = 'quorumcast/record-key/1';
@@ -19,12 +19,6 @@ const RECORD_KEY_INFO = 'quorumcast/record-key/1';
 /** 32 bytes from the system's generator. */
 function randomSeed(): Uint8Array {
   return new Uint8Array(randomBytes(KEY_BYTES));
-}
-
-/** The secret key of a 32-byte seed. */
-function secretKeyOf(seed: Uint8Array): KeyObject {
-  assert(seed.length === KEY_BYTES, 'an Ed25519 seed has 32 bytes');
-  return createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: 'der', type: 'pkcs8' });
 }
 
 /** The raw 32-byte public key of a public or secret key; undefined if it is no Ed25519 key. */

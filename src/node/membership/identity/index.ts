@@ -25,4 +25,4 @@ export {
   writeNewFile,
 } from './identity.ts';
 export { type SignedRecordKey, signRecordKey, verifyRecordKey } from './record-key.ts';
-export { isWeakKey, isWeakSignature, KEY_BYTES, SIGNATURE_BYTES, verifyBytes } from './signature.ts';
+export { nativeCrypto, verifyBytes } from './signature.ts';

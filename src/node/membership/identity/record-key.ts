@@ -1,6 +1,7 @@
 import { fromHex, toHex } from '../../../base/index.ts';
+import { isWeakKey } from '../../../crypto/index.ts';
 import type { Identity } from './identity.ts';
-import { isWeakKey, verifyBytes } from './signature.ts';
+import { verifyBytes } from './signature.ts';
 
 /** The record key of a member, vouched for by its identity key. Cards contain it, and nodes tell it to their peers. */
 export interface SignedRecordKey {

@@ -1,66 +1,51 @@
-import { createPublicKey, type KeyObject, verify } from 'node:crypto';
-import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
-import { bytesToNumberLE, hexToBytes } from '@noble/curves/utils.js';
+import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
+import { assert } from '../../../base/index.ts';
+import { isWeakKey, isWeakSignature, KEY_BYTES, type ProofCrypto } from '../../../crypto/index.ts';
+import { nativeSha256 } from '../../platform/sha256.ts';
 
-/** Length of a raw Ed25519 public key, and of the seed of a secret key (RFC 8032). */
-export const KEY_BYTES = 32;
-/** Bytes of an Ed25519 signature. */
-export const SIGNATURE_BYTES = 64;
+// RFC 8410: the bytes before the 32-byte seed in PKCS#8.
+const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 
-const { Point } = ed25519;
-/** An encoded point is its y coordinate in 255 bits, and the sign of x in the last one. */
-const Y_MASK = (1n << 255n) - 1n;
-const SMALL_ORDER_YS = ED25519_TORSION_SUBGROUP.map((hex) => bytesToNumberLE(hexToBytes(hex)) & Y_MASK);
-
-/** The check of a key takes milliseconds, so its result is kept: undefined for a weak key. */
-const checkedKeys = new Map<string, KeyObject | undefined>();
-const CHECKED_KEYS_MAX = 4_096;
+/** Importing a key takes longer than a signature, so the result is kept: undefined for a weak key. */
+const importedKeys = new Map<string, KeyObject | undefined>();
+const IMPORTED_KEYS_MAX = 4_096;
 
 /**
- * Decides whether `signature` is a signature of `message` by this raw public key. All signatures of members are checked here.
+ * Decides whether `signature` is a signature of `message` by this raw public key. A node checks all signatures here.
  * Versions of Node disagree about weak keys and weak signatures, so those are refused before Node is asked.
  */
 export function verifyBytes(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   if (isWeakSignature(signature)) return false;
-  const key = checkedKey(publicKey);
+  const key = importedKey(publicKey);
   return key !== undefined && verify(null, message, key, signature);
 }
 
-/**
- * Whether these bytes are anything but the canonical encoding of a point of prime order, which every generated key is. Anybody
- * can sign for a key of small order, and a key of mixed order makes the result depend on how a verifier reduces its scalars.
- */
-export function isWeakKey(publicKey: Uint8Array): boolean {
-  return checkedKey(publicKey) === undefined;
+/** The secret key of a 32-byte seed. */
+export function secretKeyOf(seed: Uint8Array): KeyObject {
+  assert(seed.length === KEY_BYTES, 'an Ed25519 seed has 32 bytes');
+  return createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: 'der', type: 'pkcs8' });
 }
 
-/**
- * Whether R has small order, or R or S is not encoded canonically. No signer that follows RFC 8032 makes such a signature. An R of
- * mixed order needs no check: with a key of prime order it cannot satisfy the equation without cofactor, which Node checks.
- */
-export function isWeakSignature(signature: Uint8Array): boolean {
-  if (signature.length !== SIGNATURE_BYTES) return true;
-  const y = bytesToNumberLE(signature.subarray(0, KEY_BYTES)) & Y_MASK;
-  const s = bytesToNumberLE(signature.subarray(KEY_BYTES));
-  return y >= Point.Fp.ORDER || SMALL_ORDER_YS.includes(y) || s >= Point.Fn.ORDER;
-}
+/** The cryptography of proofs by Node's own functions. */
+export const nativeCrypto: ProofCrypto = {
+  sha256: nativeSha256,
+  verify: verifyBytes,
+  keyPair(seed) {
+    const secretKey = secretKeyOf(seed);
+    const { x = '' } = secretKey.export({ format: 'jwk' });
+    return {
+      publicKey: new Uint8Array(Buffer.from(x, 'base64url')),
+      sign: (message) => new Uint8Array(sign(null, message, secretKey)),
+    };
+  },
+};
 
-function checkedKey(publicKey: Uint8Array): KeyObject | undefined {
+function importedKey(publicKey: Uint8Array): KeyObject | undefined {
   const x = Buffer.from(publicKey).toString('base64url');
-  if (!checkedKeys.has(x)) {
-    if (checkedKeys.size >= CHECKED_KEYS_MAX) checkedKeys.clear();
+  if (!importedKeys.has(x)) {
+    if (importedKeys.size >= IMPORTED_KEYS_MAX) importedKeys.clear();
     const key = { kty: 'OKP', crv: 'Ed25519', x };
-    checkedKeys.set(x, hasPrimeOrder(publicKey) ? createPublicKey({ key, format: 'jwk' }) : undefined);
+    importedKeys.set(x, isWeakKey(publicKey) ? undefined : createPublicKey({ key, format: 'jwk' }));
   }
-  return checkedKeys.get(x);
-}
-
-function hasPrimeOrder(publicKey: Uint8Array): boolean {
-  try {
-    const point = Point.fromBytes(publicKey);
-    return !point.isSmallOrder() && point.isTorsionFree();
-  } catch {
-    // The bytes are no point, or not its canonical encoding.
-    return false;
-  }
+  return importedKeys.get(x);
 }

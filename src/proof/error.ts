@@ -1,0 +1,33 @@
+import { QuorumcastError } from '../base/index.ts';
+
+/** Why a receipt, checkpoint, tile, policy or handover was refused. `docs/receipts.md` explains each. */
+export const PROOF_REASONS = [
+  'malformed',
+  'too-large',
+  'unknown-version',
+  'missing',
+  'other-record',
+  'no-record',
+  'bad-signature',
+  'too-few-signatures',
+  'not-included',
+  'other-payload',
+  'broken-chain',
+  'beyond-epoch',
+  'damaged',
+  'rolled-back',
+  'fork',
+] as const;
+
+/** One of `PROOF_REASONS`. */
+export type ProofReason = (typeof PROOF_REASONS)[number];
+
+/** Something that should prove a claim does not prove it. Its code is ERR_UNVERIFIED. */
+export class ProofError extends QuorumcastError {
+  readonly reason: ProofReason;
+
+  constructor(reason: ProofReason, message: string, hint = '') {
+    super('ERR_UNVERIFIED', message, { hint });
+    this.reason = reason;
+  }
+}

@@ -1,0 +1,70 @@
+// What an exported folder and `/v1/record/` hold beside `checkpoint` and `tile/`: docs/receipts.md.
+import { bytesEqual, toHex } from '../base/index.ts';
+import { ByteReader, ByteWriter, type Decoded, refuse } from '../codec/index.ts';
+import { parseTilePath, TILE_WIDTH, type Tile, tilePath } from './tile.ts';
+
+export const CHECKPOINT_PATH = 'checkpoint';
+
+/** The files of an epoch. Its handover says where it ended, so the newest epoch has none. */
+export type EpochFile = 'cluster.json' | 'handover.json' | 'policy';
+
+export function epochPath(epoch: number, file: EpochFile): string {
+  return `epochs/${epoch}/${file}`;
+}
+
+/** The path of the payloads that belong to a bundle of entries, such as `payloads/x001/234`. */
+export function payloadsPath({ index, width }: Pick<Tile, 'index' | 'width'>): string {
+  return tilePath({ level: 'entries', index, width }).replace('tile/entries/', 'payloads/');
+}
+
+/** The bundle of entries whose payloads have this path; undefined if it is no such path. */
+export function parsePayloadsPath(path: string): Tile | undefined {
+  return path.startsWith('payloads/') ? parseTilePath(path.replace('payloads/', 'tile/entries/')) : undefined;
+}
+
+/** The path of a payload that is too long for a bundle. The file holds its bytes and nothing else. */
+export function longPayloadPath(digest: Uint8Array): string {
+  const hex = toHex(digest);
+  return `payloads/long/${hex.slice(0, 2)}/${hex}`;
+}
+
+/** A bundle holds payloads up to this length, so that it stays near 4 MiB whatever the cluster's limits are. */
+export const BUNDLED_BYTES_MAX = 16_384;
+
+/** A payload; or 'long' if it has a file of its own; or 'absent' if it was deleted before the export. */
+export type BundledPayload = Uint8Array | 'long' | 'absent';
+
+/** "QCPL" and the version. The digests in the entries are the checksums. */
+const HEADER = Uint8Array.of(0x51, 0x43, 0x50, 0x4c, 1);
+const KINDS = ['absent', 'long', 'bundled'] as const;
+
+/** No bundle of payloads or entries, no tile and no file of an epoch is longer. */
+export const RECORD_FILE_BYTES_MAX = HEADER.length + TILE_WIDTH * (3 + BUNDLED_BYTES_MAX);
+
+/** Writes the header, and for each entry 0 if its payload is absent, 1 if it is long, or 2, a length (u16) and the bytes. */
+export function encodePayloads(payloads: readonly BundledPayload[]): Uint8Array {
+  const writer = new ByteWriter().raw(HEADER);
+  for (const payload of payloads) {
+    if (typeof payload === 'string') writer.u8(KINDS.indexOf(payload));
+    else if (payload.length > BUNDLED_BYTES_MAX) writer.u8(KINDS.indexOf('long'));
+    else writer.u8(KINDS.indexOf('bundled')).u16(payload.length).raw(payload);
+  }
+  return writer.take();
+}
+
+/** Returns views of exactly `width` payloads. The caller compares each with the digest in its entry. */
+export function decodePayloads(bytes: Uint8Array, width: number): Decoded<BundledPayload[]> {
+  const reader = new ByteReader(bytes);
+  if (!bytesEqual(reader.view(HEADER.length - 1), HEADER.subarray(0, -1))) reader.fail('unknown-kind');
+  if (reader.u8() !== HEADER.at(-1)) reader.fail('unknown-version');
+  const payloads = Array.from({ length: width }, (): BundledPayload => {
+    const kind = KINDS[reader.u8()];
+    if (kind === undefined) reader.fail('out-of-range');
+    if (kind !== 'bundled') return kind ?? 'absent';
+    const length = reader.u16();
+    if (length > BUNDLED_BYTES_MAX) reader.fail('too-large');
+    return reader.view(length);
+  });
+  const error = reader.end();
+  return error === undefined ? { ok: true, value: payloads } : refuse(error);
+}

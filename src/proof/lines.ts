@@ -1,0 +1,95 @@
+import { decodeText, fromBase64, isBytes, reasonOf, UsageError, visible } from '../base/index.ts';
+import { DIGEST_BYTES } from '../crypto/index.ts';
+import { ProofError } from './error.ts';
+import { isCount } from './tree.ts';
+
+/** The contents of a text file: as a string, or as bytes in UTF-8 or UTF-16. */
+export type TextInput = string | Uint8Array;
+
+/** More than a receipt, policy or handover of 256 members takes in UTF-16. */
+export const PROOF_BYTES_MAX = 262_144;
+
+/** Decodes a file, which messages call `what`. @throws ProofError */
+export function textOf(input: TextInput, what: string): string {
+  if (typeof input !== 'string' && !isBytes(input))
+    throw new UsageError(`the ${what} must be a string or a Uint8Array`);
+  if (input.length > PROOF_BYTES_MAX)
+    throw new ProofError('too-large', `this is no ${what}: none is longer than ${PROOF_BYTES_MAX} bytes`);
+  if (typeof input === 'string') return input.replace(/^\ufeff/, '');
+  try {
+    return decodeText(input);
+  } catch (error) {
+    throw new ProofError('malformed', `this is no ${what}: ${reasonOf(error)}`);
+  }
+}
+
+/**
+ * Reads a text line by line, and undoes what editors and mail programs do to it: other line ends, empty lines, indentation,
+ * quoting and invisible characters. That is safe because signatures are checked over a text that is written anew from what was read.
+ */
+export class Lines {
+  readonly #what: string;
+  readonly #lines: readonly { readonly text: string; readonly number: number }[];
+  #at = 0;
+
+  /** @throws ProofError */
+  constructor(input: TextInput, what: string) {
+    this.#what = what;
+    this.#lines = textOf(input, what)
+      .replace(/[\u00ad\u200b\ufeff]/g, '')
+      .split(/\r\n|[\n\r\u2028]/)
+      .map((line, i) => ({ text: line.replace(/\s+/g, ' ').replace(/^[> ]+| $/g, ''), number: i + 1 }))
+      .filter(({ text }) => text !== '');
+    if (this.#lines.length === 0) throw new ProofError('malformed', `this is no ${what}: it is empty`);
+  }
+
+  /** The next line; undefined at the end. */
+  peek(): string | undefined {
+    return this.#lines[this.#at]?.text;
+  }
+
+  /** Consumes the next line, in which `expected` should stand. @throws ProofError at the end */
+  take(expected: string): string {
+    const line = this.peek();
+    if (line === undefined)
+      throw new ProofError('malformed', `the ${this.#what} was cut off: it ends before ${expected}`);
+    this.#at += 1;
+    return line;
+  }
+
+  /** Moves on to the next line that matches. Stays, and returns false, if there is none. */
+  seek(pattern: RegExp): boolean {
+    const at = this.#lines.findIndex(({ text }, i) => i >= this.#at && pattern.test(text));
+    if (at >= 0) this.#at = at;
+    return at >= 0;
+  }
+
+  /** The error for the line that was taken last. */
+  wrong(complaint: string): ProofError {
+    const { text = '', number = 1 } = this.#lines[this.#at - 1] ?? {};
+    const isEncoded = this.#lines.some((line) => /=3D$|^=E2=80=94 /.test(line.text));
+    return new ProofError(
+      'malformed',
+      `line ${number} of the ${this.#what} ${complaint}: ${excerpt(text)}`,
+      isEncoded
+        ? 'this is the source of a mail (quoted-printable): copy the text as the mail program shows it'
+        : '',
+    );
+  }
+}
+
+/** Quotes the beginning of a stranger's text for a message. */
+export function excerpt(text: string): string {
+  return `"${visible(text.length > 100 ? `${text.slice(0, 100)}...` : text)}"`;
+}
+
+/** Reads a decimal number without leading zeros. */
+export function parseCount(text: string): number | undefined {
+  return /^(?:0|[1-9]\d{0,15})$/.test(text) && isCount(Number(text)) ? Number(text) : undefined;
+}
+
+/** Reads a hash in base64. */
+export function parseHash(text: string): Uint8Array | undefined {
+  const bytes = fromBase64(text);
+  return bytes?.length === DIGEST_BYTES ? bytes : undefined;
+}

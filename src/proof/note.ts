@@ -1,0 +1,84 @@
+// Keys and signature lines: c2sp.org/signed-note.
+import { concatBytes, encodeUtf8, fromBase64, toBase64, toHex } from '../base/index.ts';
+import { KEY_BYTES, type Sha256 } from '../crypto/index.ts';
+import type { Lines } from './lines.ts';
+
+/** The type of a key that signs the text itself. */
+export const PLAIN_KEY = 0x01;
+/** The type of a key that signs the text and a time: c2sp.org/tlog-cosignature. */
+export const COSIGNING_KEY = 0x04;
+
+export interface NoteKey {
+  readonly name: string;
+  readonly type: number;
+  readonly publicKey: Uint8Array;
+}
+
+/** A signature line, not verified. */
+export interface NoteSignature {
+  /** The name of the key. */
+  readonly name: string;
+  /** Four bytes that tell keys of one name apart. */
+  readonly keyId: Uint8Array;
+  readonly signature: Uint8Array;
+}
+
+const KEY_ID_BYTES = 4;
+/** The largest cluster and its log need 257 lines; the rest is room for outside witnesses. */
+const SIGNATURES_MAX = 320;
+/** A line begins with an em dash, which programs turn into hyphens, a question mark, or its three bytes read as Windows-1252. */
+const DASH = /^(?:[\u2013\u2014?\ufffd]|--?|\u00e2\u20ac\u201d)(?: |$)/;
+
+export function keyIdOf(sha256: Sha256, { name, type, publicKey }: NoteKey): Uint8Array {
+  return sha256(encodeUtf8(`${name}\n`), Uint8Array.of(type), publicKey).slice(0, KEY_ID_BYTES);
+}
+
+/** Writes a public key as `NAME+ID+KEY`. */
+export function formatKey(sha256: Sha256, key: NoteKey): string {
+  const typed = concatBytes(Uint8Array.of(key.type), key.publicKey);
+  return `${key.name}+${toHex(keyIdOf(sha256, key))}+${toBase64(typed)}`;
+}
+
+/** Reads an Ed25519 key; undefined if the text is none, or if its id does not fit. */
+export function parseKey(sha256: Sha256, text: string): NoteKey | undefined {
+  const [, name = '', encoded = ''] = /^([^+\s]+)\+[0-9a-f]{8}\+(\S+)$/.exec(text) ?? [];
+  const typed = fromBase64(encoded);
+  if (typed?.length !== 1 + KEY_BYTES) return undefined;
+  const key = { name, type: typed[0] as number, publicKey: typed.slice(1) };
+  return formatKey(sha256, key) === text ? key : undefined;
+}
+
+export function formatSignature({ name, keyId, signature }: NoteSignature): string {
+  return `\u2014 ${name} ${toBase64(concatBytes(keyId, signature))}\n`;
+}
+
+/** Reads one signature line or more, and stops before other text, such as the end of a mail. @throws ProofError */
+export function readSignatures(lines: Lines): NoteSignature[] {
+  const signatures: NoteSignature[] = [];
+  do {
+    signatures.push(readSignature(lines));
+    if (signatures.length > SIGNATURES_MAX)
+      throw lines.wrong(`is one more than ${SIGNATURES_MAX} signatures`);
+  } while (beginsSignature(lines.peek() ?? ''));
+  return signatures;
+}
+
+/** Mails have lines that begin with hyphens too, so after those only the name of a key, which is a path, counts. */
+function beginsSignature(line: string): boolean {
+  return line.startsWith('\u2014') || (DASH.test(line) && /^\S+ \S+\//.test(line));
+}
+
+function readSignature(lines: Lines): NoteSignature {
+  const line = lines.take('the signatures');
+  if (!DASH.test(line)) throw lines.wrong('should be a signature');
+  const words = line.split(' ').slice(1);
+  // Mail programs wrap long lines. The signatures of members and of the log end in padding, which shows where they are whole.
+  const isWhole = (): boolean => words.length > 1 && words.at(-1)?.endsWith('=') === true;
+  while (!isWhole() && words.length < 8 && /^[^\s\u2014]+$/.test(lines.peek() ?? ''))
+    words.push(lines.take('the rest of a signature'));
+  const [name = '', ...encoded] = words;
+  const bytes = fromBase64(encoded.join(''));
+  if (bytes === undefined || bytes.length <= KEY_ID_BYTES || name.includes('+'))
+    throw lines.wrong('is a signature that was cut off or changed');
+  return { name, keyId: bytes.slice(0, KEY_ID_BYTES), signature: bytes.slice(KEY_ID_BYTES) };
+}
