@@ -3,6 +3,7 @@ import type { QuorumcastError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { PayloadHasher, Sha256 } from '../crypto/index.ts';
 import type { Admission, EpochDefinition, OrderLog, Transport } from '../engine/index.ts';
+import type { OpenStateOptions, StateStore } from '../state/index.ts';
 import type { LogSummary, Store } from '../store/index.ts';
 import type { NodeClock } from './clock.ts';
 
@@ -90,6 +91,8 @@ export interface StoragePort<Definition extends EpochDefinition> {
     joined: boolean,
     owner: { readonly self: NodeId; readonly logId: Uint8Array },
   ): OrderLog | Promise<OrderLog>;
+  /** Opens the state of a machine, or begins it empty. @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_STORAGE_FAILED, ERR_DATA_DIR */
+  openState(name: string, options: OpenStateOptions): Promise<StateStore>;
   /** Returns the upper bound for the log of this epoch in bytes; 0 if it is not on a disk. */
   boundBytes(cluster: Definition): number;
   /** Remembers that the node has stopped with this error, if that forbids using the log again. Never rejects. */

@@ -1,7 +1,9 @@
 import type { StoredDelivery } from '../api/index.ts';
 import { LOG_ID_BYTES } from '../codec/index.ts';
+import { portableSha256 } from '../crypto/index.ts';
 import { type EpochDefinition, type OrderJournal, OrderLog, type OrderRecord } from '../engine/index.ts';
 import type { StoragePort } from '../runtime/index.ts';
+import { hashBytesWith, MemoryStates } from '../state/index.ts';
 import { MemoryLog, MemoryStore } from '../store/index.ts';
 
 /** Nobody chooses payloads here to slow down a table. */
@@ -28,6 +30,7 @@ export class MemoryDisk {
   readonly #log = new MemoryLog();
   readonly #order: OrderRecord[] = [];
   readonly #files = new Map<string, string>();
+  readonly #states = new MemoryStates(hashBytesWith(portableSha256));
   #store: CopyingStore | undefined;
   /** Counts the processes that have ended: one that has can write nothing more. */
   #ended = 0;
@@ -71,6 +74,7 @@ export class MemoryDisk {
         for (const record of log.records()) this.#order.push(record);
         return log;
       },
+      openState: async (name, options) => this.#states.open(name, options, isAlive),
       boundBytes: () => 0,
     };
   }

@@ -1,6 +1,7 @@
 import { createHash, hash } from 'node:crypto';
 import type { Platform } from '../../api/index.ts';
 import type { Sha256, Sha256Begin } from '../../crypto/index.ts';
+import type { HashBytes } from '../../state/index.ts';
 
 /** Up to this length copying into one buffer for a one-shot hash is cheaper than a streaming hash object. */
 const ONE_SHOT_BYTES_MAX = 16_384;
@@ -24,6 +25,12 @@ export const nativeSha256: Sha256 = (...parts) => {
     at += part.length;
   }
   return bytesOf(hash('sha256', beginning(length), 'binary'));
+};
+
+/** The same for byte strings. */
+export const nativeHashBytes: HashBytes = (bytes) => {
+  if (bytes.length > ONE_SHOT_BYTES_MAX) return createHash('sha256').update(bytes, 'latin1').digest('binary');
+  return hash('sha256', beginning(scratch.write(bytes, 'latin1')), 'binary');
 };
 
 /** The same with a state from which hashing can continue: for long data. */

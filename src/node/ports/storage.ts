@@ -1,8 +1,11 @@
+import { setImmediate } from 'node:timers/promises';
 import { batchBytesMax } from '../../codec/index.ts';
 import { type EpochDefinition, INBOUND_BYTES_MAX, OrderLog, WRITTEN_BYTES_MAX } from '../../engine/index.ts';
 import type { NodeClock, NodePlatform, StoragePort } from '../../runtime/index.ts';
+import { MemoryStates } from '../../state/index.ts';
 import type { Logger, NodeLimits, RetentionLimits } from '../client/api.ts';
 import { diskBoundBytes, passNotice, storeRetention } from '../client/store-notices.ts';
+import { nativeHashBytes } from '../platform/sha256.ts';
 import {
   DISK,
   type Disk,
@@ -45,6 +48,7 @@ export function diskStorage<Definition extends EpochDefinition>(
   options: DiskStorageOptions<Definition>,
 ): StoragePort<Definition> {
   const { dir, disk = DISK, clock, random, retention, sizes, recordOf, logger } = options;
+  const states = new MemoryStates(nativeHashBytes);
   return {
     dataDir: dir,
     files: filesIn(dir, disk),
@@ -77,6 +81,7 @@ export function diskStorage<Definition extends EpochDefinition>(
           onDamage: (file, byte) => logger?.warn('order.repaired', { file, byte, hint: ORDER_REPAIRED }),
         },
       ),
+    openState: async (name, state) => states.open(name, state),
     boundBytes: (cluster) => diskBoundOf(cluster, retention),
     disown: (cluster, error) => markStaleLog(recordOf?.(cluster)?.dir ?? dir, error, disk, clock.wallMs()),
   };
@@ -85,11 +90,13 @@ export function diskStorage<Definition extends EpochDefinition>(
 /** The storage of a node without a data directory: nothing survives its process. */
 export function volatileStorage({ backlogMessages, backlogBytes }: NodeLimits): StoragePort<EpochDefinition> {
   const backlog = { messages: backlogMessages, bytes: backlogBytes };
+  const states = new MemoryStates(nativeHashBytes, () => setImmediate());
   return {
     dataDir: undefined,
     files: undefined,
     openLog: ({ committee }, { self }) => openMemoryStore({ self, committee, backlog }),
     openOrder: (_, joined) => new OrderLog([], joined),
+    openState: async (name, options) => states.open(name, options),
     boundBytes: () => 0,
   };
 }

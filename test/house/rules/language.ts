@@ -24,7 +24,7 @@ const DETERMINISM: readonly Ban[] = [
 ];
 
 /** The folders of the core whose calls programs await, or which wait for a disk. */
-const MAY_WAIT = /^src\/(?:api|store|engine|runtime|testing)\//;
+const MAY_WAIT = /^src\/(?:state|api|store|engine|runtime|testing)\//;
 
 const SYNCHRONY: Ban = {
   pattern: /(?<![.\w$])(?:async|await|Promise|PromiseLike)\b/g,

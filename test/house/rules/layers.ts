@@ -7,6 +7,7 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['committee', 'crypto'],
   ['codec', 'order'],
   ['proof'],
+  ['state'],
   ['protocol'],
   ['broadcast', 'coin'],
   ['stream', 'agreement', 'bls'],

@@ -1,0 +1,35 @@
+export {
+  type ByteString,
+  fromByteString,
+  type HashBytes,
+  hashBytesWith,
+  textOf,
+  toByteString,
+  utf8Of,
+} from './byte-string.ts';
+export { damagedState, foreignState, StateInputError, type StateInputReason } from './errors.ts';
+export {
+  decodeKey,
+  encodeKey,
+  KEY_BYTES_MAX,
+  type Key,
+  type KeyPart,
+  MACHINE_SPACE,
+  USER_SPACE,
+} from './key.ts';
+export { MemoryBackend, MemoryStates, type RecordChanges } from './memory.ts';
+export { checkKeyProof } from './proof.ts';
+export type { Table, WritableTable } from './records.ts';
+export {
+  type Backend,
+  type KeyRange,
+  type OpenStateOptions,
+  type Snapshot,
+  type StateReader,
+  type StateStore,
+  type StateView,
+  TrieStore,
+  type Writes,
+} from './store.ts';
+export { sortWrites, TrieWriter } from './update.ts';
+export { encodeValue, VALUE_BYTES_MAX, VALUE_DEPTH_MAX } from './value.ts';

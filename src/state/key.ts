@@ -1,0 +1,100 @@
+import { type ByteString, fromByteString, textOf, toByteString, utf8Of } from './byte-string.ts';
+import { StateInputError } from './errors.ts';
+
+/** One part of a key. */
+export type KeyPart = string | number | boolean;
+
+/** A key. Keys sort part by part: false, true, numbers by size, strings by code point; a key comes before its extensions. */
+export type Key = readonly KeyPart[];
+
+/** Most bytes of an encoded key. */
+export const KEY_BYTES_MAX = 512;
+
+/** The first byte of the keys that a machine keeps for itself. */
+export const MACHINE_SPACE = '\x00';
+/** The first byte of the keys of the application. */
+export const USER_SPACE = '\x01';
+
+const FALSE = '\x10';
+const TRUE = '\x11';
+const NUMBER = '\x20';
+const STRING = '\x30';
+const END = '\x00';
+/** Inside a string the bytes 0 and 1 are written as this one and their successor, so that 0 only ends it. */
+const ESCAPE = '\x01';
+
+const float = new DataView(new ArrayBuffer(8));
+const floatBytes = new Uint8Array(float.buffer);
+
+/**
+ * Encodes a key so that bytes sort as keys do, and so that the encoding of a prefix begins those of its extensions and no others.
+ * @throws StateInputError
+ */
+export function encodeKey(key: Key, space: ByteString = USER_SPACE): ByteString {
+  if (!Array.isArray(key)) throw invalid(`a key is an array, such as ['balance', name], not ${typeof key}`);
+  let bytes = space;
+  for (let i = 0; i < key.length; i += 1) {
+    bytes += encodePart(key[i], i);
+    if (bytes.length > KEY_BYTES_MAX) throw tooLong();
+  }
+  return bytes;
+}
+
+/** Decodes what `encodeKey` has made, in any space. */
+export function decodeKey(bytes: ByteString): KeyPart[] {
+  const key: KeyPart[] = [];
+  for (let at = 1; at < bytes.length; ) {
+    const tag = bytes[at];
+    at += 1;
+    if (tag === FALSE || tag === TRUE) key.push(tag === TRUE);
+    else if (tag === NUMBER && at + 8 <= bytes.length) {
+      floatBytes.set(fromByteString(bytes.slice(at, at + 8)));
+      flip(float.getInt8(0) >= 0);
+      key.push(float.getFloat64(0));
+      at += 8;
+    } else {
+      const end = bytes.indexOf(END, at);
+      if (tag !== STRING || end < 0) throw invalid('these bytes are not an encoded key');
+      const escaped = bytes.slice(at, end);
+      key.push(textOf(escaped.replaceAll(`${ESCAPE}\x01`, END).replaceAll(`${ESCAPE}\x02`, ESCAPE)));
+      at = end + 1;
+    }
+  }
+  return key;
+}
+
+function encodePart(part: unknown, position: number): ByteString {
+  if (typeof part === 'string') {
+    if (part.length > KEY_BYTES_MAX) throw tooLong();
+    let bytes = utf8Of(part, () => {
+      throw invalid(`part ${position} of the key contains half of a surrogate pair`);
+    });
+    if (bytes.includes(END) || bytes.includes(ESCAPE)) {
+      bytes = bytes.replaceAll(ESCAPE, `${ESCAPE}\x02`).replaceAll(END, `${ESCAPE}\x01`);
+    }
+    return STRING + bytes + END;
+  }
+  if (typeof part === 'boolean') return part ? TRUE : FALSE;
+  if (typeof part === 'number' && Number.isFinite(part)) {
+    // Adding zero makes -0 the same key as 0.
+    float.setFloat64(0, part + 0);
+    flip(part < 0);
+    return NUMBER + toByteString(floatBytes);
+  }
+  const found = typeof part === 'number' || part === null ? String(part) : typeof part;
+  throw invalid(`part ${position} of the key must be a string, a finite number or a boolean, not ${found}`);
+}
+
+/** IEEE 754 numbers sort as bytes once the sign is inverted, and all other bits of negative ones. */
+function flip(isNegative: boolean): void {
+  float.setInt32(0, float.getInt32(0) ^ (isNegative ? -1 : 1 << 31));
+  if (isNegative) float.setInt32(4, ~float.getInt32(4));
+}
+
+function invalid(message: string): StateInputError {
+  return new StateInputError('invalid-key', message);
+}
+
+function tooLong(): StateInputError {
+  return new StateInputError('key-too-long', `a key takes at most ${KEY_BYTES_MAX} bytes`);
+}

@@ -1,0 +1,150 @@
+// The nodes of the trie and their hashes. docs/protocols/state-store.md specifies them.
+import { type ByteString, type HashBytes, u16, u16At, u32, u32At } from './byte-string.ts';
+
+/** Bytes of a hash. */
+export const HASH_BYTES = 32;
+/** A subtree with at most this many keys is one bucket. */
+export const BUCKET_KEYS_MAX = 32;
+/** The digit at which a key has ended. It sorts before the sixteen others. */
+export const KEY_END = '.';
+
+const LEAF = '\x00';
+const BUCKET = '\x01';
+const BRANCH = '\x02';
+const HEX = '0123456789abcdef';
+/** A child is its digit, its number of keys (u32) and its hash. */
+const CHILD_BYTES = 1 + 4 + HASH_BYTES;
+
+/** The first digits of keys: a key in hexadecimal, followed by `KEY_END`, is its whole path. */
+export type Path = string;
+
+/** What a parent knows of a subtree. */
+export interface Subtree {
+  readonly hash: ByteString;
+  /** The number of keys in it. */
+  readonly count: number;
+}
+
+/** A subtree below a branch. */
+export interface Child extends Subtree {
+  readonly digit: string;
+}
+
+/** A subtree with more keys than a bucket holds. */
+export interface Branch {
+  /** All digits that its keys have in common, from the first on. */
+  readonly prefix: Path;
+  /** At least two, in the order of their digits. */
+  readonly children: readonly Child[];
+}
+
+/** A key with the hash that binds it to its value. */
+export interface Leaf {
+  readonly key: ByteString;
+  readonly hash: ByteString;
+}
+
+/** Returns one digit of a key's path. */
+export function digitAt(key: ByteString, position: number): string {
+  if (position >= 2 * key.length) return KEY_END;
+  const byte = key.charCodeAt(position >> 1);
+  return HEX[position & 1 ? byte & 15 : byte >> 4] as string;
+}
+
+/** Returns the first digits of a key's path. */
+export function pathOf(key: ByteString, digits = 2 * key.length + 1): Path {
+  let path = '';
+  for (let i = 0; i < digits; i += 1) path += digitAt(key, i);
+  return path;
+}
+
+/** Counts the first digits of `path` that the key has too. The first `known` are not compared. */
+export function sharedDigits(key: ByteString, path: Path, known = 0): number {
+  let shared = known;
+  while (shared < path.length && digitAt(key, shared) === path[shared]) shared += 1;
+  return shared;
+}
+
+/** Tells whether the key lies under `path`. */
+export function isUnder(key: ByteString, path: Path, known = 0): boolean {
+  return sharedDigits(key, path, known) === path.length;
+}
+
+/** Returns the digits that two different keys begin with. */
+export function commonPath(a: ByteString, b: ByteString): Path {
+  const path = pathOf(a);
+  return path.slice(0, sharedDigits(b, path));
+}
+
+/** Parts items, which are sorted by key, by the digit at `position`. */
+export function byDigit<Item extends { readonly key: ByteString }>(
+  items: readonly Item[],
+  position: number,
+): [digit: string, items: Item[]][] {
+  const groups: [string, Item[]][] = [];
+  let last: [string, Item[]] | undefined;
+  for (const item of items) {
+    const digit = digitAt(item.key, position);
+    if (last?.[0] === digit) last[1].push(item);
+    else {
+      last = [digit, [item]];
+      groups.push(last);
+    }
+  }
+  return groups;
+}
+
+/** Hashes a key with the hash of its value, so that a proof can show the key alone. */
+export function leafHash(hash: HashBytes, key: ByteString, valueHash: ByteString): ByteString {
+  return hash(LEAF + valueHash + key);
+}
+
+/** Hashes a bucket, given the hashes of its leaves one after another. The empty state is the bucket without leaves. */
+export function bucketHash(hash: HashBytes, leaves: ByteString): ByteString {
+  return hash(BUCKET + leaves);
+}
+
+/** Returns the bytes whose hash is that of the branch. */
+export function encodeBranch({ prefix, children }: Branch): ByteString {
+  let bytes = BRANCH + u16(prefix.length) + prefix;
+  for (const { digit, count, hash } of children) bytes += digit + u32(count) + hash;
+  return bytes;
+}
+
+/** Decodes a branch that begins at `from`. The caller has checked its hash. */
+export function decodeBranch(bytes: ByteString, from = 0): Branch {
+  const start = from + 3 + u16At(bytes, from + 1);
+  const children: Child[] = [];
+  for (let at = start; at + CHILD_BYTES <= bytes.length; at += CHILD_BYTES) {
+    children.push({
+      digit: bytes[at] as string,
+      count: u32At(bytes, at + 1),
+      hash: bytes.slice(at + 5, at + CHILD_BYTES),
+    });
+  }
+  return { prefix: bytes.slice(from + 3, start), children };
+}
+
+/** Tells whether bytes with a trusted hash are those of a branch, and not of a bucket or a leaf. */
+export function isBranch(bytes: ByteString): boolean {
+  return bytes.startsWith(BRANCH);
+}
+
+/** Counts the keys below a branch. */
+export function countOf(children: readonly Subtree[]): number {
+  let count = 0;
+  for (const child of children) count += child.count;
+  return count;
+}
+
+/** Computes the hash of the subtree that holds exactly these leaves, which are sorted by key and distinct. */
+export function subtreeHash(hash: HashBytes, leaves: readonly Leaf[]): ByteString {
+  if (leaves.length <= BUCKET_KEYS_MAX) return bucketHash(hash, leaves.map((leaf) => leaf.hash).join(''));
+  const prefix = commonPath((leaves[0] as Leaf).key, (leaves.at(-1) as Leaf).key);
+  const children = byDigit(leaves, prefix.length).map(([digit, group]) => ({
+    digit,
+    count: group.length,
+    hash: subtreeHash(hash, group),
+  }));
+  return hash(encodeBranch({ prefix, children }));
+}
