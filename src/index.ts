@@ -68,6 +68,7 @@ export {
   replicate,
   requireSuccessor,
   type ServeHttpOptions,
+  type SignedRecordKey,
   type StateMachine,
   type SubmitOptions,
   serializeClusterDefinition,

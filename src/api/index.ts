@@ -12,7 +12,7 @@ export { AgreementClient } from './agreement-client.ts';
 export { misuseWarning, type ProposedValue, Validator, ValueCheck } from './checks.ts';
 export { Consumers } from './consumers.ts';
 export { cursorOf, numberOf, ORDERED_PREFIX, positionOf, readerState, whyNotKept } from './deliveries.ts';
-export type { EpochMemberView, EpochsView } from './epochs.ts';
+export type { EpochMemberView, EpochsView, SignedRecordKey } from './epochs.ts';
 export { EVENT_KINDS, NodeEventTarget, suggestName } from './events.ts';
 export { shownValue } from './explain.ts';
 export {

@@ -26,6 +26,8 @@ export function describeChanges(now: ClusterDefinition, next: ClusterDefinition)
     );
   if (now.orderVersion !== next.orderVersion)
     changes.push(`the rules of the order go from version ${now.orderVersion} to ${next.orderVersion}`);
+  if (now.record === undefined && next.record !== undefined)
+    changes.push('the record begins: messages of this epoch and later ones have receipts');
   if (now.coinKeys !== undefined)
     changes.push('the common coin ends: `quorumcast cluster deal` deals a new one');
   return changes;

@@ -11,7 +11,7 @@ import {
   verifySignatures,
 } from '../node/index.ts';
 import { CommandError } from './command-error.ts';
-import { count, formatBytes, table } from './terminal.ts';
+import { count, formatBytes, type Terminal, table } from './terminal.ts';
 
 /** The members, limits and thresholds of a cluster, for people. */
 export function describeCluster(definition: ClusterDefinition): string {
@@ -29,7 +29,7 @@ export function describeCluster(definition: ClusterDefinition): string {
   return [
     `cluster ${definition.name}  epoch ${definition.epoch}  digest ${definition.shortDigest}`,
     `${count(n, 'member')}, ${tolerance(f)}, ${definition.form} delivery, payloads up to ${formatBytes(definition.limits.payloadBytes)}`,
-    ...(definition.ordered ? ['one order of all messages'] : []),
+    ...(definition.ordered ? ['one order of all messages', recordLine(definition)] : []),
     ...(definition.givenUp.length === 0
       ? []
       : [
@@ -43,6 +43,26 @@ export function describeCluster(definition: ClusterDefinition): string {
     '',
     signatureLine(definition),
   ].join('\n');
+}
+
+function recordLine({ record }: ClusterDefinition): string {
+  if (record === undefined) return 'NO RECORD: messages get no receipts';
+  return `record ${record.origin}${record.midway ? `, which begins with epoch ${record.since}` : ''}`;
+}
+
+/** Warns if an ordered cluster that is made with these cards has no record. */
+export function remarkOnRecord(
+  terminal: Terminal,
+  definition: ClusterDefinition,
+  cards: readonly Card[],
+): void {
+  if (!definition.ordered || definition.record !== undefined) return;
+  const names = cards.flatMap(({ name, recordKey }) => (recordKey === undefined ? [name] : []));
+  const whose = names.length === 0 ? 'an earlier member' : names.join(', ');
+  terminal.warn(
+    `this cluster gets NO RECORD and no receipts: the card of ${whose} has no record key. \`quorumcast cluster card\` makes a ` +
+      'new card for the same key; then begin again with `quorumcast cluster init`',
+  );
 }
 
 function coinLine({ committee: { n, quorums } }: ClusterDefinition): string {
@@ -100,6 +120,7 @@ export function clusterObject(
   before?: ClusterDefinition,
 ): Record<string, unknown> {
   const { n, f, quorums } = definition.committee;
+  const { record } = definition;
   const { signed, missing, invalid } = verifySignatures(definition);
   return {
     name: definition.name,
@@ -111,6 +132,7 @@ export function clusterObject(
     broadcast: definition.form,
     limits: definition.limits,
     coin: definition.coinKeys !== undefined,
+    ...(record && { record: { origin: record.origin, since: record.since } }),
     quorums,
     members: definition.members.map(({ id, name, publicKey, addresses }) => ({
       id,

@@ -1,4 +1,4 @@
-import type { EpochsView, Evidence, NodeStatus, QuorumcastNode } from '../api/index.ts';
+import type { EpochsView, Evidence, NodeStatus, QuorumcastNode, SignedRecordKey } from '../api/index.ts';
 import type { QuorumcastError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { EpochDefinition } from '../engine/index.ts';
@@ -18,6 +18,7 @@ export interface Epochs<Definition extends EpochDefinition> {
   /** Starts the change to a definition that an operator has handed to the node. */
   accept(next: Definition): Promise<void>;
   view(): EpochsView;
+  recordKeys(): readonly SignedRecordKey[];
   /** Adds what a change waits for to the reasons of a status. */
   explain(reasons: NodeStatus['reasons']): NodeStatus['reasons'];
   /** The link to a peer is up. */

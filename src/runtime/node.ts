@@ -22,6 +22,7 @@ import {
   type NodeStatus,
   type PeerView,
   type QuorumcastNode,
+  type SignedRecordKey,
   skipAfterClose,
 } from '../api/index.ts';
 import {
@@ -419,6 +420,10 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   epochs(): EpochsView {
     const { epoch, digest } = this.cluster;
     return this.#epochs?.view() ?? { epoch, digest, next: undefined };
+  }
+
+  recordKeys(): readonly SignedRecordKey[] {
+    return this.#epochs?.recordKeys() ?? [];
   }
 
   changeEpoch(next: Definition): Promise<void> {

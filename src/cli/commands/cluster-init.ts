@@ -7,7 +7,7 @@ import {
 } from '../../node/index.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
-import { clusterObject, describeCluster, loadCards } from '../cluster-text.ts';
+import { clusterObject, describeCluster, loadCards, remarkOnRecord } from '../cluster-text.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
@@ -47,6 +47,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterIni
   remarkOnMembers(terminal, definition);
   terminal.talk('next: pass this file on until all members are in it; then each compares the');
   terminal.talk('      digest by telephone and signs: `quorumcast cluster sign --key NAME.key`');
+  remarkOnRecord(terminal, definition, cards);
   return EXIT.ok;
 }
 

@@ -1,7 +1,7 @@
 import { joinCluster, loadClusterDefinition, serializeClusterDefinition } from '../../node/index.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
-import { clusterObject, describeCluster, loadCards } from '../cluster-text.ts';
+import { clusterObject, describeCluster, loadCards, remarkOnRecord } from '../cluster-text.ts';
 import { usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
@@ -33,5 +33,6 @@ export async function run(
   remarkOnMembers(terminal, joined);
   terminal.talk('next: pass this file on until all members are in it; then each compares the');
   terminal.talk('      digest by telephone and signs: `quorumcast cluster sign --key NAME.key`');
+  remarkOnRecord(terminal, joined, cards);
   return EXIT.ok;
 }

@@ -1,10 +1,14 @@
 import {
   type ClusterDefinition,
+  type EpochsOnDisk,
   loadCard,
   loadClusterDefinition,
   loadConfig,
+  missingRecordKeys,
+  type NextClusterOptions,
   nextCluster,
   readEpochsOnDisk,
+  readRecordKeys,
   serializeClusterDefinition,
 } from '../../node/index.ts';
 import { remarkOnMembers, requireAddress } from '../addresses.ts';
@@ -24,6 +28,7 @@ export interface ClusterNextOptions {
   readonly address?: readonly string[];
   readonly faulty?: number;
   readonly ordered?: boolean;
+  readonly record?: boolean;
   readonly out?: string;
 }
 
@@ -31,16 +36,21 @@ export interface ClusterNextOptions {
 export async function run(cli: Cli, args: readonly string[], options: ClusterNextOptions): Promise<ExitCode> {
   const { terminal, cwd } = cli;
   const current = await loadClusterDefinition(pathFrom(cwd, options.cluster));
-  await refuseStale(cli, current, options);
+  const node = await nodeOf(cli, current, options);
+  refuseStale(current, node?.present, options);
   const cards = await Promise.all(args.map((path) => loadCard(pathFrom(cwd, path))));
-  const next = nextCluster(current, {
+  const wanted: NextClusterOptions = {
     cards,
+    recordKeys: node === undefined ? [] : await readRecordKeys(node.dataDir, current),
+    ...(options.record === undefined ? {} : { record: options.record }),
     without: options.without ?? [],
     givenUp: options.giveUp ?? [],
     addresses: addressesOf(options.address ?? []),
     ...(options.faulty === undefined ? {} : { faulty: options.faulty }),
     ...(options.ordered === undefined ? {} : { ordered: options.ordered }),
-  });
+  };
+  const next = nextCluster(current, wanted);
+  const keyless = next.ordered && options.record !== false ? missingRecordKeys(current, wanted) : [];
   const changes = describeChanges(current, next);
   if (options.out === undefined) {
     terminal.raw(terminal.json ? `${JSON.stringify(next)}\n` : serializeClusterDefinition(next));
@@ -48,7 +58,10 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
     const path = pathFrom(cwd, options.out);
     if (await exists(path)) throw usage(`${path} exists`, 'name another file, or move the old one away');
     await replaceFile(path, serializeClusterDefinition(next));
-    terminal.emit({ event: 'proposed', file: path, changes, ...clusterObject(next) }, path);
+    terminal.emit(
+      { event: 'proposed', file: path, changes, missingRecordKeys: keyless, ...clusterObject(next) },
+      path,
+    );
   }
   terminal.talk(`${describeCluster(next)}\n`);
   terminal.talk(`follows epoch ${current.epoch}  digest ${current.shortDigest}`);
@@ -71,29 +84,51 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
   const joining = next.members.filter(({ name }) => current.memberNamed(name) === undefined);
   if (joining.length > 0)
     terminal.talk(`      without --previous at ${joining.map(({ name }) => name).join(', ')}`);
+  // It comes last, where it is read.
+  if (keyless.length > 0) {
+    const way =
+      node === undefined
+        ? 'run this command in the folder of an upgraded member, or name its --data-dir'
+        : `upgrade them and let them connect to the node of ${node.dataDir}`;
+    terminal.warn(
+      `epoch ${next.epoch} gets NO RECORD and no receipts: the record key of ${keyless.join(', ')} is missing. Before anybody ` +
+        `signs, ${way}, or add their cards from \`quorumcast cluster card\`. --no-record says that you want none`,
+    );
+  }
   return EXIT.ok;
+}
+
+/** The data directory of this folder's node, and its epoch; undefined if there is no such node of this cluster. */
+async function nodeOf(
+  { cwd, env }: Cli,
+  current: ClusterDefinition,
+  options: ClusterNextOptions,
+): Promise<{ readonly dataDir: string; readonly present: EpochsOnDisk['present'] } | undefined> {
+  try {
+    const { config } = await loadConfig({ cwd, env, flags: { dataDir: options.dataDir } });
+    const { dataDir } = config;
+    if (dataDir === false) return undefined;
+    // The folder's node may belong to another cluster than the file.
+    const own = options.dataDir === undefined ? await loadClusterDefinition(config.cluster) : current;
+    if (own.name !== current.name) return undefined;
+    const { present } = await readEpochsOnDisk(dataDir);
+    return present && { dataDir, present };
+  } catch (error) {
+    // A definition can be made in a folder that has no usable node.
+    if (options.dataDir !== undefined) throw error;
+    return undefined;
+  }
 }
 
 /**
  * After a change of epoch `cluster.json` stays as it was until somebody replaces it. All members would sign its successor in vain.
  * @throws CommandError ERR_CLUSTER_MISMATCH if the node of this folder has begun a later epoch
  */
-async function refuseStale(
-  { cwd, env }: Cli,
+function refuseStale(
   current: ClusterDefinition,
+  present: EpochsOnDisk['present'],
   options: ClusterNextOptions,
-): Promise<void> {
-  const present = await (async () => {
-    const { config } = await loadConfig({ cwd, env, flags: { dataDir: options.dataDir } });
-    if (config.dataDir === false) return undefined;
-    // The folder's node may belong to another cluster than the file.
-    const own = options.dataDir === undefined ? await loadClusterDefinition(config.cluster) : current;
-    return own.name === current.name ? (await readEpochsOnDisk(config.dataDir)).present : undefined;
-  })().catch((error: unknown) => {
-    // A definition can be made in a folder that has no usable node.
-    if (options.dataDir !== undefined) throw error;
-    return undefined;
-  });
+): void {
   if (present === undefined || present.epoch <= current.epoch) return;
   throw new CommandError(
     'ERR_CLUSTER_MISMATCH',

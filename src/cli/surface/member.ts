@@ -29,6 +29,7 @@ function cluster(program: Command, lazily: LoadCommand): void {
     .command('cluster')
     .summary('make, sign and compare the cluster definition')
     .description('Makes and checks the cluster definition, which all members sign.');
+  clusterCard(group, lazily);
   clusterInit(group, lazily);
   group
     .command('join')
@@ -80,6 +81,23 @@ function cluster(program: Command, lazily: LoadCommand): void {
     .argument('<b>', 'another one')
     .addHelpText('after', jsonHelp('{"same":true|false,"digests":["…","…"],"differences":[]}'))
     .action(lazily(() => import('../commands/cluster-diff.ts')));
+}
+
+function clusterCard(group: Command, lazily: LoadCommand): void {
+  const command = group
+    .command('card')
+    .summary('make a new card for a key that exists')
+    .description(
+      'Makes a card for your key, in place of one that is lost or has no record key. Never overwrites.',
+    );
+  const addresses = new Option('-a, --address <host:port>', 'where peers reach this member; up to 8 times');
+  needed(needed(command, new Option('-k, --key <file>', 'your key')), addresses.argParser(collect))
+    .option('-o, --out <file>', 'default: stdout')
+    .addHelpText(
+      'after',
+      jsonHelp('with --out {"event":"created","name","card","addresses":[]}; else the card'),
+    )
+    .action(lazily(() => import('../commands/cluster-card.ts')));
 }
 
 function clusterInit(group: Command, lazily: LoadCommand): void {
@@ -141,7 +159,7 @@ function clusterNext(group: Command, lazily: LoadCommand): void {
     .option('--cluster <file>', 'the present definition', 'cluster.json')
     .option(
       '--data-dir <dir>',
-      'of your node, to check that the definition is in force; default: as for `run`',
+      'of your node, which knows the definition in force and the record keys; default: as for `run`',
     )
     .option('--without <name>', 'a member that leaves; repeatable', collect)
     .option('--give-up <name>', 'a member that is gone or lost its log; repeatable, at most f', collect)
@@ -152,11 +170,13 @@ function clusterNext(group: Command, lazily: LoadCommand): void {
       integer(0, 255),
     )
     .option('--ordered', 'the newest rules for the one order of all messages')
+    .option('--record', 'fail unless the next epoch has a record; default: it gets one if all keys are known')
+    .option('--no-record', 'an ordered cluster stays without a record')
     .option('-o, --out <file>', 'default: stdout')
     .addHelpText(
       'after',
       jsonHelp(
-        `with --out {"event":"proposed","file","changes":[],… as \`cluster show\`}; else the definition`,
+        `with --out {"event":"proposed","file","changes":[],"missingRecordKeys":[],… as \`cluster show\`}; else the definition`,
       ),
     )
     .action(lazily(() => import('../commands/cluster-next.ts')));

@@ -1,4 +1,4 @@
-import type { EpochsView } from '../../api/index.ts';
+import type { EpochsView, SignedRecordKey } from '../../api/index.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 
 export type { EpochMemberView, EpochsView } from '../../api/index.ts';
@@ -14,4 +14,9 @@ export interface ChangingNode {
    */
   changeEpoch(next: ClusterDefinition): Promise<void>;
   epochs(): EpochsView;
+  /**
+   * In an ordered cluster without a record: the record keys that members have told this node, its own included. With all of
+   * them `nextCluster(current, { recordKeys })` gives the cluster a record.
+   */
+  recordKeys(): readonly SignedRecordKey[];
 }

@@ -16,6 +16,7 @@ import {
   supersedes,
 } from '../membership/cluster/index.ts';
 import { openCoin } from '../membership/coin/index.ts';
+import type { SignedRecordKey } from '../membership/identity/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { nativeProduct } from '../platform/galois.ts';
 import { nativeSha256, nativeSha256Begin } from '../platform/sha256.ts';
@@ -28,6 +29,7 @@ import { dueOf, EpochTransition } from './epoch-transition.ts';
 import { HistoryServer } from './history/index.ts';
 import type { JoiningNode } from './joining-node.ts';
 import { type ClosedEpoch, MultiEpochStore } from './multi-epoch-store.ts';
+import { RecordKeyExchange } from './record-keys.ts';
 import { givenUpError, goingElsewhere } from './refusals.ts';
 import type { ClusterNode, NodeInternals } from './surroundings.ts';
 
@@ -66,6 +68,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   readonly #options: EpochManagerOptions;
   readonly #logger: Logger | undefined;
   readonly #exchange: DefinitionExchange;
+  readonly #recordKeys: RecordKeyExchange;
   readonly #history: HistoryServer;
   #epochStore: MultiEpochStore | undefined;
   #cluster: ClusterDefinition;
@@ -97,6 +100,11 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       cluster: () => this.#cluster,
       accepted: () => this.#accepted,
       accept: (next) => this.accept(next, false),
+      logger: this.#logger,
+    });
+    this.#recordKeys = new RecordKeyExchange({
+      channels: node.channels,
+      files: node.ports.storage.files,
       logger: this.#logger,
     });
     const { historyFor = 'all' } = options.options;
@@ -235,6 +243,10 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     };
   }
 
+  recordKeys(): readonly SignedRecordKey[] {
+    return this.#recordKeys.keys;
+  }
+
   /** Begins an epoch, or continues it after a restart. `next` is the definition that the node is switching to already. */
   async begin(
     cluster: ClusterDefinition,
@@ -259,6 +271,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       const coinFile = isFirst && options.coin !== undefined ? pathOf(options.coin) : undefined;
       const coin = await openCoin(cluster, self, coinFile);
       const evidence = await this.#evidenceOf(cluster, hasher);
+      await this.#recordKeys.turn(cluster, identity);
       await this.#node.begin({
         ...start,
         cluster,
@@ -379,6 +392,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
 
   async close(): Promise<void> {
     await this.#bootstrap?.links.close();
+    await this.#recordKeys.close();
     await this.#evidence?.written;
     await this.#epochStore?.close();
   }

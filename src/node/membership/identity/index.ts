@@ -1,3 +1,4 @@
+export type { SignedRecordKey } from '../../../api/index.ts';
 export {
   type Card,
   loadCard,
@@ -24,5 +25,5 @@ export {
   writeIdentity,
   writeNewFile,
 } from './identity.ts';
-export { type SignedRecordKey, signRecordKey, verifyRecordKey } from './record-key.ts';
+export { signRecordKey, verifyRecordKey } from './record-key.ts';
 export { nativeCrypto, verifyBytes } from './signature.ts';

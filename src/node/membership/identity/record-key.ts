@@ -1,16 +1,8 @@
+import type { SignedRecordKey } from '../../../api/index.ts';
 import { fromHex, toHex } from '../../../base/index.ts';
 import { isWeakKey } from '../../../crypto/index.ts';
 import type { Identity } from './identity.ts';
 import { verifyBytes } from './signature.ts';
-
-/** The record key of a member, vouched for by its identity key. Cards contain it, and nodes tell it to their peers. */
-export interface SignedRecordKey {
-  readonly name: string;
-  /** Lower-case hex of the raw Ed25519 key with which the member cosigns checkpoints. */
-  readonly recordKey: string;
-  /** Lower-case hex of the identity key's signature over the name and the record key. */
-  readonly recordKeySignature: string;
-}
 
 const DOMAIN = 'quorumcast/record-key/1\0';
 

@@ -1,0 +1,34 @@
+import { loadIdentity, makeCard, serializeCard, writeCard } from '../../node/index.ts';
+import { remarkOnReach, requireAddress } from '../addresses.ts';
+import type { Cli } from '../cli.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { pathFrom } from '../files.ts';
+
+/** Options of `cluster card`. */
+export interface ClusterCardOptions {
+  readonly key: string;
+  readonly address: readonly string[];
+  readonly out?: string;
+}
+
+/** Makes a new card for a key that exists. */
+export async function run(
+  { terminal, cwd }: Cli,
+  _args: readonly string[],
+  options: ClusterCardOptions,
+): Promise<ExitCode> {
+  for (const address of options.address) requireAddress(address);
+  const identity = await loadIdentity(pathFrom(cwd, options.key));
+  const addresses = options.address.map((address) => address.toLowerCase());
+  const card = makeCard(identity, addresses);
+  if (options.out === undefined) {
+    const text = serializeCard(card);
+    terminal.raw(terminal.json ? `${JSON.stringify(JSON.parse(text))}\n` : text);
+  } else {
+    const path = pathFrom(cwd, options.out);
+    await writeCard(card, path);
+    terminal.emit({ event: 'created', name: card.name, card: path, addresses }, path);
+  }
+  for (const address of addresses) remarkOnReach(terminal, card.name, address);
+  return EXIT.ok;
+}

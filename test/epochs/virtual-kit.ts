@@ -1,0 +1,198 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { Prng } from '../../src/base/index.ts';
+import {
+  approveCluster,
+  initCluster,
+  nextCluster,
+  signCluster,
+} from '../../src/node/membership/cluster/index.ts';
+import { Identity, makeCard } from '../../src/node/membership/identity/index.ts';
+import { VirtualNetwork } from '../../src/virtual/network.ts';
+import { VirtualServer } from '../../src/virtual/server.ts';
+
+const STEP_MS = 5;
+const DIAL_MS = 100;
+
+/** An ordered cluster of whole nodes in virtual time, whose scenario a test scripts. */
+export class VirtualEpochs {
+  nowMs = 0;
+  /** The definitions so far, the newest last. */
+  readonly definitions = [];
+  /** What the members logged: `{ by, event, ...fields }`. */
+  readonly logged = [];
+  /** By member: changes or drops the bytes that it sends, `(bytes, peerName, send) => bytes | undefined`. */
+  readonly tamper = new Map();
+  /** Runs before every step of the servers. */
+  onStep = () => undefined;
+  readonly #prng: Prng;
+  readonly #network: VirtualNetwork;
+  readonly #members = new Map();
+
+  /** With `record: false` the cards are those of an earlier release. */
+  constructor(n: number, { seed = 1, record = true, limits = {} } = {}) {
+    this.#prng = new Prng(seed);
+    this.#network = new VirtualNetwork(
+      this.#prng,
+      () => this.nowMs,
+      () => undefined,
+    );
+    const names = Array.from({ length: n }, (_, at) => `p${at}`);
+    const cards = names.map((name) => this.card(name, record));
+    const first = initCluster(cards, { name: 'stage', ordered: true, limits });
+    this.definitions.push(names.reduce((all, name) => signCluster(all, this.key(name)), first));
+  }
+
+  get cluster() {
+    return this.definitions.at(-1);
+  }
+
+  get names(): string[] {
+    return this.cluster.members.map(({ name }) => name);
+  }
+
+  #member(name: string) {
+    if (!this.#members.has(name)) {
+      const network = { portOf: () => this.#linksOf(name), unplug: () => this.#network.unplug(name) };
+      const server = new VirtualServer(name, this.#prng, network, () => this.nowMs);
+      this.#members.set(name, { server, key: new Identity(name, this.#prng.bytes(32)) });
+    }
+    return this.#members.get(name);
+  }
+
+  #linksOf(name: string) {
+    return {
+      open: (cluster, events) => {
+        const links = this.#network.portOf(name).open(cluster, events);
+        const send = links.send.bind(links);
+        links.send = (peer, bytes) => {
+          const tamper = this.tamper.get(name);
+          const sent = tamper ? tamper(bytes, cluster.member(peer).name, (late) => send(peer, late)) : bytes;
+          return sent === undefined || send(peer, sent);
+        };
+        return links;
+      },
+    };
+  }
+
+  key(name: string): Identity {
+    return this.#member(name).key;
+  }
+
+  server(name: string): VirtualServer {
+    return this.#member(name).server;
+  }
+
+  /** Undefined until it has begun. */
+  node(name: string) {
+    return this.server(name).node;
+  }
+
+  card(name: string, record = true) {
+    const card = makeCard(this.key(name), [`${name}.invalid:7400`]);
+    return record ? card : { ...card, recordKey: undefined, recordKeySignature: undefined };
+  }
+
+  /** The file of a member; undefined if there is none. */
+  file(name: string, path: string) {
+    return this.server(name).disk.names.get(`/${name}/${path}`);
+  }
+
+  /** Starts a member, which runs once time moves. A restart has the options of the start before, unless it is given others. */
+  start(name: string, options = undefined, internals = undefined) {
+    const member = this.#member(name);
+    member.options = options ?? member.options;
+    member.internals = internals ?? member.internals ?? {};
+    member.cluster ??= this.cluster;
+    const note = (event, fields) => this.logged.push({ by: name, event, ...fields });
+    const logger = { debug: () => undefined, info: note, warn: note, error: note };
+    const { cluster, key: identity, server } = member;
+    const process = server.start();
+    const end = (error) => {
+      if (!process.isAlive()) return;
+      note('process.ended', { code: error?.code, message: error?.message });
+      server.kill('before', false);
+    };
+    process
+      .createNode({ cluster, identity, dataDir: `/${name}`, logger, ...member.options }, member.internals)
+      .then((node) => node.closed.then(({ error }) => end(error)), end);
+  }
+
+  /** Starts these members, and waits until they have a quorum. */
+  async run(names = this.names, options = undefined, internals = undefined) {
+    for (const name of names) this.start(name, options, internals);
+    await this.ready(names);
+  }
+
+  kill(name: string) {
+    this.server(name).kill('before', true);
+  }
+
+  ready(names = this.names) {
+    const isReady = (node) =>
+      node?.cluster.epoch === this.cluster.epoch && ['ready', 'degraded'].includes(node.state);
+    return this.until(() => names.every((name) => isReady(this.node(name))));
+  }
+
+  /** Makes the next definition, and hands it to a member. */
+  async propose(changes = {}, at = 'p0') {
+    const before = this.cluster;
+    let next = nextCluster(before, changes);
+    for (const { name } of next.members) next = signCluster(next, this.key(name));
+    for (const { name } of before.members) next = approveCluster(before, next, this.key(name));
+    this.definitions.push(next);
+    await this.settle(this.node(at).changeEpoch(next));
+    return next;
+  }
+
+  /** Broadcasts these texts, and waits until they are ordered at their sender. */
+  order(name: string, texts: readonly (string | Uint8Array)[]) {
+    return this.settle(this.node(name).broadcastMany(texts, { waitFor: 'ordered' }));
+  }
+
+  events(event: string, by?: string) {
+    return this.logged.filter((line) => line.event === event && (by === undefined || line.by === by));
+  }
+
+  /** Moves time until the promise is settled. */
+  async settle(promise, patienceMs = undefined) {
+    let isSettled = false;
+    const settled = () => {
+      isSettled = true;
+    };
+    promise.then(settled, settled);
+    await this.until(() => isSettled, patienceMs);
+    return promise;
+  }
+
+  pass(ms: number) {
+    const untilMs = this.nowMs + ms;
+    return this.until(() => this.nowMs >= untilMs, ms + STEP_MS);
+  }
+
+  async until(holds: () => boolean, patienceMs = 60_000) {
+    const untilMs = this.nowMs + patienceMs;
+    while (!holds()) {
+      if (this.nowMs > untilMs) throw new Error(`in vain: ${holds}\n${this.#describe()}`);
+      if (this.nowMs % DIAL_MS === 0) this.#network.dial();
+      this.#network.deliver();
+      this.onStep();
+      for (const { server } of this.#members.values()) server.step();
+      await nextTurn();
+      this.nowMs += STEP_MS;
+    }
+  }
+
+  #describe(): string {
+    const states = [...this.#members].map(
+      ([name, { server }]) => `${name}: ${server.node?.state} ${server.node?.status().reasons}`,
+    );
+    const lines = this.logged.filter(({ event }) => !event.startsWith('peer.')).slice(-20);
+    return [...states, ...lines.map((line) => JSON.stringify(line))].join('\n');
+  }
+}
+
+/** Overwrites a part of a file on a virtual disk, durably. */
+export function overwrite(file, position: number, bytes: Uint8Array) {
+  file.write({ position, bytes, zeros: 0 });
+  file.flush();
+}
