@@ -59,6 +59,7 @@ export {
   Replicated,
   RetentionLimits,
   ServeHttpOptions,
+  SignedRecordKey,
   StateMachine,
   SubmitOptions,
   VERSION,
@@ -145,6 +146,11 @@ interface EpochsView {
         readonly members: readonly EpochMemberView[];
         readonly reasons: readonly string[];
     } | undefined;
+}
+interface SignedRecordKey {
+    readonly name: string;
+    readonly recordKey: string;
+    readonly recordKeySignature: string;
 }
 
 // api/logger
@@ -823,17 +829,11 @@ declare function generateIdentity(name: string): Identity;
 declare function loadIdentity(path: string): Promise<Identity>;
 declare function writeIdentity(identity: Identity, path: string): Promise<void>;
 
-// node/membership/identity/record-key
-interface SignedRecordKey {
-    readonly name: string;
-    readonly recordKey: string;
-    readonly recordKeySignature: string;
-}
-
 // node/reconfiguration/api
 interface ChangingNode {
     changeEpoch(next: ClusterDefinition): Promise<void>;
     epochs(): EpochsView;
+    recordKeys(): readonly SignedRecordKey[];
 }
 
 // node/reconfiguration/start
