@@ -2,13 +2,11 @@
 // Changes of members under load, as operators make them: in every epoch one joins with the whole history, one leaves, and any of them is
 // killed at any moment. Then the one order of all messages has to be the same, byte for byte, at all.
 // npm run epochs -- [--quick] [--changes N] [--seed N] [--json] [--keep]
-import { spawn } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { Prng } from '../../dist/base/index.js';
 import { freeRow } from '../../dist/cli/ports.js';
@@ -22,22 +20,14 @@ import {
   writeCard,
   writeIdentity,
 } from '../../dist/node/index.js';
-import { compare } from './orders.mjs';
+import { command, judge, Member, PROGRAM, until } from './operator.mjs';
 
-const PROGRAM = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 const MEMBERS = 4;
 /** Between two kills. */
 const KILL_MS = [20, 1_500];
 /** In one change. */
 const KILLS_MIN = 4;
 const KILLS_MORE = 12;
-/** Between two messages of one member. */
-const LOAD_MS = 10;
-const POLL_MS = 50;
-/** How long a change may take after the last kill, and how long members may take to have the same. */
-const CALM_MS = 90_000;
-/** More than all messages of a run. */
-const PLACES_MAX = 1_000_000;
 
 const { values: flags } = parseArgs({
   options: {
@@ -65,21 +55,6 @@ const dir = mkdtempSync(join(tmpdir(), 'quorumcast-epochs-'));
 function say(news, text) {
   const at = ((performance.now() - startedMs) / 1_000).toFixed(1);
   console.log(flags.json ? JSON.stringify({ ...news, s: Number(at) }) : `${at.padStart(7)} s  ${text}`);
-}
-
-/** Runs a command as an operator does, and returns what it prints. @param {readonly string[]} args @returns {Promise<string>} */
-async function command(...args) {
-  const child = spawn(process.execPath, [PROGRAM, ...args], { cwd: dir, stdio: ['ignore', 'pipe', 'pipe'] });
-  const said = { out: '', error: '' };
-  child.stdout.setEncoding('utf8').on('data', (/** @type {string} */ text) => {
-    said.out += text;
-  });
-  child.stderr.setEncoding('utf8').on('data', (/** @type {string} */ text) => {
-    said.error += text;
-  });
-  const code = await new Promise((resolve) => child.once('close', resolve));
-  if (code !== 0) throw new Error(`quorumcast ${args.join(' ')} ended with ${code}: ${said.error}`);
-  return said.out;
 }
 
 /** @param {Member} member */
@@ -113,134 +88,6 @@ async function signNext(before, file, members) {
   writeFileSync(join(dir, file), serializeClusterDefinition(cluster));
 }
 
-/** `quorumcast run`, over all its lives, and one who broadcasts through it. */
-class Member {
-  name;
-  address;
-  #http;
-  /** The definition that it is started with. */
-  #file;
-  /** Texts that it accepted, and the numbers they got. @type {Map<string, number>} */
-  accepted = new Map();
-  /** Its epoch ends without it: it takes no more broadcasts. */
-  leaves = false;
-  #resting = false;
-  /** @type {import('node:child_process').ChildProcess | undefined} */
-  #child;
-
-  /** @param {string} name @param {number} port and the next one @param {string} file */
-  constructor(name, port, file) {
-    this.name = name;
-    this.address = `127.0.0.1:${port}`;
-    this.#http = `127.0.0.1:${port + 1}`;
-    this.#file = file;
-  }
-
-  start() {
-    const files = [
-      '--cluster',
-      this.#file,
-      '--identity',
-      `${this.name}.key`,
-      '--data-dir',
-      `data-${this.name}`,
-    ];
-    const log = openSync(join(dir, `${this.name}.log`), 'a');
-    const more = ['--history', '--http', this.#http, '--exit-with-parent'];
-    this.#child = spawn(process.execPath, [PROGRAM, 'run', ...files, ...more], {
-      cwd: dir,
-      stdio: ['ignore', 'ignore', log, 'ipc'],
-    });
-    closeSync(log);
-  }
-
-  async kill() {
-    const child = this.#child;
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    const ended = new Promise((resolve) => child.once('exit', resolve));
-    child.kill('SIGKILL');
-    await ended;
-  }
-
-  /** Why its process ended by itself; undefined if it did not. */
-  get ended() {
-    const code = this.#child?.exitCode ?? null;
-    return code === null ? undefined : `${this.name} ended by itself with ${code}: see ${this.name}.log`;
-  }
-
-  /** @param {string} path @returns {Promise<string | undefined>} undefined while it does not answer */
-  async get(path) {
-    try {
-      const answer = await fetch(`http://${this.#http}${path}`, { signal: AbortSignal.timeout(30_000) });
-      return answer.ok ? await answer.text() : undefined;
-    } catch {
-      return undefined;
-    }
-  }
-
-  /** @returns {Promise<{ epoch: number, next?: object | null } | undefined>} */
-  async epochs() {
-    const text = await this.get('/v1/epochs');
-    return text === undefined ? undefined : JSON.parse(text);
-  }
-
-  /** Hands it the next definition, as `cluster switch` does. @param {string} file */
-  async give(file) {
-    const headers = { 'content-type': 'application/json' };
-    const body = readFileSync(join(dir, file), 'utf8');
-    const signal = AbortSignal.timeout(20_000);
-    await fetch(`http://${this.#http}/v1/epochs`, { method: 'POST', headers, body, signal }).catch(
-      () => undefined,
-    );
-  }
-
-  /** Messages that have a place here. */
-  async ordered() {
-    const text = await this.get('/v1/status');
-    return text === undefined ? undefined : Number(JSON.parse(text).order?.ordered ?? 0);
-  }
-
-  /** Broadcasts until told to rest: the same again until it is accepted. */
-  async load() {
-    for (let count = 1; !this.#resting; ) {
-      const body = `${this.name} says ${count}`;
-      const headers = { 'content-type': 'text/plain', 'idempotency-key': body };
-      const signal = AbortSignal.timeout(20_000);
-      const answer = await fetch(`http://${this.#http}/v1/broadcasts`, {
-        method: 'POST',
-        headers,
-        body,
-        signal,
-      })
-        .then(async (response) => ({ ok: response.ok, ...JSON.parse(await response.text()) }))
-        .catch(() => undefined);
-      if (answer?.ok === true) {
-        this.accepted.set(body, answer.seq);
-        count += 1;
-      }
-      await pause(LOAD_MS);
-    }
-  }
-
-  rest() {
-    this.#resting = true;
-  }
-}
-
-/** @param {string} what @param {() => Promise<boolean>} isSo @param {readonly Member[]} members */
-async function until(what, isSo, members) {
-  const began = performance.now();
-  while (!(await isSo())) {
-    const ended = members.flatMap((member) => member.ended ?? []);
-    if (ended.length > 0) throw new Error(ended.join('\n'));
-    if (performance.now() - began > CALM_MS) {
-      const views = await Promise.all(members.map((member) => member.get('/v1/status')));
-      throw new Error(`after ${CALM_MS / 1_000} s still not so: ${what}\n${views.join('\n')}`);
-    }
-    await pause(POLL_MS);
-  }
-}
-
 /** Kills one after the other, each once the last one is back. @param {readonly Member[]} members @param {number} times */
 async function killing(members, times) {
   const [least = 0, most = 0] = KILL_MS;
@@ -259,7 +106,7 @@ async function change(members, joiner, epoch) {
   const [before, file] = [`cluster-${epoch - 1}.json`, `cluster-${epoch}.json`];
   await makeKey(joiner);
   const about = [`${joiner.name}.card.json`, '--without', leaver.name, '--cluster', before];
-  await command('cluster', 'next', ...about, '-o', file);
+  await command(PROGRAM, dir, 'cluster', 'next', ...about, '-o', file);
   await signNext(before, file, [...members, joiner]);
   joiner.start();
   const load = joiner.load();
@@ -288,31 +135,6 @@ async function change(members, joiner, epoch) {
   return { now, load, kills };
 }
 
-/** What is wrong with the orders of these members. @param {readonly Member[]} members @param {readonly Member[]} all that ever were */
-async function judge(members, all) {
-  const accepted = all.reduce((sum, member) => sum + member.accepted.size, 0);
-  await until(
-    'the same number of places everywhere',
-    async () => {
-      const counts = await Promise.all(members.map((member) => member.ordered()));
-      return counts.every((count) => count !== undefined && count === counts[0] && count >= accepted);
-    },
-    members,
-  );
-  const orders = await Promise.all(
-    members.map(async (member) => {
-      const order = await member.get(`/v1/ordered?from=start&limit=${PLACES_MAX}`);
-      // When it came is each member's own.
-      return order?.replaceAll(/"deliveredAt":"[^"]+",/g, '');
-    }),
-  );
-  const { places, violations } = compare(
-    members.map(({ name }, i) => ({ name, order: orders[i] })),
-    all,
-  );
-  return { violations, accepted, places };
-}
-
 /** @type {Member[]} */
 const all = [];
 const loads = [];
@@ -327,11 +149,22 @@ try {
   const first = await freeRow(10_000 + Math.floor(Math.random() * 15_000), count);
   if (first === undefined) throw new Error('no free ports');
   for (let i = 0; i < MEMBERS + changes; i += 1)
-    all.push(new Member(`m${i}`, first + 2 * i, `cluster-${Math.max(1, i - MEMBERS + 2)}.json`));
+    all.push(new Member(dir, `m${i}`, first + 2 * i, `cluster-${Math.max(1, i - MEMBERS + 2)}.json`));
   let members = all.slice(0, MEMBERS);
   for (const member of members) await makeKey(member);
   const cards = members.map(({ name }) => `${name}.card.json`);
-  await command('cluster', 'init', '-n', 'epochs', '--ordered', ...cards, '-o', 'cluster-1.json');
+  await command(
+    PROGRAM,
+    dir,
+    'cluster',
+    'init',
+    '-n',
+    'epochs',
+    '--ordered',
+    ...cards,
+    '-o',
+    'cluster-1.json',
+  );
   await sign('cluster-1.json', members);
   for (const member of members) {
     member.start();
