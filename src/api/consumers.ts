@@ -29,6 +29,8 @@ import { Condition } from './wait.ts';
 export interface ConsumersOptions {
   readonly log: DeliveryLog;
   readonly cluster: Members;
+  /** The name of this member. */
+  readonly member: string;
   readonly platform: Platform;
   /** Number of deliveries kept for readers; undefined if the disk keeps them. */
   readonly backlogMessages: number | undefined;
@@ -62,6 +64,7 @@ export class Consumers {
     this.#source = {
       log,
       platform,
+      member: options.member,
       senderName: (id: NodeId) => this.#cluster.member(id).name,
       senderNow: (id, name) => (name === undefined ? id : this.#numberNow(id, name)),
       more: (signal) => {

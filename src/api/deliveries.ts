@@ -1,6 +1,7 @@
 import { QuorumcastError, type Signal } from '../base/index.ts';
 import { BATCH_FIRST_AT, lengthInBatch, nextInBatch } from '../codec/index.ts';
 import type { NodeId } from '../committee/index.ts';
+import { ownCursor } from './cursors.ts';
 import type { DeliveryLog, Gap, StoredDelivery } from './log.ts';
 import type { Platform } from './members.ts';
 import { ON_HEAP_BYTES_MAX } from './message-copier.ts';
@@ -19,6 +20,8 @@ export const ORDERED_PREFIX = '\0';
 export interface DeliverySource {
   readonly log: DeliveryLog;
   readonly platform: Platform;
+  /** The name of the member that reads. */
+  readonly member: string;
   readonly senderName: (id: NodeId) => string;
   /** The number of the member `name` in the present epoch; `id` if it has left, or no name is given. */
   readonly senderNow: (id: NodeId, name: string | undefined) => NodeId;
@@ -220,7 +223,7 @@ abstract class PagedReader<Item> implements AsyncIterableIterator<Item>, AsyncDi
     this.#signal = options.signal;
     this.#release = release;
     this.#onGap = options.onGap;
-    this.#position = startOf(source.log, options);
+    this.#position = startOf(source, options);
     this.#gapTold = source.log.gaps.findLast(({ before }) => before <= this.#position)?.id ?? 0;
     this.#acked = this.consumer === undefined ? 0 : (source.log.consumers().get(this.consumer) ?? 0);
   }
@@ -435,11 +438,12 @@ export function gapError({ senderName, from, to }: Omit<DeliveryGap, 'sender'>):
   );
 }
 
-function startOf(log: DeliveryLog, { from, consumer }: DeliveriesOptions): number {
+function startOf({ log, member }: DeliverySource, { from, consumer }: DeliveriesOptions): number {
   const left = consumer === undefined ? undefined : log.consumers().get(consumer);
   if (from === undefined && left !== undefined) return left;
   if (from === undefined || from === 'start') return log.firstNumber - 1;
-  return from === 'now' ? log.deliveredCount : positionOf(from, log.deliveredCount, log.cursorLetter);
+  if (from === 'now') return log.deliveredCount;
+  return positionOf(ownCursor(from, member), log.deliveredCount, log.cursorLetter);
 }
 
 const LENGTH_BYTES = 4;

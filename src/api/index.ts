@@ -11,6 +11,7 @@ export type {
 export { AgreementClient } from './agreement-client.ts';
 export { misuseWarning, type ProposedValue, Validator, ValueCheck } from './checks.ts';
 export { Consumers } from './consumers.ts';
+export { namedCursor, ownCursor } from './cursors.ts';
 export { cursorOf, numberOf, ORDERED_PREFIX, positionOf, readerState, whyNotKept } from './deliveries.ts';
 export type { EpochMemberView, EpochsView, SignedRecordKey } from './epochs.ts';
 export { EVENT_KINDS, NodeEventTarget, suggestName } from './events.ts';

@@ -13,7 +13,10 @@ declare global {
   }
 }
 
-/** A position in this node's own delivery order: "the messages after this one". Opaque. Not valid at other nodes. */
+/**
+ * A position in this node's own delivery order: "the messages after this one". Not valid at other nodes. Store it as
+ * `${cursor}-${node.name}` if it could get to one: that node then refuses it with ERR_CURSOR.
+ */
 export type Cursor = string;
 
 /** `ready`: all peers up. `degraded`: some missing; see `margin`. `joining`: quorum not reached since the start. */

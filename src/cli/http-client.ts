@@ -113,6 +113,8 @@ export class NodeClient {
       const outgoing = request(url, {
         method: ask.method ?? 'GET',
         headers: {
+          // By this a node tells this command line from earlier ones, which cannot read a cursor with a name.
+          'user-agent': 'quorumcast',
           ...ask.headers,
           ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
           ...(ask.body === undefined ? {} : { 'content-length': String(ask.body.length) }),

@@ -199,6 +199,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     order?.dropBelow(store.firstNumber);
     return new Readers({
       cluster,
+      member: cluster.member(self).name,
       store,
       order,
       isOrdered: (sender, seq) => this.#current?.orderer?.isOrdered(sender, seq) ?? false,

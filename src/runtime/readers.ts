@@ -8,6 +8,8 @@ import type { Ports } from './ports.ts';
 /** Options of `Readers`. */
 export interface ReadersOptions {
   readonly cluster: EpochDefinition;
+  /** The name of this member. */
+  readonly member: string;
   /** The logs of all epochs. */
   readonly store: Store;
   /** Undefined if the cluster has no total order. */
@@ -27,12 +29,22 @@ export class Readers {
   /** The total order and its readers; undefined if the cluster has none. */
   readonly order: { readonly store: OrderedStore; readonly consumers: Consumers } | undefined;
 
-  constructor({ cluster, store, order, isOrdered, backlogMessages, ports, reporter }: ReadersOptions) {
+  constructor({
+    cluster,
+    member,
+    store,
+    order,
+    isOrdered,
+    backlogMessages,
+    ports,
+    reporter,
+  }: ReadersOptions) {
     const { clock, platform } = ports;
     const consumersOf = (log: DeliveryLog, backlog?: number): Consumers =>
       new Consumers({
         log,
         cluster,
+        member,
         platform,
         backlogMessages: backlog,
         onSlow: (slow) => reporter.slow(slow),

@@ -17,6 +17,16 @@ test('a delivery cursor works at its own member alone; one without a name, and o
   expect(await read(p1.port, '/v1/ordered?from=o1')).toMatchObject([{ cursor: 'o2' }]);
   const events = await openEvents(p0.port, '/v1/deliveries/stream?from=d0-p0', { 'Last-Event-ID': 'd1' });
   expect(await events.next()).toMatchObject({ id: 'd2', data: { cursor: 'd2-p0' } });
+  // What an EventSource would send as Last-Event-ID, before the first event and after it.
+  expect(events.raw()).toMatch(/^retry: 1000\nid: d1-p0\n\n.*\n\nid: d2-p0\n\n$/s);
+  expect((await nodes[0].deliveries({ from: 'd1-p0' }).next()).value.cursor).toBe('d2');
+  expect(() => nodes[1].deliveries({ from: 'd1-p0' })).toThrow(
+    expect.objectContaining({ code: 'ERR_CURSOR' }),
+  );
+  // The command line of earlier releases asks like this, and can read no name.
+  expect(await read(p0.port, '/v1/deliveries?wait=0ms&from=d1&limit=1')).toMatchObject([{ cursor: 'd2' }]);
+  const tail = await quorumcast(['tail', '-n', '1', '--json', '--http', p0.url]);
+  expect(jsonLines(tail.stdout)).toMatchObject([{ cursor: 'd2-p0' }]);
   expect((await ask(p0.port, '/v1/consumers/c/ack?cursor=d1-p0', { method: 'POST' })).status).toBe(200);
   expect((await ask(p0.port, '/v1/consumers')).json()).toMatchObject({ consumers: [{ cursor: 'd1-p0' }] });
 

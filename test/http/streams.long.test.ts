@@ -178,7 +178,7 @@ describe('deliveries as events', () => {
     const before = await openEvents(port, '/v1/deliveries/stream?from=now');
     await broadcastAll(node, ['m4']);
     expect(await before.next()).toMatchObject({ id: 'd4' });
-    expect(before.raw()).toMatch(/^retry: 1000\nid: d3\n\n/);
+    expect(before.raw()).toMatch(/^retry: 1000\nid: d3-p0\n\n/);
     before.close();
     const after = await openEvents(port, '/v1/deliveries/stream?from=now', { 'Last-Event-ID': 'd3' });
     expect(await after.next()).toMatchObject({ id: 'd4', data: { text: 'm4' } });

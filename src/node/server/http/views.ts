@@ -1,8 +1,8 @@
+import { namedCursor } from '../../../api/index.ts';
 import type { NodeId } from '../../../committee/index.ts';
 import type { Delivery, NodeStatus, OrderedDelivery, QuorumcastNode } from '../../client/api.ts';
 import { notBegun } from '../../platform/errors.ts';
 import { requireUtf8 } from './body.ts';
-import { namedCursor } from './cursors.ts';
 import { HttpProblem } from './problem.ts';
 import type { JsonOf } from './schemas.ts';
 

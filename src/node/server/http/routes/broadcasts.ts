@@ -1,11 +1,10 @@
 import * as v from 'valibot';
-import { noOrder } from '../../../../api/index.ts';
+import { namedCursor, noOrder } from '../../../../api/index.ts';
 import type { Broadcast, BroadcastRange, Delivery } from '../../../client/api.ts';
 import { monotonicMs } from '../../../platform/clock.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
 import { messageDigest } from '../../../platform/sha256.ts';
 import { parseJson, readBody, readJson, requireUtf8, sliced } from '../body.ts';
-import { namedCursor } from '../cursors.ts';
 import { choice, duration, headerText, text } from '../fields.ts';
 import { jsonBodyBytesMax, listBodyBytesMax } from '../limits.ts';
 import { HttpProblem } from '../problem.ts';

@@ -1,4 +1,4 @@
-import { cursorOf, noOrder, numberOf, positionOf } from '../../../../api/index.ts';
+import { cursorOf, namedCursor, noOrder, numberOf, ownCursor, positionOf } from '../../../../api/index.ts';
 import type {
   DeliveriesOptions,
   Delivery,
@@ -8,7 +8,6 @@ import type {
   QuorumcastNode,
 } from '../../../client/api.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
-import { ownCursor } from '../cursors.ts';
 import { duration, optional, required, whole } from '../fields.ts';
 import { Deadline, type HttpConnection, jsonResponse, respond, route } from '../route.ts';
 import { EVENT_STREAM, roomyReader, serverSentEvent, streamed } from '../stream.ts';
@@ -158,12 +157,21 @@ function linesOf(
     from: cursorOf(start, sequence.letter),
     signal: deadline.signal,
   });
+  const view = (delivery: Delivery): object => sequence.view(delivery, node.name);
   return new DeliveryLines(roomyReader(call, reader), deadline, limit, {
     end: () => sequence.count(node),
-    view: (delivery) => sequence.view(delivery, node.name),
+    view: isEarlierCommandLine(call) ? (delivery) => ({ ...view(delivery), cursor: delivery.cursor }) : view,
     letter: sequence.letter,
     gaps,
   });
+}
+
+/**
+ * The command line of earlier releases reads all of a cursor after its letter as a number, so it gets cursors without a name.
+ * It is known by how it asks: without a `User-Agent`, and first for the time to wait, in milliseconds.
+ */
+function isEarlierCommandLine({ incoming }: HttpConnection): boolean {
+  return incoming.headers['user-agent'] === undefined && /\?wait=[0-9]+ms&/.test(incoming.url ?? '');
 }
 
 /** Deliveries as lines of JSON, joined in chunks. Ends at the last delivery that existed when the first one was read. */
@@ -263,7 +271,7 @@ export const deliveriesStream = route({
   summary: 'Past and future deliveries, as server-sent events',
   description: [
     'Events are called `delivery`; their id is the cursor without the name of the member, so that a client that reconnects with `Last-Event-ID`',
-    'misses none and gets none twice. An event `gap` reports messages that were skipped and will never be delivered. An event `problem` gives the reason if the node ends the stream.',
+    'misses none and gets none twice. After each comes an id without data that names the member, and which any other member refuses. An event `gap` reports messages that were skipped and will never be delivered. An event `problem` gives the reason if the node ends the stream.',
   ].join(' '),
   parameters: STREAM,
   answers: { 200: { description: 'Events', content: { 'text/event-stream': 'text' } } },
@@ -291,39 +299,45 @@ function follow(
   lastId: string | undefined,
 ): Response {
   const { node } = call.api;
-  // Ids of events name no member. A client that reconnects repeats its first request, whose cursor does.
+  // Some clients ignore ids without data. If one of them reconnects it repeats its first request, whose cursor may name the member.
   if (first !== undefined) ownCursor(first, node.name);
   const from = lastId || first;
   const start = cursorOf(placeOf(node, sequence, from === undefined ? {} : { from }), sequence.letter);
   return streamed(call, {
     ...EVENT_STREAM,
     // An id without data: a client that is disconnected before the first delivery resumes here.
-    opening: `retry: 1000\nid: ${start}\n\n`,
+    opening: `retry: 1000\nid: ${namedCursor(start, node.name)}\n\n`,
     open: (signal) => {
       const gaps: DeliveryGap[] = [];
       const onGap = (gap: DeliveryGap): number => gaps.push(gap);
-      return eventsOf(
-        roomyReader(call, sequence.read(node, { from: start, signal, onGap })),
-        gaps,
-        (delivery) => sequence.view(delivery, node.name),
-      );
+      const reader = roomyReader(call, sequence.read(node, { from: start, signal, onGap }));
+      return eventsOf(reader, gaps, (delivery) => eventOf(delivery, sequence, node.name));
     },
   });
+}
+
+/**
+ * Programs compare the id of an event with `d17`, so it names no member. An id without data follows that does: it causes no
+ * event, and is what an `EventSource` sends when it reconnects.
+ */
+function eventOf(delivery: Delivery, sequence: Sequence, member: string): string {
+  const event = serverSentEvent('delivery', sequence.view(delivery, member), delivery.cursor);
+  const named = namedCursor(delivery.cursor, member);
+  return named === delivery.cursor ? event : `${event}id: ${named}\n\n`;
 }
 
 /** `gaps`: those before the delivery that the reader returned last. */
 function eventsOf(
   reader: AsyncIterableIterator<Delivery>,
   gaps: DeliveryGap[],
-  view: (delivery: Delivery) => object,
+  event: (delivery: Delivery) => string,
 ): AsyncIterator<string> {
   return {
     async next() {
       const { value, done } = await reader.next();
       const missing = gaps.splice(0).map((gap) => serverSentEvent('gap', gap));
       if (done === true) return { done, value: undefined };
-      const delivery = serverSentEvent('delivery', view(value), value.cursor);
-      return { done: false, value: [...missing, delivery].join('') };
+      return { done: false, value: [...missing, event(value)].join('') };
     },
     async return() {
       await reader.return?.();

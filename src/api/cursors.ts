@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../../platform/errors.ts';
+import { QuorumcastError } from '../base/index.ts';
 
 // Each member numbers its deliveries in its own way. Over HTTP a request can reach another member than the last one did, so there
 // a delivery cursor names its member: `d17-acme`. Cursors of the order are the same everywhere, and name nobody.
@@ -17,6 +17,6 @@ export function ownCursor(given: string, member: string): string {
   if (cursor === undefined) return given;
   if (name === member) return cursor;
   throw new QuorumcastError('ERR_CURSOR', `"${given}" is a cursor of ${name}, and this is ${member}`, {
-    hint: `ask ${name} itself, not a balancer: members deliver in different orders. Only cursors of /v1/ordered are valid at every member`,
+    hint: `ask ${name} itself, not a balancer: members deliver in different orders. Only cursors of the order are valid at every member`,
   });
 }
