@@ -192,7 +192,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     const isDurable = ports.storage.files !== undefined;
     const store = this.#epochs?.reading(log, cluster) ?? log;
     const order = cluster.ordered
-      ? yield* wait(ports.storage.openOrder(cluster, joined, { self, logId: log.logId }))
+      ? yield* wait(ports.storage.openOrder(cluster, joined, { self, log }))
       : undefined;
     if (isDurable && order?.begun === true && !leadsTo(order.state, cluster)) order.begin(undefined);
     // The order may still name messages that were dropped before the last stop, or deleted with their epoch since.

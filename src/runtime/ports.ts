@@ -89,7 +89,7 @@ export interface StoragePort<Definition extends EpochDefinition> {
   openOrder(
     cluster: Definition,
     joined: boolean,
-    owner: { readonly self: NodeId; readonly logId: Uint8Array },
+    owner: { readonly self: NodeId; readonly log: Store },
   ): OrderLog | Promise<OrderLog>;
   /** Opens the state of a machine, or begins it empty. @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_STORAGE_FAILED, ERR_DATA_DIR */
   openState(name: string, options: OpenStateOptions): Promise<StateStore>;

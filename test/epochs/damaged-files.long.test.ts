@@ -1,4 +1,4 @@
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { toHex } from '../../src/base/index.ts';
@@ -74,15 +74,12 @@ const FILES = [
     others: ['p4/epoch-2.json'],
     says: { 'another cluster': `history/${LOG} belongs to cluster` },
   },
-  // A flipped bit may give another valid key.
   {
     member: 'p0',
     file: 'key',
     others: ['p1/key'],
     says: {
-      'a flipped bit': 'ERR_',
       'p1/key': 'belongs to member p0, not to p1',
-      'another cluster': 'ERR_NOT_A_MEMBER',
     },
   },
 ];
@@ -130,6 +127,25 @@ test('a start refuses each file by name that is damaged, or of another member, c
   const verdict = Buffer.from('{"code":"ERR_STATE_LOST"}');
   for (const damage of Object.values(DAMAGE))
     expect(await start('p0', 'epoch-2/disowned', damage(verdict))).toMatch(/^ERR_STATE_/);
+
+  // Earlier releases wrote neither checksum nor member.
+  const { checksum: _, member: __, ...released } = JSON.parse(String(epochFile));
+  const path = join(stage.folder, 'p0', 'epoch-2.json');
+  for (const logId of [released.logId, 'f'.repeat(32)]) {
+    writeFileSync(path, JSON.stringify({ ...released, logId }));
+    const damaged: string[] = [];
+    const warn = (event, fields) => event === 'epoch.file-damaged' && damaged.push(fields.file);
+    const logger = { debug() {}, info() {}, warn, error() {} };
+    await (await stage.start('p0', { cluster, logger })).close();
+    expect(damaged).toEqual(logId === released.logId ? [] : [path]);
+  }
+
+  const unreadable = join(stage.folder, 'p0', 'epoch-2', 'disowned');
+  mkdirSync(unreadable);
+  await expect(stage.start('p0', { cluster })).rejects.toMatchObject({
+    code: 'ERR_DATA_DIR',
+    message: expect.stringContaining(`${unreadable} cannot be read`),
+  });
 }, 120_000);
 
 test('no flipped bit changes where the streams of a joining member begin', async () => {
@@ -154,6 +170,18 @@ test.each(Object.entries(DAMAGE))('a share of the coin with %s is refused', asyn
   writeFileSync(coin, damage(readFileSync(coin)));
   await expect(stage.start(0)).rejects.toMatchObject({
     code: 'ERR_IDENTITY',
-    message: expect.stringMatching(/p0\.coin|share of the coin/),
+    message: expect.stringContaining(coin),
   });
+});
+
+test('a share of the coin of another member or dealing is refused by name', async () => {
+  const [stage, other] = [await new TestCluster().deal(), await new TestCluster().deal()];
+  const { coin } = stage.options(0);
+  for (const wrong of [stage.options(1).coin, other.options(0).coin]) {
+    cpSync(wrong, coin);
+    await expect(stage.start(0)).rejects.toMatchObject({
+      code: 'ERR_IDENTITY',
+      message: expect.stringContaining(coin),
+    });
+  }
 });

@@ -1,4 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
+import { bytesEqual } from '../../base/index.ts';
 import { batchBytesMax } from '../../codec/index.ts';
 import { type EpochDefinition, INBOUND_BYTES_MAX, OrderLog, WRITTEN_BYTES_MAX } from '../../engine/index.ts';
 import type { NodeClock, NodePlatform, StoragePort } from '../../runtime/index.ts';
@@ -22,6 +23,8 @@ import {
 
 const ORDER_REPAIRED =
   'a crash or damage has cut this file short: what followed is derived again from the log or the peers';
+const LOG_ID_DIFFERS =
+  'it names another log than that of its epoch: the log counts, and nothing is lost; check the disk';
 
 /** Options of `diskStorage`. */
 export interface DiskStorageOptions<Definition extends EpochDefinition> {
@@ -37,7 +40,7 @@ export interface DiskStorageOptions<Definition extends EpochDefinition> {
   /** Finds the folder and the identity that were recorded for the log of an epoch. Default: the data directory itself. */
   readonly recordOf?: (
     cluster: Definition,
-  ) => { readonly dir: string; readonly identity: NewLogIdentity } | undefined;
+  ) => { readonly dir: string; readonly identity: NewLogIdentity; readonly path?: string } | undefined;
   /** Lists the epochs that the data directory records. Default: none. */
   readonly epochs?: () => readonly Definition[];
   readonly logger?: Logger | undefined;
@@ -55,7 +58,7 @@ export function diskStorage<Definition extends EpochDefinition>(
     async openLog(cluster, { self, hasher, start, notices }) {
       const record = recordOf?.(cluster);
       await refuseStaleLog(record?.dir ?? dir, disk);
-      return FileStore.open({
+      const store = await FileStore.open({
         dir: record?.dir ?? dir,
         cluster: cluster.digest,
         committee: cluster.committee,
@@ -69,14 +72,23 @@ export function diskStorage<Definition extends EpochDefinition>(
         nowMs: clock.wallMs,
         onNotice: (notice) => passNotice(notice, notices, logger),
       });
+      // Epoch files of earlier releases have no checksum. The first epoch's log does not take its identity from the file.
+      if (
+        cluster.previous !== undefined &&
+        record !== undefined &&
+        !bytesEqual(record.identity.logId, store.logId)
+      )
+        logger?.warn('epoch.file-damaged', { file: record.path, hint: LOG_ID_DIFFERS });
+      return store;
     },
-    openOrder: (cluster, joined, { self, logId }) =>
+    openOrder: (cluster, joined, { self, log }) =>
       openOrderLog(
         dir,
-        { cluster, member: cluster.member(self).name, logId },
+        { cluster, member: cluster.member(self).name, logId: log.logId },
         {
           epochs: options.epochs?.(),
           joined,
+          witness: { committee: cluster.committee, log },
           disk,
           onDamage: (file, byte) => logger?.warn('order.repaired', { file, byte, hint: ORDER_REPAIRED }),
         },

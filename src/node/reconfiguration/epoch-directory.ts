@@ -26,6 +26,8 @@ import { HOST, type Host } from './surroundings.ts';
 /** One epoch in a data directory. */
 export interface EpochRecord {
   readonly cluster: ClusterDefinition;
+  /** The file that it was read from at the start. */
+  readonly path?: string;
   /** The folder of its log, which may not exist yet. */
   readonly dir: string;
   /** The identity of its log. It is chosen before the log exists, since peers may have seen it. */
@@ -243,6 +245,7 @@ async function read(dir: string, name: string, disk: Disk): Promise<EpochRecord>
     throw wrongFile(`${path} names the folder of another epoch`);
   return {
     cluster,
+    path,
     dir: join(dir, file.folder),
     identity: { logId: fromHex(file.logId) ?? new Uint8Array(LOG_ID_BYTES), sentinel: file.mark },
     member: file.member,

@@ -3,7 +3,7 @@ import { bytesEqual } from '../../base/index.ts';
 import type { NodeOptions } from '../client/api.ts';
 import { pathOf } from '../client/options.ts';
 import { type ClusterDefinition, notAMember } from '../membership/cluster/index.ts';
-import { Identity, loadIdentity } from '../membership/identity/index.ts';
+import { aboutKey, Identity, loadIdentity } from '../membership/identity/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 
 /** Suffix of the key file for the next epoch, which is next to the present one. */
@@ -55,9 +55,12 @@ export class EpochKeys {
     const where = typeof this.#next === 'string' ? this.#next : 'the option `nextIdentity`';
     return new QuorumcastError(
       'ERR_NOT_A_MEMBER',
-      known
-        ? `epoch ${cluster.epoch} has another key for "${name}" than this node`
-        : `"${name}" is no member of cluster "${cluster.name}" in epoch ${cluster.epoch}`,
+      aboutKey(
+        this.present,
+        known
+          ? `epoch ${cluster.epoch} has another key for "${name}" than this node`
+          : `"${name}" is no member of cluster "${cluster.name}" in epoch ${cluster.epoch}`,
+      ),
       {
         hint: known
           ? `put its new key file at ${where}; once the epoch has begun it may take the place of the old one`

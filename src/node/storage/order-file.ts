@@ -7,6 +7,7 @@ import { QuorumcastError } from '../platform/errors.ts';
 import { DISK, type Disk } from './disk.ts';
 import { readIfThere, replaceFile } from './files.ts';
 import { decodeOrder, ORDER_FORMAT_VERSION, OrderEncoder, type OrderWriter } from './order-format.ts';
+import { checkUnnamedOrder, type OrderWitness } from './unnamed-order.ts';
 
 const NAME = 'order.qco';
 /** The file is written anew once it is so long, and half of it is needed no more. */
@@ -27,6 +28,8 @@ export interface OrderFileOptions {
   readonly epochs?: readonly OrderOwner['cluster'][] | undefined;
   /** If so and there is no order yet, the member has to learn where the order stands. */
   readonly joined?: boolean;
+  /** A file that does not name its writer is checked against this. */
+  readonly witness?: OrderWitness;
   readonly disk?: Disk;
   /** Called if the file is valid only before this byte. */
   readonly onDamage?: (path: string, byte: number) => void;
@@ -139,7 +142,7 @@ class OrderFile implements OrderJournal {
 async function read(
   path: string,
   own: OrderWriter,
-  { epochs = [], disk = DISK, onDamage }: OrderFileOptions,
+  { epochs = [], witness, disk = DISK, onDamage }: OrderFileOptions,
 ): Promise<readonly OrderRecord[]> {
   const bytes = await readIfThere(path, disk).catch((cause: unknown) => {
     throw new QuorumcastError('ERR_DATA_DIR', `${path} cannot be read`, {
@@ -157,13 +160,17 @@ async function read(
     );
   }
   const other = writer && otherOwner(writer, own, epochs);
-  if (other !== undefined) {
-    throw new QuorumcastError('ERR_DATA_DIR', `${path} belongs to ${other}`, {
-      hint: "put this member's own file back, or remove this one: the member then derives the order of its epoch again",
-    });
-  }
+  if (other !== undefined) throw foreign(`${path} belongs to ${other}`);
+  const verdict = version === 1 && witness ? checkUnnamedOrder(records, own.epoch, witness) : { records };
+  if ('misfit' in verdict) throw foreign(`${path} does not fit the log of ${own.member}: ${verdict.misfit}`);
   if (validBytes < bytes.length || bytes.length === 0) onDamage?.(path, validBytes);
-  return records;
+  return verdict.records;
+}
+
+function foreign(message: string): QuorumcastError {
+  return new QuorumcastError('ERR_DATA_DIR', message, {
+    hint: "put this member's own file back, or remove this one: the member then derives the order of its epoch again",
+  });
 }
 
 /** Says whose file it is, unless this member began it in this epoch or an earlier one. */

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { reasonOf } from '../../base/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { Disk } from './disk.ts';
 import { filesIn } from './files.ts';
@@ -24,12 +25,20 @@ export async function markStaleLog(
     .catch(() => undefined);
 }
 
-/** @throws QuorumcastError ERR_STATE_LOST or ERR_STATE_ROLLED_BACK if `dir` is marked. */
+/** @throws QuorumcastError ERR_STATE_LOST or ERR_STATE_ROLLED_BACK if `dir` is marked; ERR_DATA_DIR if the file cannot be read. */
 export async function refuseStaleLog(dir: string, disk: Disk): Promise<void> {
   const path = join(dir, NAME);
   const verdict = await filesIn(dir, disk)
     .read(NAME)
-    .catch(() => undefined);
+    .catch(async (cause: unknown) => {
+      // If the folder itself cannot be used, opening the log says so.
+      const names = await disk.list(dir).catch((): readonly string[] => []);
+      if (!names.includes(NAME)) return undefined;
+      throw new QuorumcastError('ERR_DATA_DIR', `${path} cannot be read: ${reasonOf(cause)}`, {
+        hint: 'this file says that the other members have refused the log beside it; remove it only if the right log is there now',
+        cause,
+      });
+    });
   if (verdict === undefined) return;
   const lost = verdict.includes('"code":"ERR_STATE_LOST"');
   throw new QuorumcastError(

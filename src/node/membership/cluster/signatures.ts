@@ -2,7 +2,7 @@ import { bytesEqual } from '../../../base/index.ts';
 import { isWeakKey, isWeakSignature } from '../../../crypto/index.ts';
 import { checkSignatures, type SignatureReport, signedBytes } from '../../../proof/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import { type Identity, verifyBytes } from '../identity/index.ts';
+import { aboutKey, type Identity, verifyBytes } from '../identity/index.ts';
 import type { ClusterDefinition, ClusterMember } from './definition.ts';
 
 /**
@@ -53,7 +53,7 @@ export function notAMember(definition: ClusterDefinition, identity: Identity): Q
   else if (byKey !== undefined) {
     message = `cluster "${definition.name}" calls the owner of this key "${byKey.name}", not "${identity.name}"`;
   }
-  return new QuorumcastError('ERR_NOT_A_MEMBER', message, {
+  return new QuorumcastError('ERR_NOT_A_MEMBER', aboutKey(identity, message), {
     hint: 'use the key file whose card went into this cluster; `quorumcast cluster show` lists the members',
   });
 }

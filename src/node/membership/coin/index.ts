@@ -4,6 +4,5 @@ export {
   dealCoin,
   loadCoinKeyShare,
   openCoin,
-  requireShareOf,
   writeCoinKeyShare,
 } from './share.ts';

@@ -53,11 +53,11 @@ export async function writeCoinKeyShare(
 }
 
 /** Refuses a share of another cluster, epoch, dealing or member. @throws QuorumcastError ERR_IDENTITY */
-export function requireShareOf(cluster: ClusterDefinition, name: string, share: CoinKeyShare): void {
+function requireShareOf(cluster: ClusterDefinition, name: string, share: CoinKeyShare, path: string): void {
   if (share.name !== name)
     throw new QuorumcastError(
       'ERR_IDENTITY',
-      `the share of the coin is that of ${share.name}, not of ${name}`,
+      `${path}: the share of the coin is that of ${share.name}, not of ${name}`,
       {
         hint: 'each member has a share of its own, and none may have two: name the right file',
       },
@@ -65,7 +65,7 @@ export function requireShareOf(cluster: ClusterDefinition, name: string, share: 
   if (Buffer.from(share.cluster).equals(cluster.digest)) return;
   throw new QuorumcastError(
     'ERR_IDENTITY',
-    `the share of the coin was dealt for another definition than ${cluster.shortDigest}`,
+    `${path}: the share of the coin was dealt for another definition than ${cluster.shortDigest}`,
     { hint: 'a change of the cluster needs a new dealing: ask for the share of this definition and epoch' },
   );
 }
@@ -136,7 +136,7 @@ export async function openCoin(
     if (path === undefined) return undefined;
     throw new QuorumcastError(
       'ERR_CONFIG',
-      `a share of a coin is named, and cluster "${cluster.name}" has no coin`,
+      `${path}: a share of a coin is named, and cluster "${cluster.name}" has no coin`,
       {
         hint: 'leave `coin` out, or take the definition that `quorumcast cluster deal` wrote',
       },
@@ -152,7 +152,7 @@ export async function openCoin(
       },
     );
   const share = await loadCoinKeyShare(path);
-  requireShareOf(cluster, name, share);
+  requireShareOf(cluster, name, share, path);
   const { BlsCoin } = await import('../../../bls/index.ts');
   try {
     return new BlsCoin({ committee, self, sha256: nativeSha256, secret: share.secret, keys });

@@ -149,6 +149,7 @@ export function generateIdentity(name: string): Identity {
   return new Identity(name, randomSeed());
 }
 
+const keyFiles = new WeakMap<Identity, string>();
 const keyFileSchema = v.object({ ...fileKind('key'), name: nameField, secretKey: keyField });
 
 /** Reads a key file. Other users must not be able to read or write it. @throws QuorumcastError ERR_IDENTITY */
@@ -160,8 +161,16 @@ export async function loadIdentity(path: string): Promise<Identity> {
       kind: 'key',
       hint: 'a key file is made by `quorumcast keygen NAME --address HOST:PORT`',
     });
-    return new Identity(file.name, fromHex(file.secretKey) ?? new Uint8Array(0));
+    const identity = new Identity(file.name, fromHex(file.secretKey) ?? new Uint8Array(0));
+    keyFiles.set(identity, path);
+    return identity;
   });
+}
+
+/** Adds to an error message the file that the key was read from, if there is one. */
+export function aboutKey(identity: Identity, message: string): string {
+  const path = keyFiles.get(identity);
+  return path === undefined ? message : `${message} (key file ${path})`;
 }
 
 /**

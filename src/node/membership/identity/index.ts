@@ -10,6 +10,7 @@ export {
   writeCard,
 } from './card.ts';
 export {
+  aboutKey,
   addressesField,
   addressField,
   digestField,
