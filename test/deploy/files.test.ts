@@ -63,7 +63,10 @@ const container = v.strictObject({
     ]),
   ),
   ports: v.array(v.strictObject({ name: text, containerPort: port })),
-  startupProbe: probe,
+  startupProbe: v.strictObject({
+    ...v.omit(probe, ['httpGet']).entries,
+    exec: v.strictObject({ command: v.array(text) }),
+  }),
   livenessProbe: probe,
   readinessProbe: probe,
   resources: v.strictObject({ requests: names, limits: names }),
@@ -87,7 +90,11 @@ const statefulSet = v.strictObject({
     replicas: count,
     podManagementPolicy: v.literal('Parallel'),
     selector: v.strictObject({ matchLabels: names }),
-    updateStrategy: v.strictObject({ type: v.literal('RollingUpdate') }),
+    // Without a partition the controller gives a pod that is deleted during an update its old template again.
+    updateStrategy: v.strictObject({
+      type: v.literal('RollingUpdate'),
+      rollingUpdate: v.strictObject({ partition: v.literal(0) }),
+    }),
     template: v.strictObject({
       // No request to scrape it: that would come without the token.
       metadata: v.strictObject({ labels: names }),
@@ -215,17 +222,23 @@ describe('deployment files', () => {
     const { serviceName, template, selector, volumeClaimTemplates } = set.spec;
     expect(template.metadata.labels).toEqual(selector.matchLabels);
     expect(items.some((item) => item.kind === 'Service' && item.metadata.name === serviceName)).toBe(true);
+    // Members find each other by name before any of them is ready.
+    expect(items.filter((item) => item.kind === 'Service' && !item.spec.publishNotReadyAddresses)).toEqual(
+      [],
+    );
     // Members are not interchangeable: nothing may balance over them.
     expect(items.filter((item) => item.kind === 'Service' && item.spec.clusterIP !== 'None')).toEqual([]);
     const volumes = [...template.spec.volumes, ...volumeClaimTemplates.map((claim) => claim.metadata)];
     const { port: at } = await stand();
-    for (const { env, volumeMounts, livenessProbe, readinessProbe } of template.spec.containers) {
+    for (const { env, volumeMounts, startupProbe, livenessProbe, readinessProbe } of template.spec
+      .containers) {
       expect(env.filter(({ name }) => name !== 'POD_NAME' && !variables.has(name))).toEqual([]);
       for (const { name } of volumeMounts) expect(volumes.map((each) => each.name)).toContain(name);
       expect((await ask(at, livenessProbe.httpGet.path)).status).toBe(200);
-      // A member alone has a quorum, and no margin for the next restart.
-      expect((await ask(at, '/readyz')).status).toBe(200);
-      expect((await ask(at, readinessProbe.httpGet.path)).status).toBe(503);
+      // A member alone has a quorum and no margin, like one of three whose fourth is down. It has to stay ready.
+      expect((await ask(at, readinessProbe.httpGet.path)).status).toBe(200);
+      expect(startupProbe.exec.command.at(-1)).toContain('quorumcast wait --margin 1 --timeout 60s');
+      expect(startupProbe.timeoutSeconds).toBeGreaterThan(60);
     }
   });
 

@@ -146,7 +146,11 @@ describe.runIf(CAN_CONTAIN)('a member starts, is healthy, delivers and stops on 
       command: container.command,
     };
     await runMember(options, (member) => {
-      for (const probe of ['startupProbe', 'livenessProbe', 'readinessProbe']) {
+      // This member is alone. It never gets the margin, and passes all the same; but not while nothing listens.
+      const { command } = container.startupProbe.exec;
+      expect(member.run(...command)).toMatchObject({ code: 0, text: expect.stringContaining('margin 1') });
+      expect(member.run(...command.map((word: string) => word.replace('7480', '7481'))).code).not.toBe(0);
+      for (const probe of ['livenessProbe', 'readinessProbe']) {
         const { path, httpHeaders } = container[probe].httpGet;
         const headers = Object.fromEntries(
           httpHeaders.map(({ name, value }: { name: string; value: string }) => [name, value]),
@@ -155,9 +159,7 @@ describe.runIf(CAN_CONTAIN)('a member starts, is healthy, delivers and stops on 
         const program = `require('node:http').get(${request}, (response) => {
           console.log(response.resume().statusCode);
         })`;
-        // This member is alone, so it lacks the margin that readiness asks for.
-        const status = probe === 'readinessProbe' ? 503 : 200;
-        expect(member.run('node', '--eval', program), probe).toEqual({ code: 0, text: `${status}\n` });
+        expect(member.run('node', '--eval', program), probe).toEqual({ code: 0, text: '200\n' });
       }
     });
   });
