@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// A cluster of an earlier release is upgraded to this checkout under load, one member after the other, and then changes its epoch.
+// A cluster of an earlier release is upgraded to this checkout under load, one member after the other, and changes its epoch halfway and at the end.
 // All members have to read the same order after each step, and the command line of each version has to work with nodes of the other.
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
@@ -62,16 +62,17 @@ function jsonLines(text) {
   return text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]));
 }
 
-/** Waits until all have ordered more, and compares what all have. @param {string} step */
+/** Waits until all have ordered more, and compares those messages. The verdict compares all, once the load has ended. @param {string} step */
 async function compareAfter(step) {
   const counts = () => Promise.all(members.map(async (member) => (await member.ordered()) ?? 0));
   const limit = Math.max(...(await counts())) + STEP_MESSAGES;
   await until(`${step}: all go on`, async () => Math.min(...(await counts())) >= limit, members);
   const orders = await Promise.all(
     members.map(async (member) => {
-      const lines = jsonLines((await member.get(`/v1/ordered?from=start&limit=${limit}`)) ?? '');
-      if (lines.length !== limit)
-        throw new Error(`${step}: ${member.name} reads ${lines.length} of ${limit} messages`);
+      const path = `/v1/ordered?from=o${limit - STEP_MESSAGES}&limit=${STEP_MESSAGES}`;
+      const lines = jsonLines((await member.get(path)) ?? '');
+      if (lines.length !== STEP_MESSAGES)
+        throw new Error(`${step}: ${member.name} reads ${lines.length} of ${STEP_MESSAGES} messages`);
       return lines
         .map(({ index, senderName, seq, digest }) => `${index} ${senderName} ${seq} ${digest}`)
         .join();
@@ -80,7 +81,7 @@ async function compareAfter(step) {
   const other = members.find((_, i) => orders[i] !== orders[0]);
   if (other !== undefined)
     throw new Error(`${step}: ${other.name} has another order than ${members[0]?.name}`);
-  say('step', `${step}: ${limit} messages in the same order at all`, { ordered: limit });
+  say('step', `${step}: all read the same up to index ${limit}`, { ordered: limit });
 }
 
 /** Uses a node with the command line of another version. @param {string} program @param {Member} member */
@@ -111,12 +112,23 @@ function makeKey(program, { name, address }) {
 
 /** Makes a cluster with the earlier release alone, and starts it. @param {string} earlier @param {number} port */
 async function found(earlier, port) {
-  for (let i = 0; i < MEMBERS; i += 1) members.push(new Member(dir, `m${i}`, port + 2 * i, 'cluster.json'));
+  for (let i = 0; i < MEMBERS; i += 1) members.push(new Member(dir, `m${i}`, port + 2 * i, 'cluster-1.json'));
   for (const member of members) await makeKey(earlier, member);
   const cards = members.map(({ name }) => `${name}.card.json`);
-  await command(earlier, dir, 'cluster', 'init', '-n', 'mixed', '--ordered', ...cards, '-o', 'cluster.json');
+  await command(
+    earlier,
+    dir,
+    'cluster',
+    'init',
+    '-n',
+    'mixed',
+    '--ordered',
+    ...cards,
+    '-o',
+    'cluster-1.json',
+  );
   for (const { name } of members)
-    await command(earlier, dir, 'cluster', 'sign', 'cluster.json', '--key', `${name}.key`);
+    await command(earlier, dir, 'cluster', 'sign', 'cluster-1.json', '--key', `${name}.key`);
   for (const member of members) {
     member.start(earlier);
     loads.push(member.load());
@@ -132,22 +144,22 @@ async function upgrade(member, signal) {
   await compareAfter(`${member.name} is upgraded after ${signal}`);
 }
 
-/** Adds a member as docs/operations.md says. @param {Member} joiner @param {Member} proposer */
-async function add(joiner, proposer) {
-  const cluster = (/** @type {string[]} */ ...args) => command(PROGRAM, dir, 'cluster', ...args);
-  await makeKey(PROGRAM, joiner);
-  await cluster('next', `${joiner.name}.card.json`, '--out', 'next.json');
-  for (const { name } of members)
-    await cluster('sign', 'next.json', '--key', `${name}.key`, '--previous', 'cluster.json');
-  await cluster('sign', 'next.json', '--key', `${joiner.name}.key`);
+/** Adds a member that runs `program`, with its commands, as docs/operations.md says. @param {string} program @param {number} epoch @param {number} port */
+async function add(program, epoch, port) {
+  const [before, file] = [`cluster-${epoch - 1}.json`, `cluster-${epoch}.json`];
+  const joiner = new Member(dir, `m${members.length}`, port + 2 * members.length, file);
+  const cluster = (/** @type {string[]} */ ...args) => command(program, dir, 'cluster', ...args);
+  await makeKey(program, joiner);
+  await cluster('next', `${joiner.name}.card.json`, '--cluster', before, '--out', file);
   members.push(joiner);
-  joiner.start();
+  for (const { name } of members) await cluster('sign', file, '--key', `${name}.key`, '--previous', before);
+  joiner.start(program);
   loads.push(joiner.load());
-  await cluster('switch', 'next.json', '--http', proposer.http);
+  await cluster('switch', file, '--http', members[0].http);
   const isThere = async () =>
-    (await Promise.all(members.map((member) => member.epochs()))).every((view) => view?.epoch === 2);
-  await until('all are in epoch 2', isThere, members);
-  await compareAfter(`${joiner.name} has joined in epoch 2`);
+    (await Promise.all(members.map((member) => member.epochs()))).every((view) => view?.epoch === epoch);
+  await until(`all are in epoch ${epoch}`, isThere, members);
+  await compareAfter(`${joiner.name} has joined in epoch ${epoch}`);
 }
 
 async function stopAll() {
@@ -166,16 +178,18 @@ let verdict;
 try {
   const earlier = await programOf(positionals[0] ?? RELEASE);
   // Below the ports that the system gives out: there a member that is down could find its own taken.
-  const port = await freeRow(10_000 + Math.floor(Math.random() * 15_000), 2 * (MEMBERS + 1));
+  const port = await freeRow(10_000 + Math.floor(Math.random() * 15_000), 2 * (MEMBERS + 2));
   if (port === undefined) throw new Error('no free ports');
   await found(earlier, port);
   const [first, second] = members;
   await upgrade(first, 'SIGTERM');
   await Promise.all([tryCommands(earlier, first), tryCommands(PROGRAM, second)]);
   say('step', 'the command line of each version works with a node of the other');
-  for (const [i, member] of members.slice(1).entries())
-    await upgrade(member, i % 2 === 0 ? 'SIGKILL' : 'SIGTERM');
-  await add(new Member(dir, `m${MEMBERS}`, port + 2 * MEMBERS, 'next.json'), first);
+  await upgrade(second, 'SIGKILL');
+  await add(earlier, 2, port);
+  for (const [i, member] of members.slice(2).entries())
+    await upgrade(member, i % 2 === 0 ? 'SIGTERM' : 'SIGKILL');
+  await add(PROGRAM, 3, port);
   for (const member of members) member.rest();
   await Promise.all(loads);
   verdict = await judge(members, members);
