@@ -1,8 +1,9 @@
-import { concatBytes, encodeUtf8, fromHex, toHex } from '../base/index.ts';
+import { bytesEqual, concatBytes, encodeUtf8, fromHex, toHex } from '../base/index.ts';
 import { ByteWriter } from '../codec/index.ts';
 import { DIGEST_BYTES, SIGNATURE_BYTES, type VerifyBytes } from '../crypto/index.ts';
+import type { SignedDefinition } from './definition.ts';
 import { ProofError } from './error.ts';
-import { type TextInput, textOf } from './lines.ts';
+import { isObject, parseObject, type TextInput } from './lines.ts';
 import { isCount, sameHead, type TreeHead } from './tree.ts';
 
 /**
@@ -16,14 +17,13 @@ export interface EpochEnd extends TreeHead {
   readonly ordered: number;
 }
 
-/** The end of an epoch, signed by its members with the keys of their identities. The signatures are not verified. */
+/** The end of an epoch, signed by members with the keys of their identities. The signatures are not verified. */
 export interface Handover extends EpochEnd {
-  /** By the name of a member of the epoch that ends. */
+  /** By the name of a member of the epoch that ends, or of the next. */
   readonly signatures: ReadonlyMap<string, Uint8Array>;
 }
 
 const DOMAIN = encodeUtf8('quorumcast/epoch-end/1\0');
-const VERSION = 1;
 
 /** The bytes that a member signs: the domain tag, the next digest, size (u64), root and `ordered` (u64). */
 export function epochEndBytes({ next, size, root, ordered }: EpochEnd): Uint8Array {
@@ -31,10 +31,10 @@ export function epochEndBytes({ next, size, root, ordered }: EpochEnd): Uint8Arr
 }
 
 export function sameEnd(a: EpochEnd, b: EpochEnd): boolean {
-  return sameHead(a, b) && a.ordered === b.ordered && toHex(a.next) === toHex(b.next);
+  return sameHead(a, b) && a.ordered === b.ordered && bytesEqual(a.next, b.next);
 }
 
-/** The names of those among `members`, of the epoch that ends, whose signatures are right. A quorum for approvals makes a handover count. */
+/** The names of those among `members` whose signatures are right. */
 export function handoverSigners(
   verify: VerifyBytes,
   handover: Handover,
@@ -48,12 +48,27 @@ export function handoverSigners(
   return signed.map(({ name }) => name);
 }
 
+/**
+ * Whether a quorum of the epoch that ends has signed, or one of the next. Members that leave take no part in the last cut, so the
+ * old epoch alone may never reach its quorum; and it has approved the new members.
+ */
+export function handoverCounts(
+  verify: VerifyBytes,
+  handover: Handover,
+  before: SignedDefinition,
+  next: SignedDefinition,
+): boolean {
+  const isSignedBy = ({ members, committee }: SignedDefinition): boolean =>
+    handoverSigners(verify, handover, members).length >= committee.quorums.approve;
+  return bytesEqual(handover.next, next.digest) && (isSignedBy(before) || isSignedBy(next));
+}
+
 /** Writes a handover with any number of signatures, as a file or for a peer. The signatures are its checksum. */
 export function formatHandover({ next, size, root, ordered, signatures }: Handover): string {
   const signed = [...signatures].sort(([a], [b]) => (a < b ? -1 : 1));
   const file = {
     quorumcast: 'handover',
-    version: VERSION,
+    version: 1,
     next: toHex(next),
     size,
     root: toHex(root),
@@ -65,15 +80,7 @@ export function formatHandover({ next, size, root, ordered, signatures }: Handov
 
 /** Reads a handover, and verifies nothing. @throws ProofError */
 export function parseHandover(input: TextInput): Handover {
-  const { quorumcast, version, next, size, root, ordered, signatures } = parseObject(input, 'handover');
-  if (quorumcast !== 'handover')
-    throw new ProofError('malformed', 'this is no handover: it is another kind of file');
-  if (version !== VERSION)
-    throw new ProofError(
-      'unknown-version',
-      `the handover is not of version ${VERSION}`,
-      'use a newer quorumcast',
-    );
+  const { next, size, root, ordered, signatures } = parseObject(input, 'handover');
   if (!isCount(size) || !isCount(ordered) || size > ordered) throw wrongField('size" or "ordered');
   if (!isObject(signatures)) throw wrongField('signatures');
   return {
@@ -85,22 +92,6 @@ export function parseHandover(input: TextInput): Handover {
       Object.entries(signatures).map(([name, hex]) => [name, hexField('signatures', hex, SIGNATURE_BYTES)]),
     ),
   };
-}
-
-/** Reads a file that holds one JSON object. @throws ProofError */
-export function parseObject(input: TextInput, what: string): Readonly<Record<string, unknown>> {
-  const text = textOf(input, what);
-  try {
-    const value: unknown = JSON.parse(text);
-    if (isObject(value)) return value;
-  } catch {
-    // The parser's message differs between runtimes, and quotes a stranger's text.
-  }
-  throw new ProofError('malformed', `this is no ${what}: it is no JSON object, or was cut off`);
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function hexField(field: string, value: unknown, length: number): Uint8Array {

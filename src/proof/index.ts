@@ -1,4 +1,16 @@
 export {
+  type AuditMemory,
+  type AuditOptions,
+  type AuditReport,
+  auditWith,
+  type CheckedBundle,
+  checkedBundles,
+  fetchEpochs,
+  firstDefinition,
+  type OpenRecord,
+  openRecord,
+} from './audit.ts';
+export {
   type Checkpoint,
   type Cosignature,
   type CosignatureReport,
@@ -34,12 +46,21 @@ export {
   whyNotNext,
 } from './definition.ts';
 export { decodeEntry, type Entry, encodeEntry } from './entry.ts';
+export {
+  type FollowOptions,
+  parseDefinition,
+  policyOf,
+  type RecordEpoch,
+  type VerifiedEpochs,
+} from './epochs.ts';
 export { PROOF_REASONS, ProofError, type ProofReason } from './error.ts';
+export { type Fork, type ForkDocument, ForkError, forkAuthors, forkDocument, parseFork } from './fork.ts';
 export {
   type EpochEnd,
   epochEndBytes,
   formatHandover,
   type Handover,
+  handoverCounts,
   handoverSigners,
   parseHandover,
   sameEnd,
@@ -48,17 +69,21 @@ export {
   BUNDLED_BYTES_MAX,
   type BundledPayload,
   CHECKPOINT_PATH,
+  CONTENTS_PATH,
   decodePayloads,
   type EpochFile,
   encodePayloads,
   epochPath,
+  formatContents,
   longPayloadPath,
   parsePayloadsPath,
   payloadsPath,
   RECORD_FILE_BYTES_MAX,
 } from './layout.ts';
-export { PROOF_BYTES_MAX, type TextInput } from './lines.ts';
+export { PROOF_BYTES_MAX, parseObject, type TextInput } from './lines.ts';
 export { formatPolicy, parsePolicy } from './policy.ts';
+export { audit, followEpochs, verifyReceipt } from './portable.ts';
+export { type FetchPath, RecordReader } from './reader.ts';
 export { formatReceipt, parseReceipt, type ReceiptParts, requireIncluded } from './receipt.ts';
 export {
   decodeBundle,
@@ -92,3 +117,9 @@ export {
   verifyConsistency,
   verifyInclusion,
 } from './tree.ts';
+export {
+  type Trust,
+  type VerifiedReceipt,
+  type VerifyReceiptOptions,
+  verifyReceiptWith,
+} from './verify-receipt.ts';

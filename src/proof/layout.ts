@@ -1,9 +1,26 @@
 // What an exported folder and `/v1/record/` hold beside `checkpoint` and `tile/`: docs/receipts.md.
 import { bytesEqual, toHex } from '../base/index.ts';
 import { ByteReader, ByteWriter, type Decoded, refuse } from '../codec/index.ts';
+import { ProofError } from './error.ts';
+import { parseObject, type TextInput } from './lines.ts';
 import { parseTilePath, TILE_WIDTH, type Tile, tilePath } from './tile.ts';
+import { isCount } from './tree.ts';
 
 export const CHECKPOINT_PATH = 'checkpoint';
+
+/** The file with the version of the layout, and the first epoch whose definition is there. Nothing is believed on its word. */
+export const CONTENTS_PATH = 'record.json';
+
+export function formatContents(firstEpoch: number): string {
+  return `${JSON.stringify({ quorumcast: 'record', version: 1, firstEpoch }, undefined, 2)}\n`;
+}
+
+/** @throws ProofError */
+export function parseContents(input: TextInput): { readonly firstEpoch: number } {
+  const { firstEpoch } = parseObject(input, 'record');
+  if (isCount(firstEpoch)) return { firstEpoch };
+  throw new ProofError('malformed', `${CONTENTS_PATH} has no valid "firstEpoch"`);
+}
 
 /** The files of an epoch. Its handover says where it ended, so the newest epoch has none. */
 export type EpochFile = 'cluster.json' | 'handover.json' | 'policy';

@@ -10,17 +10,42 @@ export type TextInput = string | Uint8Array;
 export const PROOF_BYTES_MAX = 262_144;
 
 /** Decodes a file, which messages call `what`. @throws ProofError */
-export function textOf(input: TextInput, what: string): string {
+export function textOf(input: TextInput, what: string, bytesMax = PROOF_BYTES_MAX): string {
   if (typeof input !== 'string' && !isBytes(input))
     throw new UsageError(`the ${what} must be a string or a Uint8Array`);
-  if (input.length > PROOF_BYTES_MAX)
-    throw new ProofError('too-large', `this is no ${what}: none is longer than ${PROOF_BYTES_MAX} bytes`);
+  if (input.length > bytesMax)
+    throw new ProofError('too-large', `this is no ${what}: none is longer than ${bytesMax} bytes`);
   if (typeof input === 'string') return input.replace(/^\ufeff/, '');
   try {
     return decodeText(input);
   } catch (error) {
     throw new ProofError('malformed', `this is no ${what}: ${reasonOf(error)}`);
   }
+}
+
+/** Reads a JSON file whose key `quorumcast` names this kind, in version 1. @throws ProofError */
+export function parseObject(input: TextInput, kind: string): Readonly<Record<string, unknown>> {
+  const file = jsonOf(textOf(input, kind));
+  if (!isObject(file))
+    throw new ProofError('malformed', `this is no ${kind}: it is no JSON object, or was cut off`);
+  if (file['quorumcast'] !== kind)
+    throw new ProofError('malformed', `this is no ${kind}: it is another kind of file`);
+  if (file['version'] !== 1)
+    throw new ProofError('unknown-version', `the ${kind} is not of version 1`, 'use a newer quorumcast');
+  return file;
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    // The parser's message differs between runtimes, and quotes a stranger's text.
+    return undefined;
+  }
+}
+
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 /**

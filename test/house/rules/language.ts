@@ -26,6 +26,9 @@ const DETERMINISM: readonly Ban[] = [
 /** The folders of the core whose calls programs await, or which wait for a disk. */
 const MAY_WAIT = /^src\/(?:state|api|store|engine|runtime|testing)\//;
 
+/** An audit waits for the files that it fetches. */
+const FETCHES = /^src\/proof\/(?:audit|reader|portable)\.ts$/;
+
 const SYNCHRONY: Ban = {
   pattern: /(?<![.\w$])(?:async|await|Promise|PromiseLike)\b/g,
   what: 'the core is synchronous',
@@ -63,7 +66,7 @@ export function languageFindings(source: Source): Finding[] {
   const bans = [
     ...EVERYWHERE,
     ...(core ? DETERMINISM : []),
-    ...(core && !MAY_WAIT.test(source.path) ? [SYNCHRONY] : []),
+    ...(core && !MAY_WAIT.test(source.path) && !FETCHES.test(source.path) ? [SYNCHRONY] : []),
     ...(RUNS_IN_TESTS.test(source.path) ? EMBEDDING : []),
   ];
   return [

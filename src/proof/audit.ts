@@ -1,0 +1,284 @@
+import { bytesEqual, QuorumcastError, type Signal, toHex, UsageError } from '../base/index.ts';
+import type { ProofCrypto } from '../crypto/index.ts';
+import {
+  formatCheckpoint,
+  parseCheckpoint,
+  requireOrigin,
+  type SignedCheckpoint,
+  type Signer,
+} from './checkpoint.ts';
+import type { SignedDefinition } from './definition.ts';
+import { decodeEntry } from './entry.ts';
+import {
+  EpochChain,
+  newestEpoch,
+  parseDefinition,
+  parseDigest,
+  type VerifiedEpochs,
+  verifyInEpochs,
+} from './epochs.ts';
+import { ProofError } from './error.ts';
+import { type Fork, ForkError, forkAuthors, forkDocument } from './fork.ts';
+import { parseHandover } from './handover.ts';
+import { type BundledPayload, CHECKPOINT_PATH, CONTENTS_PATH, epochPath, parseContents } from './layout.ts';
+import type { TextInput } from './lines.ts';
+import { type FetchPath, missing, RecordReader } from './reader.ts';
+import { TILE_WIDTH, type Tile, tilesAdded } from './tile.ts';
+
+/** What an auditor keeps from one audit to the next. It is plain JSON. */
+export interface AuditMemory {
+  /** The text of the newest checkpoint. */
+  readonly checkpoint: string;
+  /** The newest epoch, and the digest of its definition. A source cannot hide from then on that earlier keys no longer count. */
+  readonly epoch: number;
+  readonly digest: string;
+}
+
+/** Options of `audit`. It takes either `cluster` or `digest`. */
+export interface AuditOptions {
+  readonly fetch: FetchPath;
+  /** The contents of the cluster file that the auditor trusts. */
+  readonly cluster?: TextInput;
+  /** Or the digest of one among the source's definitions, as bytes or 64 hexadecimal digits. */
+  readonly digest?: string | Uint8Array;
+  /** `seen` of the audit before. The record must extend it. */
+  readonly last?: AuditMemory | undefined;
+  /** Whether to read only the entries that were added since `last`. Default: false. */
+  readonly onlyNew?: boolean;
+  /** Whether to compare the payloads with their entries. Default: true. */
+  readonly payloads?: boolean;
+  /** Called after each 256 entries or fewer. */
+  readonly onProgress?: (progress: { readonly checked: number; readonly total: number }) => void;
+  readonly signal?: Signal;
+}
+
+/** The result of an audit that found nothing wrong. */
+export interface AuditReport {
+  readonly origin: string;
+  /** The number of entries in the record. */
+  readonly size: number;
+  /** The epoch whose members signed the checkpoint, and who did. */
+  readonly epoch: number;
+  readonly signers: readonly Signer[];
+  /** The number of entries that this audit read, and of their payloads that the source had. */
+  readonly entries: number;
+  readonly payloads: number;
+  /** For `verifyReceipt`. */
+  readonly epochs: VerifiedEpochs;
+  /** For `last` of the next audit. */
+  readonly seen: AuditMemory;
+}
+
+/** A source whose definitions and checkpoint are verified, and which extends what was seen last. */
+export interface OpenRecord {
+  readonly checkpoint: SignedCheckpoint;
+  readonly reader: RecordReader;
+  readonly report: Omit<AuditReport, 'entries' | 'payloads'>;
+  /** The number of entries that were seen last. */
+  readonly lastSize: number;
+}
+
+/** A bundle of entries with their payloads, all verified. */
+export interface CheckedBundle {
+  readonly tile: Tile;
+  readonly entries: readonly Uint8Array[];
+  /** The digests of the payloads. */
+  readonly digests: readonly Uint8Array[];
+  readonly payloads: readonly BundledPayload[];
+}
+
+/** Requests that are under way at once. Each may bring 4 MiB of payloads. */
+const BUNDLES_AHEAD = 6;
+
+/** Verifies a whole record: definitions, handovers, the checkpoint, every tile, entry and payload. @throws ProofError */
+export async function auditWith(crypto: ProofCrypto, options: AuditOptions): Promise<AuditReport> {
+  const record = await openRecord(crypto, options);
+  const { size } = record.checkpoint;
+  const first = options.onlyNew === true ? record.lastSize : 0;
+  let found = 0;
+  for await (const { tile, digests, payloads } of checkedBundles(record, first, options.payloads !== false)) {
+    const start = tile.index * TILE_WIDTH;
+    for (let i = Math.max(0, first - start); i < tile.width; i += 1) {
+      const payload =
+        payloads[i] === 'long' ? await record.reader.longPayload(digests[i] as Uint8Array) : payloads[i];
+      if (typeof payload === 'object') found += 1;
+    }
+    options.onProgress?.({ checked: start + tile.width - first, total: size - first });
+  }
+  return { ...record.report, entries: size - first, payloads: found };
+}
+
+/** Yields the bundles with the leaves from `first` on, in their order. */
+export async function* checkedBundles(
+  { reader, checkpoint }: OpenRecord,
+  first: number,
+  withPayloads: boolean,
+): AsyncGenerator<CheckedBundle> {
+  const read = async (tile: Tile): Promise<CheckedBundle> => {
+    const entries = await reader.entries(tile.index);
+    const digests = entries.map((bytes) => {
+      const entry = decodeEntry(bytes);
+      if (entry.ok) return entry.value.digest;
+      throw new ProofError(
+        'unknown-version',
+        'an entry is of a kind that this version does not know',
+        'use a newer quorumcast',
+      );
+    });
+    const payloads = withPayloads ? await reader.payloads(tile.index, digests) : [];
+    return { tile, entries, digests, payloads };
+  };
+  const ahead: Promise<CheckedBundle>[] = [];
+  for (const tile of tilesAdded('entries', first, checkpoint.size)) {
+    const bundle = read(tile);
+    // Its failure is thrown in its turn, or never if an earlier one fails.
+    bundle.catch(() => undefined);
+    ahead.push(bundle);
+    if (ahead.length === BUNDLES_AHEAD) yield* ahead.splice(0, 1);
+  }
+  yield* ahead;
+}
+
+/** Does all of an audit but reading the entries. @throws ProofError */
+export async function openRecord(crypto: ProofCrypto, options: AuditOptions): Promise<OpenRecord> {
+  const { last, signal } = options;
+  const fetch: FetchPath = (path) => {
+    if (signal?.aborted !== true) return options.fetch(path);
+    return Promise.reject(
+      new QuorumcastError('ERR_ABORTED', 'the audit was interrupted', { cause: signal.reason }),
+    );
+  };
+  const trusted = await trustedDefinition(crypto, fetch, options);
+  // The checkpoint is fetched first, so that an epoch which begins meanwhile cannot have signed it.
+  const checkpoint = parseCheckpoint((await fetch(CHECKPOINT_PATH)) ?? noCheckpoint());
+  const epochs = await fetchEpochs(crypto, fetch, trusted);
+  const { epoch, signers } = verifyInEpochs(crypto, checkpoint, epochs);
+  const reader = new RecordReader({ sha256: crypto.sha256, fetch, tree: checkpoint });
+  const before = last && parseCheckpoint(last.checkpoint);
+  if (last !== undefined && before !== undefined) {
+    requireOrigin(checkpoint, before.origin);
+    await requireExtends(crypto, reader, [before, checkpoint], epochs);
+    requireEpochSeen(last, epochs);
+  }
+  for (const { number, end } of epochs.epochs) {
+    if (
+      end === undefined ||
+      end.size > checkpoint.size ||
+      bytesEqual(await reader.rootAt(end.size), end.root)
+    )
+      continue;
+    throw new ProofError(
+      'fork',
+      `the record has forked: its first ${end.size} entries are not those that epoch ${number} handed over`,
+    );
+  }
+  const newest = newestEpoch(epochs);
+  const seen = { checkpoint: formatCheckpoint(checkpoint), epoch: newest.number, digest: newest.digest };
+  const { origin, size } = checkpoint;
+  return {
+    checkpoint,
+    reader,
+    lastSize: before?.size ?? 0,
+    report: { origin, size, epoch: epoch.number, signers, epochs, seen },
+  };
+}
+
+/** The first definition that a source has, not verified. @throws ProofError */
+export async function firstDefinition(crypto: ProofCrypto, fetch: FetchPath): Promise<SignedDefinition> {
+  const contents = await fetch(CONTENTS_PATH);
+  if (contents === undefined)
+    throw new ProofError(
+      'missing',
+      `there is no record: ${CONTENTS_PATH} is missing`,
+      'name a folder that `quorumcast record export` wrote, its URL, or a member',
+    );
+  const path = epochPath(parseContents(contents).firstEpoch, 'cluster.json');
+  return parseDefinition(crypto, (await fetch(path)) ?? missing(path));
+}
+
+/** A source could invent epochs without end, so the search for a digest stops somewhere. */
+const EPOCHS_SEARCHED_MAX = 10_000;
+
+async function trustedDefinition(
+  crypto: ProofCrypto,
+  fetch: FetchPath,
+  { cluster, digest }: AuditOptions,
+): Promise<SignedDefinition> {
+  if (cluster !== undefined && digest === undefined) return parseDefinition(crypto, cluster);
+  if (digest === undefined || cluster !== undefined)
+    throw new UsageError('say what you trust with exactly one of the options cluster and digest');
+  const wanted = parseDigest(digest);
+  let definition = await firstDefinition(crypto, fetch);
+  for (let tries = 1; !bytesEqual(definition.digest, wanted); tries += 1) {
+    const text =
+      tries < EPOCHS_SEARCHED_MAX ? await fetch(epochPath(definition.epoch + 1, 'cluster.json')) : undefined;
+    if (text === undefined)
+      throw new ProofError(
+        'other-record',
+        `no definition there has the digest ${toHex(wanted)}`,
+        'it is the record of another cluster',
+      );
+    definition = parseDefinition(crypto, text);
+  }
+  return definition;
+}
+
+/** Follows the epochs of a source from a trusted definition. @throws ProofError */
+export async function fetchEpochs(
+  crypto: ProofCrypto,
+  fetch: FetchPath,
+  trusted: SignedDefinition,
+): Promise<VerifiedEpochs> {
+  const chain = new EpochChain(crypto, trusted);
+  for (let epoch = trusted.epoch; ; epoch += 1) {
+    const handover = await fetch(epochPath(epoch, 'handover.json'));
+    const path = epochPath(epoch + 1, 'cluster.json');
+    const next = await fetch(path);
+    if (next !== undefined) chain.add(parseDefinition(crypto, next), handover && parseHandover(handover));
+    else if (handover !== undefined) missing(path);
+    else return { cluster: chain.cluster, epochs: chain.epochs, firstIndex: chain.firstIndex };
+  }
+}
+
+async function requireExtends(
+  crypto: ProofCrypto,
+  reader: RecordReader,
+  checkpoints: Fork['checkpoints'],
+  { epochs }: VerifiedEpochs,
+): Promise<void> {
+  const [before, now] = checkpoints;
+  if (now.size < before.size)
+    throw new ProofError(
+      'rolled-back',
+      `the record has ${now.size} entries, and had ${before.size} when it was seen last`,
+      BEHIND,
+    );
+  const root = now.size === before.size ? now.root : await reader.rootAt(before.size);
+  if (bytesEqual(root, before.root)) return;
+  const prefix =
+    now.size === before.size ? undefined : { root, proof: await reader.consistency(before.size) };
+  const accused = epochs.flatMap(({ policy }) => forkAuthors(crypto, { checkpoints, prefix }, policy));
+  throw new ForkError(forkDocument({ checkpoints, prefix }), [...new Set(accused)], before.size);
+}
+
+const BEHIND = 'this source is behind, or hides something: try again, or ask another';
+
+function requireEpochSeen(last: AuditMemory, known: VerifiedEpochs): void {
+  const newest = newestEpoch(known).number;
+  if (newest < last.epoch)
+    throw new ProofError(
+      'rolled-back',
+      `the record ends in epoch ${newest}, and epoch ${last.epoch} was seen before`,
+      BEHIND,
+    );
+  if (known.epochs.some(({ number, digest }) => number === last.epoch && digest !== last.digest))
+    throw new ProofError('broken-chain', `epoch ${last.epoch} had another definition when it was seen last`);
+}
+
+function noCheckpoint(): never {
+  throw new ProofError(
+    'missing',
+    `there is no ${CHECKPOINT_PATH}`,
+    'members sign the first one when the first message is ordered',
+  );
+}

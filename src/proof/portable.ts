@@ -1,0 +1,31 @@
+// The functions of `quorumcast/verify`, with cryptography that runs anywhere.
+import { portableCrypto } from '../crypto/index.ts';
+import { type AuditOptions, type AuditReport, auditWith } from './audit.ts';
+import { type FollowOptions, followEpochsWith, type VerifiedEpochs } from './epochs.ts';
+import type { TextInput } from './lines.ts';
+import { type VerifiedReceipt, type VerifyReceiptOptions, verifyReceiptWith } from './verify-receipt.ts';
+
+/**
+ * Verifies, without a node or a network, that a quorum of members gave a message its place in the order.
+ * @throws ProofError if the receipt does not prove that.
+ */
+export function verifyReceipt(receipt: TextInput, options: VerifyReceiptOptions): VerifiedReceipt {
+  return verifyReceiptWith(portableCrypto, receipt, options);
+}
+
+/**
+ * Follows a cluster from the digest of one definition through later definitions, their approvals and handovers. With the result
+ * `verifyReceipt` refuses what the keys of an epoch signed beyond its end.
+ * @throws ProofError if a step is missing or not signed.
+ */
+export function followEpochs(options: FollowOptions): VerifiedEpochs {
+  return followEpochsWith(portableCrypto, options);
+}
+
+/**
+ * Verifies all that an exported folder or a member serves, and that it extends what was seen last.
+ * @throws ProofError at the first fault; ForkError, with evidence, if the record contradicts `last`; errors of `fetch`.
+ */
+export function audit(options: AuditOptions): Promise<AuditReport> {
+  return auditWith(portableCrypto, options);
+}

@@ -1,0 +1,125 @@
+import { bytesEqual, encodeUtf8, isBytes, toHex, UsageError } from '../base/index.ts';
+import type { ProofCrypto } from '../crypto/index.ts';
+import { type Policy, type SignedCheckpoint, type Signer, verifyCheckpoint } from './checkpoint.ts';
+import { decodeEntry } from './entry.ts';
+import { EpochChain, parseDefinition, type VerifiedEpochs, verifyInEpochs } from './epochs.ts';
+import { ProofError } from './error.ts';
+import type { TextInput } from './lines.ts';
+import { parsePolicy } from './policy.ts';
+import { formatReceipt, parseReceipt, requireIncluded } from './receipt.ts';
+
+/** What the verifier trusts: exactly one of these. */
+export interface Trust {
+  /** The contents of a cluster file. Its keys count without an end, since the file cannot tell that its epoch is over. */
+  readonly cluster?: TextInput;
+  /** The result of `followEpochs` or `audit`. */
+  readonly epochs?: VerifiedEpochs;
+  /** The contents of a policy file. It tells neither the epoch nor the index. */
+  readonly policy?: TextInput;
+}
+
+/** Options of `verifyReceipt`. */
+export interface VerifyReceiptOptions extends Trust {
+  /** The message that the receipt should be for; a string stands for its UTF-8. */
+  readonly payload?: string | Uint8Array;
+}
+
+/** What a receipt proves. Hashes are hexadecimal. */
+export interface VerifiedReceipt {
+  /** The name of the record. */
+  readonly origin: string;
+  /** The epoch whose members signed; undefined with a policy. */
+  readonly epoch: number | undefined;
+  /** The message's index in the order; undefined if what is trusted does not tell where the record began. */
+  readonly index: number | undefined;
+  /** The number of its entry in the record, from 0. */
+  readonly leaf: number;
+  /** The sender's name. */
+  readonly from: string;
+  readonly seq: number;
+  /** The SHA-256 of the payload. */
+  readonly digest: string;
+  /** The number of entries that the members signed. */
+  readonly size: number;
+  /** The hashes from the entry's leaf up to the signed root. */
+  readonly path: readonly string[];
+  readonly signers: readonly Signer[];
+  /** The number of signers that it takes, and the number of members. */
+  readonly quorum: number;
+  readonly members: number;
+  /** The receipt in its exact form, which outside verifiers demand. */
+  readonly text: string;
+}
+
+/** Verifies a receipt offline. @throws ProofError */
+export function verifyReceiptWith(
+  crypto: ProofCrypto,
+  receipt: TextInput,
+  options: VerifyReceiptOptions,
+): VerifiedReceipt {
+  const trusted = readTrust(crypto, options);
+  const parts = parseReceipt(receipt);
+  const { checkpoint, leaf } = parts;
+  const { policy, signers, epoch, firstIndex } = whoSigned(crypto, checkpoint, trusted);
+  const path = requireIncluded(crypto.sha256, parts);
+  const entry = decodeEntry(parts.entry);
+  if (!entry.ok)
+    throw new ProofError(
+      'unknown-version',
+      'the entry is of a kind that this version does not know',
+      'use a newer quorumcast',
+    );
+  const { from, seq, digest } = entry.value;
+  // A payload that is undefined by mistake must not pass for one that was compared.
+  if ('payload' in options) requirePayload(crypto, options.payload, digest);
+  return {
+    origin: checkpoint.origin,
+    epoch,
+    index: firstIndex === undefined ? undefined : firstIndex + leaf,
+    leaf,
+    from,
+    seq,
+    digest: toHex(digest),
+    size: checkpoint.size,
+    path: path.map(toHex),
+    signers,
+    quorum: policy.quorum,
+    members: policy.members.length,
+    text: formatReceipt(parts),
+  };
+}
+
+/** @throws UsageError, ProofError */
+export function readTrust(crypto: ProofCrypto, trust: Trust | undefined): VerifiedEpochs | Policy {
+  const { cluster, epochs, policy } = trust ?? {};
+  if ([cluster, epochs, policy].filter((given) => given !== undefined).length !== 1)
+    throw new UsageError('say what you trust with exactly one of the options cluster, epochs and policy');
+  if (cluster !== undefined) return new EpochChain(crypto, parseDefinition(crypto, cluster));
+  return epochs ?? parsePolicy(crypto, policy as TextInput);
+}
+
+function whoSigned(
+  crypto: ProofCrypto,
+  checkpoint: SignedCheckpoint,
+  trusted: VerifiedEpochs | Policy,
+): { policy: Policy; signers: Signer[]; epoch?: number; firstIndex?: number | undefined } {
+  if ('quorum' in trusted) return { policy: trusted, signers: verifyCheckpoint(crypto, checkpoint, trusted) };
+  const { epoch, signers } = verifyInEpochs(crypto, checkpoint, trusted);
+  return { policy: epoch.policy, signers, epoch: epoch.number, firstIndex: trusted.firstIndex };
+}
+
+function requirePayload({ sha256 }: ProofCrypto, payload: unknown, digest: Uint8Array): void {
+  const bytes = typeof payload === 'string' ? encodeUtf8(payload) : payload;
+  if (!isBytes(bytes)) throw new UsageError('the payload must be a string or a Uint8Array, or be left out');
+  const found = sha256(bytes);
+  if (bytesEqual(found, digest)) return;
+  const withoutLineEnd = bytes.subarray(0, bytes.at(-2) === 0x0d ? -2 : -1);
+  const isLineEnd = bytes.at(-1) === 0x0a && bytesEqual(sha256(withoutLineEnd), digest);
+  throw new ProofError(
+    'other-payload',
+    `the receipt is for another payload: one with the SHA-256 ${toHex(digest)}, not ${toHex(found)}`,
+    isLineEnd
+      ? 'the message is this payload without its last line end'
+      : 'every byte counts, also line ends and a byte order mark',
+  );
+}

@@ -1,0 +1,22 @@
+export { QuorumcastError, UsageError } from './base/index.ts';
+export {
+  type AuditMemory,
+  type AuditOptions,
+  type AuditReport,
+  audit,
+  type FetchPath,
+  type FollowOptions,
+  type ForkDocument,
+  ForkError,
+  followEpochs,
+  ProofError,
+  type ProofReason,
+  type RecordEpoch,
+  type Signer,
+  type TextInput,
+  type Trust,
+  type VerifiedEpochs,
+  type VerifiedReceipt,
+  type VerifyReceiptOptions,
+  verifyReceipt,
+} from './proof/index.ts';
