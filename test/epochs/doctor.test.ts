@@ -42,6 +42,9 @@ test('doctor examines the peers that a stopped member will meet: those of its ep
 
   await nodes[0].changeEpoch(next);
   await until(() => nodes.every((node) => node.epochs().epoch === 2), 30_000);
+  const unanswered = await doctor(stage, 'p3', stage.before);
+  expect(unanswered).toContain('name its HTTP address with --http');
+  expect(unanswered).not.toContain('this one is stopped');
   await nodes[3].close();
   const late = await doctor(stage, 'p3', stage.before);
   expect(late).toContain(`port       ${addressesOf(stage, 'p3')[0]} is free`);

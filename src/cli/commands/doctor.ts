@@ -91,8 +91,12 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
       for (const finding of examineStoppedEpoch(epochs, cluster)) report.add(finding);
       if (epochs.left) return report.conclude();
     }
-    if (cluster !== undefined && self !== undefined && dataDir !== false)
-      for (const finding of await examineLog(dataDir, cluster, self.name, cli.terminal)) report.add(finding);
+    if (cluster !== undefined && self !== undefined && dataDir !== false) {
+      const { finding, isInUse } = await examineLog(dataDir, cluster, self.name, cli.terminal);
+      if (finding !== undefined) report.add(finding);
+      // The remaining checks, and the margin, are true only of a member that is stopped.
+      if (isInUse) return report.conclude();
+    }
     await examineAddresses(loaded, member, report);
     if (member !== undefined) await examinePeers(member, options.timeout ?? PEER_TIMEOUT_MS, report);
   }

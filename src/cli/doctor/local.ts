@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import { access, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { reasonOf } from '../../base/index.ts';
+import { QuorumcastError, reasonOf } from '../../base/index.ts';
 import {
   type ClusterDefinition,
   type Config,
@@ -83,22 +83,26 @@ export function missingDataDir(dataDir: string): DoctorFinding {
 /** Long logs take as long as a start: then every so many files a line says how far it is. */
 const FILES_TOLD = 64;
 
-/** Checks that a start can read the log of a stopped member. */
+/** Checks that a start can read the log of a member that does not answer. `isInUse`: a process runs with it all the same. */
 export async function examineLog(
   dataDir: string,
   cluster: ClusterDefinition,
   name: string,
   terminal: Terminal,
-): Promise<readonly DoctorFinding[]> {
+): Promise<{ readonly finding: DoctorFinding | undefined; readonly isInUse: boolean }> {
   try {
     const deliveries = await checkLogs(dataDir, cluster, name, (files, total) => {
       if (files % FILES_TOLD === 0)
         terminal.talk(`             ${files} of ${total} files of the log are read`);
     });
-    if (deliveries === undefined) return [];
-    return [ok('log', `undamaged, ${count(deliveries, 'message')} delivered`)];
+    if (deliveries === undefined) return { finding: undefined, isInUse: false };
+    return { finding: ok('log', `undamaged, ${count(deliveries, 'message')} delivered`), isInUse: false };
   } catch (error) {
-    return [failed('log', error)];
+    const finding = failed('log', error);
+    if (!(error instanceof QuorumcastError) || error.code !== 'ERR_DATA_DIR_LOCKED')
+      return { finding, isInUse: false };
+    const hint = `if that is this member's node, name its HTTP address with --http. Otherwise: ${finding.hint}`;
+    return { finding: { ...finding, hint }, isInUse: true };
   }
 }
 
