@@ -59,6 +59,17 @@ const withPages = {
   },
 };
 
+/** A native library cannot be part of one file: states are then held in memory, and written to a journal. @type {import('esbuild-wasm').Plugin} */
+const withoutLmdb = {
+  name: 'without-lmdb',
+  setup(within) {
+    within.onLoad({ filter: /\/node\/state\/lmdb-files\.js$/ }, () => ({
+      contents:
+        "export function lmdbFiles() { throw new Error('the program of one file has no native parts'); }",
+    }));
+  },
+};
+
 /** Takes the place of `import.meta.url`, by which modules find other files of the package. The program has no other files. */
 const OWN_URL = 'URL_OF_A_FILE_OF_THE_PACKAGE';
 const PROM_CLIENT = 'dist/bundled/prom-client.mjs';
@@ -74,7 +85,7 @@ async function bundle(output) {
     target: 'node20.19',
     // What a single executable application takes.
     format: 'cjs',
-    plugins: [withoutLaboratory, withPages],
+    plugins: [withoutLaboratory, withPages, withoutLmdb],
     logLevel: 'warning',
     define: { 'import.meta.url': OWN_URL },
     metafile: true,

@@ -24,8 +24,8 @@ export interface MemoryBackendOptions {
   readonly hash: HashBytes;
   /** The backend changes them in place, and begins the empty state if there are none. */
   readonly records: Map<ByteString, ByteString>;
-  /** Runs before a commit takes effect, and prevents that by rejecting. */
-  readonly save?: (changes: RecordChanges) => Promise<void>;
+  /** Once this returns false, commits fail and change nothing. */
+  readonly isAlive?: () => boolean;
   /** Resolves when other work has had its turn. */
   readonly pause?: (() => Promise<void>) | undefined;
 }
@@ -56,7 +56,7 @@ export class MemoryBackend implements Backend {
   }
 
   async commit(writes: Writes, meta: string, partial: boolean): Promise<void> {
-    const { hash, pause, save } = this.#options;
+    const { hash, pause } = this.#options;
     const changes: RecordChanges = new Map();
     const writer = new TrieWriter(this.#table(changes), hash);
     const sorted = sortWrites(writes);
@@ -64,12 +64,18 @@ export class MemoryBackend implements Backend {
       if (at > 0) await pause?.();
       writer.write(sorted.slice(at, at + SLICE_WRITES), meta, partial);
     }
-    await save?.(changes);
+    await this.save(changes);
     this.#apply(changes);
   }
 
   async close(): Promise<void> {
     this.#replaced.clear();
+  }
+
+  /** Runs before a commit takes effect, and prevents that by rejecting. */
+  protected async save(_changes: RecordChanges): Promise<void> {
+    if (this.#options.isAlive?.() === false)
+      throw new QuorumcastError('ERR_CLOSED', 'the process of this state has ended');
   }
 
   #table(over: RecordChanges): WritableTable {
@@ -113,12 +119,9 @@ export class MemoryStates {
     const state = (discard ? undefined : this.#states.get(name)) ?? { owner, records: new Map() };
     if (state.owner !== owner) throw foreignState(place, state.owner, owner);
     if (isAlive()) this.#states.set(name, state);
-    const save = async (): Promise<void> => {
-      if (!isAlive()) throw new QuorumcastError('ERR_CLOSED', 'the process of this state has ended');
-    };
     const hash = this.#hash;
     return new TrieStore(
-      new MemoryBackend({ place, hash, records: state.records, save, pause: this.#pause }),
+      new MemoryBackend({ place, hash, records: state.records, isAlive, pause: this.#pause }),
       hash,
     );
   }

@@ -218,7 +218,11 @@ test('Containerfile: the compiler leaves the image, and nothing that the program
   expect(packages['node_modules/typescript'].devOptional).toBe(true);
   expect(deployed('Containerfile')).toMatch(/npm prune --omit=dev --omit=optional /);
   const optional = Object.keys(packages).filter((path) => packages[path].optional && !packages[path].dev);
-  expect(optional.filter((path) => !path.includes('typescript'))).toEqual([]);
+  // lmdb needs its binary. msgpackr, which lmdb loads, works without its own.
+  expect(deployed('Containerfile')).toMatch(
+    /mv node_modules\/@lmdb \/tmp\/ && npm prune [^&]+&& mv \/tmp\/@lmdb node_modules\//,
+  );
+  expect(optional.filter((path) => !/typescript|@lmdb\/|msgpackr-extract/.test(path))).toEqual([]);
 });
 
 test('Containerfile: the copied files are enough to build the program, and contain no secret', () => {

@@ -7,6 +7,7 @@ import { MemoryStates } from '../../state/index.ts';
 import type { Logger, NodeLimits, RetentionLimits } from '../client/api.ts';
 import { diskBoundBytes, passNotice, storeRetention } from '../client/store-notices.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
+import { openDiskState } from '../state/open.ts';
 import {
   DISK,
   type Disk,
@@ -51,7 +52,6 @@ export function diskStorage<Definition extends EpochDefinition>(
   options: DiskStorageOptions<Definition>,
 ): StoragePort<Definition> {
   const { dir, disk = DISK, clock, random, retention, sizes, recordOf, logger } = options;
-  const states = new MemoryStates(nativeHashBytes);
   return {
     dataDir: dir,
     files: filesIn(dir, disk),
@@ -93,7 +93,14 @@ export function diskStorage<Definition extends EpochDefinition>(
           onDamage: (file, byte) => logger?.warn('order.repaired', { file, byte, hint: ORDER_REPAIRED }),
         },
       ),
-    openState: async (name, state) => states.open(name, state),
+    openState: (machine, state) =>
+      openDiskState({
+        ...state,
+        dir,
+        machine,
+        disk,
+        onInMemory: (reason, hint) => logger?.warn('state.in-memory', { machine, reason, hint }),
+      }),
     boundBytes: (cluster) => diskBoundOf(cluster, retention),
     disown: (cluster, error) => markStaleLog(recordOf?.(cluster)?.dir ?? dir, error, disk, clock.wallMs()),
   };

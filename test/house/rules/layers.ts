@@ -29,6 +29,7 @@ export const ROOMS: readonly string[] = [
   'membership',
   'transport',
   'storage',
+  'state',
   'client',
   'evidence',
   'ports',

@@ -1,0 +1,134 @@
+import {
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { QuorumcastError } from '../../base/index.ts';
+import { damagedState, sortWrites, TrieWriter, type Writes } from '../../state/index.ts';
+import { syncFolder } from '../platform/durable-file.ts';
+import { nativeHashBytes } from '../platform/sha256.ts';
+import { cannotCommit } from './failures.ts';
+import { checkLabel, LABEL, type Label, labelRecord } from './label.ts';
+import { checkPages, PAGE_BYTES } from './lmdb-pages.ts';
+import { LmdbTable } from './lmdb-table.ts';
+
+/** The name that lmdb gives its file. */
+export const DATA_FILE = 'data.mdb';
+const LOCK_FILE = 'lock.mdb';
+/** Has one byte for each start since the state was last closed or checked. */
+const STARTS_FILE = 'starts';
+/** A file up to this length is checked at every start, which takes a tenth of a second. */
+const CHECKED_BYTES_MAX = 64 * 2 ** 20;
+/** A longer one is checked if this many runs have ended without closing it: damage may be what ended them. */
+const UNCLOSED_STARTS_MAX = 2;
+
+/** Creates, checks and changes a state in lmdb. Its calls block, so it runs in a thread of its own. */
+export class LmdbWriter {
+  readonly #folder: string;
+  readonly #table: LmdbTable;
+
+  private constructor(folder: string, table: LmdbTable) {
+    this.#folder = folder;
+    this.#table = table;
+  }
+
+  /** @throws QuorumcastError, errors of the file system */
+  static async open(library: string, folder: string, label: Label): Promise<LmdbWriter> {
+    if (!existsSync(folder)) await create(library, folder, label);
+    const data = join(folder, DATA_FILE);
+    if (!existsSync(data)) throw damagedState(folder, `${DATA_FILE} is missing`);
+    const starts = join(folder, STARTS_FILE);
+    const unclosed = existsSync(starts) ? readFileSync(starts).length : 0;
+    const whole = statSync(data).size <= CHECKED_BYTES_MAX || unclosed >= UNCLOSED_STARTS_MAX;
+    checkPages(data, folder, whole);
+    // A sparse file needs no room on a full disk.
+    writeFileSync(starts, '', { mode: 0o600 });
+    truncateSync(starts, whole ? 1 : unclosed + 1);
+    prepareLock(folder);
+    const table = new LmdbTable(library, folder);
+    const snapshot = table.snapshot();
+    try {
+      checkLabel(snapshot, label);
+    } catch (error) {
+      snapshot.release();
+      await table.close();
+      throw error;
+    }
+    snapshot.release();
+    return new LmdbWriter(folder, table);
+  }
+
+  get diskBytes(): number {
+    return this.#table.usedBytes;
+  }
+
+  /** @throws QuorumcastError */
+  commit(writes: Writes, meta: string, partial: boolean): void {
+    const writer = new TrieWriter(this.#table, nativeHashBytes);
+    try {
+      this.#table.transact(() => writer.write(sortWrites(writes), meta, partial));
+    } catch (error) {
+      // lmdb's own errors have a number as their code, which is negative unless it is the system's.
+      const code: unknown = (error as { code?: unknown }).code;
+      if (error instanceof QuorumcastError || typeof code !== 'number') throw error;
+      throw LMDB_DAMAGE.has(code)
+        ? damagedState(this.#folder, String(error))
+        : cannotCommit(this.#folder, error);
+    }
+    this.#extend();
+  }
+
+  /** Gives the file its full length, which spares the next start the check of a file that may have been cut. */
+  #extend(): void {
+    const data = join(this.#folder, DATA_FILE);
+    const bytes = this.diskBytes;
+    try {
+      if (statSync(data).size < bytes) truncateSync(data, bytes);
+    } catch {
+      // The commit is durable, so it must not be reported as failed.
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#table.close();
+    rmSync(join(this.#folder, STARTS_FILE), { force: true });
+  }
+}
+
+/** MDB_PAGE_NOTFOUND, MDB_CORRUPTED */
+const LMDB_DAMAGE = new Set([-30_797, -30_796]);
+
+/** Makes the empty state beside its place, so that a crash leaves none or a whole one. */
+async function create(library: string, folder: string, label: Label): Promise<void> {
+  const draft = `${folder}.new`;
+  rmSync(draft, { recursive: true, force: true });
+  mkdirSync(draft, { recursive: true, mode: 0o700 });
+  prepareLock(draft);
+  const table = new LmdbTable(library, draft);
+  try {
+    table.transact(() => {
+      table.set(LABEL, labelRecord(label));
+      new TrieWriter(table, nativeHashBytes).create();
+    });
+  } finally {
+    await table.close();
+  }
+  await syncFolder(draft);
+  renameSync(draft, folder);
+  await syncFolder(dirname(folder));
+}
+
+/** lmdb would make a sparse file and map it, and on a full disk the first write to that is a signal instead of an error. */
+function prepareLock(folder: string): void {
+  const lock = join(folder, LOCK_FILE);
+  const bytes = 3 * PAGE_BYTES;
+  if ((statSync(lock, { throwIfNoEntry: false })?.size ?? 0) < bytes) {
+    writeFileSync(lock, new Uint8Array(bytes), { mode: 0o600 });
+  }
+}
