@@ -5,8 +5,11 @@ export {
   hashBytesWith,
   textOf,
   toByteString,
+  u32,
+  u32At,
   utf8Of,
 } from './byte-string.ts';
+export { checkTrie } from './check.ts';
 export { damagedState, foreignState, StateInputError, type StateInputReason } from './errors.ts';
 export {
   decodeKey,
@@ -18,6 +21,8 @@ export {
   USER_SPACE,
 } from './key.ts';
 export { MemoryBackend, MemoryStates, type RecordChanges } from './memory.ts';
+export { HASH_BYTES, type Path } from './nodes.ts';
+export { checkPiece, type Entry, makePiece, PIECE_BYTES_MAX, type Piece } from './piece.ts';
 export { checkKeyProof } from './proof.ts';
 export type { Table, WritableTable } from './records.ts';
 export {
@@ -31,5 +36,6 @@ export {
   TrieStore,
   type Writes,
 } from './store.ts';
+export type { Located } from './trie.ts';
 export { sortWrites, TrieWriter } from './update.ts';
 export { encodeValue, VALUE_BYTES_MAX, VALUE_DEPTH_MAX } from './value.ts';

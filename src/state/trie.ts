@@ -67,20 +67,23 @@ export class Trie {
     return value === undefined ? undefined : textOf(value);
   }
 
-  /** Yields the leaves under `path` in order; with `after` only those with a greater key. */
-  *leaves(path: Path, after?: ByteString): Generator<StoredLeaf> {
+  /** Yields the leaves under `path` in order; with `after` only those with a greater key; none under `except`. */
+  *leaves(path: Path, after?: ByteString, except: readonly Path[] = []): Generator<StoredLeaf> {
     const start = this.locate(path);
     const afterPath = after === undefined ? '' : pathOf(after);
     const stack = start === undefined ? [] : [start];
     for (let node = stack.pop(); node !== undefined; node = stack.pop()) {
-      if (node.path < afterPath && !afterPath.startsWith(node.path)) continue;
+      const here = node.path;
+      if ((here < afterPath && !afterPath.startsWith(here)) || except.some((other) => here.startsWith(other)))
+        continue;
       if (node.count > BUCKET_KEYS_MAX) {
         stack.push(...childrenOf(this.branch(node)).reverse());
         continue;
       }
       const isInside = node.path.length >= path.length;
       for (const leaf of this.bucket(node)) {
-        if ((isInside || isUnder(leaf.key, path)) && (after === undefined || leaf.key > after)) yield leaf;
+        const isWanted = (isInside || isUnder(leaf.key, path)) && (after === undefined || leaf.key > after);
+        if (isWanted && !except.some((other) => isUnder(leaf.key, other))) yield leaf;
       }
     }
   }
@@ -102,6 +105,11 @@ export class Trie {
       node = childrenOf(branch).find((child) => path.startsWith(child.path));
     }
     return node;
+  }
+
+  /** Where it is stored, for error messages. */
+  get place(): string {
+    return this.#table.place;
   }
 
   get root(): Located {

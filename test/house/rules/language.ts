@@ -24,7 +24,7 @@ const DETERMINISM: readonly Ban[] = [
 ];
 
 /** The folders of the core whose calls programs await, or which wait for a disk. */
-const MAY_WAIT = /^src\/(?:state|api|store|engine|runtime|testing)\//;
+const MAY_WAIT = /^src\/(?:state|api|store|engine|runtime|replica|testing)\//;
 
 /** An audit waits for the files that it fetches. */
 const FETCHES = /^src\/proof\/(?:audit|reader|portable)\.ts$/;

@@ -17,6 +17,7 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['store'],
   ['engine'],
   ['runtime'],
+  ['replica'],
   ['simulator', 'node'],
   ['virtual'],
   ['testing'],

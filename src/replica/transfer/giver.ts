@@ -1,0 +1,120 @@
+import type { Cancel, Channel, NodeClock } from '../../runtime/index.ts';
+import { type HashBytes, makePiece } from '../../state/index.ts';
+import { type Ask, type Done, encodeMessage, partsOf, QUESTIONS_MAX, questionId } from './messages.ts';
+import type { OfferedViews } from './offered.ts';
+
+/** All askers together get at most this many bytes a millisecond. */
+const PEAK_BYTES_PER_MS = 4_096;
+/** An asker that has had the whole state several times over gets only this many. */
+const SUSTAINED_BYTES_PER_MS = 256;
+/** Its allowance before that is this much, and twice the state. */
+const ALLOWANCE_BYTES_LEAST = 16 * 2 ** 20;
+/** A question costs as much as this many bytes, whatever its answer. */
+const QUESTION_BYTES = 1_024;
+/** Timers are late, so the giver may make up for this much time at once. */
+const CATCH_UP_MS = 20;
+/** Answers wait while the link holds more than this, so that votes do not wait behind them. */
+const QUEUED_BYTES_MAX = 256 * 1_024;
+const BUSY_LINK_MS = 10;
+
+interface Asker {
+  readonly questions: Ask[];
+  /** When all that it has had is paid off at the sustained rate. */
+  paidMs: number;
+}
+
+/** Options of `Giver`. */
+export interface GiverOptions {
+  readonly hash: HashBytes;
+  /** Estimates the size of the state. */
+  readonly stateBytes: () => number;
+  readonly views: OfferedViews;
+  readonly channel: Channel;
+  readonly clock: NodeClock;
+  /** Hears that a view could not be read. */
+  readonly onError: (error: unknown) => void;
+}
+
+/** Answers questions for pieces of the offered views: the askers in turn, and within a budget. */
+export class Giver {
+  readonly #options: GiverOptions;
+  /** The one that was served last comes last. */
+  readonly #askers = new Map<string, Asker>();
+  /** When all that was served is paid off at the peak rate. */
+  #paidMs = -Infinity;
+  #cancel: Cancel | undefined;
+
+  constructor(options: GiverOptions) {
+    this.#options = options;
+  }
+
+  receive(from: string, message: Ask | Done): void {
+    const asker = this.#askers.get(from) ?? { questions: [], paidMs: -Infinity };
+    this.#askers.set(from, asker);
+    const { questions } = asker;
+    if (message.kind === 'done') {
+      this.#options.views.endLease(from, message.root);
+      questions.splice(0, questions.length, ...questions.filter(({ root }) => root !== message.root));
+      return;
+    }
+    this.#options.views.lease(from, message.root);
+    // A correct taker has given up its oldest questions if it asks more.
+    if (questions.push(message) > 2 * QUESTIONS_MAX) questions.shift();
+    if (questions.length === 1) this.#serve();
+  }
+
+  close(): void {
+    this.#cancel?.();
+    this.#askers.clear();
+  }
+
+  #serve(): void {
+    const { clock } = this.#options;
+    const nowMs = clock.nowMs();
+    this.#cancel?.();
+    for (;;) {
+      const waiting = [...this.#askers].filter(([, { questions }]) => questions.length > 0);
+      if (waiting.length === 0) return;
+      const waitsMs = waiting.map(([peer, asker]) => this.#waitMs(peer, asker, nowMs));
+      const next = waiting[waitsMs.findIndex((ms) => ms <= 0)];
+      if (next === undefined) {
+        this.#cancel = clock.after(Math.ceil(Math.min(...waitsMs)), () => this.#serve(), false);
+        return;
+      }
+      const [peer, asker] = next;
+      const bytes = QUESTION_BYTES + this.#answer(peer, asker.questions.shift() as Ask);
+      this.#paidMs = Math.max(this.#paidMs, nowMs - CATCH_UP_MS) + bytes / PEAK_BYTES_PER_MS;
+      asker.paidMs = Math.max(asker.paidMs, nowMs) + bytes / SUSTAINED_BYTES_PER_MS;
+      this.#askers.delete(peer);
+      this.#askers.set(peer, asker);
+    }
+  }
+
+  #waitMs(peer: string, asker: Asker, nowMs: number): number {
+    const { stateBytes, channel } = this.#options;
+    const allowance = ALLOWANCE_BYTES_LEAST + 2 * stateBytes();
+    return Math.max(
+      this.#paidMs - nowMs,
+      asker.paidMs - allowance / SUSTAINED_BYTES_PER_MS - nowMs,
+      channel.queuedBytes(peer) > QUEUED_BYTES_MAX ? BUSY_LINK_MS : 0,
+    );
+  }
+
+  /** Returns the number of bytes that it has read. */
+  #answer(peer: string, ask: Ask): number {
+    const { hash, views, channel, onError } = this.#options;
+    const id = questionId(hash, ask);
+    try {
+      const view = views.find(ask.root);
+      if (view !== undefined) {
+        const { bytes, readBytes } = makePiece(view.trie, ask.path);
+        for (const part of partsOf(id, bytes, channel.bodyBytesMax)) channel.send(peer, encodeMessage(part));
+        return readBytes;
+      }
+    } catch (error) {
+      onError(error);
+    }
+    channel.send(peer, encodeMessage({ kind: 'gone', id }));
+    return 0;
+  }
+}

@@ -1,0 +1,3 @@
+export type { TransferFault } from './taker.ts';
+export { type FetchProgress, type FetchTarget, StateTransfer, type TransferTarget } from './transfer.ts';
+export type { Difference } from './walk.ts';

@@ -1,0 +1,81 @@
+import type { Cancel, NodeClock } from '../../runtime/index.ts';
+import type { ByteString, StateView } from '../../state/index.ts';
+
+/** A view stays this long after the next seal, so that a taker can learn of it and ask. */
+const RECENT_MS = 5_000;
+const RECENT_MAX = 16;
+/** The last few stay longer: they cost little, and a member that has diverged compares its keys with them. */
+const LAST_MS = 60_000;
+const LAST_MAX = 3;
+/** A view stays for an asker while its questions are at most this far apart, */
+const LEASE_IDLE_MS = 30_000;
+/** but no longer than this after the next seal. */
+const LEASE_MS_MAX = 30 * 60_000;
+const REVIEW_MS = 1_000;
+
+interface Offer {
+  readonly root: ByteString;
+  readonly view: StateView;
+  /** When the next seal was offered; infinite for the newest. */
+  supersededMs: number;
+}
+
+/** The views of recent seals that a member holds for others: some by their age, and one for each asker. */
+export class OfferedViews {
+  readonly #clock: NodeClock;
+  /** Newest first. */
+  #offers: Offer[] = [];
+  readonly #leases = new Map<string, { readonly root: ByteString; readonly askedMs: number }>();
+  #cancel: Cancel | undefined;
+
+  constructor(clock: NodeClock) {
+    this.#clock = clock;
+  }
+
+  /** Takes over the view of the newest seal. */
+  add(view: StateView): void {
+    const root = view.trie.head.hash;
+    const [newest] = this.#offers;
+    if (newest !== undefined) newest.supersededMs = this.#clock.nowMs();
+    this.find(root)?.release();
+    this.#offers = [
+      { root, view, supersededMs: Infinity },
+      ...this.#offers.filter((offer) => offer.root !== root),
+    ];
+    this.#review();
+  }
+
+  find(root: ByteString): StateView | undefined {
+    return this.#offers.find((offer) => offer.root === root)?.view;
+  }
+
+  /** Keeps the view with this root for the peer, in place of the one that it had. */
+  lease(peer: string, root: ByteString): void {
+    if (this.find(root) !== undefined) this.#leases.set(peer, { root, askedMs: this.#clock.nowMs() });
+  }
+
+  endLease(peer: string, root: ByteString): void {
+    if (this.#leases.get(peer)?.root === root) this.#leases.delete(peer);
+  }
+
+  close(): void {
+    this.#cancel?.();
+    for (const { view } of this.#offers.splice(0)) view.release();
+  }
+
+  #review(): void {
+    const nowMs = this.#clock.nowMs();
+    for (const [peer, { askedMs }] of this.#leases)
+      if (nowMs - askedMs > LEASE_IDLE_MS) this.#leases.delete(peer);
+    const leased = new Set([...this.#leases.values()].map(({ root }) => root));
+    this.#offers = this.#offers.filter(({ root, view, supersededMs }, position) => {
+      const unaskedMs = position < LAST_MAX ? LAST_MS : position < RECENT_MAX ? RECENT_MS : 0;
+      const stays = nowMs - supersededMs < (leased.has(root) ? LEASE_MS_MAX : unaskedMs);
+      if (!stays) view.release();
+      return stays;
+    });
+    this.#cancel?.();
+    this.#cancel =
+      this.#offers.length > 1 ? this.#clock.after(REVIEW_MS, () => this.#review(), false) : undefined;
+  }
+}

@@ -1,0 +1,47 @@
+import type { ByteString, StateStore } from '../../state/index.ts';
+import type { Difference } from './walk.ts';
+
+/** A commit begins when this much has gathered. Each write counts as its text and `WRITE_BYTES`. */
+const BATCH_BYTES = 2 * 2 ** 20;
+const WRITE_BYTES = 64;
+
+/** Commits what a fetch brings, marked as partial. It gathers the next batch while one is being written. */
+export class PartialWriter {
+  readonly #store: StateStore;
+  #writes = new Map<ByteString, string | undefined>();
+  #bytes = 0;
+  #committing: Promise<unknown> | undefined;
+
+  constructor(store: StateStore) {
+    this.#store = store;
+  }
+
+  /** @throws the error of an earlier commit */
+  async add(differences: readonly Difference[]): Promise<void> {
+    for (const { key, theirs } of differences) {
+      this.#writes.set(key, theirs);
+      this.#bytes += WRITE_BYTES + key.length + (theirs?.length ?? 0);
+    }
+    if (this.#bytes >= BATCH_BYTES) await this.#commit();
+  }
+
+  /** Resolves when the store holds all that was added. */
+  async flush(): Promise<void> {
+    if (this.#writes.size > 0) await this.#commit();
+    await this.#committing;
+  }
+
+  /** Resolves when no commit runs, however it has ended. */
+  async settle(): Promise<void> {
+    await this.#committing?.catch(() => undefined);
+  }
+
+  async #commit(): Promise<void> {
+    await this.#committing;
+    this.#committing = this.#store.commit(this.#writes, this.#store.meta, { partial: true });
+    // The next call reports its failure.
+    void this.settle();
+    this.#writes = new Map();
+    this.#bytes = 0;
+  }
+}

@@ -1,0 +1,229 @@
+import { assert, onAbort, QuorumcastError, type Signal } from '../../base/index.ts';
+import type { Channel, Channels, NodeClock } from '../../runtime/index.ts';
+import { type StateReader, type StateStore, type StateView, toByteString } from '../../state/index.ts';
+import { Giver } from './giver.ts';
+import { decodeMessage } from './messages.ts';
+import { OfferedViews } from './offered.ts';
+import { PartialWriter } from './partial-writer.ts';
+import { Taker, type TransferFault } from './taker.ts';
+import { type Difference, Walk } from './walk.ts';
+
+/** A fetch that no peer serves asks again after this time. */
+const RETRY_MS = 250;
+/** Stands for the size of a key and its value where the store has no file to measure. */
+const KEY_BYTES_GUESS = 1_024;
+
+/** Options of `StateTransfer`. */
+export interface TransferOptions {
+  readonly store: StateStore;
+  readonly clock: NodeClock;
+  readonly channels: Pick<Channels, 'open'>;
+  readonly topic: string;
+  readonly onFault: (peer: string, fault: TransferFault) => void;
+  /** Hears that this member's own state could not be read for a peer, which then asks another. */
+  readonly onError?: (error: unknown) => void;
+}
+
+/** A state whose root the caller trusts. */
+export interface TransferTarget {
+  readonly root: Uint8Array;
+  /** The members that may hold it, in the order in which to try them. They need not be correct. */
+  readonly peers: readonly string[];
+}
+
+/** A state to fetch. */
+export interface FetchTarget extends TransferTarget {
+  /** Goes into the last commit. */
+  readonly meta: string;
+}
+
+/** How far a fetch has come. */
+export interface FetchProgress {
+  /** The keys that are known to be right. They count from 0 again at a newer seal. */
+  readonly keys: number;
+  readonly keysTotal: number;
+  /** The bytes of all pieces so far. */
+  readonly bytes: number;
+  readonly peer: string;
+}
+
+/** Options of `StateTransfer.fetch`. */
+export interface FetchOptions<Target extends FetchTarget> {
+  /** Returns the newest certified seal. It is called again whenever no peer serves the one before. */
+  readonly target: () => Target | undefined;
+  readonly signal?: Signal | undefined;
+  readonly onProgress?: (progress: FetchProgress) => void;
+}
+
+/** Options of `StateTransfer.diff`. */
+export interface DiffOptions extends TransferTarget {
+  /** This member's state at the same seal. It must stay open meanwhile. */
+  readonly base: StateReader;
+  readonly limit: number;
+  readonly signal?: Signal | undefined;
+}
+
+/** Gives the state of one machine to other members, and takes it from them. */
+export class StateTransfer {
+  readonly #options: TransferOptions;
+  readonly #channel: Channel;
+  readonly #views: OfferedViews;
+  readonly #giver: Giver;
+  readonly #takers = new Set<Taker>();
+  #offeredKeys = 0;
+  #isClosed = false;
+
+  constructor(options: TransferOptions) {
+    const { store, clock, channels, topic, onError = () => undefined } = options;
+    this.#options = options;
+    this.#channel = channels.open(topic, {
+      receive: (from, body) => this.#receive(from, body),
+      linked: (peer) => {
+        for (const taker of this.#takers) taker.linked(peer);
+      },
+    });
+    this.#views = new OfferedViews(clock);
+    this.#giver = new Giver({
+      hash: store.trie.hash,
+      stateBytes: () => store.diskBytes || this.#offeredKeys * KEY_BYTES_GUESS,
+      views: this.#views,
+      channel: this.#channel,
+      clock,
+      onError,
+    });
+  }
+
+  /** Takes over the view of a seal, serves it to others for a while, and releases it. The newest stays. */
+  offer(view: StateView): void {
+    this.#offeredKeys = view.size;
+    if (this.#isClosed) view.release();
+    else this.#views.add(view);
+  }
+
+  /** Finds an offered state. It may be released as soon as the caller yields. */
+  offered(root: Uint8Array): StateReader | undefined {
+    return this.#views.find(toByteString(root));
+  }
+
+  /**
+   * Changes the store into a certified state, and resolves to the target that it has reached. The store is `partial` from the
+   * first change until then, and nobody else may commit.
+   * @throws QuorumcastError ERR_ABORTED, ERR_CLOSED, and the errors of the store. Another call goes on where this one has ended.
+   */
+  fetch<Target extends FetchTarget>(options: FetchOptions<Target>): Promise<Target> {
+    const writer = new PartialWriter(this.#options.store);
+    return this.#withTaker(options.signal, (taker) =>
+      this.#fetch(taker, writer, options).finally(() => writer.settle()),
+    );
+  }
+
+  /**
+   * Lists up to `limit` keys in which `base` differs from a certified state, and writes nothing. The list is not `complete` if
+   * there are more, or if the peers have dropped that state.
+   * @throws QuorumcastError ERR_ABORTED, ERR_CLOSED, ERR_STORAGE_CORRUPT
+   */
+  diff({
+    root,
+    peers,
+    base,
+    limit,
+    signal,
+  }: DiffOptions): Promise<{ keys: Difference[]; complete: boolean }> {
+    return this.#withTaker(signal, async (taker) => {
+      const walk = new Walk(base, toByteString(root));
+      const keys: Difference[] = [];
+      for await (const [differences] of taker.run(walk, peers)) if (keys.push(...differences) > limit) break;
+      keys.sort((a, b) => (a.key < b.key ? -1 : 1));
+      return { keys: keys.slice(0, limit), complete: keys.length <= limit && walk.isComplete };
+    });
+  }
+
+  /** Ends fetches and comparisons, and releases all views. Call it before the store is closed. Idempotent. */
+  close(): void {
+    this.#isClosed = true;
+    for (const taker of this.#takers) taker.stop(closed());
+    this.#giver.close();
+    this.#views.close();
+    this.#channel.close();
+  }
+
+  async #fetch<Target extends FetchTarget>(
+    taker: Taker,
+    writer: PartialWriter,
+    { target, onProgress }: FetchOptions<Target>,
+  ): Promise<Target> {
+    const { store } = this.#options;
+    let walk: Walk | undefined;
+    let bytesBefore = 0;
+    for (;;) {
+      taker.throwIfStopped();
+      const seal = target();
+      if (seal !== undefined) {
+        const root = toByteString(seal.root);
+        if (walk?.root !== root) {
+          bytesBefore += walk?.bytes ?? 0;
+          walk = new Walk(store, root);
+        }
+        for await (const [differences, peer] of taker.run(walk, seal.peers)) {
+          await writer.add(differences);
+          onProgress?.({
+            keys: walk.keys,
+            keysTotal: walk.keysTotal ?? 0,
+            bytes: bytesBefore + walk.bytes,
+            peer,
+          });
+        }
+        await writer.flush();
+        if (walk.isComplete) {
+          assert(store.trie.head.hash === root, 'a complete walk leaves the certified state');
+          await store.commit(new Map(), seal.meta);
+          return seal;
+        }
+      }
+      await taker.pause(RETRY_MS);
+      const next = target();
+      // A newer seal is worth a try with the peers that have only dropped the old one.
+      const isNewer = next !== undefined && toByteString(next.root) !== walk?.root;
+      if (!isNewer || !taker.trustsOneOf(next.peers)) taker.relent();
+    }
+  }
+
+  async #withTaker<Result>(
+    signal: Signal | undefined,
+    work: (taker: Taker) => Promise<Result>,
+  ): Promise<Result> {
+    if (this.#isClosed) throw closed();
+    const { store, clock, onFault } = this.#options;
+    const taker = new Taker({ channel: this.#channel, clock, hash: store.trie.hash, onFault });
+    const abort = (): void => {
+      taker.stop(
+        new QuorumcastError('ERR_ABORTED', 'the transfer of the state was aborted', {
+          cause: signal?.reason,
+        }),
+      );
+    };
+    if (signal?.aborted) abort();
+    const unwatch = signal && onAbort(signal, abort);
+    this.#takers.add(taker);
+    try {
+      return await work(taker);
+    } finally {
+      this.#takers.delete(taker);
+      unwatch?.();
+    }
+  }
+
+  #receive(from: string, body: Uint8Array): void {
+    const message = decodeMessage(body);
+    if (message === 'unknown-version') return;
+    if (message === 'malformed') {
+      for (const taker of this.#takers) taker.distrust(from);
+      this.#options.onFault(from, 'malformed-transfer');
+    } else if (message.kind === 'ask' || message.kind === 'done') this.#giver.receive(from, message);
+    else for (const taker of this.#takers) taker.receive(from, message);
+  }
+}
+
+function closed(): QuorumcastError {
+  return new QuorumcastError('ERR_CLOSED', 'the machine is closed');
+}

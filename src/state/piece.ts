@@ -1,0 +1,77 @@
+// A piece is what one member sends another about a subtree: its branch, or all its keys and values. Its hash checks it alone.
+import { type ByteString, type HashBytes, u16, u16At, u32, u32At } from './byte-string.ts';
+import { KEY_BYTES_MAX } from './key.ts';
+import {
+  BUCKET_KEYS_MAX,
+  decodeBranch,
+  encodeBranch,
+  isBranch,
+  type Leaf,
+  leafHash,
+  type Path,
+  subtreeHash,
+} from './nodes.ts';
+import { childrenOf, type Located, type Trie } from './trie.ts';
+import { VALUE_BYTES_MAX } from './value.ts';
+
+/** Begins a list of entries. A branch begins with another byte. */
+const ENTRIES = '\x03';
+/** An entry begins with the lengths of its key (u16) and its value (u32). */
+const ENTRY_HEAD_BYTES = 6;
+/** A larger subtree is sent as its branch, so that checking a piece takes a few milliseconds. */
+const PIECE_KEYS_MAX = 2_048;
+const USUAL_BYTES_MAX = 131_072;
+
+/** The longest piece is a bucket with the longest keys and values. */
+export const PIECE_BYTES_MAX = 1 + BUCKET_KEYS_MAX * (ENTRY_HEAD_BYTES + KEY_BYTES_MAX + VALUE_BYTES_MAX);
+
+/** A key and its value in UTF-8. */
+export interface Entry extends Leaf {
+  readonly value: ByteString;
+}
+
+/** A piece that has been checked. */
+export type Piece = { readonly children: readonly Located[] } | { readonly entries: readonly Entry[] };
+
+/** Makes the piece for the keys under `path`. `readBytes` also counts what was read and then left out. */
+export function makePiece(
+  trie: Trie,
+  path: Path,
+): { readonly bytes: ByteString; readonly readBytes: number } {
+  const node = trie.locate(path);
+  const isLarge = node !== undefined && node.count > BUCKET_KEYS_MAX;
+  if (isLarge && node.count > PIECE_KEYS_MAX) return branchPiece(trie, node, 0);
+  let bytes = ENTRIES;
+  for (const leaf of trie.leaves(path)) {
+    const value = trie.value(leaf);
+    bytes += u16(leaf.key.length) + u32(value.length) + leaf.key + value;
+    if (isLarge && bytes.length > USUAL_BYTES_MAX) return branchPiece(trie, node, bytes.length);
+  }
+  return { bytes, readBytes: bytes.length };
+}
+
+function branchPiece(trie: Trie, node: Located, readBefore: number): ReturnType<typeof makePiece> {
+  const bytes = encodeBranch(trie.branch(node));
+  return { bytes, readBytes: readBefore + bytes.length };
+}
+
+/** Decodes untrusted bytes; undefined unless they are a piece of the subtree with the hash `wanted`. */
+export function checkPiece(hash: HashBytes, bytes: ByteString, wanted: ByteString): Piece | undefined {
+  if (isBranch(bytes))
+    return hash(bytes) === wanted ? { children: childrenOf(decodeBranch(bytes)) } : undefined;
+  if (!bytes.startsWith(ENTRIES)) return undefined;
+  const entries: Entry[] = [];
+  for (let at = 1; at < bytes.length; ) {
+    const keyEnd = at + ENTRY_HEAD_BYTES + u16At(bytes, at);
+    const end = keyEnd + u32At(bytes, at + 2);
+    const key = bytes.slice(at + ENTRY_HEAD_BYTES, keyEnd);
+    const before = entries.at(-1);
+    if (end > bytes.length || key.length > KEY_BYTES_MAX || entries.length === PIECE_KEYS_MAX)
+      return undefined;
+    if (before !== undefined && key <= before.key) return undefined;
+    const value = bytes.slice(keyEnd, end);
+    entries.push({ key, value, hash: leafHash(hash, key, hash(value)) });
+    at = end;
+  }
+  return subtreeHash(hash, entries) === wanted ? { entries } : undefined;
+}
