@@ -73,6 +73,7 @@ export {
   PENDING_OVERHEAD_BYTES,
   Publisher,
 } from './publisher.ts';
+export { allowReserved, copyOfMessage, RESERVED_PREFIX } from './reserved.ts';
 export {
   clusterInfo,
   deliveryProblems,

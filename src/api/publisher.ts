@@ -16,6 +16,7 @@ import type { CallerRecord, NodeLog } from './log.ts';
 import type { Platform } from './members.ts';
 import { MessageCopier } from './message-copier.ts';
 import type { Broadcast, BroadcastManyOptions, BroadcastOptions, BroadcastRange, Delivery } from './node.ts';
+import { checkNotReserved } from './reserved.ts';
 import { bytesOfText } from './text.ts';
 import { abortError, Condition, ignoreUnhandledClose, withSignal } from './wait.ts';
 
@@ -434,7 +435,7 @@ function lengthOf(payload: Uint8Array | string, max: number): number {
 /** The message as bytes. @throws QuorumcastError ERR_USAGE */
 export function messageBytes(payload: Uint8Array | string): Uint8Array {
   if (typeof payload === 'string') return bytesOfText(payload);
-  if (isBytes(payload)) return payload;
+  if (isBytes(payload)) return checkNotReserved(payload);
   throw usage(
     `a message is a string or a Uint8Array, not ${payload === null ? 'null' : typeof payload}`,
     'JSON.stringify turns other values into text',

@@ -6,6 +6,7 @@ import {
   type BroadcastRange,
   checkBroadcast,
   checkBroadcastMany,
+  copyOfMessage,
   messageBytes,
   PENDING_OVERHEAD_BYTES,
   type QuorumcastNode,
@@ -57,7 +58,7 @@ export class BroadcastPause {
     checkBroadcast(options);
     const message = messageBytes(payload);
     const bytes = this.#admit([message], options.signal);
-    const [copy, asked] = [copyBytes(message), { ...options }];
+    const [copy, asked] = [copyOfMessage(message), { ...options }];
     return this.#hold(bytes, options.signal, () => this.#options.node.broadcast(copy, asked));
   }
 
@@ -69,7 +70,7 @@ export class BroadcastPause {
     const { signal, idempotencyKeys: keys } = options;
     const messages = Array.from(payloads, messageBytes);
     const bytes = this.#admit(messages, signal);
-    const copies = messages.map(copyBytes);
+    const copies = messages.map(copyOfMessage);
     const asked = { ...options, ...(keys && { idempotencyKeys: [...keys] }) };
     return this.#hold(bytes, signal, () => this.#options.node.broadcastMany(copies, asked));
   }
