@@ -81,6 +81,18 @@ export {
   RECORD_FILE_BYTES_MAX,
 } from './layout.ts';
 export { PROOF_BYTES_MAX, parseObject, type TextInput } from './lines.ts';
+export {
+  type CallEntry,
+  type ClaimedOutcome,
+  decodeOutcomeEntry,
+  encodeSealEntry,
+  entrySays,
+  OUTCOME_KIND,
+  OUTCOME_STATUS,
+  type OutcomeEntry,
+  type SealEntry,
+  sortedJson,
+} from './outcome.ts';
 export { formatPolicy, parsePolicy } from './policy.ts';
 export { audit, followEpochs, verifyReceipt } from './portable.ts';
 export { type FetchPath, RecordReader } from './reader.ts';

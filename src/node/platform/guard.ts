@@ -1,0 +1,155 @@
+import { QuorumcastError } from '../../base/index.ts';
+import type { Guard } from '../../replica/index.ts';
+
+type Callable = (...args: unknown[]) => unknown;
+type Owner = Record<string, unknown>;
+
+/** A property that is replaced while rules run. */
+interface Trap {
+  readonly owner: Owner;
+  readonly key: string;
+  readonly standInFor: (original: Callable) => unknown;
+  /** What the property held when the guard last went up. Fake timers change it between two commands. */
+  original: unknown;
+  standIn: unknown;
+}
+
+const CLOCK = 'use `context.now`, which all members agree on, and `new Date(context.now)`';
+const CHANCE = 'use `context.id()`, or put the random value into the command';
+const LOCALE = 'compare texts with < and >, and format them outside the rules';
+const ZONE = 'use the methods with UTC in their names, `Date.UTC` and `toISOString`';
+const ROUNDING =
+  'its last digits differ between versions of Node: compute with whole numbers, or with BigInt';
+const LATER = 'rules are synchronous: keep a deadline in the state, and act on it in `onTick`';
+
+/** ECMAScript lets engines approximate these. `Math.sqrt` is exact. */
+const APPROXIMATED =
+  'pow exp expm1 log log1p log2 log10 cbrt hypot sin cos tan asin acos atan atan2 sinh cosh tanh asinh acosh atanh';
+const LOCAL_TIME =
+  'getFullYear getMonth getDate getDay getHours getMinutes getTimezoneOffset setFullYear setMonth setDate setHours setMinutes toString toDateString toTimeString';
+
+/** Replaces global functions for the time of one synchronous call. It catches accidents, and is no sandbox. */
+class GlobalGuard implements Guard {
+  lifted = false;
+  #traps: Trap[] | undefined;
+  #isUp = false;
+
+  during<Value>(run: () => Value): Value {
+    if (this.#isUp) return run();
+    this.#traps ??= this.#allTraps();
+    const traps = this.#traps;
+    let raised = 0;
+    this.#isUp = true;
+    try {
+      for (const trap of traps) {
+        const original = trap.owner[trap.key];
+        if (original !== trap.original) {
+          trap.original = original;
+          trap.standIn = trap.standInFor(original as Callable);
+        }
+        raised += 1;
+        assign(trap, trap.standIn);
+      }
+      return run();
+    } finally {
+      this.#isUp = false;
+      for (let i = 0; i < raised; i += 1) assign(traps[i] as Trap, (traps[i] as Trap).original);
+    }
+  }
+
+  /** A stand-in that somebody kept works as usual afterwards. */
+  #check(what: string, hint: string): void {
+    if (!this.#isUp || this.lifted) return;
+    throw new QuorumcastError(
+      'ERR_USAGE',
+      `rules cannot use ${what}: members would come to different states`,
+      {
+        hint,
+      },
+    );
+  }
+
+  #allTraps(): Trap[] {
+    const functions = (owner: object, label: string, keys: string, hint: string): Trap[] =>
+      keys.split(' ').flatMap((key) =>
+        trapOf(owner, key, (original) => {
+          const check = (): void => this.#check(`${label}${key}()`, hint);
+          return function (this: unknown, ...args: unknown[]) {
+            check();
+            return Reflect.apply(original, this, args);
+          };
+        }),
+      );
+    return [
+      ...functions(Math, 'Math.', 'random', CHANCE),
+      ...functions(Math, 'Math.', APPROXIMATED, ROUNDING),
+      ...functions(Object.getPrototypeOf(crypto), 'crypto.', 'randomUUID getRandomValues', CHANCE),
+      ...functions(Object.getPrototypeOf(performance), 'performance.', 'now', CLOCK),
+      ...functions(process, 'process.', 'hrtime uptime', CLOCK),
+      ...functions(globalThis, '', 'setTimeout setInterval', LATER),
+      ...functions(Date.prototype, 'Date.prototype.', LOCAL_TIME, ZONE),
+      ...functions(Date.prototype, '', 'toLocaleString toLocaleDateString toLocaleTimeString', LOCALE),
+      ...functions(String.prototype, '', 'localeCompare toLocaleLowerCase toLocaleUpperCase', LOCALE),
+      ...functions(Number.prototype, '', 'toLocaleString', LOCALE),
+      ...functions(BigInt.prototype, '', 'toLocaleString', LOCALE),
+      ...trapOf(globalThis, 'Intl', (original) => this.#intl(original)),
+      ...trapOf(globalThis, 'Date', (original) => this.#date(original)),
+    ];
+  }
+
+  #intl(original: object): unknown {
+    return new Proxy(original, {
+      get: (target, key) => {
+        this.#check('Intl', LOCALE);
+        return Reflect.get(target, key);
+      },
+    });
+  }
+
+  #date(original: Callable): unknown {
+    const now = (): unknown => {
+      this.#check('Date.now()', CLOCK);
+      return Reflect.get(original, 'now')();
+    };
+    const parse = (text: unknown): unknown => {
+      this.#checkDateText(text);
+      return Reflect.get(original, 'parse')(text);
+    };
+    return new Proxy(original, {
+      get: (target, key) => (key === 'now' ? now : key === 'parse' ? parse : Reflect.get(target, key)),
+      apply: (target) => {
+        this.#check('Date()', CLOCK);
+        return target();
+      },
+      construct: (target, args, newTarget) => {
+        if (args.length === 0) this.#check('new Date()', CLOCK);
+        else if (args.length > 1) this.#check('new Date(year, month)', ZONE);
+        else this.#checkDateText(args[0]);
+        return Reflect.construct(target, args, newTarget);
+      },
+    });
+  }
+
+  /** Every other text is read in the member's own time zone, or as the engine likes. */
+  #checkDateText(text: unknown): void {
+    if (typeof text === 'string' && !/^\d{4}(?:-\d\d){0,2}(?:T[\d:.]+(?:Z|[+-]\d\d:\d\d))?$/.test(text))
+      this.#check('a date without a time zone', 'write it as 2030-01-31 or 2030-01-31T12:00:00Z');
+  }
+}
+
+function trapOf(owner: object, key: string, standInFor: Trap['standInFor']): Trap[] {
+  const isReplaceable = Object.getOwnPropertyDescriptor(owner, key)?.writable === true;
+  return isReplaceable
+    ? [{ owner: owner as Owner, key, standInFor, original: undefined, standIn: undefined }]
+    : [];
+}
+
+/** A program may freeze its built-in objects at any time. They then stay unguarded, which must not refuse commands. */
+function assign({ owner, key }: Trap, value: unknown): void {
+  try {
+    owner[key] = value;
+  } catch {}
+}
+
+/** The one guard of this process. */
+export const GUARD: Guard = new GlobalGuard();

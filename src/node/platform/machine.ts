@@ -1,0 +1,20 @@
+import { hash } from 'node:crypto';
+import type { MachinePlatform } from '../../replica/index.ts';
+import { GUARD } from './guard.ts';
+
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+/** What Node.js provides for a state machine. */
+export const MACHINE_PLATFORM: MachinePlatform = {
+  digest: (text) => hash('sha256', text, 'binary'),
+  hexDigest: (text) => hash('sha256', text, 'hex'),
+  textOf: (bytes) => {
+    try {
+      return decoder.decode(bytes);
+    } catch {
+      return undefined;
+    }
+  },
+  bytesOf: (text) => Buffer.from(text),
+  guard: GUARD,
+};

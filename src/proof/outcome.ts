@@ -1,0 +1,116 @@
+import { bytesEqual, encodeUtf8 } from '../base/index.ts';
+import { ByteReader } from '../codec/index.ts';
+import type { Sha256 } from '../crypto/index.ts';
+
+/** The first byte of an entry of an outcome log. The record's entries begin with 1. */
+export const OUTCOME_KIND = { command: 2, seal: 3, tick: 4, migration: 5 } as const;
+
+/** The bits of an entry's status. */
+export const OUTCOME_STATUS = { accepted: 1, repeated: 2 } as const;
+
+/** One call of the rules. */
+export interface CallEntry {
+  readonly kind: 'command' | 'tick' | 'migration';
+  readonly index: number;
+  /** Among the commands of one message, from 0. */
+  readonly position: number;
+  readonly accepted: boolean;
+  /** An earlier command had its idempotency key: this is that one's outcome, and nothing was written. */
+  readonly repeated: boolean;
+  /** SHA-256 of the JSON of the command, of the time of a tick, or of the cursor of a migration. */
+  readonly input: Uint8Array;
+  /** SHA-256 of the JSON of the result, which is empty for undefined, or of the code of the refusal. */
+  readonly output: Uint8Array;
+  readonly writes: Uint8Array;
+  /** The member that submitted the command; empty for the other kinds. */
+  readonly from: string;
+}
+
+/** The state after the message at `index`. */
+export interface SealEntry {
+  readonly kind: 'seal';
+  readonly index: number;
+  readonly root: Uint8Array;
+  /** Of the rules. */
+  readonly version: number;
+  /** The agreed time in milliseconds; 0 if there is none. */
+  readonly now: number;
+}
+
+export type OutcomeEntry = CallEntry | SealEntry;
+
+const HASH_BYTES = 32;
+
+/** Encodes the entry of a seal. */
+export function encodeSealEntry({ index, root, version, now }: Omit<SealEntry, 'kind'>): Uint8Array {
+  const bytes = new Uint8Array(1 + 8 + HASH_BYTES + 4 + 8);
+  const view = new DataView(bytes.buffer);
+  bytes[0] = OUTCOME_KIND.seal;
+  view.setBigUint64(1, BigInt(index));
+  bytes.set(root, 9);
+  view.setUint32(9 + HASH_BYTES, version);
+  view.setBigUint64(13 + HASH_BYTES, BigInt(now));
+  return bytes;
+}
+
+/** Decodes an entry of an outcome log; undefined if it is none. */
+export function decodeOutcomeEntry(bytes: Uint8Array): OutcomeEntry | undefined {
+  const reader = new ByteReader(bytes);
+  const tag = reader.u8();
+  const index = reader.u64();
+  const entry: OutcomeEntry | undefined =
+    tag === OUTCOME_KIND.seal
+      ? { kind: 'seal', index, root: reader.copy(HASH_BYTES), version: reader.u32(), now: reader.u64() }
+      : callEntry(tag, index, reader);
+  return reader.end() === undefined ? entry : undefined;
+}
+
+function callEntry(tag: number, index: number, reader: ByteReader): CallEntry | undefined {
+  const kind = (['command', 'tick', 'migration'] as const).find((name) => OUTCOME_KIND[name] === tag);
+  const position = reader.u16();
+  const status = reader.u8();
+  if (kind === undefined || status > 3) return undefined;
+  return {
+    kind,
+    index,
+    position,
+    accepted: (status & OUTCOME_STATUS.accepted) !== 0,
+    repeated: (status & OUTCOME_STATUS.repeated) !== 0,
+    input: reader.copy(HASH_BYTES),
+    output: reader.copy(HASH_BYTES),
+    writes: reader.copy(HASH_BYTES),
+    from: String.fromCharCode(...reader.view(reader.u8())),
+  };
+}
+
+/** What somebody says came of a command: its result, or the code with which it was refused. All of it is parsed JSON. */
+export interface ClaimedOutcome {
+  readonly command: unknown;
+  readonly result?: unknown;
+  readonly refused?: string | undefined;
+}
+
+/** Whether the entry says that this command had this outcome. */
+export function entrySays(sha256: Sha256, entry: OutcomeEntry, claim: ClaimedOutcome): boolean {
+  if (entry.kind !== 'command' || entry.accepted !== (claim.refused === undefined)) return false;
+  const output = claim.refused ?? (claim.result === undefined ? '' : sortedJson(claim.result));
+  return (
+    bytesEqual(entry.input, sha256(encodeUtf8(sortedJson(claim.command)))) &&
+    bytesEqual(entry.output, sha256(encodeUtf8(output)))
+  );
+}
+
+/** Writes parsed JSON as entries hash it: without spaces, and with names sorted by UTF-16 code units. [RFC 8785] */
+export function sortedJson(value: unknown): string {
+  if (typeof value !== 'object' || value === null) return JSON.stringify(value);
+  let text = '';
+  if (Array.isArray(value)) {
+    for (const item of value) text += `,${sortedJson(item)}`;
+    return `[${text.slice(1)}]`;
+  }
+  for (const name of Object.keys(value).sort()) {
+    const item = (value as Record<string, unknown>)[name];
+    if (item !== undefined) text += `,${JSON.stringify(name)}:${sortedJson(item)}`;
+  }
+  return `{${text.slice(1)}}`;
+}

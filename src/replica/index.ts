@@ -1,0 +1,1 @@
+export type { Guard, MachinePlatform } from './machine/index.ts';

@@ -1,0 +1,119 @@
+import { QuorumcastError } from '../../base/index.ts';
+import type { StateMachine, TransactRules } from './rules.ts';
+
+export type PlainRules = StateMachine<unknown, unknown, unknown>;
+
+/** One version of the rules, in one of the two forms. */
+export type Version =
+  | { readonly form: 'plain'; readonly rules: PlainRules }
+  | { readonly form: 'transact'; readonly rules: TransactRules; readonly tickMs: number | undefined };
+
+/** What a program gave to `replicate`, checked. */
+export interface CheckedRules {
+  readonly name: string;
+  /** By number, ascending and consecutive. */
+  readonly versions: ReadonlyMap<number, Version>;
+  readonly force: boolean;
+}
+
+/** A version travels in two bytes. */
+const VERSION_MAX = 65_535;
+const TICK_MS_DEFAULT = 1_000;
+const TICK_MS_MIN = 10;
+const TICK_MS_MAX = 86_400_000;
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Checks rules of either form, with or without versions, for callers without types. @throws QuorumcastError ERR_USAGE */
+export function checkRules(given: unknown): CheckedRules {
+  const fields = fieldsOf(given);
+  // A plain object may have had a field of its own with this name.
+  const hasVersions = fields['versions'] !== undefined && fields['apply'] === undefined;
+  const versions = hasVersions ? versionsOf(fields) : new Map([[1, versionOf(fields, 1)]]);
+  const name = fields['name'] === undefined ? sharedName(versions) : fields['name'];
+  if (!/^[a-z0-9][a-z0-9-]{0,31}$/.test(String(name)))
+    throw usage(`"${name}" is no name of a state machine`, 'it has 1 to 32 of a-z, 0-9 and "-"');
+  return { name: String(name), versions, force: hasVersions && fields['force'] === true };
+}
+
+/** Rules that move into `versions` keep their name, and so their state. */
+function sharedName(versions: ReadonlyMap<number, Version>): unknown {
+  const [name = 'state', other] = new Set([...versions.values()].flatMap(({ rules }) => rules.name ?? []));
+  if (other === undefined) return name;
+  throw usage(`the versions have the names "${name}" and "${other}"`, 'write one `name` beside `versions`');
+}
+
+function versionsOf(fields: Fields): Map<number, Version> {
+  const hint = 'for example { versions: { 1: before, 2: now } }';
+  if (fields['transact'] !== undefined) throw usage('rules have `transact` or `versions`, not both', hint);
+  const entries = Object.entries(fieldsOf(fields['versions']));
+  const first = Number(entries[0]?.[0]);
+  const isNumbered = entries.every(([key], i) => key === String(first + i) && first + i <= VERSION_MAX);
+  if (!(Number.isInteger(first) && first >= 1 && isNumbered))
+    throw usage(`the keys of \`versions\` are consecutive numbers from 1 to ${VERSION_MAX}`, hint);
+  return new Map(entries.map(([, rules], i) => [first + i, versionOf(fieldsOf(rules), first + i)]));
+}
+
+function versionOf(fields: Fields, number: number): Version {
+  if (fields['transact'] !== undefined && fields['apply'] === undefined) return transactVersion(fields);
+  for (const part of ['initial', 'apply'])
+    if (typeof fields[part] !== 'function')
+      throw usage(
+        `a state machine needs a function \`${part}\`, or \`transact\``,
+        'for example { transact: (tx, command) => … }, or { initial: () => ({}), apply: (state, command) => … }',
+      );
+  if (number > 1)
+    throw usage(`version ${number} is a plain object`, 'versions after the first need `transact`');
+  return { form: 'plain', rules: fields as unknown as PlainRules };
+}
+
+function transactVersion(fields: Fields): Version {
+  checkFunction('`transact`', fields['transact']);
+  for (const part of ['initial', 'onTick', 'migrate'])
+    if (fields[part] !== undefined) checkFunction(`\`${part}\``, fields[part]);
+  for (const [name, query] of Object.entries(fieldsOf(fields['queries'])))
+    checkFunction(`the query "${name}"`, query);
+  checkSchema(fields['command']);
+  if (fields['fingerprint'] !== undefined && typeof fields['fingerprint'] !== 'string')
+    throw usage('`fingerprint` is a text', 'for example the version of the package that holds the rules');
+  const { tickMs = fields['onTick'] === undefined ? undefined : TICK_MS_DEFAULT } = fields;
+  if (tickMs !== undefined && !isInterval(tickMs))
+    throw usage(
+      `\`tickMs\` is a whole number from ${TICK_MS_MIN} to ${TICK_MS_MAX}`,
+      `${TICK_MS_DEFAULT} suits deadlines of seconds`,
+    );
+  return { form: 'transact', rules: fields as unknown as TransactRules, tickMs };
+}
+
+function isInterval(ms: unknown): ms is number {
+  return typeof ms === 'number' && Number.isInteger(ms) && ms >= TICK_MS_MIN && ms <= TICK_MS_MAX;
+}
+
+function checkSchema(schema: unknown): void {
+  if (schema === undefined) return;
+  const fields = fieldsOf(schema);
+  if (typeof fieldsOf(fields['~standard'])['validate'] !== 'function')
+    throw usage('`command` is no Standard Schema', 'make it with valibot 1, zod 3.24 or later, or ArkType 2');
+  // Valibot says so beforehand; other libraries show it when they validate.
+  if (fields['async'] === true) throw usage('the schema `command` is asynchronous', SYNCHRONOUS_HINT);
+}
+
+export const SYNCHRONOUS_HINT =
+  'members would come to different states: write it without `async` and `await`, and put data from outside into the command';
+
+function checkFunction(what: string, value: unknown): void {
+  if (typeof value !== 'function')
+    throw usage(`${what} is no function`, 'docs/state.md shows complete rules');
+  if (Object.prototype.toString.call(value) !== '[object Function]')
+    throw usage(`${what} is asynchronous or a generator`, SYNCHRONOUS_HINT);
+}
+
+function fieldsOf(value: unknown): Fields {
+  return (typeof value === 'object' && value !== null) || typeof value === 'function'
+    ? (value as Fields)
+    : {};
+}
+
+function usage(message: string, hint: string): QuorumcastError {
+  return new QuorumcastError('ERR_USAGE', message, { hint });
+}

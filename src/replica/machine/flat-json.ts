@@ -1,0 +1,69 @@
+import { classOf } from './json-losses.ts';
+
+// Holds what JSON would destroy: Map, Set, Date, BigInt, NaN, Infinity, undefined in a list, and any depth. It is a list of
+// rows, one for each list or object, so nothing recurses. In all else it does as JSON does: whether a member's object is
+// shared or has an undefined field depends on when it was last loaded, and must not show in the root.
+
+/** A JSON value that stands for itself, the number of a row in a list, or a kind and a text. */
+type Cell = string | number | boolean | null | [row: number] | [kind: string, text: string];
+type Row = [kind: string, ...cells: Cell[]];
+
+/** The text begins with this, as no JSON does. */
+const MARK = '~';
+
+/** Writes a value that has no cycle, function or instance of another class. */
+export function writeFlat(value: unknown): string {
+  const containers: object[] = [[value]];
+  const cellOf = (part: unknown): Cell => {
+    if (part === undefined) return ['undefined', ''];
+    if (typeof part === 'bigint') return ['BigInt', part.toString(16)];
+    if (typeof part === 'number' && !Number.isFinite(part)) return ['Number', String(part)];
+    if (typeof part !== 'object' || part === null) return part as Cell;
+    return classOf(part) === 'Date'
+      ? ['Date', String((part as Date).getTime())]
+      : [containers.push(part) - 1];
+  };
+  const rows: Row[] = [];
+  for (const container of containers) {
+    const kind = classOf(container) ?? 'Object';
+    const parts =
+      kind === 'Object'
+        ? Object.entries(container).flatMap((field) => (field[1] === undefined ? [] : field))
+        : [...(container as Iterable<unknown>)];
+    rows.push([kind, ...(kind === 'Map' ? parts.flat() : parts).map(cellOf)]);
+  }
+  return MARK + JSON.stringify(rows);
+}
+
+/** Reads JSON, what `writeFlat` wrote, or the empty text as undefined. */
+export function readText(text: string): unknown {
+  if (!isFlat(text)) return text === '' ? undefined : JSON.parse(text);
+  const rows: Row[] = JSON.parse(text.slice(MARK.length));
+  const built = new Array<unknown>(rows.length);
+  const partOf = (cell: Cell): unknown => {
+    if (!Array.isArray(cell)) return cell;
+    if (cell.length === 1) return built[cell[0]];
+    const [kind, digits] = cell;
+    if (kind === 'BigInt')
+      return digits.startsWith('-') ? -BigInt(`0x${digits.slice(1)}`) : BigInt(`0x${digits}`);
+    if (kind === 'Date') return new Date(Number(digits));
+    return kind === 'Number' ? Number(digits) : undefined;
+  };
+  // A row refers only to later ones.
+  for (let i = rows.length - 1; i >= 0; i -= 1) {
+    const [kind, ...cells] = rows[i] as Row;
+    const parts = cells.map(partOf);
+    if (kind === 'Array') built[i] = parts;
+    else if (kind === 'Set') built[i] = new Set(parts);
+    else built[i] = kind === 'Map' ? new Map(pairsOf(parts)) : Object.fromEntries(pairsOf(parts));
+  }
+  return (built[0] as unknown[])[0];
+}
+
+export function isFlat(text: string): boolean {
+  return text.startsWith(MARK);
+}
+
+function pairsOf(parts: readonly unknown[]): [unknown, unknown][] {
+  return Array.from({ length: parts.length / 2 }, (_, i) => [parts[2 * i], parts[2 * i + 1]]);
+}

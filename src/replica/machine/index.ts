@@ -1,0 +1,39 @@
+export { type CheckedRules, checkRules } from './check-rules.ts';
+export { Machine, type MachineOptions } from './machine.ts';
+export { MachineMessages, type Packed, type PreparedCommand } from './outgoing.ts';
+export { describeKey } from './own-keys.ts';
+export type { ImportedState } from './plain-object.ts';
+export type { Guard, MachinePlatform } from './platform.ts';
+export { REFUSED, Refusal } from './refusal.ts';
+export {
+  type CommandContext,
+  type CommandOf,
+  type CommandSchema,
+  defineRules,
+  type MigrationContext,
+  type Queries,
+  type QueriesOf,
+  type QueryArguments,
+  type QueryResult,
+  type RangeOptions,
+  type ResultOf,
+  type RulesVersion,
+  type StateEntry,
+  type StateMachine,
+  type StateView,
+  type TransactContext,
+  type Transaction,
+  type TransactRules,
+  type VersionedRules,
+} from './rules.ts';
+export type {
+  Batch,
+  EpochMembers,
+  MachineCondition,
+  OrderedMessage,
+  Outcome,
+  RulesWarning,
+  Seal,
+  Step,
+  Upgrade,
+} from './steps.ts';

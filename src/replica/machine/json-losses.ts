@@ -1,0 +1,239 @@
+/** The ways in which a value does not come back equal from JSON. */
+export type LossKind =
+  | 'undefined-field'
+  | 'minus-zero'
+  | 'no-prototype'
+  | 'shared'
+  | 'undefined-item'
+  | 'non-finite'
+  | 'bigint'
+  | 'date'
+  | 'collection'
+  | 'deep'
+  | 'instance'
+  | 'opaque'
+  | 'function'
+  | 'cycle';
+
+/** One such place. */
+export interface Loss {
+  /** Such as `state.owners[3]`. */
+  readonly path: string;
+  /** Completes a sentence that begins with the path. */
+  readonly what: string;
+  readonly wayOut: string;
+}
+
+/** What `inspect` has found. */
+export interface Inspection {
+  /** The first of each kind. */
+  readonly losses: ReadonlyMap<LossKind, Loss>;
+  /** About the length of its JSON, without escapes. Above the limit it is only known to be above. */
+  readonly length: number;
+}
+
+const WAYS_OUT: Readonly<Record<LossKind, string>> = {
+  'undefined-field': 'JSON drops it: use null, or leave the field out',
+  'minus-zero': 'JSON makes it 0: add 0 to it',
+  'no-prototype': 'JSON gives it one, with "constructor" and "__proto__": use {} and Object.hasOwn',
+  shared:
+    'JSON makes two of it, which then change apart: keep it in one place and its id in the other, or copy it',
+  'undefined-item': 'JSON makes it null: use null',
+  'non-finite': 'JSON makes it null: check the numbers, or use null',
+  bigint: 'JSON has none: use String(value)',
+  date: 'JSON makes it a text: use date.getTime()',
+  collection: 'JSON makes it {}: use an object or a list',
+  deep: 'JSON may run out of stack: flatten it',
+  instance: 'JSON drops its class: use a plain object',
+  opaque: 'JSON drops its content: use objects, lists, texts and numbers',
+  function: 'JSON drops it: keep only data',
+  cycle: 'JSON cannot write it: refer to it by an id',
+};
+
+/** Paths name at most so many steps. */
+const PATH_STEPS_MAX = 12;
+
+/** A list or an object whose parts are being visited. */
+interface Frame {
+  readonly parts: Readonly<Record<string | number, unknown>>;
+  /** Undefined for a list. */
+  readonly names: readonly string[] | undefined;
+  readonly count: number;
+  next: number;
+  /** The total before it while it is open, then its own. */
+  length: number;
+  height: number;
+  isOpen: boolean;
+}
+
+/** Visits a value without recursion, and each object once: neither depth nor sharing makes it costly. */
+class Inspector implements Inspection {
+  readonly losses = new Map<LossKind, Loss>();
+  length = 0;
+  readonly #root: string;
+  readonly #depthMax: number;
+  readonly #stack: Frame[] = [];
+  readonly #seen = new Map<object, Frame>();
+
+  constructor(root: string, depthMax: number) {
+    this.#root = root;
+    this.#depthMax = depthMax;
+  }
+
+  run(value: unknown, lengthMax: number): void {
+    if (value !== undefined) this.#visit(value);
+    for (
+      let top = this.#stack.at(-1);
+      top !== undefined && this.length <= lengthMax;
+      top = this.#stack.at(-1)
+    ) {
+      if (top.next === top.count) {
+        this.#stack.pop();
+        top.isOpen = false;
+        top.length = this.length - top.length;
+        this.#raise(top.height);
+        continue;
+      }
+      const name = top.names?.[top.next];
+      const part = top.parts[name ?? top.next];
+      top.next += 1;
+      if (part === undefined)
+        this.#note(name === undefined ? 'undefined-item' : 'undefined-field', 'is undefined');
+      else {
+        if (name !== undefined) this.length += name.length + 4;
+        this.#visit(part);
+      }
+    }
+  }
+
+  #visit(value: unknown): void {
+    if (typeof value === 'string') this.length += value.length + 2;
+    else if (typeof value === 'object' && value !== null) this.#enter(value);
+    else {
+      this.length += 2;
+      if (typeof value === 'number') {
+        if (!Number.isFinite(value)) this.#note('non-finite', `is ${value}`);
+        else if (Object.is(value, -0)) this.#note('minus-zero', 'is -0');
+      } else if (typeof value === 'bigint') this.#note('bigint', 'is a BigInt');
+      else if (typeof value === 'function' || typeof value === 'symbol')
+        this.#note('function', `is a ${typeof value}`);
+    }
+  }
+
+  #enter(value: object): void {
+    const known = this.#seen.get(value);
+    if (known?.isOpen) this.#note('cycle', 'contains itself');
+    else if (known !== undefined) {
+      if (!Object.isFrozen(value)) this.#note('shared', 'is an object that is also held in another place');
+      this.length += known.length;
+      this.#raise(known.height);
+    } else {
+      const parts = this.#partsOf(value) as Frame['parts'];
+      const names = Array.isArray(parts) ? undefined : Object.keys(parts);
+      const count = names?.length ?? Number(parts['length']);
+      const frame = { parts, names, count, next: 0, length: this.length, height: 0, isOpen: true };
+      this.length += 2 + (names === undefined ? count : 0);
+      this.#seen.set(value, frame);
+      this.#stack.push(frame);
+    }
+  }
+
+  #partsOf(value: object): object {
+    const kind = classOf(value);
+    if (kind === 'Object' || kind === 'Array') return value;
+    if (kind === undefined) this.#note('no-prototype', 'is an object without a prototype');
+    else if (kind === 'Map' || kind === 'Set') {
+      this.#note('collection', `is a ${kind}`);
+      return [...(value as Iterable<unknown>)];
+    } else if (kind === 'Date') this.#note('date', 'is a Date');
+    else {
+      const hasJson = 'toJSON' in value;
+      const showsContent = hasJson || ArrayBuffer.isView(value) || ['Object', 'Array'].includes(tagOf(value));
+      this.#note(
+        showsContent ? 'instance' : 'opaque',
+        `is an instance of ${value.constructor?.name || 'a class'}`,
+      );
+      if (hasJson) return [];
+    }
+    return value;
+  }
+
+  /** Accounts for a finished part with so many levels below its own. */
+  #raise(height: number): void {
+    if (this.#stack.length + height >= this.#depthMax)
+      this.#note('deep', `is nested more than ${this.#depthMax} levels deep`);
+    const parent = this.#stack.at(-1);
+    if (parent !== undefined) parent.height = Math.max(parent.height, height + 1);
+  }
+
+  #note(kind: LossKind, what: string): void {
+    if (this.losses.has(kind)) return;
+    const steps = this.#stack
+      .slice(0, PATH_STEPS_MAX)
+      .map(({ names, next }) => stepOf(names?.[next - 1] ?? next - 1));
+    const path = `${this.#root}${steps.join('')}${this.#stack.length > PATH_STEPS_MAX ? '…' : ''}`;
+    this.losses.set(kind, { path, what, wayOut: WAYS_OUT[kind] });
+  }
+}
+
+/** Finds what JSON would change in a value. `root` begins the paths. */
+export function inspect(value: unknown, root: string, depthMax: number, lengthMax: number): Inspection {
+  const inspector = new Inspector(root, depthMax);
+  inspector.run(value, lengthMax);
+  return inspector;
+}
+
+/** The first loss of one of these kinds. */
+export function lossOf({ losses }: Inspection, kinds: readonly LossKind[]): Loss | undefined {
+  if (losses.size === 0) return undefined;
+  return kinds.map((kind) => losses.get(kind)).find((loss) => loss !== undefined);
+}
+
+/** The built-in class of which this is a direct instance, in any realm; `other` for subclasses; undefined without a prototype. */
+export function classOf(value: object): 'Object' | 'Array' | 'Map' | 'Set' | 'Date' | 'other' | undefined {
+  const prototype: object | null = Object.getPrototypeOf(value);
+  if (prototype === null) return undefined;
+  const above: object | null = Object.getPrototypeOf(prototype);
+  if (above === null) return 'Object';
+  if (Object.getPrototypeOf(above) !== null) return 'other';
+  if (Array.isArray(value)) return 'Array';
+  const tag = tagOf(value);
+  return tag === 'Map' || tag === 'Set' || tag === 'Date' ? tag : 'other';
+}
+
+/** Whether two values are equal but for undefined fields, -0, sharing, and prototypes that are missing. */
+export function isAlike(first: unknown, second: unknown): boolean {
+  const compared = new Map<object, object>();
+  const open: [unknown, unknown][] = [[first, second]];
+  for (let pair = open.pop(); pair !== undefined; pair = open.pop()) {
+    const [a, b] = pair;
+    if (a === b || Object.is(a, b)) continue;
+    if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
+    if (compared.get(a) === b) continue;
+    compared.set(a, b);
+    const kind = classOf(a) ?? 'Object';
+    if (kind !== (classOf(b) ?? 'Object') || (kind === 'other' && a.constructor !== b.constructor))
+      return false;
+    const [ours, theirs] = [contentOf(a), contentOf(b)];
+    if (ours.length !== theirs.length) return false;
+    for (const [i, part] of ours.entries()) open.push([part, theirs[i]]);
+  }
+  return true;
+}
+
+function contentOf(value: object): unknown[] {
+  const tag = tagOf(value);
+  if (tag === 'Date') return [(value as Date).getTime()];
+  if (tag === 'Map' || tag === 'Set' || tag === 'Array') return [...(value as Iterable<unknown>)];
+  const fields = Object.entries(value).filter(([, part]) => part !== undefined);
+  return fields.sort(([a], [b]) => (a < b ? -1 : 1)).flat();
+}
+
+function tagOf(value: object): string {
+  return Object.prototype.toString.call(value).slice(8, -1);
+}
+
+function stepOf(name: string | number): string {
+  if (typeof name === 'number') return `[${name}]`;
+  return /^[A-Za-z_$][\w$]{0,39}$/.test(name) ? `.${name}` : `[${JSON.stringify(name.slice(0, 40))}]`;
+}

@@ -1,0 +1,75 @@
+import { type CallEntry, OUTCOME_KIND, OUTCOME_STATUS } from '../../proof/index.ts';
+import type { MachinePlatform } from './platform.ts';
+
+/** What one call of the rules gave, as all members have it. */
+export interface Verdict {
+  readonly accepted: boolean;
+  /** The canonical JSON of the result, which is empty for undefined; or the code of the refusal. */
+  readonly output: string;
+  /** Keys and values in the order in which they were written, each after its length. */
+  readonly writes: string;
+  readonly repeated?: boolean;
+}
+
+/** Where in the order the rules were called. */
+export interface Call {
+  readonly kind: CallEntry['kind'];
+  readonly index: number;
+  readonly position: number;
+  readonly from: string;
+}
+
+const FIXED_BYTES = 1 + 8 + 2 + 1 + 3 * 32 + 1;
+/** Leaves are views of arrays of this size: an array for each would cost more than its hashes. */
+const SLAB_BYTES = 16_384;
+
+/** Writes the entries that `decodeOutcomeEntry` reads. */
+export class LeafWriter {
+  readonly #platform: MachinePlatform;
+  readonly #ofNothing: string;
+  #slab = new Uint8Array(0);
+  #at = 0;
+
+  constructor(platform: MachinePlatform) {
+    this.#platform = platform;
+    this.#ofNothing = platform.digest('');
+  }
+
+  write({ kind, index, position, from }: Call, input: string, verdict: Verdict): Uint8Array {
+    if (this.#at + FIXED_BYTES + from.length > this.#slab.length) {
+      this.#slab = new Uint8Array(SLAB_BYTES);
+      this.#at = 0;
+    }
+    const start = this.#at;
+    this.#number(OUTCOME_KIND[kind], 1);
+    this.#number(Math.floor(index / 0x1_0000_0000), 4);
+    this.#number(index, 4);
+    this.#number(position, 2);
+    this.#number(
+      (verdict.accepted ? OUTCOME_STATUS.accepted : 0) | (verdict.repeated ? OUTCOME_STATUS.repeated : 0),
+      1,
+    );
+    this.#digest(input);
+    this.#digest(verdict.output);
+    this.#digest(verdict.writes);
+    this.#number(from.length, 1);
+    this.#bytes(from);
+    return this.#slab.subarray(start, this.#at);
+  }
+
+  #number(value: number, bytes: number): void {
+    for (let i = 0; i < bytes; i += 1) this.#slab[this.#at + i] = value >>> (8 * (bytes - 1 - i));
+    this.#at += bytes;
+  }
+
+  #digest(text: string): void {
+    this.#bytes(text === '' ? this.#ofNothing : this.#platform.digest(text));
+  }
+
+  #bytes(bytes: string): void {
+    const slab = this.#slab;
+    const at = this.#at;
+    for (let i = 0; i < bytes.length; i += 1) slab[at + i] = bytes.charCodeAt(i);
+    this.#at += bytes.length;
+  }
+}

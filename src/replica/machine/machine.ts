@@ -1,0 +1,513 @@
+import { assert, QuorumcastError } from '../../base/index.ts';
+import { type Applied, COMMAND_WORK, type Parts } from './applied.ts';
+import type { CheckedRules } from './check-rules.ts';
+import { readText } from './flat-json.ts';
+import { KeyMemory } from './key-memory.ts';
+import { type Call, LeafWriter } from './leaves.ts';
+import { type CommandList, type Control, ID_DIGITS, type PlainCommand } from './messages.ts';
+import { MachineMessages, type Packed, type PreparedCommand } from './outgoing.ts';
+import { ownKey } from './own-keys.ts';
+import { PendingState, type StoreReader } from './pending.ts';
+import { type ImportedState, PlainObject } from './plain-object.ts';
+import type { Warn } from './plain-values.ts';
+import type { MachinePlatform } from './platform.ts';
+import { REFUSED } from './refusal.ts';
+import type { StateView } from './rules.ts';
+import { type Ready, type SavedStatements, Statements } from './statements.ts';
+import type { Batch, EpochMembers, MachineCondition, OrderedMessage, Step, Upgrade } from './steps.ts';
+import { otherVersion, Transactor, textOf } from './transactor.ts';
+
+/** Options of a `Machine`. */
+export interface MachineOptions {
+  readonly rules: CheckedRules;
+  /** An empty one stands for the initial state. */
+  readonly store: StoreReader;
+  readonly platform: MachinePlatform;
+  /** The name of this member. It decides only which outcomes are reported. */
+  readonly self: string;
+  /** Makes the ids of this cluster differ from those of others. It must be the same at all members, for ever. */
+  readonly origin: string;
+  /** Takes the place of the initial state. */
+  readonly imported?: ImportedState | undefined;
+  /** The work between two seals, if tests want another. It must be the same at all members. */
+  readonly sealWork?: number | undefined;
+}
+
+/** What a machine must know to go on, besides keys and values. It is under the root, so a fetched state is complete. */
+interface Head {
+  readonly format: number;
+  version: number;
+  /** The store holds the pieces of a plain object. */
+  hasObject: boolean;
+  /** While a migration runs: the JSON of its cursor, and the steps that are done. */
+  migration: { readonly cursor: string; readonly steps: number } | null;
+  now: number;
+  /** Since the last seal. */
+  work: number;
+  /** The length of the plain object at the last seal. */
+  cost: number;
+}
+
+const HEAD = ownKey('head');
+const STATEMENTS = ownKey('statements');
+const FORMAT = 1;
+/** About 16,000 small writes, or 4 MiB. Members that differ in this seal in different places. */
+const SEAL_WORK = 4_194_304;
+const RUNNING: MachineCondition = { kind: 'running' };
+const NO_STEPS: readonly Step[] = [];
+const NOT_READY: Ready = { version: 0, fingerprint: '0'.repeat(ID_DIGITS), force: false };
+
+/**
+ * The deterministic part of a replica. What it writes, and where it seals, follows from its own messages in the order and from
+ * nothing else: not from foreign messages, and not from when it was saved or opened. After an exception from `take`, `migrate`,
+ * `save` or `rebase` it must be dropped.
+ */
+export class Machine {
+  readonly #options: MachineOptions;
+  readonly #state: PendingState;
+  readonly #parts: Parts;
+  readonly #messages: MachineMessages;
+  readonly #leaves: LeafWriter;
+  readonly #head: Head;
+  readonly #warned = new Set<string>();
+  #statements: Statements;
+  #steps: Step[] = [];
+  #plain: PlainObject | undefined;
+  #transactor: Transactor | undefined;
+  /** Neither the store nor the rules gave a state. */
+  readonly #isVoid: boolean;
+
+  /** @throws QuorumcastError ERR_USAGE, ERR_DATA_DIR; what the store, `initial` or `load` throws */
+  constructor(options: MachineOptions) {
+    const { rules, platform, imported } = options;
+    const state = new PendingState(options.store);
+    const saved = state.get(HEAD);
+    const first = rules.versions.get(1);
+    const hasObject = imported !== undefined || first?.form === 'plain';
+    this.#options = options;
+    this.#state = state;
+    this.#head =
+      saved === undefined
+        ? { format: FORMAT, version: 1, hasObject, migration: null, now: 0, work: 0, cost: 0 }
+        : JSON.parse(saved);
+    this.#checkHead();
+    this.#statements = new Statements(readText(state.get(STATEMENTS) ?? '') as SavedStatements | undefined);
+    this.#parts = {
+      name: rules.name,
+      state,
+      keys: new KeyMemory(state, platform),
+      platform,
+      warn: this.#warn,
+    };
+    this.#messages = new MachineMessages(rules, platform);
+    this.#leaves = new LeafWriter(platform);
+    this.#isVoid = saved === undefined && first === undefined;
+    if (this.#head.hasObject && first?.form === 'plain')
+      this.#plain = new PlainObject(
+        first.rules,
+        this.#parts,
+        saved === undefined ? (imported ?? 'initial') : 'store',
+      );
+    this.#transactor = this.#transactorOf(this.#head.version);
+    if (saved === undefined) this.#writeInitial();
+  }
+
+  get condition(): MachineCondition {
+    const { version, migration, hasObject } = this.#head;
+    if (hasObject && this.#plain === undefined) return this.#lacking(1);
+    if (!this.#options.rules.versions.has(version)) return this.#lacking(version);
+    return migration === null ? RUNNING : { kind: 'migrating', version, steps: migration.steps };
+  }
+
+  /** The plain object; undefined with `transact`. */
+  get state(): unknown {
+    return this.#plain?.state;
+  }
+
+  /** Why the plain object could not be saved when that was last tried. */
+  get unsavable(): QuorumcastError | undefined {
+    return this.#plain?.unsavable;
+  }
+
+  get version(): number {
+    return this.#head.version;
+  }
+
+  /** The agreed time; 0 until f+1 members have told their clocks. */
+  get now(): number {
+    return this.#head.now;
+  }
+
+  /** How often this member should tell its clock; undefined if the rules need no time. */
+  get tickMs(): number | undefined {
+    return this.#transactor?.tickMs;
+  }
+
+  /** About the bytes that commands have brought and written since the last seal. */
+  get unsealedWork(): number {
+    return this.#head.work;
+  }
+
+  /** The work that a seal costs even after a small change: the length of a plain object. */
+  get sealCost(): number {
+    return this.#head.cost;
+  }
+
+  /** The members that have asked for a seal since the last one. */
+  get asked(): readonly string[] {
+    return [...this.#statements.asked];
+  }
+
+  /** Applies the next message of the order. The machine must be running. */
+  take(message: OrderedMessage): readonly Step[] {
+    assert(this.condition === RUNNING, 'a machine takes messages only while it runs');
+    const { binary, json } = this.#messages;
+    const decoded = (this.#plain === undefined ? binary : json)?.decode(message.payload);
+    if (decoded === undefined) {
+      if (this.#plain === undefined && message.from === this.#options.self) this.#answerLate(message);
+    } else if (decoded.kind === 'commands') this.#transact(decoded, message);
+    else if (decoded.kind === 'command') this.#apply(decoded, message);
+    else this.#control(decoded, message);
+    this.#sealIfDue(message.index);
+    return this.#drain();
+  }
+
+  /** Runs one step of the migration. `index`: of the last message. @throws QuorumcastError ERR_USAGE if `migrate` throws */
+  migrate(index: number): readonly Step[] {
+    const head = this.#head;
+    const { migration } = head;
+    const transactor = this.#transactor;
+    assert(migration !== null && transactor !== undefined, 'a machine migrates after a change of version');
+    const done = this.#options.platform.guard.during(() =>
+      transactor.run((tx) =>
+        transactor.rules.migrate?.(tx, readText(migration.cursor), { state: this.state }),
+      ),
+    );
+    if (!done.accepted)
+      throw this.#failed(
+        `the migration to version ${head.version}`,
+        done.thrown,
+        'it goes on from its last seal',
+      );
+    this.#leaf({ kind: 'migration', index, position: 0, from: '' }, migration.cursor, done);
+    head.work += COMMAND_WORK + done.work;
+    head.migration = done.output === '' ? null : { cursor: done.output, steps: migration.steps + 1 };
+    if (head.migration !== null) this.#sealIfDue(index);
+    else {
+      if (head.hasObject) PlainObject.drop(this.#state);
+      head.hasObject = false;
+      this.#plain = undefined;
+      this.#seal(index);
+    }
+    return this.#drain();
+  }
+
+  /** Freezes the pending writes without a seal. There is no batch if the state cannot be saved. */
+  save(): { readonly batch: Batch | undefined; readonly steps: readonly Step[] } {
+    const canSave = !this.#isVoid && (this.#plain?.save() ?? true);
+    return { batch: canSave ? this.#freeze() : undefined, steps: this.#drain() };
+  }
+
+  /** Seals, and forgets all that differs between members that began at different indexes with the same state. */
+  rebase(index: number): readonly Step[] {
+    this.#statements = new Statements();
+    this.#parts.keys.renumber();
+    this.#seal(index);
+    return this.#drain();
+  }
+
+  /** The store has this batch now, and all before it. */
+  committed(batch: Batch): void {
+    this.#state.committed(batch);
+  }
+
+  /** @throws QuorumcastError ERR_USAGE unless rules with `transact` are running; what `call` or the store throws */
+  read<Value>(call: (view: StateView) => Value): Value {
+    const { condition } = this;
+    if (condition.kind === 'lacking') throw condition.error;
+    if (condition.kind === 'migrating')
+      throw this.#usage(
+        `is migrating to version ${condition.version}`,
+        'await `sync()`, and ask again',
+        true,
+      );
+    if (this.#transactor === undefined) throw this.#usage('is a plain object', 'read its `state`');
+    return this.#transactor.read(call);
+  }
+
+  /** The names of the queries of the present version. */
+  get queries(): readonly string[] {
+    return Object.keys(this.#transactor?.rules.queries ?? {});
+  }
+
+  /** @throws as `read`; QuorumcastError ERR_NOT_FOUND */
+  query(name: string, args: readonly unknown[]): unknown {
+    return this.read((view) => {
+      const queries = this.#transactor?.rules.queries ?? {};
+      if (Object.hasOwn(queries, name)) return queries[name]?.(view, ...(args as never[]));
+      throw new QuorumcastError(
+        'ERR_NOT_FOUND',
+        `the state machine "${this.#parts.name}" has no query "${name}"`,
+        {
+          hint: `version ${this.version} of its rules has: ${this.queries.join(', ') || 'none'}`,
+        },
+      );
+    });
+  }
+
+  /** Who keeps the next version from applying; undefined if this program has none. */
+  upgrade(epoch: EpochMembers): Upgrade | undefined {
+    const own = this.#ownReady();
+    if (own === NOT_READY) return undefined;
+    const said = (name: string): string | undefined => this.#statements.readyOf(name, epoch)?.fingerprint;
+    return {
+      version: own.version,
+      waitingFor: epoch.names.filter((name) => said(name) === undefined),
+      differing: epoch.names.filter((name) => (said(name) ?? own.fingerprint) !== own.fingerprint),
+    };
+  }
+
+  /** Writes a command for the present version. Warnings come with the next steps. @throws QuorumcastError ERR_USAGE */
+  prepare(command: unknown, key: string | undefined): PreparedCommand {
+    return this.#messages.prepare(command, key, this.version, this.#warn);
+  }
+
+  /** `id`: 32 hexadecimal digits, which the outcomes carry. */
+  pack(commands: readonly PreparedCommand[], id: string, bytesMax: number): Packed {
+    return this.#messages.pack(commands, id, bytesMax);
+  }
+
+  syncMessage(id: string): Uint8Array {
+    return this.#encode({ kind: 'sync', id });
+  }
+
+  askMessage(): Uint8Array {
+    return this.#encode({ kind: 'ask' });
+  }
+
+  tickMessage(ms: number): Uint8Array {
+    return this.#encode({ kind: 'tick', ms: Math.max(0, Math.floor(ms)) });
+  }
+
+  /** Says that this program has the next version, or no longer has it; undefined if the others know that already. */
+  readyMessage(epoch: EpochMembers): Uint8Array | undefined {
+    const own = this.#ownReady();
+    const said = this.#statements.readyOf(this.#options.self, epoch) ?? NOT_READY;
+    const isKnown =
+      said.version === own.version && said.fingerprint === own.fingerprint && said.force === own.force;
+    return isKnown ? undefined : this.#encode({ kind: 'ready', ...own });
+  }
+
+  #encode(control: Control): Uint8Array {
+    const { binary, json } = this.#messages;
+    return ((this.version === 1 && json) || binary).encode(control);
+  }
+
+  #transact({ id, version, commands }: CommandList, { from, index }: OrderedMessage): void {
+    const transactor = this.#transactor;
+    assert(transactor !== undefined, 'a machine that runs has its rules');
+    const { now } = this.#head;
+    const isOwn = from === this.#options.self;
+    this.#options.platform.guard.during(() => {
+      for (const [position, command] of commands.entries()) {
+        const call: Call = { kind: 'command', index, position, from };
+        this.#report(call, id, transactor.apply(command, call, now, version === this.version, isOwn));
+      }
+    });
+  }
+
+  #apply(command: PlainCommand, { from, index }: OrderedMessage): void {
+    assert(this.#plain !== undefined, 'only a plain object reads JSON');
+    const applied = this.#plain.apply(command, { from, index }, from === this.#options.self);
+    this.#report({ kind: 'command', index, position: 0, from }, command.id, applied);
+  }
+
+  #report(call: Call, id: string | undefined, applied: Applied): void {
+    const { outcome } = applied;
+    this.#head.work += applied.work;
+    this.#leaf(call, applied.input, applied);
+    if (outcome !== undefined && id !== undefined)
+      this.#steps.push({ kind: 'outcome', id, position: call.position, outcome });
+  }
+
+  #leaf(...what: Parameters<LeafWriter['write']>): void {
+    this.#steps.push({ kind: 'leaf', leaf: this.#leaves.write(...what) });
+  }
+
+  /** This member wrote the message while the rules were still a plain object. It has no effect, but somebody waits for it. */
+  #answerLate({ payload }: OrderedMessage): void {
+    const message = this.#messages.json?.decode(payload);
+    if (message?.kind === 'sync') this.#steps.push(message);
+    if (message?.kind !== 'command' || message.id === undefined) return;
+    const outcome = { accepted: false as const, code: REFUSED.version, error: otherVersion() };
+    this.#steps.push({ kind: 'outcome', id: message.id, position: 0, outcome });
+  }
+
+  #control(control: Control, { from, index, epoch }: OrderedMessage): void {
+    if (control.kind === 'note') this.#steps.push({ kind: 'note', from, text: control.text });
+    else if (control.kind === 'sync') {
+      if (from === this.#options.self) this.#steps.push(control);
+    } else if (epoch.names.includes(from)) {
+      const statements = this.#statements;
+      statements.enter(epoch);
+      if (control.kind === 'ask') this.#ask(from, index, epoch);
+      else if (control.kind === 'ready') {
+        if (statements.ready(from, control, this.version + 1, epoch)) this.#changeVersion(index);
+      } else if (this.tickMs !== undefined)
+        this.#advance(statements.tick(from, control.ms, epoch), this.tickMs, index);
+    }
+  }
+
+  /** One of f+1 members is correct, so faulty ones cannot force a seal. */
+  #ask(from: string, index: number, { f }: EpochMembers): void {
+    const { asked } = this.#statements;
+    if (asked.has(from)) return;
+    asked.add(from);
+    this.#steps.push({ kind: 'ask', from });
+    if (asked.size > f) this.#seal(index);
+  }
+
+  #advance(now: number, tickMs: number, index: number): void {
+    const head = this.#head;
+    const before = head.now;
+    head.now = Math.max(before, now);
+    const transactor = this.#transactor;
+    // A faulty member can move the time in steps of a millisecond, which must not call the rules for each.
+    if (transactor?.rules.onTick === undefined || Math.floor(now / tickMs) <= Math.floor(before / tickMs))
+      return;
+    const done = this.#options.platform.guard.during(() =>
+      transactor.run((tx) => transactor.rules.onTick?.(tx, now)),
+    );
+    if (done.accepted && done.work === 0) return;
+    head.work += COMMAND_WORK + done.work;
+    this.#leaf({ kind: 'tick', index, position: 0, from: '' }, String(now), done);
+    if (done.accepted) return;
+    this.#warn('tick', {
+      code: 'QUORUMCAST_RULES',
+      message: `\`onTick\` of the state machine "${this.#parts.name}" threw: ${textOf(done.thrown)}`,
+      hint: 'its writes were discarded, and it is called again at the next tick',
+    });
+  }
+
+  /** The seal puts all commands of the old version behind a member, also one that lacks the new. */
+  #changeVersion(index: number): void {
+    const head = this.#head;
+    head.version += 1;
+    head.migration = { cursor: '', steps: 0 };
+    this.#transactor = this.#transactorOf(head.version);
+    this.#steps.push({ kind: 'version', version: head.version });
+    this.#seal(index);
+  }
+
+  /** A plain object is written whole, so it waits for as much work as that costs. */
+  #sealIfDue(index: number): void {
+    const { work, cost } = this.#head;
+    if (work >= Math.max(this.#options.sealWork ?? SEAL_WORK, cost)) this.#seal(index);
+  }
+
+  #seal(index: number): void {
+    const head = this.#head;
+    const canSave = this.#plain?.save() ?? true;
+    head.work = 0;
+    head.cost = head.version === 1 ? (this.#plain?.length ?? 0) : 0;
+    this.#statements.asked.clear();
+    if (canSave)
+      this.#steps.push({
+        kind: 'seal',
+        seal: { batch: this.#freeze(), index, version: head.version, now: head.now },
+      });
+  }
+
+  #freeze(): Batch {
+    this.#parts.keys.save();
+    this.#state.set(HEAD, JSON.stringify(this.#head));
+    this.#state.set(STATEMENTS, JSON.stringify(this.#statements.save()));
+    return this.#state.freeze();
+  }
+
+  #drain(): readonly Step[] {
+    const steps = this.#steps;
+    if (steps.length === 0) return NO_STEPS;
+    this.#steps = [];
+    return steps;
+  }
+
+  readonly #warn: Warn = (topic, warning) => {
+    if (this.#warned.has(topic)) return;
+    this.#warned.add(topic);
+    this.#steps.push({ kind: 'warning', warning });
+  };
+
+  #transactorOf(number: number): Transactor | undefined {
+    const version = this.#options.rules.versions.get(number);
+    if (version?.form !== 'transact') return undefined;
+    return new Transactor(version.rules, version.tickMs, this.#parts, this.#options.origin);
+  }
+
+  #writeInitial(): void {
+    const transactor = this.#transactor;
+    if (transactor?.rules.initial === undefined) return;
+    const done = this.#options.platform.guard.during(() =>
+      transactor.run((tx) => transactor.rules.initial?.(tx)),
+    );
+    if (!done.accepted) throw this.#failed('`initial`', done.thrown, 'nothing was written');
+    if (done.output !== '')
+      throw this.#usage(
+        'has an `initial` that returns a value',
+        'with `transact` it writes the state by `tx.put`',
+      );
+  }
+
+  #ownReady(): Ready {
+    const { rules, platform } = this.#options;
+    const version = this.version + 1;
+    const next = rules.versions.get(version);
+    if (next?.form !== 'transact') return NOT_READY;
+    const { transact, migrate, onTick, fractions = false } = next.rules;
+    const source = [transact, migrate, onTick, next.tickMs, fractions].join().replace(/\s+/g, '');
+    const fingerprint = platform.hexDigest(next.rules.fingerprint ?? source).slice(0, ID_DIGITS);
+    return { version, fingerprint, force: rules.force };
+  }
+
+  #checkHead(): void {
+    const { format, version, hasObject } = this.#head;
+    const { name, versions } = this.#options.rules;
+    if (format !== FORMAT)
+      throw new QuorumcastError(
+        'ERR_DATA_DIR',
+        `the state of "${name}" has format ${format}, which is unknown here`,
+        {
+          hint: 'run the version of quorumcast that wrote it, or a later one',
+        },
+      );
+    const form = versions.get(1)?.form;
+    if (version === 1 && form !== undefined && (form === 'plain') !== hasObject)
+      throw this.#usage(
+        `has a state that was made by rules with \`${hasObject ? 'apply' : 'transact'}\``,
+        'keep those as version 1 and add the new ones as version 2 (docs/upgrades.md), or choose another `name`',
+      );
+  }
+
+  #lacking(version: number): MachineCondition {
+    const error = this.#usage(
+      `needs version ${version} of its rules, which this program lacks`,
+      'start the program with that version in `versions`: it goes on where it stopped',
+    );
+    return { kind: 'lacking', version, error };
+  }
+
+  #failed(what: string, cause: unknown, consequence: string): QuorumcastError {
+    const message = `${what} of the state machine "${this.#options.rules.name}" threw: ${textOf(cause)}`;
+    return new QuorumcastError('ERR_USAGE', message, {
+      hint: `mend it alike at all members, and start them again: ${consequence}`,
+      cause,
+    });
+  }
+
+  #usage(what: string, hint: string, retryable = false): QuorumcastError {
+    return new QuorumcastError('ERR_USAGE', `the state machine "${this.#options.rules.name}" ${what}`, {
+      hint,
+      retryable,
+    });
+  }
+}

@@ -1,0 +1,236 @@
+import { allowReserved, RESERVED_PREFIX } from '../../api/index.ts';
+import { assert, concatBytes, fromHex, toHex } from '../../base/index.ts';
+import { ByteReader, ByteWriter } from '../../codec/index.ts';
+import { VALUE_BYTES_MAX, VALUE_DEPTH_MAX } from '../../state/index.ts';
+import { isJsonWithin } from './json-limits.ts';
+import type { MachinePlatform } from './platform.ts';
+
+/** What members say to each other besides commands. */
+export type Control =
+  /** Has no effect: its sender learns that it has applied everything before it. */
+  | { readonly kind: 'sync'; readonly id: string }
+  /** Asks for a seal. */
+  | { readonly kind: 'ask' }
+  /** The sender's clock, in milliseconds since 1970. */
+  | { readonly kind: 'tick'; readonly ms: number }
+  /** The sender has this version of the rules. Version 0 takes that back. */
+  | {
+      readonly kind: 'ready';
+      readonly version: number;
+      readonly fingerprint: string;
+      readonly force: boolean;
+    }
+  /** From replica to replica; the machine only passes it on. */
+  | { readonly kind: 'note'; readonly text: string };
+
+/** One command of a list. */
+export interface ListedCommand {
+  readonly json: string;
+  readonly command: unknown;
+  /** The digest of its idempotency key. */
+  readonly key: string | undefined;
+}
+
+/** Commands for `transact`. */
+export interface CommandList {
+  readonly kind: 'commands';
+  readonly id: string;
+  /** The version of the rules that its sender meant. */
+  readonly version: number;
+  readonly commands: readonly ListedCommand[];
+}
+
+/** A command for a plain object, as every released version writes it. */
+export interface PlainCommand {
+  readonly kind: 'command';
+  readonly command: unknown;
+  readonly id: string | undefined;
+  readonly key: string | undefined;
+}
+
+/** Bounds the work that one message causes. */
+export const COMMANDS_MAX = 256;
+/** A list has at least so many bytes for each command, so that a flood cannot make the outcome log many times as long. */
+export const COMMAND_BYTES_MIN = 32;
+/** Most levels of lists and objects in a command for a plain object. */
+export const PLAIN_DEPTH_MAX = 1_000;
+/** Ids, fingerprints and digests of keys have 16 bytes. */
+export const ID_DIGITS = 32;
+const NOTE_LENGTH_MAX = 1_024;
+/** The end of the range of `Date`. */
+const CLOCK_MS_MAX = 8_640_000_000_000_000;
+const FORMAT = 1;
+const KINDS = { commands: 1, sync: 2, ask: 3, tick: 4, ready: 5, note: 6 } as const;
+const OBJECT_BEGINS = 0x7b;
+const SPACE = 0x20;
+
+/** The messages of `transact` machines: prefix, format, name, kind and body. docs/formats.md has the fields. */
+export class BinaryMessages {
+  readonly #head: Uint8Array;
+  readonly #platform: MachinePlatform;
+
+  constructor(name: string, platform: MachinePlatform) {
+    this.#head = concatBytes(RESERVED_PREFIX, Uint8Array.of(FORMAT, name.length), platform.bytesOf(name));
+    this.#platform = platform;
+  }
+
+  /** The bytes of a list besides its lines. */
+  get listOverheadBytes(): number {
+    return this.#head.length + 1 + ID_DIGITS / 2 + 2;
+  }
+
+  encode(message: Control): Uint8Array {
+    const writer = new ByteWriter().raw(this.#head).u8(KINDS[message.kind]);
+    if (message.kind === 'sync') writer.raw(bytesOfId(message.id));
+    else if (message.kind === 'tick') writer.u64(message.ms);
+    else if (message.kind === 'note') writer.raw(this.#platform.bytesOf(message.text));
+    else if (message.kind === 'ready')
+      writer.u16(message.version).u8(Number(message.force)).raw(bytesOfId(message.fingerprint));
+    return allowReserved(writer.take());
+  }
+
+  /** `lines`: of `lineOf`. Spaces after the last make up for short ones. */
+  encodeCommands(id: string, version: number, lines: readonly string[]): Uint8Array {
+    const text = this.#platform.bytesOf(lines.join('\n'));
+    const length = Math.max(this.listOverheadBytes + text.length, lines.length * COMMAND_BYTES_MIN);
+    const writer = new ByteWriter(length).raw(this.#head).u8(KINDS.commands);
+    writer.raw(bytesOfId(id)).u16(version).raw(text);
+    while (writer.length < length) writer.u8(SPACE);
+    return allowReserved(writer.takeWhole());
+  }
+
+  /** Undefined for all that is no well-formed message of this machine. */
+  decode(payload: Uint8Array): Control | CommandList | undefined {
+    const head = this.#head;
+    for (let i = 0; i < head.length; i += 1) if (payload[i] !== head[i]) return undefined;
+    const reader = new ByteReader(payload, head.length);
+    const message = this.#body(reader);
+    return reader.end() === undefined ? message : undefined;
+  }
+
+  #body(reader: ByteReader): Control | CommandList | undefined {
+    const id = (): string => toHex(reader.view(ID_DIGITS / 2));
+    const rest = (): string | undefined => this.#platform.textOf(reader.view(reader.remaining));
+    switch (reader.u8()) {
+      case KINDS.commands: {
+        const [listId, version] = [id(), reader.u16()];
+        const countMax = Math.min(COMMANDS_MAX, Math.floor(reader.bytes.length / COMMAND_BYTES_MIN));
+        const commands = commandsIn(rest() ?? '', countMax);
+        return commands && { kind: 'commands', id: listId, version, commands };
+      }
+      case KINDS.sync:
+        return { kind: 'sync', id: id() };
+      case KINDS.ask:
+        return { kind: 'ask' };
+      case KINDS.tick:
+        return controlOf({ kind: 'tick', ms: reader.u64() });
+      case KINDS.ready:
+        return { kind: 'ready', version: reader.u16(), force: reader.u8() === 1, fingerprint: id() };
+      case KINDS.note:
+        return controlOf({ kind: 'note', text: rest() });
+      default:
+        return undefined;
+    }
+  }
+}
+
+/** The line of a command in a list: its JSON, after `#` and the digest of its idempotency key if it has one. */
+export function lineOf(json: string, key: string | undefined): string {
+  return key === undefined ? json : `#${key}${json}`;
+}
+
+/** Undefined if one of them is malformed: no correct member sends that. */
+function commandsIn(text: string, countMax: number): ListedCommand[] | undefined {
+  const lines = text.trimEnd().split('\n', countMax + 1);
+  if (lines.length > countMax) return undefined;
+  const commands: ListedCommand[] = [];
+  for (const line of lines) {
+    const key = line.startsWith('#') ? line.slice(1, 1 + ID_DIGITS) : undefined;
+    const json = key === undefined ? line : line.slice(1 + ID_DIGITS);
+    const command = json.length > VALUE_BYTES_MAX ? undefined : parsed(json);
+    if (command === undefined || !isJsonWithin(command, VALUE_DEPTH_MAX)) return undefined;
+    commands.push({ json, command, key });
+  }
+  return commands;
+}
+
+function parsed(json: string): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    return undefined;
+  }
+}
+
+function bytesOfId(id: string): Uint8Array {
+  const bytes = fromHex(id);
+  assert(bytes?.length === ID_DIGITS / 2, 'an id has 32 hexadecimal digits');
+  return bytes;
+}
+
+/**
+ * The messages of plain objects. They are all JSON, since released programs parse every message of their cluster. Released
+ * replicas read commands and `sync`, and ignore `control`.
+ */
+export class JsonMessages {
+  readonly #name: string;
+  readonly #platform: MachinePlatform;
+
+  constructor(name: string, platform: MachinePlatform) {
+    this.#name = name;
+    this.#platform = platform;
+  }
+
+  encode(control: Control): Uint8Array {
+    const machine = this.#name;
+    const message =
+      control.kind === 'sync' ? { machine, sync: control.id } : { machine, format: FORMAT, control };
+    return this.#platform.bytesOf(JSON.stringify(message));
+  }
+
+  /** `json`: the command, encoded already. */
+  encodeCommand(json: string, id: string, key: string | undefined): Uint8Array {
+    return this.#platform.bytesOf(
+      `{"command":${json},${JSON.stringify({ machine: this.#name, id, key }).slice(1)}`,
+    );
+  }
+
+  /** Undefined for all that is no message of this machine, and for the digests and states that released replicas send. */
+  decode(payload: Uint8Array): Control | PlainCommand | undefined {
+    if (payload[0] !== OBJECT_BEGINS) return undefined;
+    const fields = (parsed(this.#platform.textOf(payload) ?? '') ?? {}) as Fields;
+    const { machine, command, id, key, sync, format, control } = fields;
+    if (machine !== this.#name) return undefined;
+    // What counts as a command must stay exactly what released replicas take for one.
+    if (command !== undefined)
+      return isOptionalText(id) && isOptionalText(key) && isJsonWithin(command, PLAIN_DEPTH_MAX)
+        ? { kind: 'command', command, id, key }
+        : undefined;
+    if (typeof sync === 'string') return { kind: 'sync', id: sync };
+    const isControl = format === FORMAT && typeof control === 'object' && control !== null;
+    return isControl ? controlOf(control as Fields) : undefined;
+  }
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function controlOf({ kind, ms, version, fingerprint, force, text }: Fields): Control | undefined {
+  if (kind === 'ask') return { kind };
+  if (kind === 'tick' && isCount(ms, CLOCK_MS_MAX)) return { kind, ms };
+  if (kind === 'note' && typeof text === 'string' && text.length <= NOTE_LENGTH_MAX) return { kind, text };
+  if (kind === 'ready' && isCount(version, 0xffff) && isId(fingerprint))
+    return { kind, version, fingerprint, force: force === true };
+  return undefined;
+}
+
+function isId(value: unknown): value is string {
+  return typeof value === 'string' && /^[0-9a-f]{32}$/.test(value);
+}
+
+function isCount(value: unknown, max: number): value is number {
+  return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max;
+}
+
+function isOptionalText(value: unknown): value is string | undefined {
+  return value === undefined || typeof value === 'string';
+}

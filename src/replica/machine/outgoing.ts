@@ -1,0 +1,81 @@
+import { assert, QuorumcastError, reasonOf, utf8Bytes } from '../../base/index.ts';
+import { encodeValue } from '../../state/index.ts';
+import type { CheckedRules } from './check-rules.ts';
+import { keyDigest } from './key-memory.ts';
+import { BinaryMessages, COMMAND_BYTES_MIN, COMMANDS_MAX, JsonMessages, lineOf } from './messages.ts';
+import { commandText, type Warn } from './plain-values.ts';
+import type { MachinePlatform } from './platform.ts';
+
+/** A command that is checked and written, so its caller may change the object. */
+export interface PreparedCommand {
+  /** The version of the rules that applied when it was submitted. */
+  readonly version: number;
+  /** Its JSON for a plain object, else its line in a list. */
+  readonly text: string;
+  /** For a plain object: its idempotency key. */
+  readonly plain: { readonly key: string | undefined } | undefined;
+}
+
+/** A message with the first `count` commands. */
+export interface Packed {
+  readonly payload: Uint8Array;
+  readonly count: number;
+}
+
+/** Reads and writes those messages of a machine that need no state. */
+export class MachineMessages {
+  readonly binary: BinaryMessages;
+  /** Undefined if no version is a plain object: then no text means anything. */
+  readonly json: JsonMessages | undefined;
+  readonly #rules: CheckedRules;
+  readonly #platform: MachinePlatform;
+
+  constructor(rules: CheckedRules, platform: MachinePlatform) {
+    this.binary = new BinaryMessages(rules.name, platform);
+    this.json = rules.versions.get(1)?.form === 'plain' ? new JsonMessages(rules.name, platform) : undefined;
+    this.#rules = rules;
+    this.#platform = platform;
+  }
+
+  /** A message between replicas, of up to 1,024 characters. */
+  noteMessage(text: string): Uint8Array {
+    const messages = (this.#rules.versions.size === 1 && this.json) || this.binary;
+    return messages.encode({ kind: 'note', text });
+  }
+
+  noteIn(payload: Uint8Array): string | undefined {
+    const message = this.binary.decode(payload) ?? this.json?.decode(payload);
+    return message?.kind === 'note' ? message.text : undefined;
+  }
+
+  /** @throws QuorumcastError ERR_USAGE */
+  prepare(command: unknown, key: string | undefined, version: number, warn: Warn): PreparedCommand {
+    if (this.#rules.versions.get(version)?.form === 'plain')
+      return { version, text: commandText(this.#rules.name, command, warn), plain: { key } };
+    const digest = key === undefined ? undefined : keyDigest(this.#platform, key);
+    try {
+      return { version, text: lineOf(encodeValue(command), digest), plain: undefined };
+    } catch (cause) {
+      throw new QuorumcastError('ERR_USAGE', `the command does not fit: ${reasonOf(cause)}`, {
+        hint: 'a command is JSON of up to 64 KiB and 64 levels',
+        cause,
+      });
+    }
+  }
+
+  /** Takes as many as fit, and at least one. */
+  pack(commands: readonly PreparedCommand[], id: string, bytesMax: number): Packed {
+    const [first] = commands;
+    assert(first !== undefined, 'a message has a command');
+    if (first.plain !== undefined && this.json !== undefined)
+      return { payload: this.json.encodeCommand(first.text, id, first.plain.key), count: 1 };
+    const lines: string[] = [];
+    let bytes = this.binary.listOverheadBytes;
+    for (const { version, text } of commands) {
+      bytes += Math.max(COMMAND_BYTES_MIN, utf8Bytes(text) + 1);
+      if (lines.length > 0 && (bytes > bytesMax || version !== first.version)) break;
+      if (lines.push(text) === COMMANDS_MAX) break;
+    }
+    return { payload: this.binary.encodeCommands(id, first.version, lines), count: lines.length };
+  }
+}

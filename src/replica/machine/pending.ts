@@ -1,0 +1,179 @@
+import { assert } from '../../base/index.ts';
+import { type ByteString, type StateReader, USER_SPACE } from '../../state/index.ts';
+import type { Batch } from './steps.ts';
+
+/** The part of a store that a machine uses. */
+export type StoreReader = Pick<StateReader, 'get' | 'range'>;
+
+/** What a key had in the top layer before a write. */
+export type Before = string | undefined | typeof UNWRITTEN;
+export const UNWRITTEN = null;
+
+/** Up to so many new keys are inserted one by one; more are sorted with the rest. */
+const INSERTS_MAX = 64;
+/** Most entries in one read of the store. */
+const PAGE_MAX = 1_024;
+/** A range that passes so many deleted keys before its first entry leaves a `Gap`. */
+const GAP_KEYS_MIN = 8;
+const GAPS_MAX = 16;
+
+/** Writes since one batch was frozen, until the next is. */
+class Layer implements Batch {
+  readonly writes = new Map<ByteString, string | undefined>();
+  /** Only layers that a range has met keep their keys in order. Both lists may have keys that were rolled back, and twice. */
+  #sorted: ByteString[] | undefined;
+  #unsorted: ByteString[] = [];
+
+  add(key: ByteString): void {
+    if (this.#sorted !== undefined) this.#unsorted.push(key);
+  }
+
+  sorted(): readonly ByteString[] {
+    if (this.#sorted === undefined || this.#unsorted.length > INSERTS_MAX)
+      this.#sorted = (this.#sorted?.concat(this.#unsorted) ?? [...this.writes.keys()]).sort();
+    else
+      for (const key of this.#unsorted) {
+        const at = firstAfter(this.#sorted, key);
+        if (this.#sorted[at - 1] !== key) this.#sorted.splice(at, 0, key);
+      }
+    this.#unsorted.length = 0;
+    return this.#sorted;
+  }
+}
+
+/** No key greater than `after`, up to and including `last`, has a value. Without it a queue would pass all its deleted keys at each read. */
+interface Gap {
+  readonly after: ByteString;
+  last: ByteString;
+}
+
+/** The state as the machine sees it: the store's last commit under the writes that it lacks yet. */
+export class PendingState {
+  readonly #store: StoreReader;
+  #top = new Layer();
+  /** Newest first. */
+  readonly #layers = [this.#top];
+  #gaps: Gap[] = [];
+
+  constructor(store: StoreReader) {
+    this.#store = store;
+  }
+
+  get(key: ByteString): string | undefined {
+    for (const { writes } of this.#layers) {
+      const value = writes.get(key);
+      if (value !== undefined || writes.has(key)) return value;
+    }
+    return this.#store.get(key);
+  }
+
+  /** Undefined deletes. Returns what `restore` needs to take it back. */
+  set(key: ByteString, value: string | undefined): Before {
+    const { writes } = this.#top;
+    const before = writes.has(key) ? writes.get(key) : UNWRITTEN;
+    if (before === UNWRITTEN) this.#top.add(key);
+    writes.set(key, value);
+    if (value !== undefined) this.#fill(key);
+    return before;
+  }
+
+  /** Takes back a write since the last `freeze`. */
+  restore(key: ByteString, before: Before): void {
+    if (before === UNWRITTEN) this.#top.writes.delete(key);
+    else this.#top.writes.set(key, before);
+    this.#fill(key);
+  }
+
+  /** Entries whose keys begin with `prefix` and are greater than `after`, in order. */
+  range(prefix: ByteString, after: ByteString | undefined, limit: number): [ByteString, string][] {
+    const found: [ByteString, string][] = [];
+    const own = (after === undefined || after < prefix) && limit > 0 ? this.get(prefix) : undefined;
+    if (own !== undefined) found.push([prefix, own]);
+    const start = after === undefined || after < prefix ? prefix : after;
+    const gap = this.#gaps.find((one) => one.after === start);
+    let last = gap?.last ?? start;
+    let passed = 0;
+    let isLeading = true;
+    const noteGap = (): void => {
+      if (isLeading && gap !== undefined) gap.last = last;
+      else if (isLeading && passed >= GAP_KEYS_MIN && prefix.startsWith(USER_SPACE))
+        this.#gaps = [{ after: start, last }, ...this.#gaps.slice(0, GAPS_MAX - 1)];
+      isLeading = false;
+    };
+    if (found.length >= limit) return found;
+    for (const [key, value] of this.#merged(prefix, last, limit)) {
+      if (value !== undefined) {
+        noteGap();
+        if (found.push([key, value]) >= limit) break;
+      }
+      last = key;
+      passed += 1;
+    }
+    noteGap();
+    return found;
+  }
+
+  /** Ends the top layer. Its writes stay visible until they are `committed`. */
+  freeze(): Batch {
+    const frozen = this.#top;
+    this.#top = new Layer();
+    this.#layers.unshift(this.#top);
+    return frozen;
+  }
+
+  committed(batch: Batch): void {
+    assert(this.#layers.at(-1) === batch, 'batches are committed in order');
+    this.#layers.pop();
+  }
+
+  #fill(key: ByteString): void {
+    const isInside = ({ after, last }: Gap): boolean => after < key && key <= last;
+    if (this.#gaps.length > 0 && this.#gaps.some(isInside))
+      this.#gaps = this.#gaps.filter((gap) => !isInside(gap));
+  }
+
+  /** The keys of the store and of all layers in order, with undefined for the deleted ones. */
+  *#merged(
+    prefix: ByteString,
+    after: ByteString,
+    limit: number,
+  ): Generator<[ByteString, string | undefined]> {
+    const cursors = this.#layers.map((layer) => {
+      const keys = layer.sorted();
+      return { keys, at: firstAfter(keys, after) };
+    });
+    let pageSize = Math.min(limit, PAGE_MAX);
+    let page = this.#store.range({ prefix, after, limit: pageSize });
+    let inPage = 0;
+    for (let last = after; ; ) {
+      if (inPage === pageSize) {
+        pageSize = Math.min(2 * pageSize, PAGE_MAX);
+        page = this.#store.range({ prefix, after: last, limit: pageSize });
+        inPage = 0;
+      }
+      const stored = page[inPage];
+      let key = stored?.[0];
+      for (const { keys, at } of cursors) {
+        const next = keys[at];
+        if (next?.startsWith(prefix) && (key === undefined || next < key)) key = next;
+      }
+      if (key === undefined) return;
+      last = key;
+      for (const cursor of cursors) while (cursor.keys[cursor.at] === last) cursor.at += 1;
+      const isStored = stored?.[0] === last;
+      if (isStored) inPage += 1;
+      const layer = this.#layers.find(({ writes }) => writes.has(last));
+      yield [last, layer !== undefined ? layer.writes.get(last) : isStored ? stored[1] : undefined];
+    }
+  }
+}
+
+function firstAfter(keys: readonly ByteString[], key: ByteString): number {
+  let low = 0;
+  for (let high = keys.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if ((keys[middle] as ByteString) <= key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,175 @@
+import { isError, type QuorumcastError } from '../../base/index.ts';
+import { sortedJson } from '../../proof/index.ts';
+import { type Applied, COMMAND_WORK, type Parts, repetitionOf, silence } from './applied.ts';
+import { type PlainRules, SYNCHRONOUS_HINT } from './check-rules.ts';
+import { isFlat, readText } from './flat-json.ts';
+import { type KeyMemory, keyDigest, type Remembered } from './key-memory.ts';
+import { ID_DIGITS, type PlainCommand } from './messages.ts';
+import { deletePieces, ownKey, PIECE_LENGTH, readPieces } from './own-keys.ts';
+import type { PendingState } from './pending.ts';
+import { detached, resultText, stateText, type Warn } from './plain-values.ts';
+import { REFUSED } from './refusal.ts';
+import type { CommandContext } from './rules.ts';
+
+/** The content of a released `NAME.state.json`. */
+export interface ImportedState {
+  readonly state: unknown;
+  /** By member, then by key, oldest first. `command` is a SHA-256 in hexadecimal. */
+  readonly keys: readonly (readonly [string, readonly (readonly [string, ImportedKey])[]])[];
+}
+
+interface ImportedKey {
+  readonly command: string;
+  readonly outcome: { readonly result?: unknown; readonly refused?: true };
+}
+
+/** Released replicas forget a member's keys beyond this length of keys and results. Mixed clusters must forget alike. */
+const KEYS_LENGTH_MAX = 16_777_216;
+/** A command counts as much as a write: it may have changed anything. */
+const CHANGE_WORK = 256;
+const PIECES = ownKey('object');
+
+/** Runs rules with `initial` and `apply`. Their state is in memory, and goes into the store in pieces when it is saved. */
+export class PlainObject {
+  readonly state: unknown;
+  /** Why the last attempt to save has failed. */
+  unsavable: QuorumcastError | undefined;
+  /** Of the text at the last attempt. */
+  length = 0;
+  readonly #rules: PlainRules;
+  readonly #parts: Parts;
+  #isChanged: boolean;
+
+  /** @throws what `initial` or `load` throws; QuorumcastError ERR_USAGE if the initial state cannot be saved */
+  constructor(rules: PlainRules, parts: Parts, source: 'initial' | 'store' | ImportedState) {
+    this.#rules = rules;
+    this.#parts = parts;
+    this.#isChanged = source !== 'store';
+    const load = (saved: unknown): unknown => (rules.load === undefined ? saved : rules.load(saved));
+    if (source === 'initial') {
+      this.state = rules.initial();
+      if (!this.save()) throw this.unsavable;
+    } else if (source === 'store') {
+      const text = readPieces(parts.state, PIECES);
+      this.length = text.length;
+      this.state = load(readText(text));
+    } else {
+      this.state = load(source.state);
+      this.#import(source, parts.keys);
+    }
+  }
+
+  /** Deletes the pieces, once a migration has read them. */
+  static drop(state: PendingState): void {
+    deletePieces(state, PIECES);
+  }
+
+  apply({ command, key }: PlainCommand, context: CommandContext, isOwn: boolean): Applied {
+    const { name, keys, platform, warn } = this.#parts;
+    // The rules may change the command.
+    const input = sortedJson(command);
+    const slot = key === undefined ? undefined : keys.slotOf(keyDigest(platform, key));
+    const digest =
+      key === undefined ? '' : platform.hexDigest(releasedJson(command, input)).slice(0, ID_DIGITS);
+    const known = slot === undefined ? undefined : keys.get(context.from, slot);
+    if (known !== undefined) {
+      const repetition = repetitionOf(known, digest, input, isOwn);
+      return repetition.accepted ? { ...repetition, output: sortedText(known.output) } : repetition;
+    }
+    this.#isChanged = true;
+    const called = this.#call(command, context);
+    const { accepted } = called;
+    const text = accepted ? resultText(name, called.value, warn) : REFUSED.exception;
+    let work = COMMAND_WORK + CHANGE_WORK + input.length;
+    if (key !== undefined && slot !== undefined)
+      work += keys.add(context.from, slot, rememberedOf(key, digest, accepted, text), KEYS_LENGTH_MAX);
+    const applied = { input, accepted, output: accepted ? sortedText(text) : text, writes: '', work };
+    if (!isOwn) return applied;
+    return accepted
+      ? { ...applied, outcome: { accepted, result: detached(called.value) } }
+      : { ...applied, outcome: { accepted, code: text, error: called.value } };
+  }
+
+  /** Writes the pieces that have changed. False if the state cannot be saved, which is so at every member. */
+  save(): boolean {
+    if (!this.#isChanged) return this.unsavable === undefined;
+    const { name, state, warn } = this.#parts;
+    const saved = stateText(name, this.#rules, this.state, warn);
+    this.#isChanged = false;
+    this.length = saved.length;
+    this.unsavable = saved.text === undefined ? saved.error : undefined;
+    if (saved.text === undefined) {
+      const { message, hint } = saved.error;
+      warn('unsavable', { code: 'QUORUMCAST_JSON', message, hint });
+      return false;
+    }
+    for (let i = 0; ; i += 1) {
+      const key = ownKey('object', i);
+      const part = saved.text.slice(i * PIECE_LENGTH, (i + 1) * PIECE_LENGTH);
+      const piece = part === '' ? undefined : JSON.stringify(part);
+      if (piece !== state.get(key)) state.set(key, piece);
+      else if (piece === undefined) return true;
+    }
+  }
+
+  #call(command: unknown, context: CommandContext): { readonly accepted: boolean; readonly value: unknown } {
+    const { name, warn } = this.#parts;
+    try {
+      const value = this.#rules.apply(this.state, command, context);
+      if (silence(value))
+        warn('async', {
+          code: 'QUORUMCAST_ASYNC',
+          message: `\`apply\` of the state machine "${name}" returns a promise`,
+          hint: SYNCHRONOUS_HINT,
+        });
+      return { accepted: true, value };
+    } catch (value) {
+      if (isError(value) && ['TypeError', 'ReferenceError'].includes(value.name))
+        warnOfAccident(name, value, warn);
+      return { accepted: false, value };
+    }
+  }
+
+  #import({ keys }: ImportedState, memory: KeyMemory): void {
+    for (const [member, entries] of keys)
+      for (const [key, { command, outcome }] of entries) {
+        const accepted = outcome.refused !== true;
+        const text = accepted ? (JSON.stringify(outcome.result) ?? '') : REFUSED.exception;
+        const slot = memory.slotOf(keyDigest(this.#parts.platform, key));
+        memory.add(
+          member,
+          slot,
+          rememberedOf(key, command.slice(0, ID_DIGITS), accepted, text),
+          KEYS_LENGTH_MAX,
+        );
+      }
+  }
+}
+
+function warnOfAccident(name: string, error: Error, warn: Warn): void {
+  warn('accident', {
+    code: 'QUORUMCAST_RULES',
+    message: `\`apply\` of the state machine "${name}" threw a ${error.name}, and what it had changed by then stays changed`,
+    hint: 'check a command before you change anything, or use `transact`, where an exception leaves no trace',
+  });
+}
+
+/** Its length is that of the key and of the outcome as released replicas write it. */
+function rememberedOf(key: string, command: string, accepted: boolean, output: string): Remembered {
+  const around = !accepted ? '{"refused":true}' : output === '' ? '{}' : '{"result":}';
+  return { command, accepted, output, length: key.length + around.length + (accepted ? output.length : 0) };
+}
+
+function sortedText(text: string): string {
+  return text.includes('{') && !isFlat(text) ? sortedJson(JSON.parse(text)) : text;
+}
+
+/** The text whose digest released replicas keep. It differs from `sorted` where names are numbers, which it puts first. */
+function releasedJson(command: unknown, sorted: string): string {
+  if (!/"\d+":/.test(sorted)) return sorted;
+  return JSON.stringify(command, (_, part: unknown) =>
+    typeof part === 'object' && part !== null && !Array.isArray(part)
+      ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))
+      : part,
+  );
+}

@@ -1,0 +1,194 @@
+import { QuorumcastError, reasonOf } from '../../base/index.ts';
+import type { PlainRules } from './check-rules.ts';
+import { writeFlat } from './flat-json.ts';
+import { isJsonWithin } from './json-limits.ts';
+import {
+  classOf,
+  type Inspection,
+  inspect,
+  isAlike,
+  type Loss,
+  type LossKind,
+  lossOf,
+} from './json-losses.ts';
+import { PLAIN_DEPTH_MAX } from './messages.ts';
+import type { RulesWarning } from './steps.ts';
+
+/** Reports a warning unless one of this topic was reported before. */
+export type Warn = (topic: string, warning: RulesWarning) => void;
+
+const MIB = 1_048_576;
+/** Most characters of a plain state as JSON, and the length from which it is warned of. */
+export const PLAIN_LENGTH_MAX = 256 * MIB;
+export const PLAIN_LENGTH_WARNING = 8 * MIB;
+/** A state may hold the deepest command, some levels down. */
+const STATE_DEPTH_MAX = PLAIN_DEPTH_MAX + 100;
+
+/** No text holds these. */
+const UNWRITABLE: readonly LossKind[] = ['cycle', 'instance', 'opaque', 'function'];
+/** `writeFlat` holds these. */
+const NEEDS_FLAT: readonly LossKind[] = [
+  'collection',
+  'bigint',
+  'date',
+  'non-finite',
+  'undefined-item',
+  'deep',
+];
+/** In a command these would vanish on the way. */
+const VANISHING: readonly LossKind[] = ['cycle', 'deep', 'collection', 'opaque', 'non-finite'];
+const SAVE_HINT = 'or convert it in `save` and `load`';
+
+/** The text of a plain state, or why it has none. `length` is what trying has cost. */
+export type SavedText =
+  | { readonly text: string; readonly length: number }
+  | { readonly text?: undefined; readonly length: number; readonly error: QuorumcastError };
+
+/** Writes the state, and names what will not come back from JSON as it is. */
+export function stateText(name: string, rules: PlainRules, state: unknown, warn: Warn): SavedText {
+  const unsavable = (length: number, why: string, hint: string, cause?: unknown): SavedText => ({
+    length: Math.min(length, PLAIN_LENGTH_MAX),
+    error: new QuorumcastError('ERR_USAGE', `the state machine "${name}" cannot save its state: ${why}`, {
+      hint,
+      cause,
+    }),
+  });
+  const tooLarge = (): SavedText =>
+    unsavable(PLAIN_LENGTH_MAX, `it is above the limit of ${PLAIN_LENGTH_MAX / MIB} MiB`, MOVE_HINT);
+  try {
+    const saved = rules.save === undefined ? state : rules.save(state);
+    const found = inspect(saved, rules.save ? 'save(state)' : 'state', STATE_DEPTH_MAX, PLAIN_LENGTH_MAX);
+    if (found.length > PLAIN_LENGTH_MAX) return tooLarge();
+    const isJson = lossOf(found, [...UNWRITABLE, ...NEEDS_FLAT]) === undefined;
+    const json = isJson ? (JSON.stringify(saved) ?? '') : revivedJson(rules, state, saved, found);
+    const fatal = json === undefined ? lossOf(found, UNWRITABLE) : undefined;
+    if (fatal !== undefined)
+      return unsavable(found.length, `${fatal.path} ${fatal.what}`, `${fatal.wayOut}; ${SAVE_HINT}`);
+    for (const [kind, loss] of found.losses) {
+      const isRevived = json !== undefined && (NEEDS_FLAT.includes(kind) || UNWRITABLE.includes(kind));
+      if (!isRevived && !(kind === 'no-prototype' && rules.load !== undefined))
+        warn(`state ${kind}`, lossWarning(name, loss, `${loss.wayOut}; ${SAVE_HINT}`));
+    }
+    const text = json ?? writeFlat(saved);
+    if (text.length > PLAIN_LENGTH_MAX) return tooLarge();
+    if (text.length > PLAIN_LENGTH_WARNING) warn('size', sizeWarning(name, text.length));
+    return { text, length: text.length };
+  } catch (cause) {
+    return unsavable(
+      0,
+      reasonOf(cause),
+      'mend `save`, and start again: the commands since are applied again',
+      cause,
+    );
+  }
+}
+
+/** The JSON of a state from which `load` makes it whole again, such as one with dates; undefined if it does not. */
+function revivedJson(
+  rules: PlainRules,
+  state: unknown,
+  saved: unknown,
+  found: Inspection,
+): string | undefined {
+  if (rules.load === undefined || lossOf(found, ['cycle', 'deep']) !== undefined) return undefined;
+  try {
+    const json = JSON.stringify(saved);
+    return isAlike(state, rules.load(JSON.parse(json))) ? json : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const MOVE_HINT =
+  'move over to `transact`, whose state is on disk: docs/state.md#from-a-plain-object-to-transact';
+
+function sizeWarning(name: string, length: number): RulesWarning {
+  return {
+    code: 'QUORUMCAST_STATE_SIZE',
+    message: `the state machine "${name}" has ${Math.round(length / MIB)} MiB in one object: saving it holds up the node, and ends at ${PLAIN_LENGTH_MAX / MIB} MiB`,
+    hint: MOVE_HINT,
+  };
+}
+
+function lossWarning(name: string, { path, what }: Loss, hint: string): RulesWarning {
+  return { code: 'QUORUMCAST_JSON', message: `in the state machine "${name}", ${path} ${what}`, hint };
+}
+
+/** The JSON of a command. @throws QuorumcastError ERR_USAGE if data would vanish, or no member could apply it */
+export function commandText(name: string, command: unknown, warn: Warn): string {
+  const refuse = (why: string, hint: string): QuorumcastError =>
+    new QuorumcastError('ERR_USAGE', `the command cannot be written as JSON: ${why}`, { hint });
+  const general = 'a command consists of objects, lists, texts, numbers, true, false and null';
+  const found = inspect(command, 'command', PLAIN_DEPTH_MAX, PLAIN_LENGTH_MAX);
+  const vanishing = lossOf(found, VANISHING);
+  if (vanishing !== undefined) throw refuse(`${vanishing.path} ${vanishing.what}`, vanishing.wayOut);
+  let json: string | undefined;
+  try {
+    json = JSON.stringify(command);
+  } catch (cause) {
+    const loss = found.losses.get('bigint');
+    throw loss ? refuse(`${loss.path} ${loss.what}`, loss.wayOut) : refuse(reasonOf(cause), general);
+  }
+  if (json === undefined) throw refuse(`it is ${typeof command}`, general);
+  // What `toJSON` returns was not inspected.
+  if (
+    json.length > 2 * PLAIN_DEPTH_MAX &&
+    found.losses.size > 0 &&
+    !isJsonWithin(JSON.parse(json), PLAIN_DEPTH_MAX)
+  )
+    throw refuse(`it is nested more than ${PLAIN_DEPTH_MAX} levels deep`, 'flatten it, or send it as a text');
+  const changed = lossOf(found, ['date', 'instance', 'function', 'undefined-item']);
+  if (changed !== undefined) warn('command', lossWarning(name, changed, changed.wayOut));
+  return json;
+}
+
+/**
+ * The text of a result, for its leaf and for a repetition of its command: its JSON wherever it has one, as in released
+ * versions. The caller gets the result itself.
+ */
+export function resultText(name: string, result: unknown, warn: Warn): string {
+  if (result === undefined) return '';
+  if (typeof result === 'string' || typeof result === 'boolean' || Number.isFinite(result))
+    return JSON.stringify(result);
+  try {
+    const found = inspect(result, 'result', STATE_DEPTH_MAX, PLAIN_LENGTH_MAX);
+    const loss = lossOf(found, [...UNWRITABLE, ...NEEDS_FLAT]);
+    if (loss !== undefined)
+      warn(
+        'result',
+        lossWarning(name, loss, `receipts and repeated commands have the result as JSON. ${loss.wayOut}`),
+      );
+    if (found.length > PLAIN_LENGTH_MAX || found.losses.has('cycle')) return '';
+    if (lossOf(found, ['bigint', 'deep']) === undefined) return JSON.stringify(result) ?? '';
+    return lossOf(found, UNWRITABLE) === undefined ? writeFlat(result) : '';
+  } catch {
+    // A getter or `toJSON` has thrown, as it does at every member.
+    return '';
+  }
+}
+
+/** Copies the lists and plain objects in a result: they may be part of the state, which later commands change. */
+export function detached(result: unknown): unknown {
+  const copies = new Map<object, object>();
+  const copyOf = (part: unknown): unknown => {
+    if (typeof part !== 'object' || part === null) return part;
+    const kind = classOf(part) ?? 'Object';
+    if (kind !== 'Object' && kind !== 'Array') return part;
+    if (!copies.has(part))
+      copies.set(
+        part,
+        kind === 'Array' ? new Array((part as unknown[]).length) : Object.create(Object.getPrototypeOf(part)),
+      );
+    return copies.get(part);
+  };
+  const root = copyOf(result);
+  for (const [original, copy] of copies)
+    for (const [name, part] of Object.entries(original))
+      Object.defineProperty(copy, name, {
+        value: copyOf(part),
+        enumerable: true,
+        writable: true,
+        configurable: true,
+      });
+  return root;
+}

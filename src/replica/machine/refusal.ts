@@ -1,0 +1,38 @@
+import { isError } from '../../base/index.ts';
+
+/**
+ * A command had no effect. Rules throw it, and `submit` rejects with it. Members agree on `code`; the message stays with the
+ * member that submitted the command.
+ */
+export class Refusal extends Error {
+  override readonly name = 'Refusal';
+  /** 1 to 64 letters, digits, ".", "_" and "-". */
+  readonly code: string;
+  readonly definite = true;
+
+  constructor(code: string, message: string = code, options?: { readonly cause?: unknown }) {
+    if (!isCode(code))
+      throw new TypeError('the code of a Refusal has 1 to 64 letters, digits, ".", "_" and "-"');
+    super(message, options);
+    this.code = code;
+  }
+}
+
+/** The codes with which the machine itself refuses commands. */
+export const REFUSED = {
+  invalid: 'invalid-command',
+  exception: 'exception',
+  async: 'async-rules',
+  conflict: 'key-conflict',
+  version: 'other-version',
+  noTime: 'no-time',
+} as const;
+
+/** Whether rules meant this as a refusal. It goes by the name, since they may have imported another copy of this package. */
+export function isRefusal(thrown: unknown): thrown is Refusal {
+  return isError(thrown) && thrown.name === 'Refusal' && 'code' in thrown && isCode(thrown.code);
+}
+
+function isCode(code: unknown): code is string {
+  return typeof code === 'string' && /^[\w.-]{1,64}$/.test(code);
+}

@@ -1,0 +1,180 @@
+import type { Key } from '../../state/index.ts';
+
+/** The origin of a command. The same at every member. */
+export interface CommandContext {
+  /** Name of the member that submitted it. */
+  readonly from: string;
+  /** Its index in the total order. With `transact`, commands that were submitted together share one. */
+  readonly index: number;
+}
+
+/** Rules for a small state that is one object in memory. They must be equal at all members. */
+export interface StateMachine<State, Command, Result> {
+  /** Distinguishes several state machines in a cluster: 1 to 32 of a-z, 0-9 and "-". Default: `state`. */
+  readonly name?: string;
+  /** The state before the first command. */
+  initial(): State;
+  /**
+   * Applies one command and returns its result. It may change `state` in place. It must do the same at every member: no
+   * clock, no randomness, no external data. If it throws, the command is refused at all members, so check before you change
+   * anything. Members may lie: `command` can be any JSON value.
+   */
+  apply(state: State, command: Command, context: CommandContext): Result;
+  /** Converts the state to JSON, and back. Default: unchanged. */
+  save?(state: State): unknown;
+  load?(saved: unknown): State;
+}
+
+/** Which entries `range` returns. */
+export interface RangeOptions {
+  /** Only keys that begin with these parts. Default: all keys. */
+  readonly prefix?: Key | undefined;
+  /** Only keys after this one: the last key of the previous page. */
+  readonly after?: Key | undefined;
+  /** At most so many, up to 10,000. Without it, a range of more than 10,000 entries throws. */
+  readonly limit?: number | undefined;
+}
+
+/** A key and its value. */
+export interface StateEntry<Value = unknown> {
+  readonly key: Key;
+  readonly value: Value;
+}
+
+/** Reads the state. Values are copies: changing one changes nothing. Valid until the function that was given it returns. */
+export interface StateView {
+  /** The value of a key; undefined if it has none. */
+  get<Value = unknown>(key: Key): Value | undefined;
+  /** Entries in the order of their keys. */
+  range<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
+}
+
+/** Reads and changes the state. It sees its own writes; an exception discards all of them. */
+export interface Transaction extends StateView {
+  /** Sets a key to a JSON value. */
+  put(key: Key, value: unknown): void;
+  delete(key: Key): void;
+}
+
+/** What `transact` knows of a command besides its content. The same at every member. */
+export interface TransactContext extends CommandContext {
+  /** The agreed time in milliseconds since 1970. It never falls. Reading it throws unless the rules have `tickMs` or `onTick`. */
+  readonly now: number;
+  /** Returns a new id of 32 hexadecimal digits at each call. Members can predict it: it is no secret and no lot. */
+  readonly id: () => string;
+}
+
+/** What `migrate` knows besides its cursor. */
+export interface MigrationContext {
+  /** The last state of the previous version if that was a plain object. Do not modify it. */
+  readonly state: unknown;
+}
+
+/** The part of Standard Schema 1 (standardschema.dev) that is used here. Valibot, zod and ArkType implement it. */
+export interface CommandSchema<Input = unknown, Output = Input> {
+  readonly '~standard': {
+    readonly validate: (value: unknown) => unknown;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
+/** Named functions that read the state of one member. */
+export type Queries = Readonly<Record<string, (view: StateView, ...args: never[]) => unknown>>;
+
+/** Rules for a state of ordered keys on disk. They must be equal at all members, and synchronous. */
+export interface TransactRules<
+  Command = unknown,
+  Result = unknown,
+  Named extends Queries = Queries,
+  Input = Command,
+> {
+  /** Distinguishes several state machines in a cluster: 1 to 32 of a-z, 0-9 and "-". Default: `state`. */
+  readonly name?: string;
+  /** Commands that do not fit are refused before `transact` sees them. Without it a command can be any JSON value. */
+  readonly command?: CommandSchema<Input, Command>;
+  /** Writes the state before the first command. Only that of version 1 is called. */
+  initial?(tx: Transaction): void;
+  /** Applies one command and returns its result, as JSON or undefined. Throw a `Refusal` to refuse it. */
+  transact(tx: Transaction, command: Command, context: TransactContext): Result;
+  readonly queries?: Named;
+  /** Members tell each other their clocks at this interval, which gives `context.now`. Default: 1,000 with `onTick`, else never. */
+  readonly tickMs?: number;
+  /** Called when the agreed time has reached another multiple of `tickMs`. */
+  onTick?(tx: Transaction, now: number): void;
+  /** Whether values may contain numbers that are not safe integers. Default: false. */
+  readonly fractions?: boolean;
+  /**
+   * Converts the state of the previous version, a part at each call. `cursor` is undefined at first, and then what the last
+   * call returned. Returning undefined ends the migration.
+   */
+  migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
+  /** Members change to this version only if theirs are equal. Default: a digest of the source text of its functions. */
+  readonly fingerprint?: string;
+}
+
+/** One version of rules whatever its types. */
+export type RulesVersion =
+  | TransactRules<never, unknown, Queries, unknown>
+  | TransactRules<unknown, unknown, Queries, unknown>
+  | { transact(tx: Transaction, command: never, context: TransactContext): unknown }
+  | StateMachine<unknown, never, unknown>;
+
+/** Rules that have changed. All members change from one version to the next at the same index. */
+export interface VersionedRules<Versions = Readonly<Record<number, RulesVersion>>> {
+  /** As in `TransactRules`. */
+  readonly name?: string;
+  /** By consecutive numbers. Rules without `versions` are version 1, which alone may be a plain object. */
+  readonly versions: Versions;
+  /** Agrees to change without the members that are not ready, if a quorum agrees to that. Default: false. */
+  readonly force?: boolean;
+}
+
+type VersionsOf<Rules> = Rules extends { readonly versions: infer All } ? All[keyof All] : Rules;
+
+type InputOf<One> = One extends { transact(tx: never, command: infer Command, context: never): unknown }
+  ? One extends { readonly command?: CommandSchema<infer Input, unknown> }
+    ? unknown extends Input
+      ? Command
+      : Input
+    : Command
+  : One extends { apply(state: never, command: infer Command, context: never): unknown }
+    ? Command
+    : never;
+
+type OutputOf<One> = One extends { transact(...args: never[]): infer Result }
+  ? Result
+  : One extends { apply(...args: never[]): infer Result }
+    ? Result
+    : never;
+
+type NamedOf<One> = One extends { readonly queries?: infer Named extends Queries } ? Named : never;
+
+type Intersection<Union> = (Union extends unknown ? (one: Union) => void : never) extends (
+  all: infer All,
+) => void
+  ? All
+  : never;
+
+/** What `submit` takes under these rules, in some version. */
+export type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
+
+/** What `submit` resolves to. */
+export type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
+
+/** The queries of all versions. */
+export type QueriesOf<Rules> = Intersection<NamedOf<VersionsOf<Rules>>>;
+
+/** What `query` takes after the name of this query. */
+export type QueryArguments<Query> = Query extends (view: never, ...args: infer Args) => unknown
+  ? Args
+  : never;
+
+/** What `query` returns for this query. */
+export type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
+
+/** Returns its argument. Rules that are written apart from the call of `replicate` get their types from it. */
+export function defineRules<Command, Result, Named extends Queries = Record<never, never>, Input = Command>(
+  rules: TransactRules<Command, Result, Named, Input>,
+): TransactRules<Command, Result, Named, Input> {
+  return rules;
+}

@@ -1,0 +1,78 @@
+import type { Control } from './messages.ts';
+import type { EpochMembers } from './steps.ts';
+
+export type Ready = Omit<Extract<Control, { kind: 'ready' }>, 'kind'>;
+
+/** `Statements` as JSON, with members in the order of their names. */
+export interface SavedStatements {
+  readonly epoch: number;
+  readonly asked: readonly string[];
+  readonly clocks: readonly (readonly [string, number])[];
+  readonly readies: readonly (readonly [string, Ready])[];
+}
+
+/**
+ * The latest statement of each kind by each member of one epoch. They do not outlast it: a faulty member of one epoch and one
+ * of the next would otherwise count as two.
+ */
+export class Statements {
+  #epoch: number;
+  /** Those that have asked for a seal since the last one. */
+  readonly asked: Set<string>;
+  readonly #clocks: Map<string, number>;
+  readonly #readies: Map<string, Ready>;
+
+  constructor(saved?: SavedStatements) {
+    this.#epoch = saved?.epoch ?? 0;
+    this.asked = new Set(saved?.asked);
+    this.#clocks = new Map(saved?.clocks);
+    this.#readies = new Map(saved?.readies);
+  }
+
+  save(): SavedStatements {
+    return {
+      epoch: this.#epoch,
+      asked: [...this.asked].sort(),
+      clocks: byName(this.#clocks),
+      readies: byName(this.#readies),
+    };
+  }
+
+  /** Precedes every statement. */
+  enter({ number }: EpochMembers): void {
+    if (number === this.#epoch) return;
+    this.#epoch = number;
+    this.asked.clear();
+    this.#clocks.clear();
+    this.#readies.clear();
+  }
+
+  /** Returns the (f+1)-th highest clock, or 0. A correct member's clock has shown at least that. */
+  tick(from: string, ms: number, { f }: EpochMembers): number {
+    this.#clocks.set(from, ms);
+    return [...this.#clocks.values()].sort((a, b) => b - a)[f] ?? 0;
+  }
+
+  /** Returns whether the version changes here. `next`: the only version that counts. */
+  ready(from: string, { version, fingerprint, force }: Ready, next: number, epoch: EpochMembers): boolean {
+    if (version !== next) {
+      this.#readies.delete(from);
+      return false;
+    }
+    this.#readies.set(from, { version, fingerprint, force });
+    const alike = [...this.#readies.values()].filter((other) => other.fingerprint === fingerprint);
+    const n = epoch.names.length;
+    // A quorum may hold only f+1 correct members, too few to certify outcomes, so each of them must have accepted that.
+    const isAgreed = alike.length === n || 2 * alike.filter((other) => other.force).length > n + epoch.f;
+    if (isAgreed) this.#readies.clear();
+    return isAgreed;
+  }
+
+  readyOf(member: string, epoch: EpochMembers): Ready | undefined {
+    return epoch.number === this.#epoch ? this.#readies.get(member) : undefined;
+  }
+}
+
+function byName<Value>(map: ReadonlyMap<string, Value>): [string, Value][] {
+  return [...map].sort(([a], [b]) => (a < b ? -1 : 1));
+}

@@ -1,0 +1,200 @@
+import { isError, QuorumcastError, reasonOf } from '../../base/index.ts';
+import { encodeValue } from '../../state/index.ts';
+import { type Applied, COMMAND_WORK, type Parts, refused, repetitionOf, silence } from './applied.ts';
+import { SYNCHRONOUS_HINT } from './check-rules.ts';
+import { readText } from './flat-json.ts';
+import type { Call, Verdict } from './leaves.ts';
+import { ID_DIGITS, type ListedCommand } from './messages.ts';
+import { isRefusal, REFUSED, Refusal } from './refusal.ts';
+import type { StateView, TransactContext, Transaction, TransactRules } from './rules.ts';
+import { Session } from './transaction.ts';
+
+/** A member's keys are forgotten beyond this length of their results. */
+const KEYS_LENGTH_MAX = 4_194_304;
+
+/** One call of the rules in a transaction. */
+export interface Transacted extends Verdict {
+  readonly work: number;
+  readonly thrown?: unknown;
+}
+
+/** What `validate` of a Standard Schema returns. */
+interface Validated {
+  readonly value?: unknown;
+  readonly issues?: readonly {
+    readonly message: string;
+    readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
+  }[];
+}
+
+class Context implements TransactContext {
+  readonly from: string;
+  readonly index: number;
+  readonly id: () => string;
+  readonly #now: number | undefined;
+
+  constructor({ from, index }: Call, now: number | undefined, id: () => string) {
+    this.from = from;
+    this.index = index;
+    this.id = id;
+    this.#now = now;
+  }
+
+  get now(): number {
+    if (this.#now !== undefined) return this.#now;
+    throw new QuorumcastError('ERR_USAGE', 'these rules have no agreed time', {
+      hint: 'add `tickMs: 1000` to them, and the members tell each other their clocks',
+    });
+  }
+}
+
+/** Runs one version of rules with `transact`. Its caller raises the guard. Every method throws what the store throws. */
+export class Transactor {
+  readonly rules: TransactRules;
+  readonly tickMs: number | undefined;
+  readonly #parts: Parts;
+  readonly #origin: string;
+
+  constructor(rules: TransactRules, tickMs: number | undefined, parts: Parts, origin: string) {
+    this.rules = rules;
+    this.tickMs = tickMs;
+    this.#parts = parts;
+    this.#origin = origin;
+  }
+
+  /** `isCurrent`: it was meant for this version. Refusals that the rules had no part in do not use up its key. */
+  apply(
+    { json, command, key }: ListedCommand,
+    call: Call,
+    now: number,
+    isCurrent: boolean,
+    isOwn: boolean,
+  ): Applied {
+    const { keys, platform } = this.#parts;
+    const slot = key === undefined ? undefined : keys.slotOf(key);
+    const digest = key === undefined ? '' : platform.hexDigest(json).slice(0, ID_DIGITS);
+    const known = slot === undefined ? undefined : keys.get(call.from, slot);
+    if (known !== undefined) return this.#repeat(repetitionOf(known, digest, json, isOwn));
+    if (!isCurrent) return refused(json, REFUSED.version, isOwn && otherVersion);
+    if (this.tickMs !== undefined && now === 0) return refused(json, REFUSED.noTime, isOwn && noTime);
+    const { value, issues } = this.#validate(command);
+    if (issues !== undefined) return refused(json, REFUSED.invalid, isOwn && (() => invalid(issues)));
+    const context = new Context(call, this.tickMs === undefined ? undefined : now, this.#ids(call));
+    const done = this.run((tx) => this.rules.transact(tx, value, context));
+    const { accepted, output, writes } = done;
+    let work = COMMAND_WORK + json.length + done.work;
+    if (slot !== undefined)
+      work += keys.add(
+        call.from,
+        slot,
+        { command: digest, accepted, output, length: output.length },
+        KEYS_LENGTH_MAX,
+      );
+    if (!isOwn) return { input: json, accepted, output, writes, work, outcome: undefined };
+    const outcome = accepted
+      ? { accepted, result: readText(output) }
+      : { accepted, code: output, error: refusalOf(done.thrown) };
+    return { input: json, accepted, output, writes, work, outcome };
+  }
+
+  /** Calls a function of the rules. Its writes stay only if it returns a value that the state could hold, or undefined. */
+  run(call: (tx: Transaction) => unknown): Transacted {
+    const { state, platform } = this.#parts;
+    const session = new Session(state, platform.guard, this.rules.fractions === true);
+    let output: string;
+    try {
+      const result = call(session.tx());
+      if (silence(result))
+        throw new Refusal(REFUSED.async, `the rules returned a promise; ${SYNCHRONOUS_HINT}`);
+      output = result === undefined ? '' : resultJson(result);
+    } catch (thrown) {
+      session.close(false);
+      const code = isRefusal(thrown) ? thrown.code : REFUSED.exception;
+      return { accepted: false, output: code, writes: '', work: session.work, thrown };
+    }
+    session.close(true);
+    return { accepted: true, output, writes: session.writes, work: session.work };
+  }
+
+  read<Value>(call: (view: StateView) => Value): Value {
+    const session = new Session(this.#parts.state, this.#parts.platform.guard, true);
+    try {
+      return call(session.view());
+    } finally {
+      session.close(true);
+    }
+  }
+
+  /** A repeated command is refused with the code of the first. */
+  #repeat(applied: Applied): Applied {
+    if (applied.outcome?.accepted !== false || applied.repeated !== true) return applied;
+    const { code } = applied.outcome;
+    const error = new Refusal(
+      code,
+      `the command with this key was refused when it was first submitted: ${code}`,
+    );
+    return { ...applied, outcome: { accepted: false, code, error } };
+  }
+
+  #validate(command: unknown): Validated {
+    const schema = this.rules.command;
+    if (schema === undefined) return { value: command };
+    try {
+      const validated = schema['~standard'].validate(command);
+      if (!silence(validated)) return validated as Validated;
+      return { issues: [{ message: `the schema is asynchronous, or has thrown; ${SYNCHRONOUS_HINT}` }] };
+    } catch (error) {
+      return { issues: [{ message: textOf(error) }] };
+    }
+  }
+
+  #ids({ index, position }: Call): () => string {
+    let count = 0;
+    return () => {
+      count += 1;
+      const place = `quorumcast/id/1\0${this.#origin}\0${this.#parts.name}\0${index}.${position}.${count}`;
+      return this.#parts.platform.hexDigest(place).slice(0, ID_DIGITS);
+    };
+  }
+}
+
+function resultJson(result: unknown): string {
+  try {
+    return encodeValue(result);
+  } catch (cause) {
+    throw new TypeError(`the result does not fit: ${reasonOf(cause)}`, { cause });
+  }
+}
+
+/** What `submit` rejects with. */
+function refusalOf(thrown: unknown): Refusal {
+  if (thrown instanceof Refusal) return thrown;
+  if (isRefusal(thrown)) return new Refusal(thrown.code, thrown.message, { cause: thrown });
+  return new Refusal(REFUSED.exception, textOf(thrown), { cause: thrown });
+}
+
+/** The text of what rules have thrown, with the hint if it has one. They can throw what has no text at all. */
+export function textOf(thrown: unknown): string {
+  if (!isError(thrown))
+    return typeof thrown === 'string' ? thrown : 'the rules threw a value that is no error';
+  return thrown instanceof QuorumcastError && thrown.hint !== ''
+    ? `${thrown.message}; ${thrown.hint}`
+    : thrown.message;
+}
+
+function invalid(issues: NonNullable<Validated['issues']>): Refusal {
+  const [{ message = 'it does not fit the schema', path = [] } = {}] = issues;
+  const steps = path.map((step) => `.${String(typeof step === 'object' ? step.key : step)}`);
+  return new Refusal(REFUSED.invalid, `command${steps.join('')}: ${message}`, { cause: issues });
+}
+
+export function otherVersion(): Refusal {
+  return new Refusal(
+    REFUSED.version,
+    'the rules changed before the command was ordered: submit it for the new ones',
+  );
+}
+
+function noTime(): Refusal {
+  return new Refusal(REFUSED.noTime, 'the members have not agreed on a time yet: submit it again');
+}
