@@ -19,7 +19,7 @@ export async function exists(path: string): Promise<boolean> {
 }
 
 /** Replaces a file atomically: readers see the old or the new text, also after a crash. @throws CommandError ERR_CONFIG */
-export async function replaceFile(path: string, text: string, mode = 0o644): Promise<void> {
+export async function replaceFile(path: string, text: string | Uint8Array, mode = 0o644): Promise<void> {
   const temporary = join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
   try {
     const file = await open(temporary, 'wx', mode);

@@ -73,6 +73,18 @@ export class NodeClient {
     return this.#parse<Value>(await this.#text(response));
   }
 
+  /** Requests a text. @throws CommandError */
+  async text(path: string, ask: Ask = {}): Promise<string> {
+    return this.#text(await this.#answer(path, ask));
+  }
+
+  /** Requests bytes; undefined if the node has none under this path. @throws CommandError */
+  async bytesIfFound(path: string, ask: Ask = {}): Promise<Buffer | undefined> {
+    const response = await this.#answer(path, { ...ask, accept: [404] });
+    const bytes = await this.#bytes(response);
+    return response.statusCode === 404 ? undefined : bytes;
+  }
+
   /** Requests a stream of lines. @throws CommandError, also when the connection is interrupted. */
   async *lines(path: string, ask: Ask = {}): AsyncGenerator<string> {
     const response = await this.#answer(path, ask);
@@ -136,6 +148,10 @@ export class NodeClient {
   }
 
   async #text(response: IncomingMessage): Promise<string> {
+    return (await this.#bytes(response)).toString('utf8');
+  }
+
+  async #bytes(response: IncomingMessage): Promise<Buffer> {
     const chunks: Buffer[] = [];
     let length = 0;
     try {
@@ -148,7 +164,7 @@ export class NodeClient {
     } catch (cause) {
       throw this.#unreachable(cause);
     }
-    return Buffer.concat(chunks).toString('utf8');
+    return Buffer.concat(chunks);
   }
 
   #parse<Value>(text: string): Value {
@@ -248,7 +264,8 @@ function parseUrl(text: string): string {
   return url.origin;
 }
 
-async function readToken(path: string): Promise<string> {
+/** Reads a token file. @throws CommandError */
+export async function readToken(path: string): Promise<string> {
   const token = (await readText(path, 'name the file that holds the token of that node')).trim();
   if (/^[!-~]+$/.test(token)) return token;
   throw new CommandError('ERR_CONFIG', token === '' ? `${path} is empty` : `${path} holds no token`, {

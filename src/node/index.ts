@@ -91,6 +91,7 @@ export {
   loadCard,
   loadIdentity,
   makeCard,
+  nativeCrypto,
   parseCard,
   type SignedRecordKey,
   serializeCard,
@@ -106,7 +107,7 @@ export {
   reachOf,
 } from './platform/address.ts';
 export { CLOCK } from './platform/clock.ts';
-export { makeFolder, syncData, syncFile } from './platform/durable-file.ts';
+export { makeFolder, syncData, syncFile, syncFolder } from './platform/durable-file.ts';
 export {
   ERROR_CODES,
   type ErrorDetails,

@@ -100,7 +100,9 @@ export async function auditWith(crypto: ProofCrypto, options: AuditOptions): Pro
     const start = tile.index * TILE_WIDTH;
     for (let i = Math.max(0, first - start); i < tile.width; i += 1) {
       const payload =
-        payloads[i] === 'long' ? await record.reader.longPayload(digests[i] as Uint8Array) : payloads[i];
+        payloads[i] === 'long'
+          ? await record.reader.longPayload(start + i, digests[i] as Uint8Array)
+          : payloads[i];
       if (typeof payload === 'object') found += 1;
     }
     options.onProgress?.({ checked: start + tile.width - first, total: size - first });
@@ -142,18 +144,18 @@ export async function* checkedBundles(
 /** Does all of an audit but reading the entries. @throws ProofError */
 export async function openRecord(crypto: ProofCrypto, options: AuditOptions): Promise<OpenRecord> {
   const { last, signal } = options;
-  const fetch: FetchPath = (path) => {
+  const source: FetchPath = (path) => {
     if (signal?.aborted !== true) return options.fetch(path);
     return Promise.reject(
       new QuorumcastError('ERR_ABORTED', 'the audit was interrupted', { cause: signal.reason }),
     );
   };
-  const trusted = await trustedDefinition(crypto, fetch, options);
+  const trusted = await trustedDefinition(crypto, source, options);
   // The checkpoint is fetched first, so that an epoch which begins meanwhile cannot have signed it.
-  const checkpoint = parseCheckpoint((await fetch(CHECKPOINT_PATH)) ?? noCheckpoint());
-  const epochs = await fetchEpochs(crypto, fetch, trusted);
+  const checkpoint = parseCheckpoint((await source(CHECKPOINT_PATH)) ?? noCheckpoint());
+  const epochs = await fetchEpochs(crypto, source, trusted);
   const { epoch, signers } = verifyInEpochs(crypto, checkpoint, epochs);
-  const reader = new RecordReader({ sha256: crypto.sha256, fetch, tree: checkpoint });
+  const reader = new RecordReader({ sha256: crypto.sha256, fetch: source, tree: checkpoint });
   const before = last && parseCheckpoint(last.checkpoint);
   if (last !== undefined && before !== undefined) {
     requireOrigin(checkpoint, before.origin);
@@ -184,8 +186,8 @@ export async function openRecord(crypto: ProofCrypto, options: AuditOptions): Pr
 }
 
 /** The first definition that a source has, not verified. @throws ProofError */
-export async function firstDefinition(crypto: ProofCrypto, fetch: FetchPath): Promise<SignedDefinition> {
-  const contents = await fetch(CONTENTS_PATH);
+export async function firstDefinition(crypto: ProofCrypto, source: FetchPath): Promise<SignedDefinition> {
+  const contents = await source(CONTENTS_PATH);
   if (contents === undefined)
     throw new ProofError(
       'missing',
@@ -193,7 +195,7 @@ export async function firstDefinition(crypto: ProofCrypto, fetch: FetchPath): Pr
       'name a folder that `quorumcast record export` wrote, its URL, or a member',
     );
   const path = epochPath(parseContents(contents).firstEpoch, 'cluster.json');
-  return parseDefinition(crypto, (await fetch(path)) ?? missing(path));
+  return parseDefinition(crypto, (await source(path)) ?? missing(path));
 }
 
 /** A source could invent epochs without end, so the search for a digest stops somewhere. */
@@ -201,17 +203,17 @@ const EPOCHS_SEARCHED_MAX = 10_000;
 
 async function trustedDefinition(
   crypto: ProofCrypto,
-  fetch: FetchPath,
+  source: FetchPath,
   { cluster, digest }: AuditOptions,
 ): Promise<SignedDefinition> {
   if (cluster !== undefined && digest === undefined) return parseDefinition(crypto, cluster);
   if (digest === undefined || cluster !== undefined)
     throw new UsageError('say what you trust with exactly one of the options cluster and digest');
   const wanted = parseDigest(digest);
-  let definition = await firstDefinition(crypto, fetch);
+  let definition = await firstDefinition(crypto, source);
   for (let tries = 1; !bytesEqual(definition.digest, wanted); tries += 1) {
     const text =
-      tries < EPOCHS_SEARCHED_MAX ? await fetch(epochPath(definition.epoch + 1, 'cluster.json')) : undefined;
+      tries < EPOCHS_SEARCHED_MAX ? await source(epochPath(definition.epoch + 1, 'cluster.json')) : undefined;
     if (text === undefined)
       throw new ProofError(
         'other-record',
@@ -226,14 +228,14 @@ async function trustedDefinition(
 /** Follows the epochs of a source from a trusted definition. @throws ProofError */
 export async function fetchEpochs(
   crypto: ProofCrypto,
-  fetch: FetchPath,
+  source: FetchPath,
   trusted: SignedDefinition,
 ): Promise<VerifiedEpochs> {
   const chain = new EpochChain(crypto, trusted);
   for (let epoch = trusted.epoch; ; epoch += 1) {
-    const handover = await fetch(epochPath(epoch, 'handover.json'));
+    const handover = await source(epochPath(epoch, 'handover.json'));
     const path = epochPath(epoch + 1, 'cluster.json');
-    const next = await fetch(path);
+    const next = await source(path);
     if (next !== undefined) chain.add(parseDefinition(crypto, next), handover && parseHandover(handover));
     else if (handover !== undefined) missing(path);
     else return { cluster: chain.cluster, epochs: chain.epochs, firstIndex: chain.firstIndex };

@@ -118,8 +118,7 @@ export function parseCheckpoint(input: TextInput): SignedCheckpoint {
   // A mail has text before it. A receipt, too, ends with a checkpoint.
   lines.seek(OWN_ORIGIN);
   const checkpoint = readCheckpoint(lines);
-  if (lines.seek(/^\d+$/) && lines.take('') !== '' && parseHash(lines.peek() ?? '') !== undefined)
-    throw lines.wrong('belongs to a second checkpoint');
+  if (lines.seek(OWN_ORIGIN)) throw new ProofError('malformed', 'the file holds a second checkpoint');
   return checkpoint;
 }
 

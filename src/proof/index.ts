@@ -47,11 +47,14 @@ export {
 } from './definition.ts';
 export { decodeEntry, type Entry, encodeEntry } from './entry.ts';
 export {
+  EpochChain,
   type FollowOptions,
+  newestEpoch,
   parseDefinition,
   policyOf,
   type RecordEpoch,
   type VerifiedEpochs,
+  verifyInEpochs,
 } from './epochs.ts';
 export { PROOF_REASONS, ProofError, type ProofReason } from './error.ts';
 export { type Fork, type ForkDocument, ForkError, forkAuthors, forkDocument, parseFork } from './fork.ts';
@@ -74,8 +77,12 @@ export {
   type EpochFile,
   encodePayloads,
   epochPath,
+  fileBytesMax,
   formatContents,
   longPayloadPath,
+  PAYLOAD_BYTES_MAX,
+  parseContents,
+  parseLongPayloadPath,
   parsePayloadsPath,
   payloadsPath,
   RECORD_FILE_BYTES_MAX,

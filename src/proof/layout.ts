@@ -1,5 +1,5 @@
 // What an exported folder and `/v1/record/` hold beside `checkpoint` and `tile/`: docs/receipts.md.
-import { bytesEqual, toHex } from '../base/index.ts';
+import { bytesEqual } from '../base/index.ts';
 import { ByteReader, ByteWriter, type Decoded, refuse } from '../codec/index.ts';
 import { ProofError } from './error.ts';
 import { parseObject, type TextInput } from './lines.ts';
@@ -40,9 +40,26 @@ export function parsePayloadsPath(path: string): Tile | undefined {
 }
 
 /** The path of a payload that is too long for a bundle. The file holds its bytes and nothing else. */
-export function longPayloadPath(digest: Uint8Array): string {
-  const hex = toHex(digest);
-  return `payloads/long/${hex.slice(0, 2)}/${hex}`;
+export function longPayloadPath(leaf: number): string {
+  return payloadsPath({ index: leaf, width: TILE_WIDTH }).replace('payloads/', LONG_PAYLOADS);
+}
+
+/** The leaf whose long payload has this path; undefined if it is no such path. */
+export function parseLongPayloadPath(path: string): number | undefined {
+  const tile = path.startsWith(LONG_PAYLOADS)
+    ? parsePayloadsPath(path.replace(LONG_PAYLOADS, 'payloads/'))
+    : undefined;
+  return tile?.width === TILE_WIDTH ? tile.index : undefined;
+}
+
+const LONG_PAYLOADS = 'payloads/long/';
+
+/** The longest payload that a cluster can allow. */
+export const PAYLOAD_BYTES_MAX = 64 * 1_048_576;
+
+/** The length beyond which a file with this path need not be read. */
+export function fileBytesMax(path: string): number {
+  return path.startsWith(LONG_PAYLOADS) ? PAYLOAD_BYTES_MAX : RECORD_FILE_BYTES_MAX;
 }
 
 /** A bundle holds payloads up to this length, so that it stays near 4 MiB whatever the cluster's limits are. */

@@ -1,4 +1,4 @@
-import { decodeText, fromBase64, isBytes, reasonOf, UsageError, visible } from '../base/index.ts';
+import { decodeText, decodeUtf8, fromBase64, isBytes, reasonOf, UsageError, visible } from '../base/index.ts';
 import { DIGEST_BYTES } from '../crypto/index.ts';
 import { ProofError } from './error.ts';
 import { isCount } from './tree.ts';
@@ -8,6 +8,8 @@ export type TextInput = string | Uint8Array;
 
 /** More than a receipt, policy or handover of 256 members takes in UTF-16. */
 export const PROOF_BYTES_MAX = 262_144;
+
+const WINDOWS_DASH = 0x97;
 
 /** Decodes a file, which messages call `what`. @throws ProofError */
 export function textOf(input: TextInput, what: string, bytesMax = PROOF_BYTES_MAX): string {
@@ -19,6 +21,8 @@ export function textOf(input: TextInput, what: string, bytesMax = PROOF_BYTES_MA
   try {
     return decodeText(input);
   } catch (error) {
+    // Windows-1252 has the dash of a signature in one byte. All else that counts is ASCII, and reads the same in UTF-8.
+    if (input.includes(WINDOWS_DASH) && !input.includes(0)) return decodeUtf8(input);
     throw new ProofError('malformed', `this is no ${what}: ${reasonOf(error)}`);
   }
 }

@@ -26,8 +26,8 @@ export interface NoteSignature {
 const KEY_ID_BYTES = 4;
 /** The largest cluster and its log need 257 lines; the rest is room for outside witnesses. */
 const SIGNATURES_MAX = 320;
-/** A line begins with an em dash, which programs turn into hyphens, a question mark, or its three bytes read as Windows-1252. */
-const DASH = /^(?:[\u2013\u2014?\ufffd]|--?|\u00e2\u20ac\u201d)(?: |$)/;
+/** A line begins with an em dash, which programs turn into hyphens, question marks, or its three bytes read in a code page. */
+const DASH = /^(?:[^ -~]{1,3}|\?{1,3}|--?)(?: |$)/;
 
 export function keyIdOf(sha256: Sha256, { name, type, publicKey }: NoteKey): Uint8Array {
   return sha256(encodeUtf8(`${name}\n`), Uint8Array.of(type), publicKey).slice(0, KEY_ID_BYTES);

@@ -39,7 +39,7 @@ const TILES_KEPT_MAX = 64;
 /** Reads a record from a source that may lie, and returns only what leads to the trusted root. Every method throws ProofError. */
 export class RecordReader {
   readonly #sha256: Sha256;
-  readonly #fetch: FetchPath;
+  readonly #source: FetchPath;
   readonly #tree: TreeHead;
   /** Full tiles by their paths, in the order of their last use. */
   readonly #kept = new Map<string, Promise<Uint8Array[]>>();
@@ -47,7 +47,7 @@ export class RecordReader {
 
   constructor({ sha256, fetch, tree }: RecordReaderOptions) {
     this.#sha256 = sha256;
-    this.#fetch = fetch;
+    this.#source = fetch;
     this.#tree = tree;
   }
 
@@ -95,10 +95,10 @@ export class RecordReader {
   }
 
   /** A payload that has a file of its own; undefined if that was deleted. */
-  async longPayload(digest: Uint8Array): Promise<Uint8Array | undefined> {
-    const payload = await this.#fetch(longPayloadPath(digest));
+  async longPayload(leaf: number, digest: Uint8Array): Promise<Uint8Array | undefined> {
+    const payload = await this.#source(longPayloadPath(leaf));
     if (payload === undefined || bytesEqual(this.#sha256(payload), digest)) return payload;
-    throw damaged(longPayloadPath(digest), 'it is not the payload that was signed');
+    throw damaged(longPayloadPath(leaf), 'it is not the payload that was signed');
   }
 
   /** The root that the tree had at a smaller size. */
@@ -159,7 +159,7 @@ export class RecordReader {
   ): Promise<Item[] | undefined> {
     for (const width of new Set([tile.width, TILE_WIDTH])) {
       const path = pathOf({ ...tile, width });
-      const bytes = await this.#fetch(path);
+      const bytes = await this.#source(path);
       if (bytes === undefined) continue;
       const decoded = decode(bytes, width);
       if (decoded.ok) return decoded.value.slice(0, tile.width);

@@ -5,7 +5,7 @@ import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, hexToBytes, numberToBytesLE } from '@noble/curves/utils.js';
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../src/base/index.ts';
-import { isWeakKey, isWeakSignature } from '../../src/crypto/index.ts';
+import { isWeakKey, isWeakSignature, portableCrypto } from '../../src/crypto/index.ts';
 import { createNode } from '../../src/index.ts';
 import {
   initCluster,
@@ -19,9 +19,9 @@ import {
 import {
   Identity,
   makeCard,
+  nativeCrypto,
   parseCard,
   serializeCard,
-  verifyBytes,
 } from '../../src/node/membership/identity/index.ts';
 import { temporaryFolder } from '../cli/harness.ts';
 
@@ -60,12 +60,20 @@ function cancelling(r, key) {
   }
 }
 
-describe('one rule on every version of Node', () => {
+describe.each([
+  ['every version of Node', nativeCrypto],
+  ['browsers', portableCrypto],
+])('one rule in %s', (_, { verify: verifyBytes, keyPair }) => {
   test('accepts what RFC 8032 signs, with any nonce, for that message alone', () => {
     for (const signature of [ed25519.sign(MESSAGE, SEED), signed(NONCE_POINT.toBytes(), NONCE)]) {
       expect(verifyBytes(KEY.toBytes(), MESSAGE, signature)).toBe(true);
       expect(verifyBytes(KEY.toBytes(), Buffer.from('pay 20'), signature)).toBe(false);
     }
+  });
+
+  test('derives the key and the signature of RFC 8032', () => {
+    const { publicKey, sign } = keyPair(SEED);
+    expect([publicKey, sign(MESSAGE)]).toEqual([KEY.toBytes(), ed25519.sign(MESSAGE, SEED)]);
   });
 
   test.each(SMALL.map(toHex))('refuses %s as a key and as R', (hex) => {

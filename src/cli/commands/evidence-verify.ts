@@ -1,5 +1,13 @@
 import { visible } from '../../base/index.ts';
-import { checkProof, loadClusterDefinition, parseProof, verifySignatures } from '../../node/index.ts';
+import {
+  type ClusterDefinition,
+  checkProof,
+  loadClusterDefinition,
+  nativeCrypto,
+  parseProof,
+  verifySignatures,
+} from '../../node/index.ts';
+import { forkAuthors, ProofError, parseFork, policyOf } from '../../proof/index.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom, readText } from '../files.ts';
@@ -16,16 +24,15 @@ export async function run(cli: Cli, args: readonly string[], options: VerifyOpti
   const unsigned = [...missing, ...invalid];
   let all = true;
   for (const file of args) {
-    const document = parseProof(await readText(pathFrom(cwd, file)), file);
-    const { proven, complaint } = checkProof(document, cluster);
-    const { accused, instance } = document;
+    const text = await readText(pathFrom(cwd, file));
+    const { facts, claim, complaint } = FORK.test(text)
+      ? judgeFork(text, cluster)
+      : judgeEquivocation(text, file, cluster);
+    const proven = complaint === '';
     all &&= proven;
-    const verdict = proven
-      ? `proven: ${accused.name} signed two different batches for its instance ${instance} of cluster ${cluster.name}, epoch ${cluster.epoch}`
-      : `not proven: ${complaint}`;
     terminal.emit(
-      { file, proven, complaint, accused: accused.name, instance },
-      visible(`${file}: ${verdict}`),
+      { file, proven, complaint, ...facts },
+      visible(`${file}: ${proven ? `proven: ${claim}` : `not proven: ${complaint}`}`),
     );
   }
   if (all) {
@@ -37,4 +44,41 @@ export async function run(cli: Cli, args: readonly string[], options: VerifyOpti
     );
   }
   return all ? EXIT.ok : EXIT.failed;
+}
+
+/** What a file claims, and why it does not prove that; the complaint is empty if it does. */
+interface Verdict {
+  readonly facts: object;
+  readonly claim: string;
+  readonly complaint: string;
+}
+
+const FORK = /"quorumcast"\s*:\s*"fork"/;
+
+function judgeEquivocation(text: string, file: string, cluster: ClusterDefinition): Verdict {
+  const document = parseProof(text, file);
+  const { accused, instance } = document;
+  return {
+    facts: { accused: accused.name, instance },
+    claim: `${accused.name} signed two different batches for its instance ${instance} of cluster ${cluster.name}, epoch ${cluster.epoch}`,
+    complaint: checkProof(document, cluster).complaint,
+  };
+}
+
+function judgeFork(text: string, cluster: ClusterDefinition): Verdict {
+  try {
+    const fork = parseFork(text);
+    const policy = policyOf(cluster);
+    if (policy === undefined) throw new ProofError('no-record', 'this definition has no keys for a record');
+    const authors = forkAuthors(nativeCrypto, fork, policy);
+    const { size } = fork.checkpoints[0];
+    return {
+      facts: { authors, size },
+      claim: `${authors.join(', ')} signed two records of cluster ${cluster.name} that differ within their first ${size} entries`,
+      complaint: authors.length > 0 ? '' : `no member of epoch ${cluster.epoch} signed both checkpoints`,
+    };
+  } catch (error) {
+    if (!(error instanceof ProofError)) throw error;
+    return { facts: { authors: [] }, claim: '', complaint: error.message };
+  }
 }

@@ -10,6 +10,7 @@ import { LineKeys } from '../line-keys.ts';
 import { openLines, type TextLines } from '../lines.ts';
 import { pause } from '../pause.ts';
 import { type PayloadOptions, readPayload } from '../payload.ts';
+import { fetchReceipt } from '../record/receipt.ts';
 import { checkForFileName, isBinary, isBlank } from '../slips.ts';
 import type { ReachOptions } from '../surface/client.ts';
 import { count, formatBytes, formatDuration } from '../terminal.ts';
@@ -19,7 +20,7 @@ export interface SendOptions extends ReachOptions, PayloadOptions {
   readonly file?: string;
   readonly lines?: boolean;
   readonly key?: string;
-  readonly wait: 'accepted' | 'delivered' | 'ordered';
+  readonly wait: 'accepted' | 'delivered' | 'ordered' | 'certified';
   readonly timeout?: number;
 }
 
@@ -162,6 +163,7 @@ async function sendOne(sending: Sending, payload: Uint8Array): Promise<ExitCode>
     terminal.emit({ event: 'delivered', sender, senderName, seq, digest }, `${name} was delivered long ago`);
     return EXIT.ok;
   }
+  if (options.wait === 'certified') return tellCertified(sending, accepted, began);
   if (options.wait === 'ordered') {
     const { index } = accepted;
     if (index === undefined) return tellUndelivered(sending, name, 'ordered');
@@ -182,6 +184,35 @@ async function sendOne(sending: Sending, payload: Uint8Array): Promise<ExitCode>
     return EXIT.ok;
   }
   return tellUndelivered(sending, name);
+}
+
+/** Waits for the receipt of a message. `messages`: the number of lines, of which it is the last. */
+async function tellCertified(
+  sending: Sending,
+  accepted: Accepted,
+  beganMs: number,
+  messages?: number,
+): Promise<ExitCode> {
+  const { cli, client, signal, timeoutMs } = sending;
+  const { sender, senderName, seq, digest, index } = accepted;
+  const name = `${senderName}#${seq}`;
+  if (index === undefined) return tellUndelivered(sending, name, 'certified');
+  const leftMs = timeoutMs - (performance.now() - beganMs);
+  const receipt = await fetchReceipt(client, index, leftMs, signal).catch((error: unknown) => {
+    if (!signal.aborted && describeError(error).code !== 'ERR_TIMEOUT') throw error;
+    cli.terminal.talk(`${name} has index ${index}: \`quorumcast record receipt ${index}\` asks again`);
+    return undefined;
+  });
+  if (receipt === undefined) return tellUndelivered(sending, name, 'certified');
+  const ms = performance.now() - beganMs;
+  const what =
+    messages === undefined ? `${name} certified` : `${count(messages, 'message')} certified, up to ${name}`;
+  cli.terminal.emit(
+    { event: 'certified', sender, senderName, seq, digest, index, ms: Math.round(ms), messages, receipt },
+    `${what}  ${formatDuration(ms)}  index ${index}`,
+  );
+  cli.terminal.talk(`  -> \`quorumcast record receipt ${index}\` prints its receipt`);
+  return EXIT.ok;
 }
 
 /** The node remembers the key, but no longer has the message. */
@@ -244,14 +275,19 @@ async function sendLines(sending: Sending, lines: TextLines): Promise<ExitCode> 
     throw usage('nothing to send: the text has no line that is not blank');
   if (options.wait === 'accepted') return EXIT.ok;
   // Repeated with its key, the last line is answered with its place.
-  const isOrdered = options.wait === 'ordered';
+  const isOrdered = options.wait !== 'delivered';
   if (last.duplicate || isOrdered) {
     const waitMs = timeoutMs - (performance.now() - began);
     const { key } = lastLine;
-    last = await broadcast(sending, lastLine.line, { wait: isOrdered ? 'ordered' : 'accepted', waitMs, key });
+    last = await broadcast(sending, lastLine.line, {
+      wait: isOrdered ? options.wait : 'accepted',
+      waitMs,
+      key,
+    });
   }
   const { sender, senderName, seq, digest } = last;
   // Messages of one member are delivered and ordered in sequence, so the last one is sufficient.
+  if (options.wait === 'certified' && !isForgotten(last)) return tellCertified(sending, last, began, sent);
   if (isOrdered) {
     const { index } = last;
     if (index === undefined && !isForgotten(last))

@@ -3,6 +3,7 @@ import type { LoadCommand } from '../program.ts';
 import { bytes, duration, integer, since } from '../values.ts';
 import { jsonHelp } from './member.ts';
 import { collect, reach } from './options.ts';
+import { recordCommands } from './record.ts';
 
 export type { ReachOptions } from './options.ts';
 
@@ -11,6 +12,7 @@ export function clientCommands(program: Command, lazily: LoadCommand): void {
   program.commandsGroup('Use a running node:');
   messages(program, lazily);
   consumers(program, lazily);
+  recordCommands(program, lazily);
   agreeing(program, lazily);
   knowledge(program, lazily);
   operation(program, lazily);
@@ -35,14 +37,14 @@ function messages(program: Command, lazily: LoadCommand): void {
     .option('-k, --key <key>', 'idempotency key: the same key and bytes broadcast once')
     .addOption(
       new Option('-w, --wait <level>', 'what to wait for')
-        .choices(['accepted', 'delivered', 'ordered'])
+        .choices(['accepted', 'delivered', 'ordered', 'certified'])
         .default('delivered'),
     )
     .option('-t, --timeout <duration>', 'how long to wait; default 30s', duration)
     .addHelpText(
       'after',
       jsonHelp(
-        '{"event":"accepted","sender","senderName","seq","digest","bytes","duplicate"}, with --lines also "line"; then {"event":"delivered","sender","senderName","seq","digest","cursor","ms"}, or "ordered" with "index"',
+        '{"event":"accepted","sender","senderName","seq","digest","bytes","duplicate"}, with --lines also "line"; then {"event":"delivered","sender","senderName","seq","digest","cursor","ms"}, or "ordered" with "index", or "certified" with "index" and "receipt"',
       ),
     );
   reach(send).action(lazily(() => import('../commands/send.ts')));
@@ -194,7 +196,12 @@ function knowledge(program: Command, lazily: LoadCommand): void {
     .description('Checks evidence without a node. Exit code 0: all is proven; 1: some is not.')
     .argument('<files...>', 'evidence files')
     .option('--cluster <file>', 'the cluster definition', 'cluster.json')
-    .addHelpText('after', jsonHelp('{"file","proven","complaint","accused","instance"} each'))
+    .addHelpText(
+      'after',
+      jsonHelp(
+        '{"file","proven","complaint","accused","instance"} each; for a fork "authors" and "size" in place of the last two',
+      ),
+    )
     .action(lazily(() => import('../commands/evidence-verify.ts')));
 }
 

@@ -1,0 +1,27 @@
+import type { Cli } from '../cli.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { pathFrom } from '../files.ts';
+import { NodeClient } from '../http-client.ts';
+import type { ReachOptions } from '../surface/client.ts';
+
+interface PolicyOptions extends ReachOptions {
+  readonly cluster?: string;
+}
+
+/** Prints the policy of the node's epoch, or of a definition. */
+export async function run(cli: Cli, _args: readonly string[], options: PolicyOptions): Promise<ExitCode> {
+  const policy =
+    options.cluster === undefined
+      ? await (await NodeClient.of(cli, options)).text('/v1/record/policy')
+      : await policyIn(pathFrom(cli.cwd, options.cluster));
+  cli.terminal.emit({ policy }, policy.trimEnd());
+  return EXIT.ok;
+}
+
+async function policyIn(path: string): Promise<string> {
+  // These are loaded late: asking a node needs neither, and starts much faster without them.
+  const { loadClusterDefinition, nativeCrypto } = await import('../../node/index.ts');
+  const { EpochChain, formatPolicy, newestEpoch } = await import('../../proof/index.ts');
+  const epochs = new EpochChain(nativeCrypto, await loadClusterDefinition(path));
+  return formatPolicy(nativeCrypto, newestEpoch(epochs).policy);
+}

@@ -1,0 +1,27 @@
+import type { Cli } from '../cli.ts';
+import { usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { NodeClient } from '../http-client.ts';
+import { fetchReceipt } from '../record/receipt.ts';
+import type { ReachOptions } from '../surface/client.ts';
+
+interface ReceiptOptions extends ReachOptions {
+  readonly timeout?: number;
+}
+
+/** Prints the receipt of a message. */
+export async function run(
+  cli: Cli,
+  [word = '']: readonly string[],
+  options: ReceiptOptions,
+): Promise<ExitCode> {
+  const index = Number(word);
+  if (!/^[1-9]\d*$/.test(word) || !Number.isSafeInteger(index))
+    throw usage(
+      `"${word}" is no index of a message`,
+      'the order counts from 1: `quorumcast tail --ordered` shows the indexes',
+    );
+  const receipt = await fetchReceipt(await NodeClient.of(cli, options), index, options.timeout ?? 30_000);
+  cli.terminal.emit({ index, receipt }, receipt.trimEnd());
+  return EXIT.ok;
+}

@@ -1,0 +1,107 @@
+import { toHex, visible } from '../../base/index.ts';
+import { loadClusterDefinition, nativeCrypto } from '../../node/index.ts';
+import {
+  EpochChain,
+  fetchEpochs,
+  firstDefinition,
+  PAYLOAD_BYTES_MAX,
+  PROOF_BYTES_MAX,
+  ProofError,
+  type Trust,
+  type VerifiedReceipt,
+  verifyReceiptWith,
+} from '../../proof/index.ts';
+import type { Cli } from '../cli.ts';
+import { usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { pathFrom } from '../files.ts';
+import { signersText } from '../record/passes.ts';
+import { folderSource, readAtMost, readInput } from '../record/sources.ts';
+import { cut } from '../terminal.ts';
+
+interface VerifyOptions {
+  readonly cluster?: string;
+  readonly payload?: string;
+  readonly epochs?: string;
+  readonly policy?: string;
+}
+
+/** Checks a receipt without a node, and says what it proves. */
+export async function run(
+  cli: Cli,
+  [file = '']: readonly string[],
+  options: VerifyOptions,
+): Promise<ExitCode> {
+  const { terminal, cwd } = cli;
+  try {
+    const trust = await trustOf(cli, options);
+    const given = await (file === '-'
+      ? readAtMost(process.stdin, PROOF_BYTES_MAX, 'standard input')
+      : readInput(pathFrom(cwd, file), PROOF_BYTES_MAX));
+    const payload =
+      options.payload === undefined
+        ? undefined
+        : await readInput(pathFrom(cwd, options.payload), PAYLOAD_BYTES_MAX);
+    const receipt = verifyReceiptWith(nativeCrypto, given, { ...trust, ...(payload && { payload }) });
+    const { path: _path, text, ...facts } = receipt;
+    terminal.emit(
+      { verified: true, ...facts, payloadChecked: payload !== undefined },
+      inWords(receipt, payload),
+    );
+    if (receipt.index === undefined)
+      terminal.talk(
+        '  -> the index follows from where the record began: give an earlier definition and --epochs DIR',
+      );
+    if (!given.equals(Buffer.from(text)))
+      terminal.talk(
+        '  -> the file was saved in another form or has more text, which proves nothing; other verifiers may refuse it',
+      );
+    return EXIT.ok;
+  } catch (error) {
+    if (!(error instanceof ProofError)) throw error;
+    terminal.emit(
+      { verified: false, reason: error.reason, complaint: error.message },
+      `refused: ${error.message}`,
+    );
+    if (error.hint !== '') terminal.talk(`  -> ${error.hint}`);
+    return EXIT.failed;
+  }
+}
+
+async function trustOf({ cwd }: Cli, { cluster, epochs, policy }: VerifyOptions): Promise<Trust> {
+  if (policy !== undefined) {
+    if (cluster !== undefined || epochs !== undefined)
+      throw usage('--policy goes with neither --cluster nor --epochs');
+    return { policy: await readInput(pathFrom(cwd, policy), PROOF_BYTES_MAX) };
+  }
+  const trusted = await loadClusterDefinition(pathFrom(cwd, cluster ?? 'cluster.json'));
+  if (epochs === undefined) return { epochs: new EpochChain(nativeCrypto, trusted) };
+  const source = folderSource(pathFrom(cwd, epochs));
+  // A mistyped folder has no later epochs either, and would leave the old keys without an end.
+  await firstDefinition(nativeCrypto, source);
+  return { epochs: await fetchEpochs(nativeCrypto, source, trusted) };
+}
+
+function inWords(receipt: VerifiedReceipt, payload: Buffer | undefined): string {
+  const { from, seq, index, leaf, epoch, digest, signers, quorum, members, origin, size } = receipt;
+  const place =
+    index === undefined
+      ? `is entry ${leaf} of the record, counted from 0`
+      : `has index ${index} in the order`;
+  const said = payload === undefined ? 'not checked: name its file with --payload' : shown(payload);
+  const among = `${signers.length} of the ${members} members${epoch === undefined ? '' : ` of epoch ${epoch}`}`;
+  return [
+    `verified: ${from} sent the message ${from}#${seq}, and it ${place}`,
+    `  payload   ${said}`,
+    `  SHA-256   ${digest}`,
+    `  signed by ${signersText(signers)}`,
+    `            that is ${among}; it takes ${quorum}`,
+    `  record    ${origin}, at size ${size}`,
+  ].join('\n');
+}
+
+function shown(payload: Buffer): string {
+  const text = payload.subarray(0, 1_024).toString('utf8');
+  const isText = !text.slice(0, -1).includes('\ufffd') && !text.includes('\0');
+  return `${isText ? visible(JSON.stringify(cut(text, 200))) : `${toHex(payload.subarray(0, 8))}...`}, ${payload.length} B`;
+}

@@ -1,0 +1,112 @@
+import { readdir, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { bytesEqual, reasonOf } from '../../base/index.ts';
+import { makeFolder, nativeSha256, syncFolder } from '../../node/index.ts';
+import {
+  type BundledPayload,
+  type CheckedBundle,
+  CONTENTS_PATH,
+  decodePayloads,
+  type FetchPath,
+  ProofError,
+  payloadsPath,
+  TILE_WIDTH,
+} from '../../proof/index.ts';
+import { CommandError } from '../command-error.ts';
+import { replaceFile } from '../files.ts';
+import { folderSource } from './sources.ts';
+
+/** The folder of an export. A file appears whole or not at all, and the checkpoint only after all that it covers is durable. */
+export class ExportFolder {
+  readonly read: FetchPath;
+  readonly #dir: string;
+  /** Folders whose new names are not durable yet. */
+  readonly #unsynced = new Set<string>();
+  /** Folders of partial files whose full file has been written. */
+  readonly #superseded = new Set<string>();
+
+  private constructor(dir: string) {
+    this.#dir = dir;
+    this.read = folderSource(dir);
+  }
+
+  /** @throws CommandError if the folder holds something else. */
+  static async open(dir: string): Promise<ExportFolder> {
+    const names = await readdir(dir).catch((): string[] => []);
+    const isForeign = names.some((name) => !name.startsWith('.') && name !== 'lost+found');
+    if (!isForeign || names.includes(CONTENTS_PATH)) return new ExportFolder(dir);
+    throw new CommandError('ERR_CONFIG', `${dir} is not empty, and holds no exported record`, {
+      hint: 'name a new folder',
+    });
+  }
+
+  /** Writes a file, unless it is right already. @throws CommandError */
+  async write(path: string, contents: string | Uint8Array): Promise<void> {
+    const bytes = typeof contents === 'string' ? Buffer.from(contents) : contents;
+    const present = await this.readUnlessDamaged(path);
+    const file = join(this.#dir, path);
+    // An earlier export may have been interrupted before it synced the names.
+    for (let above = dirname(path); ; above = dirname(above)) {
+      this.#unsynced.add(join(this.#dir, above));
+      if (above === '.') break;
+    }
+    if (present !== undefined && bytesEqual(present, bytes)) return;
+    await makeFolder(dirname(file)).catch(cannotWrite(file));
+    await replaceFile(file, bytes);
+  }
+
+  /** The same for a file of `width` hashes, entries or payloads. A full one makes the partial ones needless. */
+  async writeTile(path: string, width: number, bytes: Uint8Array): Promise<void> {
+    await this.write(path, bytes);
+    if (width === TILE_WIDTH) this.#superseded.add(join(this.#dir, `${path}.p`));
+  }
+
+  /** Returns the bundle's payloads together with those that earlier exports saved, and that the member has deleted since. */
+  async withSavedPayloads({ tile, digests, payloads }: CheckedBundle): Promise<BundledPayload[]> {
+    const merged = digests.map((_, i) => payloads[i] ?? 'absent');
+    const partials = join(this.#dir, `${payloadsPath({ index: tile.index, width: TILE_WIDTH })}.p`);
+    const widths = (await readdir(partials).catch(() => [])).filter((name) => /^\d+$/.test(name)).map(Number);
+    for (const width of [TILE_WIDTH, ...widths.sort((a, b) => b - a)]) {
+      if (!merged.includes('absent')) break;
+      const bytes = await this.readUnlessDamaged(payloadsPath({ index: tile.index, width }));
+      const saved = bytes && decodePayloads(bytes, width);
+      for (const [i, payload] of saved?.ok === true ? saved.value.entries() : []) {
+        if (merged[i] !== 'absent') continue;
+        if (typeof payload === 'string' || bytesEqual(nativeSha256(payload), digests[i] as Uint8Array))
+          merged[i] = payload;
+      }
+    }
+    return merged;
+  }
+
+  /** Makes all files so far durable, and then this one. */
+  async commit(path: string, text: string): Promise<void> {
+    await this.#sync();
+    await this.write(path, text);
+    await this.#sync();
+    for (const partials of this.#superseded) await rm(partials, { recursive: true, force: true });
+    this.#superseded.clear();
+  }
+
+  /** Takes a file that is too long for one that is missing. */
+  readUnlessDamaged(path: string): Promise<Uint8Array | undefined> {
+    return this.read(path).catch((error: unknown) => {
+      if (error instanceof ProofError) return undefined;
+      throw error;
+    });
+  }
+
+  async #sync(): Promise<void> {
+    for (const folder of this.#unsynced) await syncFolder(folder).catch(cannotWrite(folder));
+    this.#unsynced.clear();
+  }
+}
+
+function cannotWrite(path: string): (cause: unknown) => never {
+  return (cause) => {
+    throw new CommandError('ERR_CONFIG', `${path} cannot be written: ${reasonOf(cause)}`, {
+      hint: 'check the folder',
+      cause,
+    });
+  };
+}

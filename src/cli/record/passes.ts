@@ -1,0 +1,86 @@
+import { toHex } from '../../base/index.ts';
+import { nativeSha256 } from '../../node/index.ts';
+import { ForkError, ProofError, type Signer } from '../../proof/index.ts';
+import type { Cli } from '../cli.ts';
+import { describeError } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { pathFrom, replaceFile } from '../files.ts';
+import { interrupted } from '../http-client.ts';
+import { pause } from '../pause.ts';
+import { StatusLine } from '../sim/progress.ts';
+
+/** Between two passes of `--follow`. */
+const PAUSE_MS = 1_000;
+
+/** Shows how many entries of a pass are done. */
+export type ShowProgress = (progress: { readonly checked: number; readonly total: number }) => void;
+
+/**
+ * Runs one pass over a record, or with `follow` further ones until Ctrl-C. Those outlast a source that is away or behind, but
+ * none that is wrong. A fork is written to a file as evidence.
+ */
+export async function runPasses(
+  cli: Cli,
+  { follow, signal }: { readonly follow: boolean; readonly signal: AbortSignal },
+  pass: (show: ShowProgress) => Promise<{ readonly json: object; readonly text: string } | undefined>,
+): Promise<ExitCode> {
+  const { terminal } = cli;
+  const line = new StatusLine(terminal);
+  const show: ShowProgress = ({ checked, total }) => line.show(() => `${checked} of ${total} entries`);
+  let hasPassed = false;
+  let complaint = '';
+  do {
+    try {
+      const result = await pass(show).finally(() => line.clear());
+      if (result !== undefined) terminal.emit(result.json, result.text);
+      hasPassed = true;
+      complaint = '';
+    } catch (error) {
+      if (signal.aborted) break;
+      if (!follow || !mayPass(error)) return refuse(cli, error);
+      const { message } = describeError(error);
+      if (message !== complaint)
+        terminal.emit({ event: 'waiting', complaint: message }, `waiting: ${message}`);
+      complaint = message;
+    }
+    if (follow) await pause(PAUSE_MS, signal);
+  } while (follow && !signal.aborted);
+  if (hasPassed && complaint === '') return EXIT.ok;
+  throw interrupted();
+}
+
+function mayPass(error: unknown): boolean {
+  if (error instanceof ProofError) return error.reason === 'missing' || error.reason === 'rolled-back';
+  return describeError(error).retryable;
+}
+
+async function refuse({ terminal, cwd }: Cli, error: unknown): Promise<ExitCode> {
+  if (!(error instanceof ProofError)) throw error;
+  const refusal = { event: 'refused', reason: error.reason, complaint: error.message };
+  if (error instanceof ForkError) {
+    const text = `${JSON.stringify(error.evidence, undefined, 2)}\n`;
+    const path = pathFrom(cwd, `evidence-fork-${toHex(nativeSha256(Buffer.from(text)).subarray(0, 4))}.json`);
+    // The verdict is printed first, since the file may fail to be written.
+    terminal.emit(
+      { ...refusal, accused: error.accused, evidence: path },
+      `refused: ${error.message}\n  evidence: ${path}`,
+    );
+    await replaceFile(path, text);
+  } else terminal.emit(refusal, `refused: ${error.message}`);
+  if (error.hint !== '') terminal.talk(`  -> ${error.hint}`);
+  return EXIT.failed;
+}
+
+/** Names the signers of a checkpoint, and the times that their clocks showed. */
+export function signersText(signers: readonly Signer[]): string {
+  const times = signers.map(({ time }) => time);
+  const [first, last] = [Math.min(...times), Math.max(...times)].map(timeText);
+  const when = first === last ? `at ${first}` : `between ${first} and ${last}`;
+  return `${signers.map(({ name }) => name).join(', ')}, ${when} by their clocks`;
+}
+
+/** A member may sign a time that no calendar has. */
+function timeText(seconds: number): string {
+  const date = new Date(seconds * 1_000);
+  return Number.isNaN(date.getTime()) ? `second ${seconds}` : date.toISOString().replace('.000', '');
+}

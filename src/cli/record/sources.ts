@@ -1,0 +1,132 @@
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { codeOf, isError, reasonOf } from '../../base/index.ts';
+import { CONTENTS_PATH, type FetchPath, fileBytesMax, ProofError } from '../../proof/index.ts';
+import { CommandError, usage } from '../command-error.ts';
+import { interrupted, type NodeClient } from '../http-client.ts';
+
+/** Where a node serves what an exported folder holds. */
+export const RECORD_ROUTE = '/v1/record/';
+
+/** Time for one file, which may have 64 MiB. */
+const FILE_MS = 120_000;
+
+/** Reads a stream to its end. @throws ProofError as soon as it is too long */
+export async function readAtMost(
+  chunks: AsyncIterable<Uint8Array>,
+  bytesMax: number,
+  name: string,
+): Promise<Buffer> {
+  const parts: Uint8Array[] = [];
+  let length = 0;
+  for await (const chunk of chunks) {
+    length += chunk.length;
+    if (length > bytesMax)
+      throw new ProofError(
+        'too-large',
+        `${name} is longer than ${bytesMax} bytes, which no file of its kind is`,
+      );
+    parts.push(chunk);
+  }
+  return Buffer.concat(parts);
+}
+
+/** Reads a file that the command line names. @throws CommandError, ProofError */
+export function readInput(path: string, bytesMax: number, hint = 'check the path'): Promise<Buffer> {
+  return readAtMost(createReadStream(path), bytesMax, path).catch((cause: unknown) => {
+    if (cause instanceof ProofError) throw cause;
+    throw new CommandError('ERR_USAGE', `${path} cannot be read: ${reasonOf(cause)}`, { hint, cause });
+  });
+}
+
+/** The files of an exported folder. */
+export function folderSource(dir: string): FetchPath {
+  return async (path) => {
+    const file = join(dir, path);
+    const found = await stat(file).catch((cause: unknown) => {
+      if (codeOf(cause) === 'ENOENT' || codeOf(cause) === 'ENOTDIR') return undefined;
+      throw new CommandError('ERR_USAGE', `${file} cannot be read: ${reasonOf(cause)}`, { cause });
+    });
+    // A stranger's folder may hold a pipe, which would never end.
+    return found?.isFile() === true ? readInput(file, fileBytesMax(path)) : undefined;
+  };
+}
+
+/** The record of the node that a command talks to. */
+export function nodeSource(client: NodeClient, signal: AbortSignal): FetchPath {
+  return (path) => client.bytesIfFound(RECORD_ROUTE + path, { signal, timeoutMs: FILE_MS });
+}
+
+/** The files of a web server. A URL without a path may also be that of a member. @throws CommandError */
+export async function webSource(
+  text: string,
+  token: string | undefined,
+  signal: AbortSignal,
+): Promise<FetchPath> {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (url === undefined || url.search !== '' || url.username !== '' || url.password !== '')
+    throw usage(
+      'this is no URL of a folder',
+      'write it without a query and a password; --token-file gives a token',
+    );
+  const folder = new URL(url.pathname.replace(/\/?$/, '/'), url);
+  const plain: FetchPath = (path) => download(new URL(path, folder), fileBytesMax(path), token, signal);
+  if (folder.pathname !== '/' || (await plain(CONTENTS_PATH)) !== undefined) return plain;
+  return (path) => download(new URL(RECORD_ROUTE + path, url), fileBytesMax(path), token, signal);
+}
+
+async function download(
+  url: URL,
+  bytesMax: number,
+  token: string | undefined,
+  interrupt: AbortSignal,
+): Promise<Uint8Array | undefined> {
+  const request = new AbortController();
+  const stop = (): void => request.abort(new Error(`it took longer than ${FILE_MS / 1_000} s`));
+  const timer = setTimeout(stop, FILE_MS);
+  interrupt.addEventListener('abort', stop);
+  try {
+    const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+    // The source is not trusted, so it does not get to choose which other addresses are asked.
+    const response = await fetch(url, { headers, signal: request.signal, redirect: 'manual' });
+    const body = await readAtMost(response.body ?? nothing(), bytesMax, url.href);
+    if (response.status === 200) return body;
+    if (response.status === 404 || response.status === 410) return undefined;
+    throw refusal(url, response);
+  } catch (cause) {
+    if (interrupt.aborted) throw interrupted();
+    if (cause instanceof ProofError || cause instanceof CommandError) throw cause;
+    const why = reasonOf(isError(cause) && cause.cause !== undefined ? cause.cause : cause);
+    throw new CommandError('ERR_UNREACHABLE', `${url.href} cannot be fetched: ${why}`, {
+      hint: 'check the URL',
+      retryable: true,
+      cause,
+    });
+  } finally {
+    clearTimeout(timer);
+    interrupt.removeEventListener('abort', stop);
+  }
+}
+
+async function* nothing(): AsyncGenerator<Uint8Array> {}
+
+function refusal(url: URL, { status, headers }: Response): CommandError {
+  const location = headers.get('location');
+  const hints: Partial<Record<number, string>> = {
+    400: 'a member answers so if its cluster has no record',
+    401: 'name the token with --token-file',
+    403: 'the server must allow reading, and answer 404 for files that it lacks',
+  };
+  return new CommandError(
+    status === 401 || status === 403 ? 'ERR_FORBIDDEN' : 'ERR_UNREACHABLE',
+    `${url.href} answers with status ${status}`,
+    {
+      hint:
+        location === null
+          ? (hints[status] ?? '')
+          : `it points to ${location}: name that folder if you want it`,
+      retryable: status === 429 || status >= 500,
+    },
+  );
+}

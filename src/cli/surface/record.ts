@@ -1,0 +1,85 @@
+import type { Command } from 'commander';
+import type { LoadCommand } from '../program.ts';
+import { duration } from '../values.ts';
+import { jsonHelp } from './member.ts';
+import { reach } from './options.ts';
+
+/** The commands under `quorumcast record`. */
+export function recordCommands(program: Command, lazily: LoadCommand): void {
+  const group = program
+    .command('record')
+    .summary('get and check receipts; export and audit the record')
+    .description('Proves to others what the cluster has ordered. See docs/receipts.md.');
+
+  const receipt = group
+    .command('receipt')
+    .summary('print the receipt of a message')
+    .description('Prints the proof that a message has its place in the order. Exit code 2: timeout.')
+    .argument('<index>', 'the index of the message in the order, from 1')
+    .option('-t, --timeout <duration>', 'how long to wait for the signatures; default 30s', duration)
+    .addHelpText('after', jsonHelp('{"index","receipt"}'));
+  reach(receipt).action(lazily(() => import('../commands/record-receipt.ts')));
+
+  const policy = group
+    .command('policy')
+    .summary('print the keys for outside verifiers')
+    .description('Prints the policy of an epoch: whose signatures count, in the format of other verifiers.')
+    .option('--cluster <file>', 'take it from this definition, without a node')
+    .addHelpText('after', jsonHelp('{"policy"}'));
+  reach(policy).action(lazily(() => import('../commands/record-policy.ts')));
+
+  group
+    .command('verify')
+    .summary('check a receipt')
+    .description(
+      'Checks a receipt without a node, and says what it proves. Exit code 0: verified; 1: refused.',
+    )
+    .argument('<receipt>', 'the file; - is standard input')
+    .option('--cluster <file>', 'the definition that you trust; default cluster.json')
+    .option('--payload <file>', 'the message that the receipt should be for')
+    .option('--epochs <dir>', 'an exported record, from which later epochs are followed')
+    .option('--policy <file>', 'trust this policy instead of a definition')
+    .addHelpText(
+      'after',
+      jsonHelp(
+        '{"verified":true,"origin","epoch","index","leaf","from","seq","digest","payloadChecked","size","signers":[{"name","time"}],"quorum","members"} or {"verified":false,"reason","complaint"}',
+      ),
+    )
+    .action(lazily(() => import('../commands/record-verify.ts')));
+
+  const exported = group
+    .command('export')
+    .summary('copy the record into a folder')
+    .description(
+      'Appends what is new to a folder that any web server can serve: checkpoint, tiles, payloads and definitions. ' +
+        'It checks all that it copies.',
+    )
+    .argument('<dir>', 'a new or empty folder, or that of an earlier export')
+    .option('-f, --follow', 'go on until Ctrl-C')
+    .option('--no-payloads', 'leave out the messages themselves')
+    .option('--repair', 'go through all of it again, and replace what is damaged or missing')
+    .addHelpText('after', jsonHelp('{"event":"exported","origin","size","entries","payloads"}'));
+  reach(exported).action(lazily(() => import('../commands/record-export.ts')));
+
+  group
+    .command('audit')
+    .summary('check a whole record')
+    .description(
+      'Checks every definition, entry and payload, and that the record extends what was seen last. Exit code 0: ' +
+        'verified; 1: refused.',
+    )
+    .argument('<source>', 'an exported folder, its URL, or the URL of a member')
+    .option('--cluster <file>', 'the definition that you trust; default cluster.json if it exists')
+    .option('--digest <hex>', 'or the whole digest of that definition')
+    .option('--state <file>', 'keeps what was seen last', 'record-audit.json')
+    .option('-f, --follow', 'go on with what is new, until Ctrl-C')
+    .option('--no-payloads', 'leave out the messages themselves')
+    .option('--token-file <file>', 'the token for the URL')
+    .addHelpText(
+      'after',
+      jsonHelp(
+        '{"event":"audited","origin","size","epoch","signers","entries","payloads","extends","trusted","isFirstUse"}, {"event":"waiting","complaint"}, or {"event":"refused","reason","complaint"}, for a fork with "accused" and "evidence"',
+      ),
+    )
+    .action(lazily(() => import('../commands/record-audit.ts')));
+}
