@@ -771,12 +771,15 @@ declare class Member {
     };
     get lastSeq(): number;
     get isEnding(): boolean;
+    get isClosing(): boolean;
     signBatch(instance: number, batch: Uint8Array): void;
     restore(memory: MemberMemory): readonly MemberEffect[];
     submit(message: Uint8Array): number;
     submitMany(messages: readonly Uint8Array[]): number;
     mark(mark: EncodedMark): void;
     closeFrom(instance: number): void;
+    allow(until: number, bytes: number): void;
+    askToRepeat(peer: NodeId): readonly MemberEffect[];
     end(successor: Uint8Array, givenUp?: readonly NodeId[], delivered?: DeliveredDigest): readonly MemberEffect[];
     settle(sender: NodeId, boundary: Boundary): readonly MemberEffect[];
     handle(from: NodeId, message: MemberMessage): readonly MemberEffect[];
@@ -818,6 +821,7 @@ interface MemberOptions {
     readonly givenUp?: readonly NodeId[];
     readonly defersEnds?: boolean;
     readonly endsTogether?: boolean;
+    readonly sinceEnd?: (sender: NodeId) => SinceEnd | undefined;
     readonly lacksHash?: (sender: NodeId) => boolean;
     readonly validate?: (candidate: Candidate) => boolean;
 }
@@ -2159,6 +2163,12 @@ declare class World extends BaseWorld {
 interface Boundary {
     readonly last: number;
     readonly digests: ReadonlyMap<number, Digest>;
+}
+
+// stream/final-allowance
+interface SinceEnd {
+    readonly from: number;
+    readonly lengths: readonly number[];
 }
 
 // stream/stream

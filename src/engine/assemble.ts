@@ -14,6 +14,8 @@ import {
 import type { RecordDefinition } from '../proof/index.ts';
 import type { Store, StoreMemory } from '../store/index.ts';
 import { AgreementRunner, type AgreementRunnerOptions } from './agreement-runner.ts';
+import { BacklogLimiter } from './backlog/backlog-limiter.ts';
+import { loggedSinceEnd } from './backlog/logged-bytes.ts';
 import type { Clock } from './clock.ts';
 import { type Coroutine, wait } from './coroutine.ts';
 import { Driver, type DriverObserver, type DriverOptions, type Transport } from './driver.ts';
@@ -108,7 +110,8 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
   const check = checks.validate && { validate: validator.accepts };
   const about: MemberOptions = { ...options.member, committee, self, form, limits, ...check };
   const lacksHash = (sender: NodeId): boolean => store.runningHash?.(sender) === undefined;
-  const member = new Member({ ...about, lacksHash }, memory);
+  const sinceEnd: MemberOptions['sinceEnd'] = (sender) => loggedSinceEnd(store, memory, sender);
+  const member = new Member({ ...about, lacksHash, sinceEnd }, memory);
   const participant = hooks.participant?.(member) ?? hooks.recorder?.(member) ?? member;
 
   // The orderer reads the log before the driver exists, whose first turn then finds its work.
@@ -132,8 +135,10 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
         onError: observer.fatal,
       }),
     ));
+  const ordered = (sender: NodeId): number => orderer?.ordered(sender) ?? Number.POSITIVE_INFINITY;
+  const backlogs = new BacklogLimiter({ committee, limits, store, member, ordered });
   store.holdBack((sender) =>
-    Math.min(member.settled(sender), orderer?.settled(sender) ?? Number.POSITIVE_INFINITY),
+    Math.min(backlogs.settled(sender), orderer?.settled(sender) ?? Number.POSITIVE_INFINITY),
   );
 
   const digest = asDigest(cluster.digest);
@@ -177,6 +182,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
       links,
       agreements: agreementRunner,
       order: orderer,
+      backlogs: hooks.participant === undefined ? backlogs : undefined,
       bounds: { committee, limits, epoch },
       observer,
       keyRecords,

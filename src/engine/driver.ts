@@ -14,6 +14,7 @@ import type { PayloadHasher } from '../crypto/index.ts';
 import type { MemberEffect, Participant, Stored } from '../member/index.ts';
 import type { Store } from '../store/index.ts';
 import type { AgreementRunner } from './agreement-runner.ts';
+import type { BacklogLimiter } from './backlog/backlog-limiter.ts';
 import { type CatchUpLinks, CatchUpServer } from './catch-up-server.ts';
 import type { Clock } from './clock.ts';
 import { type InboundFrame, InboundQueue } from './inbound-queue.ts';
@@ -235,6 +236,8 @@ export class Driver {
       this.#options.order?.tick(this.#clock.nowMs());
       return this.#options.member.tick();
     });
+    const { backlogs } = this.#options;
+    if (backlogs !== undefined) this.#call(() => backlogs.tick());
   }
 
   /** Accepts an own message immediately, and returns its number. @throws UsageError if it is too long. */
@@ -494,11 +497,12 @@ export class Driver {
   }
 
   #handle(from: NodeId, message: MemberMessage): readonly MemberEffect[] {
-    const { member, order } = this.#options;
-    if (order !== undefined && message.kind === 'instance' && message.sender === from) {
+    const { member, order, backlogs } = this.#options;
+    if (message.kind === 'instance' && message.sender === from) {
       const { instance, body } = message;
-      if (!order.admits(from, instance, body)) return NONE;
-      if (body.kind === 'initial') order.hear(from, instance, body.payload);
+      if (backlogs?.admits(from, instance, body) === false || order?.admits(from, instance, body) === false)
+        return NONE;
+      if (body.kind === 'initial') order?.hear(from, instance, body.payload);
     }
     const heard = member.handle(from, message);
     this.requestLimiter.heard(from, message, heard, this.#clock.nowMs());
@@ -736,6 +740,8 @@ export interface DriverOptions {
   readonly agreements?: AgreementRunner;
   /** Undefined if the cluster has no total order. */
   readonly order?: Orderer | undefined;
+  /** Without it the member vouches for any payload within its window. */
+  readonly backlogs?: BacklogLimiter | undefined;
   /** A peer sent the file of a cluster definition. */
   readonly onFile?: (peer: NodeId, body: Uint8Array) => void;
   /** A peer requested data of a past epoch. */

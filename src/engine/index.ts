@@ -8,6 +8,7 @@ export {
   type EngineOptions,
   type EpochDefinition,
 } from './assemble.ts';
+export { backlogLimits, backlogsBytesMax } from './backlog/limits.ts';
 export {
   behindBacklog,
   CatchUpServer,

@@ -43,6 +43,9 @@ export class Batcher {
   #submittedSeq: number;
   /** Messages may only enter instances below this one: too many earlier messages have no index in the total order yet. */
   #closedFrom = Number.POSITIVE_INFINITY;
+  /** Messages may only enter instances below `#roomUntil`, and while bytes are left. This holds after `close` too. */
+  #roomUntil = Number.POSITIVE_INFINITY;
+  #roomBytes = Number.POSITIVE_INFINITY;
   /** Whether it takes no more messages. */
   #isClosed: boolean;
   /** The next mark, until it is sent. */
@@ -103,7 +106,18 @@ export class Batcher {
     if (!this.#isClosed) this.#closedFrom = instance;
   }
 
-  /** Takes no more messages. Those that it has are no longer held back: at the end of an epoch all messages are ordered. */
+  /** Until the next call, messages may enter instances below `until`, and until they have taken `bytes`. */
+  allow(until: number, bytes: number): void {
+    this.#roomUntil = until;
+    this.#roomBytes = bytes;
+  }
+
+  /** Whether it takes no more messages. */
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Takes no more messages. `closeFrom` no longer holds back those that it has: at the end of an epoch all messages are ordered. */
   close(): void {
     this.#isClosed = true;
     this.#closedFrom = Number.POSITIVE_INFINITY;
@@ -209,6 +223,7 @@ export class Batcher {
     if (this.#nextInstance >= Math.min(lowBase + places, this.#closedFrom)) return undefined;
     const head = this.#pending[this.#taken];
     if (head === undefined) return this.#takeEnd();
+    if (this.#nextInstance >= this.#roomUntil || this.#roomBytes <= 0) return undefined;
     if ('payload' in head) return this.#takePacked(head);
     const messages: Uint8Array[] = [];
     let bytes = 0;
@@ -283,6 +298,7 @@ export class Batcher {
     const most = grouped ? bytes + GROUP_BYTES_MAX : bytes;
     this.#inFlight.push(most);
     this.#inFlightBytes += most;
+    this.#roomBytes -= most;
     return draft;
   }
 

@@ -20,6 +20,7 @@ import {
   type Fault,
   type Keep,
   type OpenInstance,
+  type SinceEnd,
   Stream,
   type StreamOutput,
   type StreamSink,
@@ -102,7 +103,7 @@ export class Member {
           });
     this.#closing = new Closing(committee, self, (id) => this.#stream(id).hasEnded);
     if (options.endsTogether !== true || this.isEnding) this.#giveUp(options.givenUp ?? []);
-    if (options.endsTogether === true && this.isEnding) this.#limitStreams(ends.length);
+    if (options.endsTogether === true && this.isEnding) this.#limitStreams(ends.length, options.sinceEnd);
     if (options.defersEnds === true && !this.isEnding) for (const stream of this.#streams) stream.deferEnd();
   }
 
@@ -124,6 +125,11 @@ export class Member {
   /** Whether this member has begun to end its stream. */
   get isEnding(): boolean {
     return this.#batcher.isEnding;
+  }
+
+  /** Whether this member takes no more messages in this epoch. */
+  get isClosing(): boolean {
+    return this.#batcher.isClosed;
   }
 
   /** Signs a batch as this member's in an instance. Does nothing if this member does not sign. For adversaries. */
@@ -163,6 +169,19 @@ export class Member {
   /** Holds back own messages from this instance on, until the next call. Does not apply to marks. */
   closeFrom(instance: number): void {
     this.#batcher.closeFrom(instance);
+  }
+
+  /**
+   * Until the next call, own messages may enter instances below `until`, and until they have taken `bytes`; the last batch may
+   * exceed that. Unlike `closeFrom` it also holds after `end`. Does not apply to marks and ENDs.
+   */
+  allow(until: number, bytes: number): void {
+    this.#batcher.allow(until, bytes);
+  }
+
+  /** Asks a peer to repeat all that this member still needs of it, because the caller has dropped some of that. */
+  askToRepeat(peer: NodeId): readonly MemberEffect[] {
+    return this.#peer(peer).up ? [{ kind: 'send', to: peer, message: this.#status(true) }] : NOTHING;
   }
 
   /**
@@ -209,9 +228,9 @@ export class Member {
   }
 
   /** This member ends, or has sent `endsSent` ENDs before a restart: its log keeps all that it vouches for from now on. */
-  #limitStreams(endsSent: number): void {
+  #limitStreams(endsSent: number, sinceEnd?: MemberOptions['sinceEnd']): void {
     this.#endAt = this.#batcher.nextInstance - endsSent;
-    for (const stream of this.#streams) stream.limitToFinalAllowance();
+    for (const id of this.#options.committee.ids) this.#stream(id).limitToFinalAllowance(sinceEnd?.(id));
   }
 
   /** Sends these statements to those of `peers` that understand them. */
@@ -1027,6 +1046,8 @@ export interface MemberOptions {
    * that withholds its END fills the log. Pass the wire version to `linkUp` with it. Default: false.
    */
   readonly endsTogether?: boolean;
+  /** With `endsTogether`, after a restart: what the log holds of a stream behind the first END. Default: nothing. */
+  readonly sinceEnd?: (sender: NodeId) => SinceEnd | undefined;
   /** Whether the store lacks the running hash of this stream: the member then asks its peers for it. Default: never. */
   readonly lacksHash?: (sender: NodeId) => boolean;
   /** Whether to vouch for a message. Deterministic, the same at every member. Default: all. */

@@ -17,10 +17,10 @@ export interface Mark {
 }
 
 /** The rules of a cluster's order. `docs/protocols/order.md` lists what each version adds. */
-export type OrderVersion = 1 | 2 | 3;
+export type OrderVersion = 1 | 2 | 3 | 4;
 
 /** New clusters get these rules. */
-export const ORDER_VERSION = 3;
+export const ORDER_VERSION = 4;
 
 /** Instances `from <= instance < until` of one stream. */
 export interface StreamRange {
@@ -67,7 +67,7 @@ export interface OrderCheckpoint {
   /** By member: the last instance that is ordered. */
   readonly cut: readonly number[];
   readonly resting: readonly SuspendedLeader[];
-  /** The member that proposed the cut. Only version 3 states it, from the first cut on. */
+  /** The member that proposed the cut. Versions from 3 on state it, from the first cut on. */
   readonly leader?: number;
   /** Marks within the cut, of its round and later ones. */
   readonly marks: readonly { readonly round: number; readonly member: number; readonly vote: Vote }[];
@@ -145,7 +145,7 @@ export class TotalOrder {
   #round = 1;
   /** The last round that this member marked. */
   #said = 0;
-  /** In version 3, the member that proposed the last cut. `leader` cannot tell, since that cut may have changed the turns. */
+  /** From version 3 on, the member that proposed the last cut. `leader` cannot tell, since that cut may have changed the turns. */
   #proposer: number | undefined;
 
   constructor(options: OrderOptions) {

@@ -20,6 +20,7 @@ export abstract class IndexedStore
       | 'find'
       | 'said'
       | 'firstInstance'
+      | 'firstHeld'
       | 'messagesBefore'
       | 'messageCount'
       | 'runningHash'
@@ -113,6 +114,10 @@ export abstract class IndexedStore
 
   firstInstance(sender: NodeId) {
     return this.#logIndex.firstInstance(sender);
+  }
+
+  firstHeld(settled: (sender: NodeId) => number) {
+    return this.#logIndex.firstHeld(settled);
   }
 
   messagesBefore(sender: NodeId, instance: number) {

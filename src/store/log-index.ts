@@ -267,6 +267,12 @@ export class LogIndex {
     return this.#stream(sender).order.lastAtMost(keptFrom - 1) + 2;
   }
 
+  /** See `Store.firstHeld`. */
+  firstHeld(settled: (sender: NodeId) => number): readonly number[] {
+    const until = this.settledUntil(settled);
+    return this.#committee.ids.map((sender) => this.firstInstance(sender, until));
+  }
+
   /** See `Store.messagesBefore`. Without `instance` it counts all delivered messages. */
   messagesBefore(sender: NodeId, instance?: number): number | undefined {
     const stream = this.#stream(sender);

@@ -158,6 +158,12 @@ export interface Store extends NodeLog {
   /** The lowest instance of this sender whose payload is kept. */
   firstInstance(sender: NodeId): number;
 
+  /**
+   * By sender: the lowest instance that the log would have to keep under `holdBack(settled)`. A log shrinks only at its front, so
+   * one instance that is not settled holds all that were delivered after it. A store without this method counts as holding none.
+   */
+  firstHeld?(settled: (sender: NodeId) => number): readonly number[];
+
   /** Number of messages of this sender before `instance`; undefined if it was dropped or is not known yet. */
   messagesBefore(sender: NodeId, instance: number): number | undefined;
   /** Counts the messages of this sender up to the last delivered one, including skipped ones and those of earlier epochs. */

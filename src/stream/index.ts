@@ -1,4 +1,5 @@
 export { type Boundary, type BoundaryOptions, boundariesOf, boundaryOf } from './boundary.ts';
+export type { SinceEnd } from './final-allowance.ts';
 export type {
   Dropped,
   Fault,

@@ -16,6 +16,7 @@ import {
   type CodedMessage,
   countBatch,
   decodeBatch,
+  endBytesMax,
   type OpenClaim,
   type ShardMessage,
   successorOf,
@@ -32,7 +33,7 @@ import {
 } from '../crypto/index.ts';
 import { type Effect, type Effects, NOTHING, type Protocol } from '../protocol/index.ts';
 import type { Boundary } from './boundary.ts';
-import { FinalAllowance } from './final-allowance.ts';
+import { FinalAllowance, type SinceEnd } from './final-allowance.ts';
 import { RingBuffer } from './ring-buffer.ts';
 
 type Asked = Effects<CodedMessage, BrachaOutput>;
@@ -235,6 +236,12 @@ export class Stream {
     if (this.#allowance === undefined || from !== this.#options.sender || this.ends.length > 0) return true;
     if (body.kind !== 'initial' && body.kind !== 'dispersal' && body.kind !== 'shard') return true;
     const bytes = body.kind === 'initial' ? body.payload.length : body.length;
+    // A correct sender must be able to end whatever is left of the allowance. Shards do not show whether they are an END.
+    const isEnd = body.kind === 'initial' ? successorOf(body.payload) !== undefined : this.#endsMax > 1;
+    const { committee, limits } = this.#options;
+    const givenUpMax = instance === this.#endAt ? committee.f : 0;
+    if (isEnd && bytes <= endBytesMax(givenUpMax, limits) && (body.kind === 'initial' || givenUpMax > 0))
+      return true;
     return this.#allowance.admits(instance, bytes, this.base, this.#endAt);
   }
 
@@ -292,8 +299,8 @@ export class Stream {
   }
 
   /** From now on this member vouches only for what a correct sender can still have under way. */
-  limitToFinalAllowance(): void {
-    this.#allowance ??= new FinalAllowance(this.#options.committee, this.#options.limits, this.base);
+  limitToFinalAllowance(used: SinceEnd = { from: this.base, lengths: [] }): void {
+    this.#allowance ??= new FinalAllowance(this.#options.committee, this.#options.limits, used);
   }
 
   /** The sender has announced the instance of its END. Only the first announcement counts. */

@@ -7,15 +7,27 @@ const MUCH = 999;
 
 /** A liar's marks: of other rounds than its own, with less than it has seen, or with what does not exist or never comes. */
 export function falseMarks(member: OrdererOptions['member'], prng: Prng): OrdererOptions['member'] {
+  return markingBy(member, (mark) => member.mark(prng.chance(1, 2) ? mark : bent(mark, prng)));
+}
+
+/** A member whose marks go to `mark` instead of its stream. */
+export function markingBy(
+  member: OrdererOptions['member'],
+  mark: (mark: EncodedMark) => void,
+): OrdererOptions['member'] {
   return {
-    mark: (mark) => member.mark(prng.chance(1, 2) ? mark : bent(mark, prng)),
+    mark,
     get pending() {
       return member.pending;
     },
     get isEnding() {
       return member.isEnding;
     },
+    get isClosing() {
+      return member.isClosing;
+    },
     closeFrom: (instance) => member.closeFrom(instance),
+    allow: (until, bytes) => member.allow(until, bytes),
   };
 }
 

@@ -13,6 +13,7 @@ import {
 } from '../../src/node/membership/cluster/index.ts';
 import { generateIdentity, type Identity, makeCard } from '../../src/node/membership/identity/index.ts';
 import { type ClusterNode, startNode } from '../../src/node/reconfiguration/index.ts';
+import { ORDER_VERSION, type OrderVersion } from '../../src/order/index.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { until } from '../kit/until.ts';
 import { withOrderVersion } from '../node/kit.ts';
@@ -37,11 +38,11 @@ export class EpochCluster {
     names: readonly string[],
     ports: readonly number[],
     ordered: boolean,
-    orderVersion: 1 | 2 | 3,
+    orderVersion: OrderVersion,
   ) {
     const cards = names.map((name, i) => makeCard(this.key(name), [`127.0.0.1:${ports[i]}`]));
     let cluster = initCluster(cards, { name: 'stage', ordered });
-    if (orderVersion < 3) cluster = withOrderVersion(cluster, orderVersion);
+    if (orderVersion < ORDER_VERSION) cluster = withOrderVersion(cluster, orderVersion);
     for (const name of names) cluster = signCluster(cluster, this.key(name));
     this.before = cluster;
   }
@@ -49,7 +50,7 @@ export class EpochCluster {
   static async make(
     names: readonly string[],
     ordered = false,
-    orderVersion: 1 | 2 | 3 = 3,
+    orderVersion: OrderVersion = ORDER_VERSION,
   ): Promise<EpochCluster> {
     return new EpochCluster(names, await freePorts(names.length), ordered, orderVersion);
   }

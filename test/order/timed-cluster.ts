@@ -6,6 +6,8 @@ import { Driver, framesIn, Orderer, OrderLog, PeerLogs } from '../../src/engine/
 import { Member, storedOf } from '../../src/member/index.ts';
 import { nativeSha256 } from '../../src/node/index.ts';
 import { openMemoryStore } from '../../src/node/storage/index.ts';
+import { ORDER_VERSION } from '../../src/order/index.ts';
+import { markingBy } from '../../src/virtual/false-marks.ts';
 
 const nothing = () => undefined;
 const fail = (error) => {
@@ -30,7 +32,7 @@ export class TimedCluster {
   #due = [];
   #adversary;
 
-  constructor({ n = 4, orderVersion = 3, before = (_id) => 0, adversary = undefined } = {}) {
+  constructor({ n = 4, orderVersion = ORDER_VERSION, before = (_id) => 0, adversary = undefined } = {}) {
     this.#adversary = adversary;
     const committee = new Committee(n, faultyMax(n));
     const limits = { ...LIMITS_DEFAULT, ordered: true };
@@ -120,16 +122,7 @@ export class TimedCluster {
       store,
       log,
       send,
-      member: {
-        mark: (mark) => (isLast ? this.tamper(mark, say) : member.mark(mark)),
-        closeFrom: (instance) => member.closeFrom(instance),
-        get pending() {
-          return member.pending;
-        },
-        get isEnding() {
-          return member.isEnding;
-        },
-      },
+      member: isLast ? markingBy(member, (mark) => this.tamper(mark, say)) : member,
       memory: store.restored(),
       sha256: nativeSha256,
       soon: clock.soon,

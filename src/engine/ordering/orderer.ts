@@ -5,6 +5,8 @@ import type { Sha256 } from '../../crypto/index.ts';
 import type { Member, MemberEffect } from '../../member/index.ts';
 import { type Mark, type OrderCheckpoint, type OrderCut, TotalOrder } from '../../order/index.ts';
 import type { Store, StoreMemory } from '../../store/index.ts';
+import { UNORDERED_WINDOWS } from '../backlog/limits.ts';
+import { OwnBacklog } from '../backlog/own-backlog.ts';
 import { type Coroutine, parked, resultOf, run, wait } from '../coroutine.ts';
 import { Checkpoints, type OrderedCheckpoint, type OrderedCluster } from './checkpoints.ts';
 import { type DeferredMark, DeferredMarks } from './deferred-marks.ts';
@@ -12,7 +14,7 @@ import { waitsOf } from './explain.ts';
 import { type Claim, Joining } from './joining.ts';
 import type { OrderedInstance, OrderLog } from './order-log.ts';
 import { FixedPatience, type Patience, RoundDeadline } from './patience.ts';
-import { PeerRounds } from './peer-rounds.ts';
+import { PeerReports } from './peer-reports.ts';
 import { Resuming } from './resuming.ts';
 import { Suspensions } from './suspensions.ts';
 
@@ -22,12 +24,12 @@ type Delivered = Extract<MemberEffect, { readonly kind: 'deliver' }>;
 const WAITING_MAX = 4_096;
 /** One read from the log takes at most this many instances of a stream. */
 const READ_MAX = 512;
-/** This many windows of own instances may be unordered. After that a stalled order stalls `broadcast` too. */
-const UNORDERED_WINDOWS = 16;
 /** A store in memory holds its index for the order: this many windows a member, far more than may be unordered. */
 const HELD_WINDOWS = 16 * UNORDERED_WINDOWS;
 /** A member votes for no mark that is more rounds ahead than this, so no mark blocks its stream for longer. */
 const AHEAD_ROUNDS = 8;
+/** A member reports its round again after this many rounds. It must be fewer than a mark may be ahead. */
+const REPORT_ROUNDS = 4;
 /** Start a round at this many unordered instances of a stream, even without messages, so that the log can be trimmed. */
 const IDLE_INSTANCES_MAX = 32;
 /** Start a round after this many turns in which agreements wrote to the log, for the same reason. */
@@ -60,12 +62,13 @@ interface Step {
 export interface OrdererOptions {
   readonly cluster: OrderedCluster;
   readonly self: NodeId;
-  readonly member: Pick<Member, 'mark' | 'pending' | 'closeFrom' | 'isEnding'>;
+  readonly member: Pick<Member, 'mark' | 'pending' | 'closeFrom' | 'allow' | 'isClosing' | 'isEnding'>;
   /** The store of this epoch. */
   readonly store: Pick<
     Store,
     | 'entry'
     | 'payload'
+    | 'payloadBytes'
     | 'find'
     | 'messagesBefore'
     | 'messageCount'
@@ -112,7 +115,12 @@ export class Orderer {
   #pendingSince: number | undefined;
   readonly #patience: Patience;
   /** Undefined before version 3: earlier releases do not know the reports. */
-  readonly #peerRounds: PeerRounds | undefined;
+  readonly #peerRounds: PeerReports | undefined;
+  /** Both are undefined before version 4: members of earlier releases do not limit what they leave unordered. */
+  readonly #peerCuts: PeerReports | undefined;
+  readonly #ownBacklog: OwnBacklog | undefined;
+  /** The tick of this member's last mark. */
+  #markedTick = 0;
   readonly #suspensions: Suspensions;
   #isReading = false;
   readonly #afterReading: (() => void)[] = [];
@@ -140,13 +148,26 @@ export class Orderer {
   #placed: OrderCheckpoint;
 
   private constructor(options: OrdererOptions) {
-    const { cluster, self, store, log, memory } = options;
+    const { cluster, self, store, log, memory, sha256, send } = options;
     this.#options = options;
-    this.#checkpoints = new Checkpoints(cluster, options.sha256, options.send);
+    this.#checkpoints = new Checkpoints(cluster, sha256, send);
     this.#deferred = new DeferredMarks(cluster.limits.window);
-    const { f } = cluster.committee;
+    const { committee, limits } = cluster;
+    const { n, f } = committee;
     this.#patience = cluster.orderVersion < 3 ? new FixedPatience(f) : new RoundDeadline(f);
-    if (cluster.orderVersion >= 3) this.#peerRounds = new PeerRounds(cluster, options.sha256, options.send);
+    if (cluster.orderVersion >= 3)
+      this.#peerRounds = new PeerReports({
+        cluster,
+        sha256,
+        send,
+        subject: 'round',
+        length: 1,
+        step: REPORT_ROUNDS,
+      });
+    if (cluster.orderVersion >= 4) {
+      this.#peerCuts = new PeerReports({ cluster, sha256, send, subject: 'cut', length: n, step: 1 });
+      this.#ownBacklog = new OwnBacklog(committee, limits);
+    }
     this.#suspensions = new Suspensions(cluster);
     const state = log.state?.epoch === cluster.epoch ? log.state : undefined;
     this.#over = state?.over === true;
@@ -172,9 +193,13 @@ export class Orderer {
   static *#open(options: OrdererOptions): Coroutine<Orderer> {
     const orderer = new Orderer(options);
     const { self, cluster, memory } = options;
-    for (const { sender, said } of memory.open)
-      for (const message of sender === self ? said : [])
-        if (message.kind === 'initial') orderer.#remember(markFor(cluster, message.payload));
+    orderer.#ownBacklog?.bytes.addLogged(options.store, self, orderer.ordered(self));
+    for (const { sender, instance, said } of memory.open)
+      for (const message of sender === self ? said : []) {
+        if (message.kind !== 'initial') continue;
+        orderer.#remember(markFor(cluster, message.payload));
+        orderer.#ownBacklog?.bytes.add(instance, message.payload.length);
+      }
     yield* orderer.#catchUp();
     orderer.#placeAll();
     if (orderer.#resuming.isPaused || orderer.#over) yield* orderer.#recallLastMark();
@@ -220,9 +245,18 @@ export class Orderer {
     if (body.kind !== 'initial') return true;
     const round = markFor(cluster, body.payload)?.round;
     if (round === undefined || round <= this.#roundMax) return true;
-    this.#peerRounds?.claim(sender, round);
+    this.#peerRounds?.claim(sender, [round]);
     this.#deferred.add({ sender, instance, round, payload: body.payload });
     return false;
+  }
+
+  /**
+   * The last instance of this sender that a correct member is known to have ordered. Infinite before version 4, in which correct
+   * senders leave too much unordered for a limit.
+   */
+  ordered(sender: NodeId): number {
+    if (this.#peerCuts === undefined) return Number.POSITIVE_INFINITY;
+    return Math.max(this.#order.decided.cut[sender] ?? 0, this.#peerCuts.reached(sender));
   }
 
   /** The marks that were held back, and which the member has to handle now. */
@@ -241,7 +275,7 @@ export class Orderer {
    */
   get #roundMax(): number {
     if (this.#peerRounds !== undefined)
-      return Math.max(this.#order.round, this.#said, this.#peerRounds.reached) + AHEAD_ROUNDS;
+      return Math.max(this.#order.round, this.#said, this.#peerRounds.reached()) + AHEAD_ROUNDS;
     const mayStall = this.#over || this.#resuming.isPaused || this.#options.member.isEnding;
     return mayStall ? Number.POSITIVE_INFINITY : this.#order.round + AHEAD_ROUNDS;
   }
@@ -250,7 +284,10 @@ export class Orderer {
   hear(sender: NodeId, instance: number, payload: Uint8Array): void {
     if (this.#over) return;
     const mark = markFor(this.#options.cluster, payload);
-    if (mark === undefined && sender === this.#options.self) this.#sent = instance;
+    if (sender === this.#options.self) {
+      if (mark === undefined) this.#sent = instance;
+      this.#ownBacklog?.bytes.add(instance, payload.length);
+    }
     const cuts = this.#order.hear(sender, instance, mark, mark === undefined);
     this.#decided(cuts);
     // Streams may have waited for this.
@@ -279,9 +316,9 @@ export class Orderer {
     this.#resuming.skip(sender, instance);
   }
 
-  /** A peer sent a frame about checkpoints, or about its round. */
+  /** A peer sent a frame about checkpoints, or about its round or cut. */
   frame(from: NodeId, body: Uint8Array): void {
-    if (this.#peerRounds?.take(from, body) === true) return;
+    if (this.#peerRounds?.take(from, body) === true || this.#peerCuts?.take(from, body) === true) return;
     const agreed = this.#checkpoints.take(from, body, this.#ticks, () => this.#now());
     if (!this.#over && !this.#resuming.isPaused)
       for (const checkpoint of agreed) this.#join(this.#joining?.before(checkpoint));
@@ -324,12 +361,14 @@ export class Orderer {
   linkUp(peer: NodeId): void {
     this.#up.add(peer);
     this.#peerRounds?.linkUp(peer);
+    this.#peerCuts?.linkUp(peer);
     if (this.isJoining) this.#checkpoints.askOne(peer);
   }
 
   linkDown(peer: NodeId): void {
     this.#up.delete(peer);
     this.#peerRounds?.linkDown(peer);
+    this.#peerCuts?.linkDown(peer);
   }
 
   /** Whether this member has yet to learn how many messages were ordered before this epoch. */
@@ -341,7 +380,11 @@ export class Orderer {
   tick(nowMs: number): void {
     this.#ticks += 1;
     this.#patience.tick(nowMs);
-    this.#peerRounds?.tick(this.#ticks, Math.max(this.#order.round, this.#said));
+    this.#peerRounds?.tick(this.#ticks, [Math.max(this.#order.round, this.#said)]);
+    this.#peerCuts?.tick(
+      this.#ticks,
+      this.#options.cluster.committee.ids.map((id) => this.ordered(id)),
+    );
     // A quiet cluster sends no marks from which a joining member could learn.
     if (this.#resuming.isPaused || this.isJoining) this.#checkpoints.ask(this.#up, this.#ticks);
   }
@@ -352,6 +395,8 @@ export class Orderer {
     if (this.#over || this.#resuming.isPaused) return false;
     const { member, self } = this.#options;
     if ((this.#streams[self]?.fed ?? 0) < this.#restoredUntil) return false;
+    if (this.#ticks - this.#markedTick < (this.#ownBacklog?.markPauseTicks(this.ordered(self)) ?? 0))
+      return false;
     // A mark covers all that this member has sent, whether it is delivered yet or not.
     const isSpeaking = member.pending.messages > 0 || this.#sent >= this.#order.next(self);
     const awaited = this.#order.awaits(isSpeaking || this.#hasBacklog);
@@ -369,11 +414,14 @@ export class Orderer {
     });
   }
 
-  /** Says this member's mark, if one is due: it leaves with the turn that ends now. */
+  /** Says how many messages may leave with the turn that ends now, and this member's mark, if one is due. */
   speak(nowMs: number): void {
+    const { member, log, self } = this.#options;
+    const room = this.#ownBacklog?.room(this.ordered(self), member.isClosing);
+    if (room !== undefined) member.allow(room.until, room.bytes);
     this.#patience.observe(this.#order, nowMs);
     if (!this.isDue) return;
-    const { member, log } = this.#options;
+    this.#markedTick = this.#ticks;
     const ordered = log.begun ? log.length : undefined;
     const mark = this.#order.mark();
     this.#patience.said(mark.round);
@@ -662,8 +710,9 @@ export class Orderer {
     }
   }
 
-  /** Limits how many own instances may be unordered. */
+  /** Limits how many own instances may be unordered, before version 4. */
   #bound(): void {
+    if (this.#ownBacklog !== undefined) return;
     const { cluster, self, member } = this.#options;
     const ordered = this.#order.decided.cut[self] ?? 0;
     member.closeFrom(ordered + UNORDERED_WINDOWS * cluster.limits.window);

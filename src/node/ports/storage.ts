@@ -1,7 +1,13 @@
 import { setImmediate } from 'node:timers/promises';
 import { bytesEqual } from '../../base/index.ts';
 import { batchBytesMax } from '../../codec/index.ts';
-import { type EpochDefinition, INBOUND_BYTES_MAX, OrderLog, WRITTEN_BYTES_MAX } from '../../engine/index.ts';
+import {
+  backlogsBytesMax,
+  type EpochDefinition,
+  INBOUND_BYTES_MAX,
+  OrderLog,
+  WRITTEN_BYTES_MAX,
+} from '../../engine/index.ts';
 import type { NodeClock, NodePlatform, StoragePort } from '../../runtime/index.ts';
 import { MemoryStates } from '../../state/index.ts';
 import type { Logger, NodeLimits, RetentionLimits } from '../client/api.ts';
@@ -128,5 +134,6 @@ export function diskBoundOf(
   const batch = batchBytesMax(limits);
   // Received frames may take twice their length as records. Own messages and earlier turns come in addition.
   const turn = 2 * INBOUND_BYTES_MAX + limits.bytesPerSender + batch + WRITTEN_BYTES_MAX;
-  return diskBoundBytes(retention, turn, committee.n * (limits.bytesPerSender + 2 * batch));
+  const open = committee.n * (limits.bytesPerSender + 2 * batch);
+  return diskBoundBytes(retention, turn, open + backlogsBytesMax(committee, limits));
 }

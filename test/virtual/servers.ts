@@ -1,0 +1,106 @@
+import { nextTick } from 'node:process';
+import { Prng } from '../../src/base/index.ts';
+import {
+  approveCluster,
+  Identity,
+  initCluster,
+  makeCard,
+  nextCluster,
+  signCluster,
+} from '../../src/node/index.ts';
+import { ORDER_VERSION } from '../../src/order/index.ts';
+import { VirtualNetwork } from '../../src/virtual/network.ts';
+import { VirtualServer } from '../../src/virtual/server.ts';
+import { withOrderVersion } from '../node/kit.ts';
+
+const STEP_MS = 10;
+const DIAL_MS = 200;
+export const LIMITS = { window: 8, payloadBytes: 8_192, bytesPerSender: 16_384 };
+const SIZES = {
+  segmentBytes: 65_536,
+  retention: { bytes: 131_072, messages: Infinity, ageMs: Infinity, laggardBytes: 0 },
+};
+
+/** Whole nodes with their files in virtual time, for scripted scenes. The last f are meant to lie. */
+export class Servers {
+  nowMs = 0;
+  /** Called before each step. */
+  each = () => undefined;
+  #prng;
+  #network;
+  #keys;
+
+  /** `orderVersion` 0 makes a cluster without one order. */
+  constructor({ n = 4, orderVersion = ORDER_VERSION, limits = LIMITS, seed = 1 } = {}) {
+    this.#prng = new Prng(seed);
+    const nowMs = () => this.nowMs;
+    this.#network = new VirtualNetwork(this.#prng, nowMs, () => undefined);
+    this.#keys = Array.from({ length: n }, (_, id) => new Identity(`p${id}`, this.#prng.bytes(32)));
+    this.servers = this.#keys.map(({ name }) => new VirtualServer(name, this.#prng, this.#network, nowMs));
+    const cards = this.#keys.map((key) => makeCard(key, [`${key.name}.invalid:7400`]));
+    const made = initCluster(cards, { name: 'scene', ordered: orderVersion > 0, limits });
+    const isOld = orderVersion > 0 && orderVersion < ORDER_VERSION;
+    this.cluster = this.#keys.reduce(signCluster, isOld ? withOrderVersion(made, orderVersion) : made);
+    const { ids, f } = this.cluster.committee;
+    this.correct = ids.slice(0, n - f);
+    this.liars = ids.slice(n - f);
+  }
+
+  node(id) {
+    return this.servers[id].node;
+  }
+
+  /** A definition with the same members, which all have signed. */
+  next() {
+    const addresses = new Map([['p0', ['moved.invalid:7400']]]);
+    const signed = this.#keys.reduce(signCluster, nextCluster(this.cluster, { addresses }));
+    return this.#keys.reduce((next, key) => approveCluster(this.cluster, next, key), signed);
+  }
+
+  /** Begins to start a member. The promise settles while time passes. */
+  launch(id, internals = {}) {
+    const options = { cluster: this.cluster, identity: this.#keys[id], dataDir: `/p${id}` };
+    return this.servers[id].start().createNode(options, { sizes: SIZES, ...internals });
+  }
+
+  async start(ids, internals = {}) {
+    const started = ids.map((id) => this.launch(id, internals));
+    await Promise.all([...started, this.until(() => ids.every((id) => this.node(id) !== undefined))]);
+    await this.run(2 * DIAL_MS);
+  }
+
+  stop(ids) {
+    for (const id of ids) this.servers[id].kill('after', false);
+  }
+
+  async run(ms) {
+    for (const endMs = this.nowMs + ms; this.nowMs < endMs; this.nowMs += STEP_MS) {
+      this.each();
+      if (this.nowMs % DIAL_MS === 0) this.#network.dial();
+      this.#network.deliver();
+      for (const server of this.servers) server.step();
+      await new Promise((resolve) => nextTick(resolve));
+    }
+  }
+
+  async until(isDone, patienceMs = 120_000) {
+    for (const endMs = this.nowMs + patienceMs; !isDone(); await this.run(5 * STEP_MS))
+      if (this.nowMs > endMs) throw new Error(`it never came true: ${isDone}`);
+  }
+
+  /** Hands a message to a member, unless too many wait there. */
+  offer(id, bytes) {
+    const { driver, member } = this.node(id)?.current ?? {};
+    if (member !== undefined && member.pending.messages < 2 && !member.isClosing)
+      driver.submit(new Uint8Array(bytes));
+  }
+
+  logBytes(id) {
+    return this.node(id).status().storage.bytes;
+  }
+
+  /** The number of instances of `sender` that a member has delivered. */
+  instances(id, sender) {
+    return this.node(id).current.member.held(sender).base - 1;
+  }
+}
