@@ -163,5 +163,6 @@ export type { NodeMetrics } from './server/metrics/index.ts';
 export { type ServeHttpOptions, serveHttp } from './server/serve.ts';
 export { loadNodeService, type NodeService } from './server/service.ts';
 export { readToken } from './server/token.ts';
+export { checkState, storedMachines } from './state/check.ts';
 export { type Disk, FileStore, type FileStoreOptions, type ReadableFile } from './storage/index.ts';
 export { type PeerProbe, probePeer } from './transport/probe.ts';

@@ -36,6 +36,6 @@ export {
   TrieStore,
   type Writes,
 } from './store.ts';
-export type { Located } from './trie.ts';
+export { type Located, Trie } from './trie.ts';
 export { sortWrites, TrieWriter } from './update.ts';
 export { encodeValue, VALUE_BYTES_MAX, VALUE_DEPTH_MAX } from './value.ts';

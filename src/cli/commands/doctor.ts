@@ -29,6 +29,7 @@ import {
   examineLog,
   examineMemory,
   examinePort,
+  examineStates,
   missingDataDir,
 } from '../doctor/local.ts';
 import { examinePeer, isDown, peerFinding } from '../doctor/peers.ts';
@@ -97,6 +98,8 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
       // The remaining checks, and the margin, are true only of a member that is stopped.
       if (isInUse) return report.conclude();
     }
+    if (dataDir !== false)
+      for (const finding of await examineStates(dataDir, cli.terminal)) report.add(finding);
     await examineAddresses(loaded, member, report);
     if (member !== undefined) await examinePeers(member, options.timeout ?? PEER_TIMEOUT_MS, report);
   }

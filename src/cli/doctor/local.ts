@@ -6,6 +6,7 @@ import {
   type ClusterDefinition,
   type Config,
   checkLogs,
+  checkState,
   diskBoundOf,
   indexBoundBytes,
   keepsAll,
@@ -13,6 +14,7 @@ import {
   NODE_LIMITS_DEFAULT,
   parseAddress,
   retentionOf,
+  storedMachines,
   syncData,
   verifySignatures,
 } from '../../node/index.ts';
@@ -104,6 +106,23 @@ export async function examineLog(
     const hint = `if that is this member's node, name its HTTP address with --http. Otherwise: ${finding.hint}`;
     return { finding: { ...finding, hint }, isInUse: true };
   }
+}
+
+/** Checks the states of a stopped member's machines, key by key. */
+export async function examineStates(dataDir: string, terminal: Terminal): Promise<readonly DoctorFinding[]> {
+  const findings: DoctorFinding[] = [];
+  for (const machine of await storedMachines(dataDir)) {
+    try {
+      const { keys, partial } = await checkState(dataDir, machine, (done, total) =>
+        terminal.talk(`             ${done} of ${total} keys of the machine ${machine} are checked`),
+      );
+      const text = `undamaged, ${count(keys, 'key')}`;
+      findings.push(ok('state', partial ? `${text}; the next start goes on fetching it` : text, machine));
+    } catch (error) {
+      findings.push(failed('state', error, machine));
+    }
+  }
+  return findings;
 }
 
 async function nearestFolder(path: string): Promise<string> {

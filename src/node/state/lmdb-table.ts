@@ -1,9 +1,20 @@
+import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import type * as Lmdb from 'lmdb';
 import { reasonOf } from '../../base/index.ts';
 import { type ByteString, damagedState, type Snapshot, type WritableTable } from '../../state/index.ts';
 import { crc32 } from '../storage/crc32.ts';
+import { PAGE_BYTES } from './lmdb-pages.ts';
 
+/** The name that lmdb gives its file. */
+export const DATA_FILE = 'data.mdb';
+/** The folder beside it for copies of old commits. */
+export const VIEWS_FOLDER = 'views';
+
+const LOCK_FILE = 'lock.mdb';
+/** One step of a copy takes at most this many bytes, and about a millisecond. */
+const COPY_BYTES = 256 * 1_024;
 const CHECKSUM_BYTES = 4;
 /** Address space, not memory or disk. lmdb maps the file anew when it outgrows this, and keeps the old map. */
 const MAP_BYTES = 2 ** 30;
@@ -17,6 +28,19 @@ const KEY_ENCODER = {
   readKey: (source: Buffer, start: number, end: number) => source.toString('latin1', start, end),
 };
 
+/** The room that a table takes. */
+export interface TableSize {
+  readonly fileBytes: number;
+  /** The part of it that the last commit needs. */
+  readonly liveBytes: number;
+}
+
+/** The records of one commit in lmdb. */
+export interface LmdbSnapshot extends Snapshot {
+  /** Copies some records from the name `from` on, and returns the name at which to go on; undefined at the end. */
+  copyTo(table: LmdbTable, from: ByteString): ByteString | undefined;
+}
+
 /** Loads lmdb with its native part. @throws Error if there is none for this platform */
 export function loadLmdb(library: string): typeof Lmdb {
   return createRequire(library)(library);
@@ -28,20 +52,22 @@ export class LmdbTable implements WritableTable {
   readonly #db: Lmdb.RootDatabase<Buffer, ByteString>;
   #scratch = Buffer.allocUnsafeSlow(4_096);
 
-  /** `library` is the path of lmdb's module. */
-  constructor(library: string, folder: string, readOnly = false) {
+  /** `library` is the path of lmdb's module. A `scratch` table is never synced. */
+  constructor(library: string, folder: string, mode: 'durable' | 'scratch' | 'read-only' = 'durable') {
     this.place = folder;
+    if (mode !== 'read-only') prepareLock(folder);
     const options = {
       path: folder,
       noSubdir: false,
-      readOnly,
+      readOnly: mode === 'read-only',
+      noSync: mode === 'scratch',
       encoding: 'binary' as const,
       keyEncoder: KEY_ENCODER,
       // A commit must be durable when it returns.
       overlappingSync: false,
       // Reads are scattered: in a state that is larger than memory, reading ahead would only push other pages out.
       noReadAhead: true,
-      pageSize: 4_096,
+      pageSize: PAGE_BYTES,
       permissionsMode: 0o600,
       // On Windows the file takes the size of its map.
       ...(process.platform !== 'win32' && process.arch !== 'arm' && { mapSize: MAP_BYTES }),
@@ -85,7 +111,7 @@ export class LmdbTable implements WritableTable {
   }
 
   /** Returns the last commit of any thread. */
-  snapshot(): Snapshot {
+  snapshot(): LmdbSnapshot {
     this.#db.resetReadTxn();
     const within = { transaction: this.#db.useReadTransaction() };
     // This leaves the transaction to the snapshot alone, so that it ends with it.
@@ -93,19 +119,45 @@ export class LmdbTable implements WritableTable {
     return {
       place: this.place,
       get: (name) => this.get(name, within),
+      copyTo: (table, from) => this.#copyTo(table, from, within.transaction),
       release: () => within.transaction.done(),
     };
   }
 
-  /** The number of bytes that the pages in use reach up to. */
-  get usedBytes(): number {
-    const { lastPageNumber, pageSize } = this.#db.getStats() as { lastPageNumber: number; pageSize: number };
-    return (lastPageNumber + 1) * pageSize;
+  get size(): TableSize {
+    const stats = this.#db.getStats() as Stats;
+    const live = stats.treeBranchPageCount + stats.treeLeafPageCount + stats.overflowPages;
+    // Left to lmdb's timer, the transaction of this read would keep the next commit from reusing pages.
+    this.#db.resetReadTxn();
+    return { fileBytes: (stats.lastPageNumber + 1) * PAGE_BYTES, liveBytes: live * PAGE_BYTES };
   }
 
   close(): Promise<void> {
     return this.#db.close();
   }
+
+  #copyTo(table: LmdbTable, from: ByteString, transaction: Lmdb.Transaction): ByteString | undefined {
+    return table.#db.transactionSync(() => {
+      let bytes = 0;
+      for (const { key, value } of this.#db.getRange({ start: from || '\0', transaction })) {
+        if (bytes >= COPY_BYTES) return key;
+        bytes += key.length + value.length;
+        table.#db.putSync(key, value, { append: true });
+      }
+      return undefined;
+    });
+  }
 }
 
+type Stats = Record<'lastPageNumber' | 'treeBranchPageCount' | 'treeLeafPageCount' | 'overflowPages', number>;
 type FastGet = (name: ByteString, options?: Lmdb.GetOptions) => Uint8Array | undefined;
+
+/** lmdb would make a sparse file and map it, and on a full disk the first write to that is a signal instead of an error. */
+function prepareLock(folder: string): void {
+  const lock = join(folder, LOCK_FILE);
+  const bytes = 3 * PAGE_BYTES;
+  if ((statSync(lock, { throwIfNoEntry: false })?.size ?? 0) < bytes) {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    writeFileSync(lock, new Uint8Array(bytes), { mode: 0o600 });
+  }
+}

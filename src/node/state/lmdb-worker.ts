@@ -4,6 +4,7 @@ import { internalError, QuorumcastError, type QuorumcastErrorCode } from '../../
 import type { ByteString } from '../../state/index.ts';
 import { cannotCommit } from './failures.ts';
 import type { Label } from './label.ts';
+import type { TableSize } from './lmdb-table.ts';
 import { LmdbWriter } from './lmdb-writer.ts';
 
 /** What the thread is started with. */
@@ -26,7 +27,7 @@ export type WorkerRequest =
 
 /** An error loses its class and its fields on the way between threads. */
 export type WorkerReply =
-  | { readonly diskBytes: number }
+  | TableSize
   | {
       readonly code: QuorumcastErrorCode;
       readonly message: string;
@@ -46,14 +47,14 @@ function serve(port: MessagePort, writer: LmdbWriter): void {
     else {
       try {
         writer.commit(writes, request.meta, request.partial);
-        port.postMessage({ diskBytes: writer.diskBytes });
+        port.postMessage(writer.size);
       } catch (error) {
         port.postMessage(failure(error instanceof QuorumcastError ? error : internalError(error)));
       }
       writes.clear();
     }
   });
-  port.postMessage({ diskBytes: writer.diskBytes });
+  port.postMessage(writer.size);
 }
 
 if (parentPort !== null) {

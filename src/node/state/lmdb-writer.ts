@@ -1,13 +1,4 @@
-import {
-  existsSync,
-  mkdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-  truncateSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { QuorumcastError } from '../../base/index.ts';
 import { damagedState, sortWrites, TrieWriter, type Writes } from '../../state/index.ts';
@@ -15,12 +6,9 @@ import { syncFolder } from '../platform/durable-file.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
 import { cannotCommit } from './failures.ts';
 import { checkLabel, LABEL, type Label, labelRecord } from './label.ts';
-import { checkPages, PAGE_BYTES } from './lmdb-pages.ts';
-import { LmdbTable } from './lmdb-table.ts';
+import { checkPages } from './lmdb-pages.ts';
+import { DATA_FILE, LmdbTable, type TableSize, VIEWS_FOLDER } from './lmdb-table.ts';
 
-/** The name that lmdb gives its file. */
-export const DATA_FILE = 'data.mdb';
-const LOCK_FILE = 'lock.mdb';
 /** Has one byte for each start since the state was last closed or checked. */
 const STARTS_FILE = 'starts';
 /** A file up to this length is checked at every start, which takes a tenth of a second. */
@@ -47,10 +35,8 @@ export class LmdbWriter {
     const unclosed = existsSync(starts) ? readFileSync(starts).length : 0;
     const whole = statSync(data).size <= CHECKED_BYTES_MAX || unclosed >= UNCLOSED_STARTS_MAX;
     checkPages(data, folder, whole);
-    // A sparse file needs no room on a full disk.
-    writeFileSync(starts, '', { mode: 0o600 });
-    truncateSync(starts, whole ? 1 : unclosed + 1);
-    prepareLock(folder);
+    rmSync(join(folder, VIEWS_FOLDER), { recursive: true, force: true });
+    noteStarts(starts, whole ? 1 : unclosed + 1);
     const table = new LmdbTable(library, folder);
     const snapshot = table.snapshot();
     try {
@@ -64,8 +50,8 @@ export class LmdbWriter {
     return new LmdbWriter(folder, table);
   }
 
-  get diskBytes(): number {
-    return this.#table.usedBytes;
+  get size(): TableSize {
+    return this.#table.size;
   }
 
   /** @throws QuorumcastError */
@@ -87,7 +73,7 @@ export class LmdbWriter {
   /** Gives the file its full length, which spares the next start the check of a file that may have been cut. */
   #extend(): void {
     const data = join(this.#folder, DATA_FILE);
-    const bytes = this.diskBytes;
+    const bytes = this.size.fileBytes;
     try {
       if (statSync(data).size < bytes) truncateSync(data, bytes);
     } catch {
@@ -108,8 +94,6 @@ const LMDB_DAMAGE = new Set([-30_797, -30_796]);
 async function create(library: string, folder: string, label: Label): Promise<void> {
   const draft = `${folder}.new`;
   rmSync(draft, { recursive: true, force: true });
-  mkdirSync(draft, { recursive: true, mode: 0o700 });
-  prepareLock(draft);
   const table = new LmdbTable(library, draft);
   try {
     table.transact(() => {
@@ -124,11 +108,10 @@ async function create(library: string, folder: string, label: Label): Promise<vo
   await syncFolder(dirname(folder));
 }
 
-/** lmdb would make a sparse file and map it, and on a full disk the first write to that is a signal instead of an error. */
-function prepareLock(folder: string): void {
-  const lock = join(folder, LOCK_FILE);
-  const bytes = 3 * PAGE_BYTES;
-  if ((statSync(lock, { throwIfNoEntry: false })?.size ?? 0) < bytes) {
-    writeFileSync(lock, new Uint8Array(bytes), { mode: 0o600 });
+function noteStarts(path: string, starts: number): void {
+  try {
+    writeFileSync(path, new Uint8Array(starts), { mode: 0o600 });
+  } catch {
+    // On a full disk the state can still be read, and be written once there is room.
   }
 }

@@ -1,0 +1,87 @@
+import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { checkTrie, damagedState, Trie } from '../../state/index.ts';
+import { nativeHashBytes } from '../platform/sha256.ts';
+import { DISK } from '../storage/disk.ts';
+import { openJournalState } from './journal.ts';
+import { checkLabel } from './label.ts';
+import { checkPages } from './lmdb-pages.ts';
+import { DATA_FILE, LmdbTable } from './lmdb-table.ts';
+import { FOLDER_SUFFIX, findLmdb, JOURNAL_SUFFIX, needsLmdb } from './open.ts';
+
+/** The check reports its progress, and lets signals through, after this many keys. */
+const STEP_KEYS = 50_000;
+
+/** A state that is whole. */
+export interface CheckedState {
+  readonly keys: number;
+  /** Whether a fetch was under way. */
+  readonly partial: boolean;
+}
+
+/** Hears how far a check has come. */
+export type StateProgress = (keys: number, total: number) => void;
+
+/** Lists the machines that have a state in a data directory. */
+export async function storedMachines(dir: string): Promise<string[]> {
+  const names = await readdir(dir).catch(() => []);
+  const machines = [FOLDER_SUFFIX, JOURNAL_SUFFIX].flatMap((suffix) =>
+    names.filter((name) => name.endsWith(suffix)).map((name) => name.slice(0, -suffix.length)),
+  );
+  return [...new Set(machines)].sort();
+}
+
+/**
+ * Checks every page, key and value of a stopped member's state against its root, and changes nothing.
+ * @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED
+ */
+export async function checkState(
+  dir: string,
+  machine: string,
+  onProgress: StateProgress,
+): Promise<CheckedState> {
+  const folder = join(dir, machine + FOLDER_SUFFIX);
+  const lock = await DISK.lock(dir);
+  try {
+    if (existsSync(folder)) return await checkFolder(folder, onProgress);
+    const store = await openJournalState({
+      path: join(dir, machine + JOURNAL_SUFFIX),
+      disk: DISK,
+      label: undefined,
+    });
+    return await checkAll(store.trie, onProgress).finally(() => store.close());
+  } finally {
+    await lock.release();
+  }
+}
+
+async function checkFolder(folder: string, onProgress: StateProgress): Promise<CheckedState> {
+  const lmdb = findLmdb();
+  if ('missing' in lmdb) throw needsLmdb(folder, lmdb.missing);
+  const data = join(folder, DATA_FILE);
+  if (!existsSync(data)) throw damagedState(folder, `${DATA_FILE} is missing`);
+  checkPages(data, folder, true);
+  const table = new LmdbTable(lmdb.library, folder, 'read-only');
+  const snapshot = table.snapshot();
+  try {
+    checkLabel(snapshot, undefined);
+    return await checkAll(new Trie(snapshot, nativeHashBytes), onProgress);
+  } finally {
+    snapshot.release();
+    await table.close();
+  }
+}
+
+async function checkAll(trie: Trie, onProgress: StateProgress): Promise<CheckedState> {
+  const { count, partial } = trie.head;
+  let reported = 0;
+  for (const keys of checkTrie(trie)) {
+    if (keys - reported < STEP_KEYS) continue;
+    reported = keys;
+    onProgress(keys, count);
+    await setImmediate();
+  }
+  return { keys: count, partial };
+}
