@@ -8,8 +8,10 @@ export {
   FollowOptions,
   ForkDocument,
   ForkError,
+  MachineTrust,
   ProofError,
   ProofReason,
+  ProvenValue,
   QuorumcastError,
   RecordEpoch,
   Signer,
@@ -17,11 +19,16 @@ export {
   Trust,
   UsageError,
   VerifiedEpochs,
+  VerifiedOutcome,
   VerifiedReceipt,
+  VerifiedValue,
+  VerifyOutcomeOptions,
   VerifyReceiptOptions,
   audit,
   followEpochs,
+  verifyOutcome,
   verifyReceipt,
+  verifyValue,
 };
 
 // base/quorumcast-error
@@ -147,10 +154,18 @@ declare class ForkError extends ProofError {
 // proof/lines
 type TextInput = string | Uint8Array;
 
+// proof/outcome
+interface ClaimedOutcome {
+    readonly command: unknown;
+    readonly result?: unknown;
+    readonly refused?: string | undefined;
+}
+
 // proof/portable
 declare function verifyReceipt(receipt: TextInput, options: VerifyReceiptOptions): VerifiedReceipt;
 declare function followEpochs(options: FollowOptions): VerifiedEpochs;
 declare function audit(options: AuditOptions): Promise<AuditReport>;
+declare function verifyOutcome(receipt: TextInput, options: VerifyOutcomeOptions): VerifiedOutcome;
 
 // proof/reader
 type FetchPath = (path: string) => Promise<Uint8Array | undefined>;
@@ -159,6 +174,23 @@ type FetchPath = (path: string) => Promise<Uint8Array | undefined>;
 interface TreeHead {
     readonly size: number;
     readonly root: Uint8Array;
+}
+
+// proof/verify-outcome
+interface MachineTrust extends Omit<Trust, 'policy'> {
+    readonly machine: string;
+}
+interface VerifyOutcomeOptions extends MachineTrust, ClaimedOutcome {
+}
+interface Vouched {
+    readonly index: number;
+    readonly epoch: number;
+    readonly signers: readonly Signer[];
+}
+interface VerifiedOutcome extends Vouched {
+    readonly from: string;
+    readonly position: number;
+    readonly repeated: boolean;
 }
 
 // proof/verify-receipt
@@ -185,3 +217,20 @@ interface VerifiedReceipt {
     readonly members: number;
     readonly text: string;
 }
+
+// state/key
+type KeyPart = string | number | boolean;
+type Key = readonly KeyPart[];
+
+// state/proven-value
+interface ProvenValue {
+    readonly key: Key;
+    readonly value?: unknown;
+    readonly proof: string;
+    readonly receipt: string;
+}
+interface VerifiedValue extends Vouched {
+    readonly version: number;
+    readonly now: number;
+}
+declare function verifyValue(proven: ProvenValue, trust: MachineTrust): VerifiedValue;

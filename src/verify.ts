@@ -9,6 +9,7 @@ export {
   type ForkDocument,
   ForkError,
   followEpochs,
+  type MachineTrust,
   ProofError,
   type ProofReason,
   type RecordEpoch,
@@ -16,7 +17,11 @@ export {
   type TextInput,
   type Trust,
   type VerifiedEpochs,
+  type VerifiedOutcome,
   type VerifiedReceipt,
+  type VerifyOutcomeOptions,
   type VerifyReceiptOptions,
+  verifyOutcome,
   verifyReceipt,
 } from './proof/index.ts';
+export { type ProvenValue, type VerifiedValue, verifyValue } from './state/index.ts';

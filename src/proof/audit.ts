@@ -17,7 +17,7 @@ import {
   type VerifiedEpochs,
   verifyInEpochs,
 } from './epochs.ts';
-import { ProofError } from './error.ts';
+import { ProofError, unknownEntry } from './error.ts';
 import { type Fork, ForkError, forkAuthors, forkDocument } from './fork.ts';
 import { parseHandover } from './handover.ts';
 import { type BundledPayload, CHECKPOINT_PATH, CONTENTS_PATH, epochPath, parseContents } from './layout.ts';
@@ -121,11 +121,7 @@ export async function* checkedBundles(
     const digests = entries.map((bytes) => {
       const entry = decodeEntry(bytes);
       if (entry.ok) return entry.value.digest;
-      throw new ProofError(
-        'unknown-version',
-        'an entry is of a kind that this version does not know',
-        'use a newer quorumcast',
-      );
+      throw unknownEntry();
     });
     const payloads = withPayloads ? await reader.payloads(tile.index, digests) : [];
     return { tile, entries, digests, payloads };

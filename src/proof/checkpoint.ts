@@ -203,7 +203,9 @@ export function requireOrigin(checkpoint: Checkpoint, origin: string): void {
   throw new ProofError(
     'other-record',
     `the checkpoint is of the record ${excerpt(checkpoint.origin)}, not of ${excerpt(origin)}`,
-    'use the definition of the cluster that it came from',
+    checkpoint.origin.startsWith(`${origin}/state/`)
+      ? 'it is of a state machine: `verifyOutcome` and `verifyValue` of quorumcast/verify check those'
+      : 'use the definition of the cluster that it came from',
   );
 }
 

@@ -206,17 +206,26 @@ export function verifyInEpochs(
   requireOrigin(checkpoint, newestEpoch(known).policy.origin);
   const counts = ({ start, end }: RecordEpoch): boolean => isWithin(checkpoint, start, end);
   const epochs = known.epochs.toReversed();
+  const signed = firstSigning(
+    [...epochs.filter(counts), ...epochs.filter((epoch) => !counts(epoch))],
+    ({ policy }) => verifyCheckpoint(crypto, checkpoint, policy),
+  );
+  if (counts(signed.epoch)) return signed;
+  throw outside(checkpoint, signed.epoch);
+}
+
+/** The first of these epochs for which `verify` does not throw. @throws the error of the first, if it throws for all. */
+export function firstSigning(
+  epochs: readonly RecordEpoch[],
+  verify: (epoch: RecordEpoch) => Signer[],
+): { readonly epoch: RecordEpoch; readonly signers: Signer[] } {
   let refusal: unknown;
-  for (const epoch of [...epochs.filter(counts), ...epochs.filter((epoch) => !counts(epoch))]) {
-    let signers: Signer[];
+  for (const epoch of epochs) {
     try {
-      signers = verifyCheckpoint(crypto, checkpoint, epoch.policy);
+      return { epoch, signers: verify(epoch) };
     } catch (error) {
       refusal ??= error;
-      continue;
     }
-    if (counts(epoch)) return { epoch, signers };
-    throw outside(checkpoint, epoch);
   }
   throw refusal;
 }

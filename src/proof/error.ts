@@ -31,3 +31,12 @@ export class ProofError extends QuorumcastError {
     this.reason = reason;
   }
 }
+
+/** The error for an entry that members have signed, and that this version cannot read. */
+export function unknownEntry(): ProofError {
+  return new ProofError(
+    'unknown-version',
+    'an entry is of a kind that this version does not know',
+    'use a newer quorumcast',
+  );
+}

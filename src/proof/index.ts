@@ -101,7 +101,7 @@ export {
   sortedJson,
 } from './outcome.ts';
 export { formatPolicy, parsePolicy } from './policy.ts';
-export { audit, followEpochs, verifyReceipt } from './portable.ts';
+export { audit, followEpochs, verifyOutcome, verifyReceipt } from './portable.ts';
 export { type FetchPath, RecordReader } from './reader.ts';
 export { formatReceipt, parseReceipt, type ReceiptParts, requireIncluded } from './receipt.ts';
 export {
@@ -136,6 +136,13 @@ export {
   verifyConsistency,
   verifyInclusion,
 } from './tree.ts';
+export {
+  type MachineTrust,
+  type VerifiedOutcome,
+  type VerifyOutcomeOptions,
+  type Vouched,
+  verifyOutcomeEntry,
+} from './verify-outcome.ts';
 export {
   type Trust,
   type VerifiedReceipt,

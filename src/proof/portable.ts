@@ -3,6 +3,7 @@ import { portableCrypto } from '../crypto/index.ts';
 import { type AuditOptions, type AuditReport, auditWith } from './audit.ts';
 import { type FollowOptions, followEpochsWith, type VerifiedEpochs } from './epochs.ts';
 import type { TextInput } from './lines.ts';
+import { type VerifiedOutcome, type VerifyOutcomeOptions, verifyOutcomeWith } from './verify-outcome.ts';
 import { type VerifiedReceipt, type VerifyReceiptOptions, verifyReceiptWith } from './verify-receipt.ts';
 
 /**
@@ -28,4 +29,12 @@ export function followEpochs(options: FollowOptions): VerifiedEpochs {
  */
 export function audit(options: AuditOptions): Promise<AuditReport> {
   return auditWith(portableCrypto, options);
+}
+
+/**
+ * Verifies that a command of a state machine had this result, or was refused with this code.
+ * @throws ProofError if the receipt does not prove that.
+ */
+export function verifyOutcome(receipt: TextInput, options: VerifyOutcomeOptions): VerifiedOutcome {
+  return verifyOutcomeWith(portableCrypto, receipt, options);
 }

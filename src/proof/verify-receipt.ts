@@ -3,7 +3,7 @@ import type { ProofCrypto } from '../crypto/index.ts';
 import { type Policy, type SignedCheckpoint, type Signer, verifyCheckpoint } from './checkpoint.ts';
 import { decodeEntry } from './entry.ts';
 import { EpochChain, parseDefinition, type VerifiedEpochs, verifyInEpochs } from './epochs.ts';
-import { ProofError } from './error.ts';
+import { ProofError, unknownEntry } from './error.ts';
 import type { TextInput } from './lines.ts';
 import { parsePolicy } from './policy.ts';
 import { formatReceipt, parseReceipt, requireIncluded } from './receipt.ts';
@@ -63,12 +63,7 @@ export function verifyReceiptWith(
   const { policy, signers, epoch, firstIndex } = whoSigned(crypto, checkpoint, trusted);
   const path = requireIncluded(crypto.sha256, parts);
   const entry = decodeEntry(parts.entry);
-  if (!entry.ok)
-    throw new ProofError(
-      'unknown-version',
-      'the entry is of a kind that this version does not know',
-      'use a newer quorumcast',
-    );
+  if (!entry.ok) throw unknownEntry();
   const { from, seq, digest } = entry.value;
   // A payload that is undefined by mistake must not pass for one that was compared.
   if ('payload' in options) requirePayload(crypto, options.payload, digest);

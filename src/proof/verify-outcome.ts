@@ -1,0 +1,92 @@
+import { UsageError } from '../base/index.ts';
+import type { ProofCrypto } from '../crypto/index.ts';
+import { type Signer, verifyCheckpoint } from './checkpoint.ts';
+import { firstSigning, newestEpoch, type RecordEpoch, type VerifiedEpochs } from './epochs.ts';
+import { ProofError, unknownEntry } from './error.ts';
+import { excerpt, type TextInput } from './lines.ts';
+import { type ClaimedOutcome, decodeOutcomeEntry, entrySays, type OutcomeEntry } from './outcome.ts';
+import { parseReceipt, requireIncluded } from './receipt.ts';
+import { readTrust, type Trust } from './verify-receipt.ts';
+
+/** What the verifier trusts, and the name of the state machine that it asks about. */
+export interface MachineTrust extends Omit<Trust, 'policy'> {
+  readonly machine: string;
+}
+
+/** Options of `verifyOutcome`: the command, and its result or the code of its refusal. */
+export interface VerifyOutcomeOptions extends MachineTrust, ClaimedOutcome {}
+
+/** Who vouches for an entry of an outcome log. */
+export interface Vouched {
+  /** The index in the order of the message that led to it. */
+  readonly index: number;
+  readonly epoch: number;
+  readonly signers: readonly Signer[];
+}
+
+/** What the receipt of a command proves besides its outcome. */
+export interface VerifiedOutcome extends Vouched {
+  /** The member that submitted the command. */
+  readonly from: string;
+  /** Among the commands of its message, from 0. */
+  readonly position: number;
+  /** An earlier command had the same idempotency key: the outcome is that one's, and this one changed nothing. */
+  readonly repeated: boolean;
+}
+
+/** Verifies that a command had this outcome. @throws ProofError */
+export function verifyOutcomeWith(
+  crypto: ProofCrypto,
+  receipt: TextInput,
+  options: VerifyOutcomeOptions,
+): VerifiedOutcome {
+  if (options?.command === undefined) throw new UsageError('name the command that the receipt should be for');
+  if (options.refused !== undefined && options.result !== undefined)
+    throw new UsageError('a command has a result or was refused, not both');
+  const { entry, ...vouched } = verifyOutcomeEntry(crypto, receipt, options);
+  if (entry.kind === 'seal' || !entrySays(crypto.sha256, entry, options))
+    throw new ProofError('other-payload', 'the receipt is for another command, or another outcome of it');
+  return { ...vouched, from: entry.from, position: entry.position, repeated: entry.repeated };
+}
+
+/** Verifies the receipt of an entry of a machine's outcome log. @throws ProofError */
+export function verifyOutcomeEntry(
+  crypto: ProofCrypto,
+  receipt: TextInput,
+  trust: MachineTrust,
+): Vouched & { readonly entry: OutcomeEntry } {
+  const known = readTrust(crypto, trust);
+  if ('quorum' in known || typeof trust.machine !== 'string')
+    throw new UsageError('name the machine, and give one of the options cluster and epochs');
+  const parts = parseReceipt(receipt);
+  const { checkpoint } = parts;
+  const { origin } = checkpoint;
+  const expected = `${newestEpoch(known).policy.origin}/state/${trust.machine}`;
+  // A log that began after the first message has that index in its name.
+  if (origin.replace(/@\d+$/, '') !== expected)
+    throw new ProofError(
+      'other-record',
+      `the receipt is of the log ${excerpt(origin)}, not of ${excerpt(expected)}`,
+    );
+  const { epoch, signers } = firstSigning(known.epochs.toReversed(), ({ policy }) =>
+    verifyCheckpoint(crypto, checkpoint, { ...policy, origin }),
+  );
+  requireIncluded(crypto.sha256, parts);
+  const entry = decodeOutcomeEntry(parts.entry);
+  if (entry === undefined) throw unknownEntry();
+  requireBeforeEnd(entry.index, epoch, known);
+  return { entry, index: entry.index, epoch: epoch.number, signers };
+}
+
+/** A replica may lag, so an epoch signs outcomes of earlier ones too, but none of later ones. */
+function requireBeforeEnd(
+  index: number,
+  { number, end }: RecordEpoch,
+  { firstIndex = 1 }: VerifiedEpochs,
+): void {
+  if (end === undefined || index < firstIndex + end.size) return;
+  throw new ProofError(
+    'beyond-epoch',
+    `the keys of epoch ${number} signed an outcome at index ${index}, and that epoch ended at ${firstIndex + end.size - 1}`,
+  );
+}

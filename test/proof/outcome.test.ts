@@ -1,0 +1,114 @@
+import { expect, test } from 'vitest';
+import { toBase64, toHex } from '../../src/base/index.ts';
+import { MACHINE_PLATFORM } from '../../src/node/platform/machine.ts';
+import { encodeSealEntry } from '../../src/proof/index.ts';
+import { checkRules, Machine, Refusal } from '../../src/replica/machine/index.ts';
+import { encodeKey, hashBytesWith, MemoryStates } from '../../src/state/index.ts';
+import { followEpochs, verifyOutcome, verifyReceipt, verifyValue } from '../../src/verify.ts';
+import { firstEpoch, namesOf, nextEpoch, SampleRecord, sha256, textOf, verdict } from './kit.ts';
+
+const first = firstEpoch();
+const trust = { cluster: textOf(first), machine: 'bank' };
+
+/** The outcome log of a real machine: a payment at index 7, a refusal at 8, and a seal. */
+const log = new SampleRecord(0);
+const store = await new MemoryStates(hashBytesWith(sha256)).open('bank', { owner: 'test' });
+const rules = checkRules({
+  name: 'bank',
+  transact(tx, { to, amount }) {
+    if (amount > 100) throw new Refusal('no-funds');
+    tx.put(['balance', to], { amount, currency: 'EUR' });
+    return { paid: amount, fee: 0 };
+  },
+});
+const machine = new Machine({ rules, store, platform: MACHINE_PLATFORM, self: 'acme', origin: 'settle' });
+for (const [index, amount] of [
+  [7, 10],
+  [8, 500],
+]) {
+  const { payload } = machine.pack(
+    [machine.prepare({ to: 'globex', amount }, undefined)],
+    '0'.repeat(32),
+    1_000,
+  );
+  const steps = machine.take({
+    payload,
+    from: 'acme',
+    index,
+    epoch: { number: 1, names: namesOf(first), f: 1 },
+  });
+  log.entries.push(...steps.flatMap(({ leaf }) => leaf ?? []));
+}
+const root = await store.commit(machine.save().batch.writes, new Uint8Array(0));
+log.entries.push(encodeSealEntry({ index: 8, root, version: 1, now: 0 }));
+
+function receipt(leaf, { path = '/state/bank', signers = namesOf(first).slice(1) } = {}) {
+  return log.receipt(leaf, log.checkpoint({ record: { origin: first.record.origin + path } }, 3, signers));
+}
+
+const paid = { ...trust, command: { amount: 10, to: 'globex' }, result: { fee: 0, paid: 10 } };
+const refused = { ...trust, command: { to: 'globex', amount: 500 }, refused: 'no-funds' };
+
+test('a receipt proves the result or the refusal of a command', () => {
+  expect(verifyOutcome(receipt(0), paid)).toMatchObject({
+    index: 7,
+    from: 'acme',
+    repeated: false,
+    epoch: 1,
+  });
+  expect(verifyOutcome(receipt(1, { path: '/state/bank@5' }), refused)).toMatchObject({ index: 8 });
+});
+
+test.each([
+  ['another result', receipt(0), { ...paid, result: { fee: 0, paid: 11 } }, 'other-payload'],
+  ['a refused command as accepted', receipt(1), { ...refused, refused: undefined }, 'other-payload'],
+  ['a seal', receipt(2), paid, 'other-payload'],
+  ['another machine', receipt(0, { path: '/state/bank2' }), paid, 'other-record'],
+  ['the record itself', receipt(0, { path: '' }), paid, 'other-record'],
+  ['two signatures', receipt(0, { signers: ['acme', 'globex'] }), paid, 'too-few-signatures'],
+  ['another place', receipt(0).replace('index 0', 'index 1'), paid, 'not-included'],
+])('%s is refused', (_, text, options, reason) =>
+  expect(verdict(() => verifyOutcome(text, options))).toBe(reason),
+);
+
+test('it is no receipt of the record', () => {
+  expect(verdict(() => verifyReceipt(receipt(0), { cluster: trust.cluster }))).toBe('other-record');
+});
+
+test('the keys of an epoch sign no outcome after its end', () => {
+  const second = nextEpoch(first, { add: ['vandelay', 'wayne'], without: ['acme', 'globex'] });
+  const handovers = [new SampleRecord(7).handover(second, 7, namesOf(first))];
+  const epochs = followEpochs({
+    digest: toHex(first.digest),
+    definitions: [first, second].map(textOf),
+    handovers,
+  });
+  const judged = (leaf, claim, options) =>
+    verdict(() => verifyOutcome(receipt(leaf, options), { ...claim, cluster: undefined, epochs }));
+  expect([judged(0, paid), judged(1, refused)]).toEqual(['accepted', 'beyond-epoch']);
+  expect(judged(0, paid, { signers: namesOf(second) })).toBe('accepted');
+});
+
+test('a seal and a way through the trie prove a value, or that there is none', () => {
+  const proven = (key, value) => ({
+    key,
+    value,
+    proof: toBase64(store.prove(encodeKey(key))),
+    receipt: receipt(2),
+  });
+  const balance = proven(['balance', 'globex'], { currency: 'EUR', amount: 10 });
+  expect(verifyValue(balance, trust)).toMatchObject({ index: 8, version: 1 });
+  expect(verifyValue(proven(['balance', 'acme']), trust)).toMatchObject({ index: 8 });
+  const changes = [
+    { value: 11 },
+    { value: undefined },
+    { key: ['balance', 'acme'] },
+    { key: 'balance' },
+    { proof: '!' },
+    { receipt: receipt(0) },
+  ];
+  expect(changes.map((change) => verdict(() => verifyValue({ ...balance, ...change }, trust)))).toEqual([
+    ...Array(3).fill('not-included'),
+    ...Array(3).fill('malformed'),
+  ]);
+});
