@@ -62,6 +62,8 @@ export {
   QuorumcastError,
   type QuorumcastErrorCode,
   type QuorumcastNode,
+  type Receipt,
+  type RecordView,
   type Replicated,
   type ReplicateOptions,
   type RetentionLimits,

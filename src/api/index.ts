@@ -73,6 +73,7 @@ export {
   PENDING_OVERHEAD_BYTES,
   Publisher,
 } from './publisher.ts';
+export { noRecord, type Receipt, type RecordView } from './record.ts';
 export { allowReserved, copyOfMessage, RESERVED_PREFIX } from './reserved.ts';
 export {
   clusterInfo,

@@ -5,6 +5,7 @@ import type { NodeId } from '../committee/index.ts';
 import type { FaultCode } from '../protocol/index.ts';
 import type { AgreeingNode, AgreementCounts, AnyAgreement } from './agreement.ts';
 import type { MachineState, MachineStatus } from './machines.ts';
+import type { Receipt, RecordView } from './record.ts';
 
 declare global {
   /** Repeats the platform's type, so that this compiles without it. */
@@ -45,6 +46,8 @@ export interface Broadcast extends InstanceRef {
    * order.
    */
   ordered(options?: { readonly signal?: Signal }): Promise<OrderedDelivery>;
+  /** Resolves to its receipt. Rejects like `ordered`, and with ERR_USAGE if the cluster has no record. */
+  certified(options?: { readonly signal?: Signal }): Promise<Receipt>;
 }
 
 /** Messages accepted together: durable here, with consecutive numbers. */
@@ -60,6 +63,8 @@ export interface BroadcastRange {
   delivered(options?: { readonly signal?: Signal }): Promise<void>;
   /** Resolves once all of them have a place in the total order. Rejects like that of a `Broadcast`. */
   ordered(options?: { readonly signal?: Signal }): Promise<void>;
+  /** Resolves once a quorum has signed a checkpoint with all of them. Rejects like that of a `Broadcast`. */
+  certified(options?: { readonly signal?: Signal }): Promise<void>;
 }
 
 /** Consecutive messages of one sender from one instance: the fastest way to read many small messages. */
@@ -137,9 +142,9 @@ export interface BroadcastOptions {
   readonly idempotencyKey?: string;
   /**
    * `accepted` (default): durable here. `delivered`: delivered here, and hence everywhere in time. `ordered`: it also has a
-   * place in the total order, if the cluster has one.
+   * place in the total order, if the cluster has one. `certified`: a quorum has signed that place, so it has a receipt.
    */
-  readonly waitFor?: 'accepted' | 'delivered' | 'ordered';
+  readonly waitFor?: 'accepted' | 'delivered' | 'ordered' | 'certified';
   readonly signal?: Signal;
 }
 
@@ -302,6 +307,8 @@ export interface NodeStatus {
   readonly order?: OrderView | undefined;
   /** The state machines that run at this node. Absent if there are none. */
   readonly machines?: readonly MachineStatus[] | undefined;
+  /** The state of the record; absent if the cluster has none. */
+  readonly record?: RecordView | undefined;
   /** Upper bound of protocol memory, bytes: docs/limits.md. */
   readonly memoryBoundBytes: number;
 }
@@ -469,6 +476,13 @@ export interface QuorumcastNode extends AsyncDisposable, AgreeingNode {
   ordered(options?: DeliveriesOptions): AsyncIterableIterator<OrderedDelivery> & AsyncDisposable;
   /** Like `ordered`, but by whole batches. @throws QuorumcastError as `ordered` */
   orderedBatches(options?: DeliveriesOptions): AsyncIterableIterator<DeliveryBatch> & AsyncDisposable;
+  /**
+   * Proves to anybody that a message has this index in the order, also after retention has deleted its payload. Waits until a
+   * quorum has signed.
+   * @throws QuorumcastError ERR_NOT_FOUND if no message has the index here yet, or it is older than the record; ERR_RETENTION if
+   * this member lacks the entry; ERR_USAGE if the cluster has no record; ERR_CLOSED, ERR_ABORTED, ERR_TIMEOUT
+   */
+  receipt(index: number, options?: { readonly signal?: Signal }): Promise<Receipt>;
   /** Named consumers that have acknowledged something. */
   consumers(): readonly ConsumerView[];
   /**

@@ -15,7 +15,15 @@ import type { Consumers } from './consumers.ts';
 import type { CallerRecord, NodeLog } from './log.ts';
 import type { Platform } from './members.ts';
 import { MessageCopier } from './message-copier.ts';
-import type { Broadcast, BroadcastManyOptions, BroadcastOptions, BroadcastRange, Delivery } from './node.ts';
+import type {
+  Broadcast,
+  BroadcastManyOptions,
+  BroadcastOptions,
+  BroadcastRange,
+  Delivery,
+  OrderedDelivery,
+} from './node.ts';
+import { noRecord, type Receipt } from './record.ts';
 import { checkNotReserved } from './reserved.ts';
 import { bytesOfText } from './text.ts';
 import { abortError, Condition, ignoreUnhandledClose, withSignal } from './wait.ts';
@@ -24,6 +32,12 @@ import { abortError, Condition, ignoreUnhandledClose, withSignal } from './wait.
 const KEY_LENGTH_MAX = 256;
 /** Memory of a waiting message in addition to its bytes. */
 export const PENDING_OVERHEAD_BYTES = 64;
+
+/** What a publisher asks of the record. */
+interface Certifying {
+  whenCertified(index: number, signal?: Signal): Promise<unknown>;
+  receipt(index: number, signal?: Signal): Promise<Receipt>;
+}
 
 /** Options of `Publisher`. */
 export interface PublisherOptions {
@@ -42,6 +56,8 @@ export interface PublisherOptions {
   readonly consumers: Consumers;
   /** Calls that wait for places in the total order; undefined if the cluster has none. */
   readonly ordered: Consumers | undefined;
+  /** Undefined if the cluster has no record. */
+  readonly record: Certifying | undefined;
   readonly pending: () => { readonly messages: number; readonly bytes: number };
   /** Passes a message to the member. Returns its number. */
   readonly submit: (payload: Uint8Array) => number;
@@ -118,6 +134,7 @@ export class Publisher {
     try {
       if (waitFor === 'delivered') await broadcast.delivered(asked);
       if (waitFor === 'ordered') await broadcast.ordered(asked);
+      if (waitFor === 'certified') await this.#certified(seq, asked);
     } catch (error) {
       // A message that is no longer kept was delivered long ago: keys are remembered for longer than messages.
       if (known === undefined || !(error instanceof QuorumcastError && error.code === 'ERR_RETENTION'))
@@ -140,22 +157,25 @@ export class Publisher {
       keys === undefined ? this.#submitAll(messages) : this.#submitKeyed(messages, keys);
     await withSignal(accepted, signal, 'the broadcast');
     const wait =
-      (what: keyof Awaiting) =>
+      (what: Stage) =>
       (asked?: Asked): Promise<void> =>
         this.#until(
           this.#waitFor(last, asked, what).then(() => undefined),
           last,
         );
     const [delivered, ordered] = [wait('delivered'), wait('ordered')];
+    const certified = (asked?: Asked): Promise<void> => this.#certified(last, asked);
     const asked = signal === undefined ? {} : { signal };
     if (options.waitFor === 'delivered') await delivered(asked);
     if (options.waitFor === 'ordered') await ordered(asked);
+    if (options.waitFor === 'certified') await certified(asked);
     return {
       sender: self,
       firstSeq,
       count: messages.length,
       delivered,
       ordered,
+      certified,
       get seqs() {
         return seqs();
       },
@@ -267,6 +287,7 @@ export class Publisher {
       );
     }
     if (waitFor === 'ordered' && this.#options.ordered === undefined) throw noOrder();
+    if (waitFor === 'certified' && this.#options.record === undefined) throw noRecord();
   }
 
   #checkNew(messages: readonly Uint8Array[]): void {
@@ -327,13 +348,38 @@ export class Publisher {
   readonly #await: Awaiting = {
     delivered: (seq, asked) => this.#until(this.#waitFor(seq, asked, 'delivered'), seq),
     ordered: (seq, asked) => this.#until(this.#waitFor(seq, asked, 'ordered'), seq),
+    certified: (seq, asked) =>
+      this.#fromRecord(seq, asked, (record, index) => record.receipt(index, asked?.signal)),
   };
+
+  /** Waits for the checkpoint, and makes no proof. */
+  #certified(seq: number, asked: Asked): Promise<void> {
+    return this.#fromRecord(
+      seq,
+      asked,
+      async (record, index) => void (await record.whenCertified(index, asked?.signal)),
+    );
+  }
+
+  #fromRecord<Value>(
+    seq: number,
+    asked: Asked,
+    ask: (record: Certifying, index: number) => Promise<Value>,
+  ): Promise<Value> {
+    const { record } = this.#options;
+    if (record === undefined) return Promise.reject(noRecord());
+    const ordered = this.#waitFor(seq, asked, 'ordered') as Promise<OrderedDelivery>;
+    return this.#until(
+      ordered.then(({ index }) => ask(record, index)),
+      seq,
+    );
+  }
 
   #until<Value>(waiting: Promise<Value>, seq: number): Promise<Value> {
     return this.#options.wait?.(waiting, seq) ?? ignoreUnhandledClose(waiting);
   }
 
-  async #waitFor(seq: number, asked: Asked = {}, what: keyof Awaiting): Promise<Delivery> {
+  async #waitFor(seq: number, asked: Asked = {}, what: Stage): Promise<Delivery> {
     checkCall(what, asked, SIGNAL_ONLY);
     const { signal } = asked;
     const consumers = what === 'ordered' ? this.#options.ordered : this.#options.consumers;
@@ -360,12 +406,14 @@ interface Submission {
 }
 
 type Asked = { readonly signal?: Signal } | undefined;
+type Stage = 'delivered' | 'ordered';
 type Awaited = (seq: number, asked: Asked) => Promise<Delivery>;
 
 /** How to wait for the delivery of an own message. */
 interface Awaiting {
   readonly delivered: Awaited;
   readonly ordered: Awaited;
+  readonly certified: (seq: number, asked: Asked) => Promise<Receipt>;
 }
 
 /** The error for calls that need the total order in a cluster that has none. */
@@ -418,6 +466,10 @@ class AcceptedBroadcast implements Broadcast {
   get ordered(): Broadcast['ordered'] {
     return (asked) => this.#await.ordered(this.seq, asked) as ReturnType<Broadcast['ordered']>;
   }
+
+  get certified(): Broadcast['certified'] {
+    return (asked) => this.#await.certified(this.seq, asked);
+  }
 }
 
 /**
@@ -463,8 +515,8 @@ export function checkBroadcastMany(payloads: readonly unknown[], options: Broadc
 }
 
 function checkWaitFor({ waitFor }: Pick<BroadcastOptions, 'waitFor'>): void {
-  if (waitFor !== undefined && !['accepted', 'delivered', 'ordered'].includes(waitFor))
-    throw usage(`waitFor is 'accepted', 'delivered' or 'ordered', not '${String(waitFor)}'`);
+  if (waitFor !== undefined && !['accepted', 'delivered', 'ordered', 'certified'].includes(waitFor))
+    throw usage(`waitFor is 'accepted', 'delivered', 'ordered' or 'certified', not '${String(waitFor)}'`);
 }
 
 /** @throws QuorumcastError ERR_USAGE */

@@ -84,6 +84,7 @@ export interface EngineOptions
   readonly reading: Store;
   /** Undefined if the cluster has no total order. */
   readonly order: OrderLog | undefined;
+  readonly keep?: OrdererOptions['keep'];
   readonly observer: EngineObserver;
   readonly hooks: EngineHooks;
 }
@@ -126,6 +127,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
         memory,
         store,
         log: order,
+        keep: options.keep,
         sha256,
         soon: clock.soon,
         send,

@@ -1,6 +1,7 @@
 import type { Evidence, Members, ProofDocument } from '../api/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { MemberEffect } from '../member/index.ts';
+import type { SignedCheckpoint } from '../proof/index.ts';
 import type { FaultCode } from '../protocol/index.ts';
 
 /** Most proofs per member. One is enough to convict it, and each uses a file. */
@@ -60,6 +61,11 @@ export class FaultLog {
     this.#entries[peer]?.set(code, entry);
     this.#prove(entry, fault);
     return this.#view(entry);
+  }
+
+  /** A peer has signed the second checkpoint, which contradicts the first. A subclass keeps the two as evidence. */
+  noteContradiction(_peer: NodeId, _first: SignedCheckpoint, _second: SignedCheckpoint): void {
+    return;
   }
 
   /** All entries in the order of their first fault. */

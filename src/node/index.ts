@@ -47,6 +47,8 @@ export type {
   PeerView,
   ProofDocument,
   QuorumcastNode,
+  Receipt,
+  RecordView,
   RetentionLimits,
 } from './client/api.ts';
 export type { ClosableLogger, LogFormat, LoggerOptions, LogLevel } from './client/log/index.ts';

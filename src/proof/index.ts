@@ -124,6 +124,7 @@ export {
   edgeSubtrees,
   foldSubtrees,
   inclusionPlan,
+  isCount,
   leafHash,
   makeProof,
   nodeHash,

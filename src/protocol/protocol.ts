@@ -78,6 +78,8 @@ export const FAULT_CODES = [
   'malformed-message',
   'malformed-status',
   'wrong-hash',
+  'bad-cosignature',
+  'conflicting-root',
 ] as const;
 
 /** One of `FAULT_CODES`. */

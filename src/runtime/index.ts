@@ -1,5 +1,6 @@
 export { type Channel, type ChannelLink, type ChannelListener, Channels } from './channels.ts';
 export { type Cancel, type DrivenClock, type NodeClock, pause, within } from './clock.ts';
+export type { CosigningHook, Cosignings } from './cosignings.ts';
 export type { AnswerLinks, Epochs, StatusSource } from './epochs.ts';
 export { EventReporter } from './event-reporter.ts';
 export type { HostedMachine } from './machines.ts';

@@ -20,8 +20,10 @@ import {
   type NodeEvents,
   type NodeState,
   type NodeStatus,
+  noRecord,
   type PeerView,
   type QuorumcastNode,
+  type Receipt,
   type SignedRecordKey,
   skipAfterClose,
 } from '../api/index.ts';
@@ -44,10 +46,12 @@ import {
   resultOf,
   wait,
 } from '../engine/index.ts';
+import { Recorder } from '../record/index.ts';
 import type { Store } from '../store/index.ts';
 import { BroadcastPause } from './broadcast-pause.ts';
 import { Channels } from './channels.ts';
 import { within } from './clock.ts';
+import { Cosignings } from './cosignings.ts';
 import type { Epochs, StatusSource } from './epochs.ts';
 import { EventReporter } from './event-reporter.ts';
 import { Machines } from './machines.ts';
@@ -91,12 +95,15 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   /** Carries messages between members outside the order. It is not part of the public interface. */
   readonly channels: Channels;
   readonly machines = new Machines(() => this.#current?.driver.wake());
+  /** Has the roots of this member's logs cosigned. It is not part of the public interface. */
+  readonly cosignings: Cosignings;
   readonly #setup: NodeSetup<Definition>;
   readonly #reporter: EventReporter;
   readonly #epochs: Epochs<Definition> | undefined;
   readonly #pause: BroadcastPause;
   readonly #startedMs: number;
   #readers: Readers | undefined;
+  #record: Recorder | undefined;
   #current: RunningEpoch<Definition> | undefined;
   #isClosing = false;
   #forgetSignal: (() => void) | undefined;
@@ -112,6 +119,12 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     this.channels = new Channels(ports.platform.sha256, (topic, cause) => {
       if (logger === undefined) ports.platform.listenerThrew(`the channel "${topic}" failed`, cause);
       else logger.error('channel.failed', { topic, cause });
+    });
+    this.cosignings = new Cosignings(this.channels, {
+      crypto: ports.platform.crypto,
+      wallMs: () => ports.clock.wallMs(),
+      onFault: (peer, code) => this.current.accuse(peer, code),
+      onContradiction: (peer, first, second) => this.current.convict(peer, first, second),
     });
     const { promise, resolve } = deferred<CloseReport>();
     this.closed = promise;
@@ -147,9 +160,11 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     store.pin?.(() => this.#pinned());
     const before = this.#current;
     let readers = this.#readers;
+    let record = this.#record;
     let epoch: RunningEpoch<Definition>;
     try {
       readers ??= yield* this.#openReaders(start, store);
+      record ??= yield* this.#openRecord(start, readers);
       epoch = yield* RunningEpoch.open(
         start,
         {
@@ -160,6 +175,8 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
           reporter: this.#reporter,
           readers,
           channels: this.channels,
+          cosignings: this.cosignings,
+          record,
           epochs: this.#epochs,
           isBraking: () => this.machines.isBraking,
           onFatal: (cause) => this.#onFatal(cause),
@@ -168,6 +185,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
         memory,
       );
     } catch (error) {
+      if (record !== this.#record) yield* wait(record?.halt());
       if (before === undefined) yield* wait(readers?.order?.store.log.close());
       yield* wait(store.close());
       before?.review();
@@ -176,12 +194,15 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     // Members get other numbers: for callers all of that happens in one step, and only once nothing can fail.
     this.#readers = readers;
     this.#current = epoch;
+    this.#record = record;
+    if (before !== undefined) this.#epochs?.turn(store, cluster);
+    this.cosignings.turn(cluster, self, start.cosign, start.hooks?.cosigning);
+    record?.begin(start);
     if (before === undefined) {
       for (const consumer of readers.order?.store.recoverConsumers() ?? [])
         this.#reporter.positionLost(consumer);
       return;
     }
-    this.#epochs?.turn(store, cluster);
     for (const consumers of readers.all) consumers.advance(cluster);
     before.health.handOver(epoch.health);
     if (before.state === 'draining') epoch.health.set('draining', 'asked to drain');
@@ -227,6 +248,25 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     return this.#reporter;
   }
 
+  *#openRecord(start: EpochStart<Definition>, { order }: Readers): Coroutine<Recorder | undefined> {
+    if (start.cluster.record === undefined || order === undefined) return undefined;
+    const { ports, limits } = this.#setup;
+    return yield* Recorder.open(
+      {
+        folder: ports.storage.openFolder('record'),
+        sha256: ports.platform.sha256,
+        clock: ports.clock,
+        order: order.store,
+        unordered: () => this.#current?.orderer?.view().waiting ?? 0,
+        keptEntries: ports.storage.files === undefined ? limits.backlogMessages : undefined,
+        cosign: (options, certified) => this.cosignings.open('record', options, certified),
+        warn: (warning) => this.#reporter.warn(warning),
+        onFatal: (cause) => this.#onFatal(cause),
+      },
+      start,
+    );
+  }
+
   #notices(): StorageNotices {
     return {
       slow: (slow) => this.#reporter.slow(slow),
@@ -254,6 +294,11 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   get readers(): Readers {
     if (this.#readers === undefined) throw this.#notBegun();
     return this.#readers;
+  }
+
+  /** Undefined while the cluster has no record. It is not part of the public interface. */
+  get record(): Recorder | undefined {
+    return this.#record;
   }
 
   // The laboratory and the benchmarks look at these three.
@@ -367,6 +412,18 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
 
   orderedBatches(options: DeliveriesOptions = {}): ReturnType<QuorumcastNode['orderedBatches']> {
     return this.readers.ordered.openBatches(options);
+  }
+
+  receipt(index: number, options: WithSignal = {}): Promise<Receipt> {
+    const why = (): string | undefined => this.#record?.unsigned;
+    return this.#await(this.#receipt(index, options), `the receipt of index ${index}`, why);
+  }
+
+  async #receipt(index: number, options: WithSignal): Promise<Receipt> {
+    checkCall('receipt', options, SIGNAL_ONLY);
+    if (!this.hasBegun) throw this.#notBegun();
+    if (this.#record === undefined) throw noRecord();
+    return this.#record.receipt(index, options.signal);
   }
 
   consumers(): readonly ConsumerView[] {
@@ -522,6 +579,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     for (const machine of this.machines.all) machine.crash();
     for (const consumers of this.#readers?.all ?? []) consumers.dropReaders();
     void this.#current?.halt();
+    void this.#record?.halt();
     const abandoned = this.#current?.publisher.close(false) ?? 0;
     this.#resolveClosed({ error: undefined, abandoned, clean: true });
   }
@@ -570,6 +628,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     this.#current?.health.set('closed', reason);
     for (const consumers of this.#readers?.all ?? []) consumers.close();
     this.#current?.agreements.close();
+    this.cosignings.close();
   }
 }
 

@@ -3,6 +3,7 @@ import type { QuorumcastError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { PayloadHasher, Sha256 } from '../crypto/index.ts';
 import type { Admission, EpochDefinition, OrderLog, Transport } from '../engine/index.ts';
+import type { CosigningCrypto, Folder } from '../record/index.ts';
 import type { OpenStateOptions, StateStore } from '../state/index.ts';
 import type { LogSummary, Store } from '../store/index.ts';
 import type { NodeClock } from './clock.ts';
@@ -18,6 +19,8 @@ export interface Ports<Definition extends EpochDefinition = EpochDefinition> {
 /** The functions that each JavaScript runtime provides in its own way. */
 export interface NodePlatform extends Platform {
   readonly sha256: Sha256;
+  /** Signs and verifies checkpoints. */
+  readonly crypto: CosigningCrypto;
   /** Returns random bytes. In virtual time they come from a seed. */
   readonly random: (length: number) => Uint8Array;
   /** Reports the exception of an event listener, if the node has no logger. */
@@ -93,6 +96,8 @@ export interface StoragePort<Definition extends EpochDefinition> {
   ): OrderLog | Promise<OrderLog>;
   /** Opens the state of a machine, or begins it empty. @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_STORAGE_FAILED, ERR_DATA_DIR */
   openState(name: string, options: OpenStateOptions): Promise<StateStore>;
+  /** Returns the folder of this name, such as `record`. It has one user at a time. */
+  openFolder(name: string): Folder;
   /** Returns the upper bound for the log of this epoch in bytes; 0 if it is not on a disk. */
   boundBytes(cluster: Definition): number;
   /** Remembers that the node has stopped with this error, if that forbids using the log again. Never rejects. */

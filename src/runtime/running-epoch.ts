@@ -55,9 +55,12 @@ import {
   withPlace,
 } from '../engine/index.ts';
 import type { Member, MemberEffect } from '../member/index.ts';
+import type { SignedCheckpoint } from '../proof/index.ts';
+import type { CosigningFault, Recorder, RecordStart } from '../record/index.ts';
 import type { LogSummary, Store, StoreMemory } from '../store/index.ts';
 import type { Channels } from './channels.ts';
 import { type Cancel, within } from './clock.ts';
+import type { CosigningHook, Cosignings } from './cosignings.ts';
 import type { AnswerLinks, Epochs, StatusSource } from './epochs.ts';
 import type { EventReporter } from './event-reporter.ts';
 import { LagMonitor } from './lag-monitor.ts';
@@ -74,7 +77,8 @@ const WAITING_TICKS = 600;
 
 /** What a member needs to begin an epoch, or to continue it after a restart. */
 export interface EpochStart<Definition extends EpochDefinition>
-  extends Pick<EngineOptions, 'self' | 'member'> {
+  extends Pick<EngineOptions, 'self' | 'member'>,
+    Pick<RecordStart, 'handover'> {
   readonly cluster: Definition;
   readonly coin?: EngineOptions['coin'];
   /** Signs with this member's record key; undefined if the cluster has no record. */
@@ -92,6 +96,8 @@ export interface EpochStart<Definition extends EpochDefinition>
 export interface EpochHooks extends EngineHooks {
   /** Replaces the random coins of agreements. */
   readonly toss?: EngineOptions['toss'] | undefined;
+  /** Changes what the member says about its roots. */
+  readonly cosigning?: CosigningHook | undefined;
   /** Hears what the engine reports, before the node does. */
   readonly observer?: Partial<EngineObserver> | undefined;
 }
@@ -105,6 +111,9 @@ export interface EpochContext<Definition extends EpochDefinition> {
   readonly reporter: EventReporter;
   readonly readers: Readers;
   readonly channels: Channels;
+  readonly cosignings: Cosignings;
+  /** Undefined if the cluster has no record in this epoch. */
+  readonly record: Recorder | undefined;
   readonly epochs: Epochs<Definition> | undefined;
   /** Whether a state machine is so far behind that the member must take no messages. */
   readonly isBraking: () => boolean;
@@ -172,6 +181,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       platform: ports.platform,
       consumers: readers.deliveries,
       ordered: readers.order?.consumers,
+      record: context.record,
       pending: () => member.pending,
       submit: (payload) => driver.submit(payload),
       submitMany: (payloads) => driver.submitMany(payloads),
@@ -205,7 +215,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     memory: StoreMemory,
   ): Coroutine<RunningEpoch<Definition>> {
     const { cluster, self, member, coin, hooks = {} } = start;
-    const { ports, checks, reporter, readers, epochs } = context;
+    const { ports, checks, reporter, readers, epochs, record } = context;
     const { observer: watcher } = hooks;
     const nameOf = (peer: NodeId): string => cluster.member(peer).name;
     // The epoch exists before the engine's first turn. Until then only `ordered` is called, for what the log held.
@@ -221,10 +231,15 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     };
     const observer: EngineObserver = {
       accepted: (firstSeq, count) => epoch.publisher.accepted(firstSeq, count),
-      delivered: (effect) => readers.deliveries.onDelivered(effect),
+      delivered: (effect) => {
+        const { sender, firstSeq, count } = effect;
+        if (count > 0) record?.delivered(store.find(sender, firstSeq)?.number ?? 0, nameOf(sender), effect);
+        readers.deliveries.onDelivered(effect);
+      },
       ordered: (sender, fromSeq, nextSeq) => {
         if (epoch?.health.awaitsOrder) epoch.review();
         readers.order?.consumers.onKnown(sender, fromSeq, nextSeq);
+        record?.advance();
       },
       decided: (effect) => epoch.agreements.decided(effect),
       skipped: (effect) => epoch.#onSkipped(effect),
@@ -250,6 +265,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       memory,
       reading: readers.store,
       order: readers.order?.store.log,
+      keep: record && ((state) => record.keep(state)),
       isBraking: context.isBraking,
       keyRecords: (firstSeq, count) => epoch.publisher.keyRecords(firstSeq, count),
       onFile: (peer, body) => epochs?.onFile(peer, body),
@@ -313,10 +329,12 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     }
     this.driver.tick();
     this.#context.channels.tick();
+    this.#context.record?.tick();
     this.#ticks += 1;
     if (this.#ticks % TRIM_TICKS === 0) void this.trim();
     if (this.#ticks % LOOK_TICKS === 0) {
       this.#watchStalls();
+      this.#context.cosignings.tick();
       this.#lag.sample(this.member.streams(), ports.clock.nowMs());
       // A store in memory gives no notice of what it drops.
       if (ports.storage.files === undefined) order?.dropBelow(readers.store.firstNumber);
@@ -379,7 +397,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
 
   /** The node adds its own uptime. */
   status(): NodeStatus {
-    const { ports, limits, readers } = this.#context;
+    const { ports, limits, readers, record } = this.#context;
     const { definition, store } = this;
     const peers = this.peers();
     const node = this.#inspectable();
@@ -410,6 +428,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
         ...this.#lag.reasons,
         ...deliveryProblems(node),
         ...orderProblems(order),
+        ...(record?.problems ?? []),
       ],
       address: this.address,
       uptimeMs: 0,
@@ -417,6 +436,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       agreements: this.agreements.counts(),
       consumers: readers.deliveries.view(),
       order,
+      ...(record && { record: record.view() }),
     };
   }
 
@@ -513,8 +533,12 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     await this.#links?.close(Math.min(1_000, timeoutMs / 2));
     if (this.store.failed === undefined) this.engine.peerLogs.write(true);
     await this.orderer?.save();
-    await this.#context.readers.order?.store.log.close();
-    await this.store.close();
+    try {
+      await this.#context.record?.close();
+    } finally {
+      await this.#context.readers.order?.store.log.close();
+      await this.store.close();
+    }
     return true;
   }
 
@@ -565,6 +589,18 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     if (nextSeq > fromSeq) reporter.skipped(gap);
     this.#skips.get(sender)?.(gap);
     this.#skips.delete(sender);
+  }
+
+  /** Notes what a peer has done wrong in cosigning. */
+  accuse(name: string, code: CosigningFault): void {
+    const accused = this.definition.memberNamed(name)?.id;
+    if (accused !== undefined) this.#onFault({ kind: 'fault', accused, code });
+  }
+
+  /** Keeps two checkpoints that contradict each other as evidence against the peer that signed the second. */
+  convict(name: string, first: SignedCheckpoint, second: SignedCheckpoint): void {
+    const peer = this.definition.memberNamed(name)?.id;
+    if (peer !== undefined) this.#evidence.noteContradiction(peer, first, second);
   }
 
   #onFault(fault: Fault): void {

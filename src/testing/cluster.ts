@@ -1,6 +1,8 @@
 import { clusterInfo, TICK_MS } from '../api/index.ts';
 import { assert, UsageError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
+import { portableCrypto } from '../crypto/index.ts';
+import { formatPolicy } from '../proof/index.ts';
 import type { Lie } from '../simulator/index.ts';
 import type { TestClusterInfo, TestNode } from './api.ts';
 import { handleOf } from './node.ts';
@@ -54,6 +56,12 @@ export class TestCluster implements AsyncDisposable {
   /** The messages that faulty members have falsified, in words and in order. */
   get lies(): readonly (Lie & { readonly liar: NodeId })[] {
     return this.#world.lies;
+  }
+
+  /** What `verifyReceipt` takes as its option `policy` to check receipts of this cluster; undefined if it is not ordered. */
+  get policy(): string | undefined {
+    const policy = this.#world.node(this.#member(0)).record?.cosigning.policy;
+    return policy && formatPolicy(portableCrypto, policy);
   }
 
   /** The node of this number. @throws UsageError if there is none */

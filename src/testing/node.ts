@@ -14,6 +14,7 @@ const CALLS = Object.keys({
   deliveryBatches: true,
   ordered: true,
   orderedBatches: true,
+  receipt: true,
   consumers: true,
   deleteConsumer: true,
   usedKey: true,

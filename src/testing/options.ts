@@ -8,6 +8,7 @@ import type { EpochDefinition } from '../engine/index.ts';
 import type { Candidate } from '../member/index.ts';
 import { ORDER_VERSION } from '../order/index.ts';
 import { ADVERSARIES, type AdversaryName } from '../simulator/index.ts';
+import { testRecord } from './record-keys.ts';
 
 /** The only epoch. */
 export const EPOCH = 1;
@@ -113,10 +114,12 @@ export function planOf(options: TestClusterOptions): TestClusterPlan {
 /** Members are named after their numbers: p0, p1 and so on. */
 function membersOf(committee: Committee, form: BroadcastForm, limits: Limits): EpochDefinition {
   const all = committee.ids.map((id): MemberInfo => ({ id, name: `p${id}`, addresses: [] }));
+  const [name, digest] = ['test', new Uint8Array(DIGEST_BYTES)];
   return {
-    name: 'test',
+    name,
     epoch: EPOCH,
-    digest: new Uint8Array(DIGEST_BYTES),
+    digest,
+    record: limits.ordered === true ? testRecord(name, digest, EPOCH, committee.n) : undefined,
     orderVersion: ORDER_VERSION,
     shortDigest: '0000-0000-0000',
     committee,

@@ -12,6 +12,7 @@ import {
 } from '../runtime/index.ts';
 import { ADVERSARIES, AGREEMENT_LIARS, type AgreementLiarName, type Lie } from '../simulator/index.ts';
 import type { TestClusterPlan } from './options.ts';
+import { TEST_CRYPTO, testCosigner } from './record-keys.ts';
 
 /** Returns the platform of test clusters, which runs in browsers too. */
 export function testPlatform(random: NodePlatform['random']): NodePlatform {
@@ -19,6 +20,7 @@ export function testPlatform(random: NodePlatform['random']): NodePlatform {
     digestOf: (payload) => toHex(portableSha256(payload)),
     textOf: decodeUtf8,
     sha256: portableSha256,
+    crypto: TEST_CRYPTO,
     random,
     // A test fails by it, as by any other unhandled rejection.
     listenerThrew: (_, error) => void Promise.reject(error),
@@ -55,7 +57,13 @@ export function startProcess(self: NodeId, surroundings: Surroundings): Node {
     backlogMessages: 0,
   };
   const node = new Node({ ports, limits, reporter, validate, validateValue, onFatal: failed });
-  const begun = node.begin({ cluster, self, member: { hasher }, hooks: { toss, observer, ...lying } });
+  const begun = node.begin({
+    cluster,
+    self,
+    member: { hasher },
+    cosign: testCosigner(self),
+    hooks: { toss, observer, ...lying },
+  });
   assert(begun === undefined, 'a node begins at once where all its ports are in memory');
   return node;
 }

@@ -2,6 +2,7 @@ import type { StoredDelivery } from '../api/index.ts';
 import { LOG_ID_BYTES } from '../codec/index.ts';
 import { portableSha256 } from '../crypto/index.ts';
 import { type EpochDefinition, type OrderJournal, OrderLog, type OrderRecord } from '../engine/index.ts';
+import { type Folder, MemoryFolder } from '../record/index.ts';
 import type { StoragePort } from '../runtime/index.ts';
 import { hashBytesWith, MemoryStates } from '../state/index.ts';
 import { MemoryLog, MemoryStore } from '../store/index.ts';
@@ -31,6 +32,7 @@ export class MemoryDisk {
   readonly #order: OrderRecord[] = [];
   readonly #files = new Map<string, string>();
   readonly #states = new MemoryStates(hashBytesWith(portableSha256));
+  readonly #folders = new Map<string, MemoryFolder>();
   #store: CopyingStore | undefined;
   /** Counts the processes that have ended: one that has can write nothing more. */
   #ended = 0;
@@ -75,7 +77,20 @@ export class MemoryDisk {
         return log;
       },
       openState: async (name, options) => this.#states.open(name, options, isAlive),
+      openFolder: (name) => this.#folder(name, isAlive),
       boundBytes: () => 0,
+    };
+  }
+
+  #folder(path: string, isAlive: () => boolean): Folder {
+    const folder = this.#folders.get(path) ?? new MemoryFolder(path);
+    this.#folders.set(path, folder);
+    return {
+      path,
+      list: () => folder.list(),
+      read: (name, position, length) => folder.read(name, position, length),
+      write: (name, pieces) => (isAlive() ? folder.write(name, pieces) : undefined),
+      remove: (name) => (isAlive() ? folder.remove(name) : undefined),
     };
   }
 

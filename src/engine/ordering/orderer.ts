@@ -12,7 +12,7 @@ import { Checkpoints, type OrderedCheckpoint, type OrderedCluster } from './chec
 import { type DeferredMark, DeferredMarks } from './deferred-marks.ts';
 import { waitsOf } from './explain.ts';
 import { type Claim, Joining } from './joining.ts';
-import type { OrderedInstance, OrderLog } from './order-log.ts';
+import type { OrderedInstance, OrderLog, OrderState } from './order-log.ts';
 import { FixedPatience, type Patience, RoundDeadline } from './patience.ts';
 import { PeerReports } from './peer-reports.ts';
 import { Resuming } from './resuming.ts';
@@ -79,6 +79,8 @@ export interface OrdererOptions {
   /** What the store held at the start. */
   readonly memory: Pick<StoreMemory, 'streams' | 'open'>;
   readonly log: OrderLog;
+  /** Makes durable what is derived from the messages up to a saved state. Retention drops none of them before it resolves to true. */
+  readonly keep?: ((state: OrderState) => Promise<boolean>) | undefined;
   readonly sha256: Sha256;
   /** Runs it after the present turn of the member. Default: when the microtask queue comes to it. */
   readonly soon?: (run: () => void) => void;
@@ -146,6 +148,8 @@ export class Orderer {
   #steps: Step[] = [];
   /** The checkpoint of the last cut whose messages have their indexes. */
   #placed: OrderCheckpoint;
+  /** The last saved state of this epoch that `keep` is done with. */
+  #kept: OrderState | undefined;
 
   private constructor(options: OrdererOptions) {
     const { cluster, self, store, log, memory, sha256, send } = options;
@@ -171,6 +175,7 @@ export class Orderer {
     this.#suspensions = new Suspensions(cluster);
     const state = log.state?.epoch === cluster.epoch ? log.state : undefined;
     this.#over = state?.over === true;
+    this.#kept = options.keep === undefined ? state : undefined;
     if (!log.begun) this.#joining = new Joining(cluster.committee);
     const from = state?.checkpoint;
     this.#order = orderOf(cluster, self, from);
@@ -431,18 +436,18 @@ export class Orderer {
 
   /** Retention may drop only instances below this one: a restart orders the later ones again. */
   settled(sender: NodeId): number {
-    const { log, cluster } = this.#options;
-    if (this.#over) return Number.POSITIVE_INFINITY;
-    return log.state?.epoch === cluster.epoch ? (log.state.checkpoint.cut[sender] ?? 0) + 1 : 1;
+    if (this.#kept?.over === true) return Number.POSITIVE_INFINITY;
+    return (this.#kept?.checkpoint.cut[sender] ?? 0) + 1;
   }
 
   /** Makes durable how far the order is. Never rejects. */
   async save(): Promise<void> {
     const { cluster, log } = this.#options;
-    if (this.#over || !log.begun) return;
-    const round = log.state?.epoch === cluster.epoch ? log.state.checkpoint.round : 0;
-    if (log.state?.ordered === log.length && round === this.#placed.round) return;
-    await this.#write(false).catch(this.#options.onError);
+    if (!this.#over && !log.begun) return;
+    const saved = log.state?.epoch === cluster.epoch ? log.state : undefined;
+    const isSaved =
+      log.state?.ordered === log.length && (saved?.checkpoint.round ?? 0) === this.#placed.round;
+    await (this.#over || isSaved ? this.#keep(saved) : this.#write(false)).catch(this.#options.onError);
   }
 
   /** The epoch is over: all that its streams delivered is ordered, and the next one continues from there. */
@@ -731,7 +736,14 @@ export class Orderer {
 
   async #write(over: boolean): Promise<void> {
     const { cluster, log } = this.#options;
-    await log.save({ epoch: cluster.epoch, over, ordered: log.length, checkpoint: this.#placed });
+    const state = { epoch: cluster.epoch, over, ordered: log.length, checkpoint: this.#placed };
+    await log.save(state);
+    await this.#keep(state);
+  }
+
+  async #keep(state: OrderState | undefined): Promise<void> {
+    if (state === undefined || (await this.#options.keep?.(state)) === false) return;
+    if (this.#kept?.over !== true) this.#kept = state;
   }
 }
 

@@ -44,6 +44,8 @@ export type {
   PeerView,
   ProofDocument,
   QuorumcastNode,
+  Receipt,
+  RecordView,
 } from '../../api/index.ts';
 
 export interface BroadcastOptions extends AnyBroadcastOptions {

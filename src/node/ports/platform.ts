@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { isError } from '../../base/index.ts';
 import type { NodePlatform } from '../../runtime/index.ts';
+import { nativeCrypto } from '../membership/identity/signature.ts';
 import { nativeSha256, PLATFORM } from '../platform/sha256.ts';
 import { tolerateClosed } from '../platform/wait.ts';
 
@@ -9,6 +10,7 @@ import { tolerateClosed } from '../platform/wait.ts';
 export const NODE_PLATFORM: NodePlatform = {
   ...PLATFORM,
   sha256: nativeSha256,
+  crypto: nativeCrypto,
   random: (length) => new Uint8Array(randomBytes(length)),
   listenerThrew: (message, error) =>
     process.emitWarning(message, {

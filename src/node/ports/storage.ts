@@ -8,6 +8,7 @@ import {
   OrderLog,
   WRITTEN_BYTES_MAX,
 } from '../../engine/index.ts';
+import { MemoryFolder } from '../../record/index.ts';
 import type { NodeClock, NodePlatform, StoragePort } from '../../runtime/index.ts';
 import { MemoryStates } from '../../state/index.ts';
 import type { Logger, NodeLimits, RetentionLimits } from '../client/api.ts';
@@ -17,6 +18,7 @@ import { openDiskState } from '../state/open.ts';
 import {
   DISK,
   type Disk,
+  DiskFolder,
   FileStore,
   type FileStoreOptions,
   filesIn,
@@ -107,6 +109,7 @@ export function diskStorage<Definition extends EpochDefinition>(
         disk,
         onInMemory: (reason, hint) => logger?.warn('state.in-memory', { machine, reason, hint }),
       }),
+    openFolder: (name) => new DiskFolder(dir, name, disk),
     boundBytes: (cluster) => diskBoundOf(cluster, retention),
     disown: (cluster, error) => markStaleLog(recordOf?.(cluster)?.dir ?? dir, error, disk, clock.wallMs()),
   };
@@ -122,6 +125,7 @@ export function volatileStorage({ backlogMessages, backlogBytes }: NodeLimits): 
     openLog: ({ committee }, { self }) => openMemoryStore({ self, committee, backlog }),
     openOrder: (_, joined) => new OrderLog([], joined),
     openState: async (name, options) => states.open(name, options),
+    openFolder: (name) => new MemoryFolder(name),
     boundBytes: () => 0,
   };
 }

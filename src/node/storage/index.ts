@@ -1,5 +1,6 @@
 export { checkLog, type LogProgress } from './check-log.ts';
 export { DISK, type Disk, type ReadableFile } from './disk.ts';
+export { DiskFolder } from './disk-folder.ts';
 export { FileStore, type FileStoreOptions } from './file-store.ts';
 export { filesIn, readIfThere } from './files.ts';
 export { checksumField, checksummedJson, matchesChecksum } from './json-checksum.ts';

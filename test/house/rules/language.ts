@@ -24,7 +24,7 @@ const DETERMINISM: readonly Ban[] = [
 ];
 
 /** The folders of the core whose calls programs await, or which wait for a disk. */
-const MAY_WAIT = /^src\/(?:state|api|store|engine|runtime|replica|testing)\//;
+const MAY_WAIT = /^src\/(?:state|api|store|engine|record|runtime|replica|testing)\//;
 
 /** An audit waits for the files that it fetches. */
 const FETCHES = /^src\/proof\/(?:audit|reader|portable)\.ts$/;
@@ -45,7 +45,7 @@ const EVERYWHERE: readonly Ban[] = [
 ];
 
 /** Jest and Vitest run programs in realms of their own, and put fake timers in the place of globals. */
-const RUNS_IN_TESTS = /^src\/(?:api|store|engine|runtime|node)\//;
+const RUNS_IN_TESTS = /^src\/(?:api|store|engine|record|runtime|node)\//;
 
 const EMBEDDING: readonly Ban[] = [
   {

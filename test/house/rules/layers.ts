@@ -16,6 +16,7 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['api'],
   ['store'],
   ['engine'],
+  ['record'],
   ['runtime'],
   ['replica'],
   ['simulator', 'node'],

@@ -1,0 +1,48 @@
+import { BATCH_FIRST_AT, lengthInBatch, nextInBatch } from '../codec/index.ts';
+import type { Sha256 } from '../crypto/index.ts';
+import { encodeEntry } from '../proof/index.ts';
+
+/** Entries that may wait for their index: about 20 MiB. */
+const WAITING_MAX = 131_072;
+
+/** A delivered batch. */
+export interface Batch {
+  readonly payload: Uint8Array;
+  readonly firstSeq: number;
+  readonly count: number;
+}
+
+/** Returns the entry of each message in a batch of the member `from`. */
+export function entriesOf(sha256: Sha256, from: string, { payload, firstSeq, count }: Batch): Uint8Array[] {
+  const entries: Uint8Array[] = [];
+  for (let i = 0, at = BATCH_FIRST_AT; i < count; i += 1, at = nextInBatch(payload, at)) {
+    const digest = sha256(payload.subarray(at, at + lengthInBatch(payload, at)));
+    entries.push(encodeEntry({ from, seq: firstSeq + i, digest }));
+  }
+  return entries;
+}
+
+/** Keeps the entries of delivered batches until they are ordered, so that no payload has to be read back. */
+export class WaitingEntries {
+  /** By the local delivery number of the batch's first message, the oldest first. */
+  readonly #batches = new Map<number, readonly Uint8Array[]>();
+  #count = 0;
+
+  /** The oldest give way, since a blocked stream may never be ordered. */
+  add(number: number, entries: readonly Uint8Array[]): void {
+    this.#batches.set(number, entries);
+    this.#count += entries.length;
+    if (this.#count <= WAITING_MAX) return;
+    for (const oldest of this.#batches.keys()) {
+      if (this.#count <= WAITING_MAX / 2) break;
+      this.take(oldest);
+    }
+  }
+
+  take(number: number): readonly Uint8Array[] | undefined {
+    const entries = this.#batches.get(number);
+    this.#batches.delete(number);
+    this.#count -= entries?.length ?? 0;
+    return entries;
+  }
+}

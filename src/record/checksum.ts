@@ -1,0 +1,20 @@
+import { bytesEqual, concatBytes, encodeUtf8 } from '../base/index.ts';
+import type { Sha256 } from '../crypto/index.ts';
+
+export const CHECKSUM_BYTES = 8;
+
+/** Appends a checksum. It also covers `place`, so that bytes which are right elsewhere count as damage here. */
+export function withChecksum(sha256: Sha256, place: string, bytes: Uint8Array): Uint8Array {
+  return concatBytes(bytes, checksum(sha256, place, bytes));
+}
+
+/** Returns a view of what `withChecksum` was given; undefined if the checksum is wrong. */
+export function checked(sha256: Sha256, place: string, stored: Uint8Array): Uint8Array | undefined {
+  if (stored.length < CHECKSUM_BYTES) return undefined;
+  const bytes = stored.subarray(0, -CHECKSUM_BYTES);
+  return bytesEqual(checksum(sha256, place, bytes), stored.subarray(-CHECKSUM_BYTES)) ? bytes : undefined;
+}
+
+function checksum(sha256: Sha256, place: string, bytes: Uint8Array): Uint8Array {
+  return sha256(encodeUtf8(`${place}\0`), bytes).subarray(0, CHECKSUM_BYTES);
+}

@@ -1,0 +1,506 @@
+import { abortError } from '../api/index.ts';
+import { assert, bytesEqual, onAbort, QuorumcastError, type Signal } from '../base/index.ts';
+import type { KeyPair, ProofCrypto, Sign } from '../crypto/index.ts';
+import {
+  type Cosignature,
+  type Cosigner,
+  cosign,
+  type Policy,
+  type SignedCheckpoint,
+  signedCheckpoint,
+  type TreeHead,
+  verifyCosignature,
+} from '../proof/index.ts';
+import {
+  cosigningTime,
+  decodeCosigningMessage,
+  encodeCosigningMessage,
+  type Statement,
+} from './statement.ts';
+
+/** The number of statements that are kept of each member. */
+const KEPT = 256;
+/** A correct peer repeats itself once for each new link and each question. More in a second is a flood. */
+const REPEATS_MAX = 64;
+
+/** The members of one epoch. */
+export interface CosigningEpoch {
+  readonly epoch: number;
+  readonly self: string;
+  /** Their names. */
+  readonly members: readonly string[];
+  readonly f: number;
+  /** The number of equal statements that make a checkpoint. */
+  readonly quorum: number;
+  /** The members' keys in the same order, and this member's secret one. Without keys the link vouches for a statement. */
+  readonly keys: { readonly all: readonly Uint8Array[]; readonly sign: Sign } | undefined;
+}
+
+/** A tree that a quorum of one epoch has stated. */
+export interface Certified extends TreeHead {
+  readonly epoch: number;
+  /** The names of that quorum. */
+  readonly signers: readonly string[];
+  /** Their verified signatures; none in a cluster without keys. */
+  readonly cosignatures: readonly (Cosigner & Cosignature)[];
+}
+
+/** More than f peers state the same root, and this member has another. */
+export interface Divergence extends TreeHead {
+  readonly own: Uint8Array;
+  readonly peers: readonly string[];
+}
+
+export type CosigningFault = 'bad-cosignature' | 'conflicting-root' | 'flood' | 'malformed-message';
+
+export interface CosigningCrypto extends ProofCrypto {
+  /** Test clusters exchange cheap stand-ins for signatures. This gives the real signer, for those that leave the cluster. */
+  readonly signerOf?: (publicKey: Uint8Array) => Sign;
+}
+
+/** The part of a node's channel that cosigning uses. */
+export interface CosigningChannel {
+  send(peer: string, body: Uint8Array): boolean;
+  close(): void;
+}
+
+export interface CosigningOptions {
+  readonly origin: string;
+  /** Opens the channel on which members talk about this log. */
+  readonly connect: (listener: {
+    receive(from: string, body: Uint8Array): void;
+    linked(peer: string): void;
+  }) => CosigningChannel;
+  readonly crypto: CosigningCrypto;
+  readonly wallMs: () => number;
+  /** Lets it compare at sizes that peers have stated and this member has not. It may reject. */
+  readonly rootAt?: ((size: number) => Promise<Uint8Array>) | undefined;
+  /** Called once, until `reset`. From then on this member states nothing. */
+  readonly onDiverged: (divergence: Divergence) => void;
+  readonly onFault: (peer: string, code: CosigningFault) => void;
+  /** A peer has signed the second checkpoint, which contradicts the first: one of its own, or a certified one. Once a peer and epoch. */
+  readonly onContradiction?:
+    | ((peer: string, first: SignedCheckpoint, second: SignedCheckpoint) => void)
+    | undefined;
+}
+
+interface Heard extends Statement {
+  isVerified: boolean;
+}
+
+/** What one member has stated. */
+interface Voice {
+  readonly name: string;
+  readonly key: Uint8Array | undefined;
+  /** By size, the oldest first. */
+  readonly statements: Map<number, Heard>;
+  newest: Heard | undefined;
+  /** Since the last tick. */
+  repeats: number;
+  /** It has sent a false signature. Nothing of it costs another verification before it has a new link. */
+  isIgnored: boolean;
+  /** A contradiction of it has been reported. */
+  isConvicted: boolean;
+}
+
+interface Waiter {
+  readonly size: number;
+  readonly resolve: (certified: Certified) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/**
+ * Makes checkpoints of one log: states this member's roots, and collects those of its peers. It verifies a signature only when
+ * somebody needs a checkpoint, or once a second, and counts only roots that this member has itself.
+ */
+export class Cosigning {
+  readonly origin: string;
+  readonly #options: CosigningOptions;
+  readonly #crypto: ProofCrypto;
+  readonly #channel: CosigningChannel;
+  #epoch: CosigningEpoch;
+  #voices = new Map<string, Voice>();
+  /** The sizes beyond `#certified` that a quorum seems to have stated. */
+  readonly #candidates = new Set<number>();
+  #certified: Certified | undefined;
+  readonly #checkpoints = new WeakMap<Certified, SignedCheckpoint>();
+  readonly #waiters = new Set<Waiter>();
+  #compared: Statement | undefined;
+  #isDiverged = false;
+  #isClosed = false;
+
+  /** `certified`: the newest checkpoint from before a restart. */
+  constructor(options: CosigningOptions, epoch: CosigningEpoch, certified?: Certified) {
+    const { crypto } = options;
+    let label: KeyPair | undefined;
+    this.origin = options.origin;
+    this.#options = options;
+    // The only key that checkpoints derive is that of the log, and deriving it takes longer than a signature.
+    this.#crypto = { ...crypto, keyPair: (seed) => (label ??= crypto.keyPair(seed)) };
+    this.#epoch = epoch;
+    this.#voices = voicesOf(epoch);
+    this.#certified = certified?.epoch === epoch.epoch ? certified : undefined;
+    this.#channel = options.connect({
+      receive: (from, body) => this.#receive(from, body),
+      linked: (peer) => this.#linked(peer),
+    });
+  }
+
+  /** Whose signatures count at present; undefined without keys. */
+  get policy(): Policy | undefined {
+    const { members, keys, quorum } = this.#epoch;
+    const cosigners = keys?.all.map((publicKey, id) => ({ name: members[id] ?? '', publicKey }));
+    return cosigners && { origin: this.origin, members: cosigners, quorum };
+  }
+
+  /** The size of this member's last statement in this epoch; 0 if there is none. */
+  get stated(): number {
+    return this.#own.newest?.size ?? 0;
+  }
+
+  /** The size of the last checkpoint that was verified; 0 if there is none. */
+  get certifiedSize(): number {
+    return this.#certified?.size ?? 0;
+  }
+
+  get #own(): Voice {
+    const own = this.#voices.get(this.#epoch.self);
+    assert(own !== undefined, 'a member is in its epoch');
+    return own;
+  }
+
+  /** Counts the members of another epoch from now on, and states the last root again with its key. */
+  turn(epoch: CosigningEpoch): void {
+    const last = this.#own.newest;
+    this.#epoch = epoch;
+    this.#forget();
+    if (last !== undefined) this.state(last.size, last.root);
+  }
+
+  /** Forgets all statements, after the log was truncated or replaced. */
+  reset(): void {
+    this.#isDiverged = false;
+    this.#forget();
+  }
+
+  #forget(): void {
+    this.#voices = voicesOf(this.#epoch);
+    this.#candidates.clear();
+    this.#certified = undefined;
+    this.#compared = undefined;
+    this.#sendAll(undefined, true);
+  }
+
+  /** Signs and sends a root. The caller vouches that it is final. A size that is not beyond the last one is not stated. */
+  state(size: number, root: Uint8Array): void {
+    if (size <= this.stated || this.#isDiverged || this.#isClosed) return;
+    const { origin, wallMs } = this.#options;
+    const { keys } = this.#epoch;
+    const cosignature = keys && cosign(keys.sign, { origin, size, root }, cosigningTime(wallMs()));
+    const statement = { size, root, cosignature, isVerified: true };
+    keep(this.#own, statement);
+    this.#sendAll(statement, false);
+    this.#judge(size);
+  }
+
+  /** Returns the newest checkpoint of the present epoch. */
+  certified(): Certified | undefined {
+    const sizes = [...this.#candidates].sort((a, b) => b - a);
+    this.#candidates.clear();
+    for (const size of sizes) {
+      const certified = this.#certify(size);
+      if (certified === undefined) continue;
+      this.#certified = certified;
+      for (const waiter of this.#waiters) if (waiter.size <= size) waiter.resolve(certified);
+      break;
+    }
+    return this.#certified;
+  }
+
+  /** Returns the newest tree that f+1 members have stated, whatever this one has. It is right, since one of them is correct. */
+  vouched(): TreeHead | undefined {
+    const newest = this.#peers().flatMap((voice) => voice.newest ?? []);
+    const heard = newest.sort((a, b) => b.size - a.size).find((one) => this.#vouchers(one).length > 0);
+    return heard && { size: heard.size, root: heard.root };
+  }
+
+  /** The names of the members that have validly stated this, if they are more than f; otherwise none. */
+  #vouchers(head: TreeHead): readonly string[] {
+    const { f } = this.#epoch;
+    const stating = this.#stating(head);
+    const valid = stating.length > f ? stating.filter(({ voice, heard }) => this.#verify(voice, heard)) : [];
+    return valid.length > f ? valid.map(({ voice }) => voice.name) : [];
+  }
+
+  /** Resolves to a checkpoint of at least this size. @throws QuorumcastError ERR_CLOSED, ERR_ABORTED, ERR_TIMEOUT */
+  async whenCertified(size: number, signal?: Signal): Promise<Certified> {
+    const what = 'waiting for the signatures of a quorum';
+    if (signal?.aborted === true) throw abortError(signal, what);
+    const known = this.certifiedSize >= size ? this.#certified : this.certified();
+    if (known !== undefined && known.size >= size) return known;
+    if (this.#isClosed) throw closedError();
+    let end = (): void => undefined;
+    return new Promise<Certified>((resolve, reject) => {
+      const waiter = { size, resolve, reject };
+      const release = signal && onAbort(signal, () => reject(abortError(signal, what)));
+      this.#waiters.add(waiter);
+      end = () => {
+        this.#waiters.delete(waiter);
+        release?.();
+      };
+    }).finally(() => end());
+  }
+
+  /** Returns a checkpoint with its signature lines; undefined without keys. */
+  checkpointOf(certified: Certified): SignedCheckpoint | undefined {
+    if (certified.cosignatures.length === 0) return undefined;
+    const checkpoint = this.#checkpoints.get(certified) ?? this.#signed(certified, certified.cosignatures);
+    this.#checkpoints.set(certified, checkpoint);
+    return checkpoint;
+  }
+
+  /** The peers that have stated this member's root at one of its last 256 sizes, and those that have stated another. */
+  compare(size: number): { readonly agreeing: readonly string[]; readonly differing: readonly string[] } {
+    const own = this.#own.statements.get(size);
+    const [agreeing, differing]: [string[], string[]] = [[], []];
+    for (const { name, statements } of this.#peers()) {
+      const heard = statements.get(size);
+      if (own !== undefined && heard !== undefined)
+        (bytesEqual(heard.root, own.root) ? agreeing : differing).push(name);
+    }
+    return { agreeing, differing };
+  }
+
+  /** By peer: the size of its last statement; 0 if it has made none. */
+  progress(): ReadonlyMap<string, number> {
+    return new Map(this.#peers().map(({ name, newest }) => [name, newest?.size ?? 0]));
+  }
+
+  /** Call it once a second. */
+  tick(): void {
+    if (this.#isClosed) return;
+    const certified = this.certified();
+    for (const voice of this.#peers()) {
+      voice.repeats = 0;
+      if (certified !== undefined) this.#audit(voice, certified);
+    }
+    this.#compareUnstated();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#channel.close();
+    for (const waiter of this.#waiters) waiter.reject(closedError());
+  }
+
+  #peers(): Voice[] {
+    return [...this.#voices.values()].filter(({ name }) => name !== this.#epoch.self);
+  }
+
+  #sendAll(statement: Statement | undefined, asks: boolean): void {
+    const { epoch, members, self } = this.#epoch;
+    const body = encodeCosigningMessage({ epoch, asks, statement });
+    for (const peer of members) if (peer !== self) this.#channel.send(peer, body);
+  }
+
+  #linked(peer: string): void {
+    const voice = this.#voices.get(peer);
+    if (voice !== undefined) voice.isIgnored = false;
+    this.#repeat(peer);
+  }
+
+  #repeat(peer: string): void {
+    const statement = this.#own.newest;
+    if (statement === undefined || this.#isDiverged) return;
+    this.#channel.send(peer, encodeCosigningMessage({ epoch: this.#epoch.epoch, asks: false, statement }));
+  }
+
+  #receive(from: string, body: Uint8Array): void {
+    const voice = this.#voices.get(from);
+    const message = decodeCosigningMessage(body);
+    if (voice === undefined || message === 'later') return;
+    if (message === 'malformed') this.#options.onFault(from, 'malformed-message');
+    else if (message.epoch === this.#epoch.epoch && !voice.isIgnored) {
+      if (message.asks && this.#mayRepeat(voice)) this.#repeat(from);
+      if (message.statement !== undefined) this.#hear(voice, { ...message.statement, isVerified: false });
+    }
+  }
+
+  #mayRepeat(voice: Voice): boolean {
+    voice.repeats += 1;
+    if (voice.repeats === REPEATS_MAX + 1) this.#options.onFault(voice.name, 'flood');
+    return voice.repeats <= REPEATS_MAX;
+  }
+
+  #hear(voice: Voice, heard: Heard): void {
+    if (heard.size <= (voice.newest?.size ?? 0) && !this.#mayRepeat(voice)) return;
+    const earlier = voice.statements.get(heard.size);
+    if (earlier !== undefined) {
+      if (bytesEqual(earlier.root, heard.root)) return;
+      if (!voice.isConvicted && this.#verify(voice, earlier))
+        this.#convict(voice, heard, () => this.#alone(voice, earlier));
+      if (voice.isIgnored) return;
+    }
+    // The later root counts: a replica may have repaired its state.
+    keep(voice, heard);
+    this.#judge(heard.size);
+  }
+
+  /** Looks at what members have stated for a size, once this member has stated it too. */
+  #judge(size: number): void {
+    const own = this.#own.statements.get(size);
+    if (own === undefined || this.#isDiverged) return;
+    const alike = this.#stating(own).length;
+    if (alike >= this.#epoch.quorum && size > this.certifiedSize) {
+      this.#candidates.add(size);
+      for (const old of this.#candidates) {
+        if (this.#own.statements.has(old)) break;
+        this.#candidates.delete(old);
+      }
+      if (this.#isAwaited(size)) this.certified();
+    } else if (this.#voices.size - alike > this.#epoch.f) {
+      for (const { statements } of this.#peers()) this.#checkDivergence(statements.get(size), own.root);
+    }
+  }
+
+  #isAwaited(size: number): boolean {
+    for (const waiter of this.#waiters) if (waiter.size <= size) return true;
+    return false;
+  }
+
+  /** The members that have stated this root at this size, beginning with this one. */
+  #stating({ size, root }: TreeHead): { readonly voice: Voice; readonly heard: Heard }[] {
+    const stating = [];
+    for (const voice of this.#voices.values()) {
+      const heard = voice.statements.get(size);
+      if (heard !== undefined && bytesEqual(heard.root, root)) stating.push({ voice, heard });
+    }
+    return stating;
+  }
+
+  #certify(size: number): Certified | undefined {
+    const { epoch, quorum, members } = this.#epoch;
+    const own = this.#own.statements.get(size);
+    const stating = own === undefined || this.#isDiverged ? [] : this.#stating(own);
+    if (own === undefined || stating.length < quorum) return undefined;
+    const valid: typeof stating = [];
+    for (const one of stating)
+      if (valid.length < quorum && this.#verify(one.voice, one.heard)) valid.push(one);
+    if (valid.length < quorum) return undefined;
+    valid.sort((a, b) => members.indexOf(a.voice.name) - members.indexOf(b.voice.name));
+    const cosignatures = valid.flatMap(({ voice, heard }) => cosignaturesOf(voice, heard));
+    return { epoch, size, root: own.root, signers: valid.map(({ voice }) => voice.name), cosignatures };
+  }
+
+  #verify(voice: Voice, heard: Heard): boolean {
+    const { key } = voice;
+    const { size, root, cosignature } = heard;
+    if (key === undefined || heard.isVerified) return true;
+    if (voice.isIgnored) return false;
+    const checkpoint = { origin: this.origin, size, root };
+    heard.isVerified =
+      cosignature !== undefined && verifyCosignature(this.#crypto, key, checkpoint, cosignature);
+    if (heard.isVerified) return true;
+    voice.isIgnored = true;
+    voice.statements.clear();
+    this.#options.onFault(voice.name, 'bad-cosignature');
+    return false;
+  }
+
+  /** Checks what a peer has said about the newest checkpoint, whether or not the quorum needed it. */
+  #audit(voice: Voice, certified: Certified): void {
+    const heard = voice.statements.get(certified.size);
+    if (heard === undefined) return;
+    if (bytesEqual(heard.root, certified.root)) this.#verify(voice, heard);
+    else if (!voice.isConvicted) this.#convict(voice, heard, () => this.checkpointOf(certified));
+  }
+
+  #convict(voice: Voice, heard: Heard, contradicted: () => SignedCheckpoint | undefined): void {
+    if (!this.#verify(voice, heard)) return;
+    voice.isConvicted = true;
+    this.#options.onFault(voice.name, 'conflicting-root');
+    const { onContradiction } = this.#options;
+    const [first, second] = onContradiction === undefined ? [] : [contradicted(), this.#alone(voice, heard)];
+    if (first !== undefined && second !== undefined) onContradiction?.(voice.name, first, second);
+  }
+
+  #alone(voice: Voice, heard: Heard): SignedCheckpoint | undefined {
+    return voice.key && this.#signed(heard, cosignaturesOf(voice, heard));
+  }
+
+  #signed({ size, root }: TreeHead, cosignatures: Certified['cosignatures']): SignedCheckpoint {
+    const checkpoint = { origin: this.origin, size, root };
+    const { signerOf } = this.#options.crypto;
+    const real = cosignatures.map((one) =>
+      signerOf === undefined ? one : { ...one, ...cosign(signerOf(one.publicKey), checkpoint, one.time) },
+    );
+    return signedCheckpoint(this.#crypto, checkpoint, real);
+  }
+
+  /** A member with a wrong order may never state a size that the others do. */
+  #compareUnstated(): void {
+    const { rootAt } = this.#options;
+    const isComparable = (heard: Heard | undefined): heard is Heard =>
+      heard !== undefined &&
+      heard.size < this.stated &&
+      heard.size > Math.max(this.certifiedSize, this.#compared?.size ?? 0) &&
+      this.#stating(heard).length > this.#epoch.f;
+    const heard = this.#peers()
+      .map(({ newest }) => newest)
+      .find(isComparable);
+    if (rootAt === undefined || heard === undefined) return;
+    this.#compared = heard;
+    rootAt(heard.size).then(
+      (own) => this.#compared === heard && this.#checkDivergence(heard, own),
+      // The log lacks that part, so there is nothing to compare.
+      () => undefined,
+    );
+  }
+
+  /** One of f+1 peers is correct. They must agree with each other, or f liars and one member with a broken disk would stop all. */
+  #checkDivergence(heard: Heard | undefined, own: Uint8Array): void {
+    if (heard === undefined || bytesEqual(heard.root, own) || this.#isDiverged || this.#isClosed) return;
+    const peers = this.#vouchers(heard);
+    if (peers.length === 0) return;
+    this.#isDiverged = true;
+    this.#options.onDiverged({ size: heard.size, root: heard.root, own, peers });
+  }
+}
+
+/** This member comes first, since its own signature needs no verification. */
+function voicesOf({ members, self, keys }: CosigningEpoch): Map<string, Voice> {
+  return new Map(
+    [self, ...members.filter((name) => name !== self)].map((name) => [
+      name,
+      {
+        name,
+        key: keys?.all[members.indexOf(name)],
+        statements: new Map(),
+        newest: undefined,
+        repeats: 0,
+        isIgnored: false,
+        isConvicted: false,
+      },
+    ]),
+  );
+}
+
+function keep(voice: Voice, heard: Heard): void {
+  const { statements } = voice;
+  statements.set(heard.size, heard);
+  voice.newest = heard;
+  const [oldest] = statements.keys();
+  if (statements.size > KEPT && oldest !== undefined) statements.delete(oldest);
+}
+
+function cosignaturesOf({ name, key }: Voice, { cosignature }: Heard): Certified['cosignatures'] {
+  return key === undefined || cosignature === undefined ? [] : [{ name, publicKey: key, ...cosignature }];
+}
+
+function closedError(): QuorumcastError {
+  return new QuorumcastError('ERR_CLOSED', 'the node closed before a quorum had signed', {
+    hint: 'ask again when it runs, or ask another member',
+    definite: false,
+    retryable: true,
+  });
+}

@@ -1,0 +1,20 @@
+export {
+  type Certified,
+  Cosigning,
+  type CosigningChannel,
+  type CosigningCrypto,
+  type CosigningEpoch,
+  type CosigningFault,
+  type CosigningOptions,
+  type Divergence,
+} from './cosigning.ts';
+export { type FilePiece, type Folder, MemoryFolder } from './folder.ts';
+export { MerkleLog, type MerkleLogOptions } from './merkle-log.ts';
+export type { LeafRange } from './ranges.ts';
+export { type RecordEnd, Recorder, type RecordStart } from './recorder.ts';
+export {
+  type CosigningMessage,
+  decodeCosigningMessage,
+  encodeCosigningMessage,
+  type Statement,
+} from './statement.ts';
