@@ -72,13 +72,17 @@ class GlobalGuard implements Guard {
   #allTraps(): Trap[] {
     const functions = (owner: object, label: string, keys: string, hint: string): Trap[] =>
       keys.split(' ').flatMap((key) =>
-        trapOf(owner, key, (original) => {
-          const check = (): void => this.#check(`${label}${key}()`, hint);
-          return function (this: unknown, ...args: unknown[]) {
-            check();
-            return Reflect.apply(original, this, args);
-          };
-        }),
+        trapOf(
+          owner,
+          key,
+          (original) =>
+            new Proxy(original, {
+              apply: (target, self, args) => {
+                this.#check(`${label}${key}()`, hint);
+                return Reflect.apply(target, self, args);
+              },
+            }),
+        ),
       );
     return [
       ...functions(Math, 'Math.', 'random', CHANCE),
@@ -86,6 +90,7 @@ class GlobalGuard implements Guard {
       ...functions(Object.getPrototypeOf(crypto), 'crypto.', 'randomUUID getRandomValues', CHANCE),
       ...functions(Object.getPrototypeOf(performance), 'performance.', 'now', CLOCK),
       ...functions(process, 'process.', 'hrtime uptime', CLOCK),
+      ...functions(process.hrtime, 'process.hrtime.', 'bigint', CLOCK),
       ...functions(globalThis, '', 'setTimeout setInterval', LATER),
       ...functions(Date.prototype, 'Date.prototype.', LOCAL_TIME, ZONE),
       ...functions(Date.prototype, '', 'toLocaleString toLocaleDateString toLocaleTimeString', LOCALE),

@@ -79,7 +79,9 @@ export class PlainObject {
     this.#isChanged = true;
     const called = this.#call(command, context);
     const { accepted } = called;
-    const text = accepted ? resultText(name, called.value, warn) : REFUSED.exception;
+    const text = accepted
+      ? resultText(name, called.value, called.isPromise ? () => undefined : warn)
+      : REFUSED.exception;
     let work = COMMAND_WORK + CHANGE_WORK + input.length;
     if (key !== undefined && slot !== undefined)
       work += keys.add(context.from, slot, rememberedOf(key, digest, accepted, text), KEYS_LENGTH_MAX);
@@ -112,17 +114,21 @@ export class PlainObject {
     }
   }
 
-  #call(command: unknown, context: CommandContext): { readonly accepted: boolean; readonly value: unknown } {
+  #call(
+    command: unknown,
+    context: CommandContext,
+  ): { readonly accepted: boolean; readonly value: unknown; readonly isPromise?: boolean } {
     const { name, warn } = this.#parts;
     try {
       const value = this.#rules.apply(this.state, command, context);
-      if (silence(value))
+      const isPromise = silence(value);
+      if (isPromise)
         warn('async', {
           code: 'QUORUMCAST_ASYNC',
           message: `\`apply\` of the state machine "${name}" returns a promise`,
           hint: SYNCHRONOUS_HINT,
         });
-      return { accepted: true, value };
+      return { accepted: true, value, isPromise };
     } catch (value) {
       if (isError(value) && ['TypeError', 'ReferenceError'].includes(value.name))
         warnOfAccident(name, value, warn);
