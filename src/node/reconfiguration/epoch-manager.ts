@@ -29,7 +29,7 @@ import { dueOf, EpochTransition } from './epoch-transition.ts';
 import { HistoryServer } from './history/index.ts';
 import type { JoiningNode } from './joining-node.ts';
 import { type ClosedEpoch, MultiEpochStore } from './multi-epoch-store.ts';
-import { RecordKeyExchange } from './record-keys.ts';
+import { RecordKeyExchange } from './record/record-keys.ts';
 import { givenUpError, goingElsewhere } from './refusals.ts';
 import type { ClusterNode, NodeInternals } from './surroundings.ts';
 

@@ -9,7 +9,7 @@ export {
   startingMember,
 } from './epochs-on-disk.ts';
 export { JOIN_HINT } from './joining-node.ts';
-export { readRecordKeys } from './record-keys.ts';
+export { readRecordKeys } from './record/record-keys.ts';
 export { refuseJoiningInMemory } from './refusals.ts';
 export { createNode, startNode } from './start.ts';
 export type { ClusterNode, NodeInternals } from './surroundings.ts';

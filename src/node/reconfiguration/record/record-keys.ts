@@ -1,15 +1,15 @@
 import * as v from 'valibot';
-import { decodeUtf8, encodeUtf8 } from '../../base/index.ts';
-import type { Channel, Channels, Files } from '../../runtime/index.ts';
-import type { Logger } from '../client/api.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/index.ts';
+import type { Channel, Channels, Files } from '../../../runtime/index.ts';
+import type { Logger } from '../../client/api.ts';
+import type { ClusterDefinition } from '../../membership/cluster/index.ts';
 import {
   type Identity,
   type SignedRecordKey,
   signRecordKey,
   verifyRecordKey,
-} from '../membership/identity/index.ts';
-import { checksummedJson, DISK, filesIn, matchesChecksum } from '../storage/index.ts';
+} from '../../membership/identity/index.ts';
+import { checksummedJson, DISK, filesIn, matchesChecksum } from '../../storage/index.ts';
 
 const FILE = 'record-keys.json';
 /** The text of a key, in the file and on the channel: name, record key and signature. */
