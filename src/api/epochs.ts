@@ -1,3 +1,5 @@
+import type { Signal } from '../base/index.ts';
+
 /** One member during the change to the next epoch, as this node sees it. */
 export interface EpochMemberView {
   readonly name: string;
@@ -39,4 +41,30 @@ export interface SignedRecordKey {
   readonly recordKey: string;
   /** Lower-case hex of the identity key's signature over the name and the record key. */
   readonly recordKeySignature: string;
+}
+
+/** An epoch in the chain that leads to the present one. */
+export interface EpochLink<Definition> {
+  readonly definition: Definition;
+  /**
+   * The signed statement of where this epoch ended, as `followEpochs` takes it. Undefined for the present epoch, before the record,
+   * and until a quorum has signed.
+   */
+  readonly handover: string | undefined;
+}
+
+/** A message whose payload matches its entry in the record. */
+export interface RecordedMessage {
+  /** Its place in the order, from 1. */
+  readonly index: number;
+  readonly senderName: string;
+  readonly seq: number;
+  readonly payload: Uint8Array;
+}
+
+/** Options of `recorded`. */
+export interface RecordedOptions {
+  /** The most messages to return. Default: as many as one read gives, up to 1,024. */
+  readonly limit?: number;
+  readonly signal?: Signal;
 }

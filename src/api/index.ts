@@ -13,7 +13,14 @@ export { misuseWarning, type ProposedValue, Validator, ValueCheck } from './chec
 export { Consumers } from './consumers.ts';
 export { namedCursor, ownCursor } from './cursors.ts';
 export { cursorOf, numberOf, ORDERED_PREFIX, positionOf, readerState, whyNotKept } from './deliveries.ts';
-export type { EpochMemberView, EpochsView, SignedRecordKey } from './epochs.ts';
+export type {
+  EpochLink,
+  EpochMemberView,
+  EpochsView,
+  RecordedMessage,
+  RecordedOptions,
+  SignedRecordKey,
+} from './epochs.ts';
 export { EVENT_KINDS, NodeEventTarget, suggestName } from './events.ts';
 export { shownValue } from './explain.ts';
 export {

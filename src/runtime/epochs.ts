@@ -1,4 +1,12 @@
-import type { EpochsView, Evidence, NodeStatus, QuorumcastNode, SignedRecordKey } from '../api/index.ts';
+import type {
+  EpochLink,
+  EpochsView,
+  Evidence,
+  NodeStatus,
+  QuorumcastNode,
+  RecordedMessage,
+  SignedRecordKey,
+} from '../api/index.ts';
 import type { QuorumcastError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { EpochDefinition } from '../engine/index.ts';
@@ -19,6 +27,9 @@ export interface Epochs<Definition extends EpochDefinition> {
   accept(next: Definition): Promise<void>;
   view(): EpochsView;
   recordKeys(): readonly SignedRecordKey[];
+  chain(): readonly EpochLink<Definition>[];
+  /** Returns at most `limit` messages of the record from this index on. */
+  recorded(index: number, limit: number): Promise<readonly RecordedMessage[]>;
   /** Adds what a change waits for to the reasons of a status. */
   explain(reasons: NodeStatus['reasons']): NodeStatus['reasons'];
   /** The link to a peer is up. */

@@ -10,6 +10,7 @@ import {
   type DeliveriesOptions,
   type Delivery,
   type DeliveryGap,
+  type EpochLink,
   type EpochsView,
   type Evidence,
   type InstanceRef,
@@ -24,8 +25,11 @@ import {
   type PeerView,
   type QuorumcastNode,
   type Receipt,
+  type RecordedMessage,
+  type RecordedOptions,
   type SignedRecordKey,
   skipAfterClose,
+  withSignal,
 } from '../api/index.ts';
 import {
   checkCall,
@@ -208,7 +212,10 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     if (before.state === 'draining') epoch.health.set('draining', 'asked to drain');
   }
 
-  *#openReaders({ cluster, self, joined = false }: EpochStart<Definition>, log: Store): Coroutine<Readers> {
+  *#openReaders(
+    { cluster, self, joined = false, handover }: EpochStart<Definition>,
+    log: Store,
+  ): Coroutine<Readers> {
     const { ports, limits } = this.#setup;
     const isDurable = ports.storage.files !== undefined;
     const store = this.#epochs?.reading(log, cluster) ?? log;
@@ -216,6 +223,9 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
       ? yield* wait(ports.storage.openOrder(cluster, joined, { self, log }))
       : undefined;
     if (isDurable && order?.begun === true && !leadsTo(order.state, cluster)) order.begin(undefined);
+    // The handover tells what a member would otherwise learn from its peers, after it has begun.
+    if (order?.begun === false && order.state?.epoch !== cluster.epoch && handover !== undefined)
+      order.begin(handover.ordered);
     // The order may still name messages that were dropped before the last stop, or deleted with their epoch since.
     order?.dropBelow(store.firstNumber);
     return new Readers({
@@ -482,6 +492,24 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
 
   recordKeys(): readonly SignedRecordKey[] {
     return this.#epochs?.recordKeys() ?? [];
+  }
+
+  chain(): readonly EpochLink<Definition>[] {
+    return this.#epochs?.chain() ?? [{ definition: this.current.definition, handover: undefined }];
+  }
+
+  recorded(index: number, options: RecordedOptions = {}): Promise<readonly RecordedMessage[]> {
+    return ignoreUnhandledClose(this.#recorded(index, options));
+  }
+
+  async #recorded(index: number, options: RecordedOptions): Promise<readonly RecordedMessage[]> {
+    checkCall('recorded', options, ['limit', 'signal']);
+    const { limit = Number.MAX_SAFE_INTEGER, signal } = options;
+    if (![index, limit].every((number) => Number.isSafeInteger(number) && number >= 1))
+      throw new QuorumcastError('ERR_USAGE', 'the index and the limit of recorded are whole numbers from 1');
+    if (!this.hasBegun) throw this.#notBegun();
+    if (this.#epochs === undefined) throw noRecord();
+    return withSignal(this.#epochs.recorded(index, limit), signal, 'fetching messages');
   }
 
   changeEpoch(next: Definition): Promise<void> {

@@ -1,12 +1,18 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Prng } from '../../src/base/index.ts';
+import { channelFrame, channelMessageIn, FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/index.ts';
 import {
   approveCluster,
   initCluster,
   nextCluster,
+  serializeClusterDefinition,
   signCluster,
 } from '../../src/node/membership/cluster/index.ts';
 import { Identity, makeCard } from '../../src/node/membership/identity/index.ts';
+import { nativeSha256 } from '../../src/node/platform/sha256.ts';
+import { answerFrame, answerIn, questionIn } from '../../src/node/reconfiguration/history/messages.ts';
+import { VirtualTimers } from '../../src/runtime/index.ts';
+import { followEpochs, verifyReceipt } from '../../src/verify.ts';
 import { VirtualNetwork } from '../../src/virtual/network.ts';
 import { VirtualServer } from '../../src/virtual/server.ts';
 
@@ -26,7 +32,10 @@ export class VirtualEpochs {
   onStep = () => undefined;
   readonly #prng: Prng;
   readonly #network: VirtualNetwork;
+  readonly #timers = new VirtualTimers(() => this.nowMs);
   readonly #members = new Map();
+  /** By member: watches the frames of channels that it gets. */
+  readonly #onFrame = new Map();
 
   /** With `record: false` the cards are those of an earlier release. */
   constructor(n: number, { seed = 1, record = true, limits = {} } = {}) {
@@ -62,7 +71,11 @@ export class VirtualEpochs {
   #linksOf(name: string) {
     return {
       open: (cluster, events) => {
-        const links = this.#network.portOf(name).open(cluster, events);
+        const frame = (from, body, kind) => {
+          if (kind === FRAME_KIND.channel) this.#onFrame.get(name)?.(cluster.member(from).name, body);
+          events.receiver.frame(from, body, kind);
+        };
+        const links = this.#network.portOf(name).open(cluster, { ...events, receiver: { frame } });
         const send = links.send.bind(links);
         links.send = (peer, bytes) => {
           const tamper = this.tamper.get(name);
@@ -149,6 +162,65 @@ export class VirtualEpochs {
     return this.settle(this.node(name).broadcastMany(texts, { waitFor: 'ordered' }));
   }
 
+  /** Replaces one member by a new one, and waits until all of the next epoch have a quorum. */
+  async replace(leaving: string, joining: string, options = undefined, changes = {}) {
+    await this.propose(
+      { cards: [this.card(joining, this.cluster.record !== undefined)], without: [leaving], ...changes },
+      this.names.find((name) => name !== leaving),
+    );
+    this.start(joining, options);
+    await this.ready();
+    this.kill(leaving);
+  }
+
+  /** Verifies a member's receipt from the first definition on, by the chain that this member has. */
+  async verified(name: string, index: number) {
+    const { text } = await this.settle(this.node(name).receipt(index));
+    await this.until(() => this.hasChain(name));
+    const chain = this.node(name).chain();
+    const epochs = followEpochs({
+      digest: this.definitions[0].digest,
+      definitions: chain.map(({ definition }) => serializeClusterDefinition(definition)),
+      handovers: chain.flatMap(({ handover }) => handover ?? []),
+    });
+    return verifyReceipt(text, { epochs });
+  }
+
+  /** Whether a member has all definitions, and all handovers that lead to an epoch with a record. */
+  hasChain(name: string): boolean {
+    const chain = this.node(name)?.chain() ?? [];
+    const lacks = ({ definition }, at) => at > 0 && definition.record && chain[at - 1].handover === undefined;
+    return (
+      chain[0]?.definition.epoch === 1 &&
+      chain.at(-1).definition.epoch === this.cluster.epoch &&
+      !chain.some(lacks)
+    );
+  }
+
+  /** Lets a member bend its answers to questions of history: `(part, ask, send) => part | undefined`, for `answerFrame`. */
+  bendAnswers(name: string, bend) {
+    const asks = new Map();
+    this.#onFrame.set(name, (from, body) => {
+      const question = questionIn(historyIn(body) ?? []);
+      if (question !== undefined) asks.set(`${from} ${question.id}`, question.request.ask);
+    });
+    this.tamper.set(name, (bytes, peer, send) => {
+      const body =
+        bytes[FRAME_HEADER_BYTES - 1] === FRAME_KIND.channel && historyIn(bytes.subarray(FRAME_HEADER_BYTES));
+      const part = body && answerIn(body);
+      if (!part) return bytes;
+      const frameOf = (bent) =>
+        channelFrame(
+          { topic: 'history', body: answerFrame(bent).subarray(FRAME_HEADER_BYTES) },
+          nativeSha256,
+        );
+      const bent = bend({ ...part, bytes: part.bytes.slice() }, asks.get(`${peer} ${part.id}`), (late) =>
+        send(frameOf(late)),
+      );
+      return bent && frameOf(bent);
+    });
+  }
+
   events(event: string, by?: string) {
     return this.logged.filter((line) => line.event === event && (by === undefined || line.by === by));
   }
@@ -164,6 +236,11 @@ export class VirtualEpochs {
     return promise;
   }
 
+  /** Runs it after so much virtual time. */
+  later(ms: number, run: () => void) {
+    this.#timers.after(ms, run);
+  }
+
   pass(ms: number) {
     const untilMs = this.nowMs + ms;
     return this.until(() => this.nowMs >= untilMs, ms + STEP_MS);
@@ -175,6 +252,7 @@ export class VirtualEpochs {
       if (this.nowMs > untilMs) throw new Error(`in vain: ${holds}\n${this.#describe()}`);
       if (this.nowMs % DIAL_MS === 0) this.#network.dial();
       this.#network.deliver();
+      this.#timers.fire();
       this.onStep();
       for (const { server } of this.#members.values()) server.step();
       await nextTurn();
@@ -189,6 +267,11 @@ export class VirtualEpochs {
     const lines = this.logged.filter(({ event }) => !event.startsWith('peer.')).slice(-20);
     return [...states, ...lines.map((line) => JSON.stringify(line))].join('\n');
   }
+}
+
+function historyIn(frame: Uint8Array): Uint8Array | undefined {
+  const message = channelMessageIn(frame, nativeSha256);
+  return message?.topic === 'history' ? message.body : undefined;
 }
 
 /** Overwrites a part of a file on a virtual disk, durably. */

@@ -2,7 +2,7 @@
 // A cluster of an earlier release is upgraded to this checkout under load, one member after the other, and changes its epoch halfway and at the end.
 // All members have to read the same order after each step, and the command line of each version has to work with nodes of the other.
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
@@ -150,7 +150,9 @@ async function add(program, epoch, port) {
   const joiner = new Member(dir, `m${members.length}`, port + 2 * members.length, file);
   const cluster = (/** @type {string[]} */ ...args) => command(program, dir, 'cluster', ...args);
   await makeKey(program, joiner);
-  await cluster('next', `${joiner.name}.card.json`, '--cluster', before, '--out', file);
+  // Only this release makes a record, from the keys that the upgraded members have told the first one.
+  const record = program === PROGRAM ? ['--record', '--data-dir', `data-${members[0].name}`] : [];
+  await cluster('next', `${joiner.name}.card.json`, '--cluster', before, '--out', file, ...record);
   members.push(joiner);
   for (const { name } of members) await cluster('sign', file, '--key', `${name}.key`, '--previous', before);
   joiner.start(program);
@@ -160,6 +162,40 @@ async function add(program, epoch, port) {
     (await Promise.all(members.map((member) => member.epochs()))).every((view) => view?.epoch === epoch);
   await until(`all are in epoch ${epoch}`, isThere, members);
   await compareAfter(`${joiner.name} has joined in epoch ${epoch}`);
+}
+
+/** The record begins with the last epoch: the new member gives a receipt, which is traced to the first definition. */
+async function tryReceipt() {
+  const [sender, joiner] = [members[0], members[members.length - 1]];
+  const ask = async (/** @type {string[]} */ ...args) =>
+    jsonLines(await command(PROGRAM, dir, ...args, '--json')).at(-1);
+  const text = 'this one has a receipt';
+  const { seq, index } = await ask('send', text, '--wait', 'ordered', '--http', sender.http);
+  sender.accepted.set(text, seq);
+  await until('the new member has it', async () => ((await joiner.ordered()) ?? 0) >= index, members);
+  writeFileSync(join(dir, 'payload'), text);
+  writeFileSync(
+    join(dir, 'receipt'),
+    await command(PROGRAM, dir, 'record', 'receipt', `${index}`, '--http', joiner.http),
+  );
+  await ask('record', 'export', 'exported', '--http', joiner.http);
+  const proven = await ask(
+    'record',
+    'verify',
+    'receipt',
+    '--cluster',
+    'cluster-1.json',
+    '--epochs',
+    'exported',
+    '--payload',
+    'payload',
+  );
+  if (!proven.verified || proven.index !== index || proven.from !== sender.name || proven.leaf >= index - 1)
+    throw new Error(`the receipt of index ${index} proves ${JSON.stringify(proven)}`);
+  say(
+    'step',
+    `the record begins at index ${index - proven.leaf}, and the first definition verifies a receipt of ${joiner.name}`,
+  );
 }
 
 async function stopAll() {
@@ -190,6 +226,7 @@ try {
   for (const [i, member] of members.slice(2).entries())
     await upgrade(member, i % 2 === 0 ? 'SIGTERM' : 'SIGKILL');
   await add(PROGRAM, 3, port);
+  await tryReceipt();
   for (const member of members) member.rest();
   await Promise.all(loads);
   verdict = await judge(members, members);

@@ -38,6 +38,7 @@ export interface RunCommandOptions {
   readonly dataDir?: string | false;
   readonly history?: true | string;
   readonly historyFor?: string;
+  readonly archive?: string;
   readonly retention?: string;
   readonly listen?: string;
   readonly http?: string | false;
@@ -109,6 +110,7 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
       dataDir: config.dataDir,
       history: config.history,
       historyFor: config.historyFor,
+      ...(config.archive === undefined ? {} : { archive: config.archive }),
       limits: config.limits,
       retention: config.retention,
       logger,
@@ -152,6 +154,7 @@ function flagsOf(options: RunCommandOptions): ConfigSources['flags'] {
     dataDir: options.dataDir,
     history: options.history === true ? 'true' : options.history,
     historyFor: options.historyFor,
+    archive: options.archive,
     'retention.bytes': options.retention,
     listen: options.listen,
     'http.listen': options.http,

@@ -93,9 +93,14 @@ export interface NodeOptions {
   readonly history?: boolean | 'available';
   /**
    * Which new members may download the earlier epochs kept by this one: all, none, or a list of names. Each member decides
-   * for itself; a new member needs f+1 that allow it. Default: all.
+   * for itself; a new member needs f+1 that allow it, or one for the entries and payloads of the record. Default: all.
    */
   readonly historyFor?: 'all' | 'none' | readonly string[];
+  /**
+   * A folder that `quorumcast record export` has written. This member reads from it the entries and payloads that it lacks, before
+   * it asks a peer, and checks them against its record. Default: none.
+   */
+  readonly archive?: string | URL;
   /**
    * Whether to accept a message. Called before this member's ECHO, and before its own broadcasts. Must return true or false
    * without a promise, and the same at every member. An exception counts as false, with a `warning`. Default: all.

@@ -24,6 +24,7 @@ const OPTIONS: readonly string[] = [
   'dataDir',
   'history',
   'historyFor',
+  'archive',
   'validate',
   'validateValue',
   'limits',
@@ -60,6 +61,9 @@ export function checkOptions(options: NodeOptions): void {
   if (history !== undefined && history !== false && dataDir === false)
     throw wrong('`history` needs a data directory: earlier epochs are not kept in memory');
   checkHistoryFor(options.historyFor);
+  const { archive } = options;
+  if (archive !== undefined && !isUrl(archive) && (typeof archive !== 'string' || archive === ''))
+    throw wrong('`archive` is the path of a folder that `quorumcast record export` has written');
   for (const [name, check] of Object.entries({ validate, validateValue })) {
     if (check === undefined || typeof check === 'function') continue;
     throw wrong(`\`${name}\` is a function that answers true or false`);

@@ -1,7 +1,19 @@
-import type { EpochsView, SignedRecordKey } from '../../api/index.ts';
+import type {
+  EpochLink,
+  EpochsView,
+  RecordedMessage,
+  RecordedOptions,
+  SignedRecordKey,
+} from '../../api/index.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 
-export type { EpochMemberView, EpochsView } from '../../api/index.ts';
+export type {
+  EpochLink,
+  EpochMemberView,
+  EpochsView,
+  RecordedMessage,
+  RecordedOptions,
+} from '../../api/index.ts';
 
 /** The part of a node that changes epochs. */
 export interface ChangingNode {
@@ -19,4 +31,15 @@ export interface ChangingNode {
    * them `nextCluster(current, { recordKeys })` gives the cluster a record.
    */
   recordKeys(): readonly SignedRecordKey[];
+  /**
+   * The definitions that lead to the present one, the oldest first, with their handovers: what a verifier needs to follow the
+   * record. A member that joined later gets them from its peers just after its start.
+   */
+  chain(): readonly EpochLink<ClusterDefinition>[];
+  /**
+   * Returns messages of the record from this index on: at least one, and about a mebibyte at most. Those that this member's log lacks
+   * come from its `archive` or from a peer, are checked against the record, and are not stored.
+   * @throws QuorumcastError ERR_NOT_FOUND for an index outside the record, ERR_RETENTION if nobody gives the message now
+   */
+  recorded(index: number, options?: RecordedOptions): Promise<readonly RecordedMessage[]>;
 }

@@ -1,7 +1,7 @@
 import type { LinkState } from '../../api/index.ts';
-import { decodeMessages, encodeFrame, FRAME_KIND } from '../../codec/index.ts';
+import { decodeMessages, encodeFrame, FRAME_KIND, WIRE_VERSION_CHANNELS } from '../../codec/index.ts';
 import type { NodeId } from '../../committee/index.ts';
-import type { LinkRefusal, NodeLinks, Ports } from '../../runtime/index.ts';
+import type { Channels, LinkRefusal, NodeLinks, Ports } from '../../runtime/index.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import { HistoryClient } from './history/index.ts';
 
@@ -10,6 +10,8 @@ export interface BootstrapSessionOptions {
   readonly cluster: ClusterDefinition;
   readonly ports: Pick<Ports<ClusterDefinition>, 'clock' | 'links'>;
   readonly logId: Uint8Array;
+  /** The node's channels, if they are to use these links. */
+  readonly channels?: Channels | undefined;
   readonly onRefused: (refusal: LinkRefusal) => void;
 }
 
@@ -29,6 +31,8 @@ export class BootstrapSession {
   readonly #counts: Map<NodeId, number>[];
   /** Names of members that know another log of this member, which took part in the epoch. */
   readonly refusedBy = new Set<string>();
+  /** Names of members whose release has no channels. */
+  readonly earlier = new Set<string>();
   /** Requests the history of earlier epochs. */
   readonly history: HistoryClient;
   /** Members that have dropped the beginning of some stream. */
@@ -51,9 +55,12 @@ export class BootstrapSession {
       admit: () => 'ok',
       onUp: (peer, wireVersion) => {
         bootstrap.history.linkUp(peer, wireVersion);
-        bootstrap.#onUp(peer);
+        bootstrap.#onUp(peer, wireVersion);
       },
-      onDown: (peer) => bootstrap.history.linkDown(peer),
+      onDown: (peer) => {
+        bootstrap.history.linkDown(peer);
+        options.channels?.linkDown(cluster.member(peer).name);
+      },
       receiver: bootstrap,
       onRefused: (refusal) => {
         const { peer, byPeer, reason } = refusal;
@@ -112,8 +119,9 @@ export class BootstrapSession {
   /** Called by the links. */
   frame(peer: NodeId, body: Uint8Array, kind: number): void {
     if (kind === FRAME_KIND.pastEpoch) this.history.take(peer, body);
+    const { cluster, channels } = this.#options;
+    if (kind === FRAME_KIND.channel) channels?.take(cluster.member(peer).name, body);
     if (kind !== FRAME_KIND.messages) return;
-    const { cluster } = this.#options;
     const { committee, limits, epoch } = cluster;
     const decoded = decodeMessages(body, { committee, limits, epoch });
     if (!decoded.ok) return;
@@ -134,6 +142,7 @@ export class BootstrapSession {
 
   close(): Promise<void> {
     this.history.close();
+    this.#options.channels?.unlink();
     return this.#links?.close() ?? Promise.resolve();
   }
 
@@ -145,7 +154,20 @@ export class BootstrapSession {
     }
   }
 
-  #onUp(peer: NodeId): void {
-    this.present.add(this.#options.cluster.member(peer).name);
+  #onUp(peer: NodeId, wireVersion: number): void {
+    const { cluster, channels } = this.#options;
+    const { name } = cluster.member(peer);
+    this.present.add(name);
+    if (wireVersion < WIRE_VERSION_CHANNELS) {
+      this.earlier.add(name);
+      return;
+    }
+    this.earlier.delete(name);
+    channels?.linkUp(name, {
+      send: (frame) => this.#links?.send(peer, frame) ?? false,
+      // These links have no rate limits.
+      expect: () => undefined,
+      queuedBytes: () => this.#links?.queuedBytes(peer) ?? 0,
+    });
   }
 }

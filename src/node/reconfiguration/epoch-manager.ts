@@ -1,3 +1,4 @@
+import { type EpochLink, noRecord, type RecordedMessage } from '../../api/index.ts';
 import { bytesEqual, isError, toHex } from '../../base/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import { PayloadHasher } from '../../crypto/index.ts';
@@ -29,9 +30,11 @@ import { dueOf, EpochTransition } from './epoch-transition.ts';
 import { HistoryServer } from './history/index.ts';
 import type { JoiningNode } from './joining-node.ts';
 import { type ClosedEpoch, MultiEpochStore } from './multi-epoch-store.ts';
+import { chainIn, RecordKeeper } from './record/record-keeper.ts';
 import { RecordKeyExchange } from './record/record-keys.ts';
+import { RecordServer } from './record/record-server.ts';
 import { givenUpError, goingElsewhere } from './refusals.ts';
-import type { ClusterNode, NodeInternals } from './surroundings.ts';
+import { type ClusterNode, HOST, type NodeInternals } from './surroundings.ts';
 
 /** Interval of checks during a change. */
 const LOOK_MS = 50;
@@ -61,6 +64,8 @@ export interface EpochManagerOptions {
 export class EpochManager implements Epochs<ClusterDefinition> {
   /** Represents the node while it waits for its first epoch to begin. */
   joining: JoiningNode | undefined;
+  /** Undefined in a cluster without an order. */
+  readonly keeper: RecordKeeper | undefined;
   readonly #node: ClusterNode;
   readonly #pastEvidence: Evidence[] = [];
   /** The evidence of the present epoch. */
@@ -107,14 +112,28 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       files: node.ports.storage.files,
       logger: this.#logger,
     });
-    const { historyFor = 'all' } = options.options;
+    const { historyFor = 'all', archive } = options.options;
+    const mayRead = (name: string): boolean =>
+      historyFor === 'all' || (historyFor !== 'none' && historyFor.includes(name));
+    const chain = chainIn(options.directory, this.#logger);
+    const record = new RecordServer(node, chain, mayRead);
     this.#history = new HistoryServer({
       clock: node.ports.clock,
-      mayRead: (name) => historyFor === 'all' || (historyFor !== 'none' && historyFor.includes(name)),
+      mayRead,
+      record: (asker, question) => record.answer(asker, question),
       epochs: () => this.#epochStore?.past ?? [],
       definitions: () => (options.directory?.records ?? []).map(({ cluster: known }) => known),
       placeOf: (number) => node.readers.order?.store.log.indexOf(number),
       onError: (cause) => this.#logger?.warn('history.unreadable', { cause }),
+    });
+    if (!cluster.ordered) return;
+    const { disk = HOST.disk } = options.internals;
+    this.keeper = new RecordKeeper({
+      node,
+      chain,
+      server: this.#history,
+      archive: archive === undefined ? undefined : { dir: pathOf(archive), disk },
+      logger: this.#logger,
     });
   }
 
@@ -204,7 +223,8 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     });
   }
 
-  explain(reasons: readonly string[]): readonly string[] {
+  explain(given: readonly string[]): readonly string[] {
+    const reasons = [...given, ...(this.keeper?.reasons ?? [])];
     const { next } = this.view();
     if (next === undefined) return this.#trouble === undefined ? reasons : [this.#trouble, ...reasons];
     if (this.left?.over === true)
@@ -247,6 +267,14 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     return this.#recordKeys.keys;
   }
 
+  chain(): readonly EpochLink<ClusterDefinition>[] {
+    return this.keeper?.links ?? [{ definition: this.#cluster, handover: undefined }];
+  }
+
+  recorded(index: number, limit: number): Promise<readonly RecordedMessage[]> {
+    return this.keeper?.recorded(index, limit) ?? Promise.reject(noRecord());
+  }
+
   /** Begins an epoch, or continues it after a restart. `next` is the definition that the node is switching to already. */
   async begin(
     cluster: ClusterDefinition,
@@ -272,8 +300,10 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       const coin = await openCoin(cluster, self, coinFile);
       const evidence = await this.#evidenceOf(cluster, hasher);
       await this.#recordKeys.turn(cluster, identity);
+      await this.keeper?.turn(cluster, identity);
       await this.#node.begin({
         ...start,
+        handover: this.keeper?.start,
         cluster,
         self,
         coin,
@@ -387,12 +417,14 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   stop(): Promise<void> | undefined {
     this.#closing = true;
     this.#stopLooking?.();
+    this.keeper?.stop();
     return this.#looking;
   }
 
   async close(): Promise<void> {
     await this.#bootstrap?.links.close();
     await this.#recordKeys.close();
+    await this.keeper?.close();
     await this.#evidence?.written;
     await this.#epochStore?.close();
   }
@@ -490,6 +522,8 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       cluster,
       ports: this.#node.ports,
       logId,
+      // A running member's channels belong to its present epoch.
+      channels: this.#node.hasBegun ? undefined : this.#node.channels,
       onRefused: ({ peer, reason, byPeer, detail }) => {
         const name = peer === undefined ? undefined : cluster.member(peer).name;
         this.#logger?.warn('peer.refused', { peer: name, reason, byPeer, detail });
@@ -506,13 +540,15 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     if (self === undefined) return;
     // Accepts no other definition from here on: a member that has switched must not count for two.
     this.#turning = true;
-    if ((await this.#options.keys.of(cluster)) === undefined) {
+    const key = await this.#options.keys.of(cluster);
+    if (key === undefined) {
       this.#turning = false;
       throw this.#options.keys.missing(cluster);
     }
     await this.#bootstrap?.links.close();
     this.#bootstrap = undefined;
     await node.retire();
+    await this.keeper?.signEnd(cluster, key);
     if (this.#closing) return;
     const atMs = this.#node.ports.clock.wallMs();
     await this.begin(cluster, { log: nextLogStart(node, cluster, self, atMs) });

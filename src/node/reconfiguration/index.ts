@@ -1,4 +1,11 @@
-export type { ChangingNode, EpochMemberView, EpochsView } from './api.ts';
+export type {
+  ChangingNode,
+  EpochLink,
+  EpochMemberView,
+  EpochsView,
+  RecordedMessage,
+  RecordedOptions,
+} from './api.ts';
 export {
   checkDataDir,
   checkLogs,

@@ -28,7 +28,7 @@ export class JoiningNode implements StatusSource {
   readonly #bounds: Pick<NodeStatus, 'storage' | 'memoryBoundBytes'>;
   readonly #download: () => readonly string[] | undefined;
 
-  /** `download` reports the progress of the download of earlier epochs, once it has begun. */
+  /** `download` says what the member fetches once it knows where the streams begin. */
   constructor(
     definition: ClusterDefinition,
     id: NodeId,

@@ -18,6 +18,7 @@ import { requireAddress, tlsLinks } from '../ports/links.ts';
 import { NODE_PLATFORM } from '../ports/platform.ts';
 import { diskStorage, volatileStorage } from '../ports/storage.ts';
 import type { ChangingNode } from './api.ts';
+import type { BootstrapSession } from './bootstrap-session.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
 import { EpochManager, isSameDefinition } from './epoch-manager.ts';
@@ -25,6 +26,7 @@ import { HistoryDownload, hasHistory, logStartBehind, readStarts, saveStarts } f
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
 import { openPast, pastLogs } from './past-epochs.ts';
+import type { RecordKeeper } from './record/record-keeper.ts';
 import { alreadyJoined, givenUpError, refuseJoiningInMemory } from './refusals.ts';
 import { type ClusterNode, HOST, type Host, type NodeInternals } from './surroundings.ts';
 
@@ -32,6 +34,10 @@ import { type ClusterNode, HOST, type Host, type NodeInternals } from './surroun
 const ASK_MS = 500;
 /** Requests without enough answers before a warning: one minute. */
 const ASKS_TO_WARN = 120;
+/** Interval of looks at whether the handover has arrived. */
+const HANDOVER_LOOK_MS = 50;
+/** How long a member waits for a handover that some of its peers cannot sign. */
+const HANDOVER_PATIENCE_MS = 5_000;
 
 /**
  * Starts a member of a cluster: opens its log, listens, and connects to the others. It is listening when the promise
@@ -255,11 +261,12 @@ interface Joining {
   readonly hooks: StartHooks;
 }
 
-/** Learns where the streams begin, downloads earlier epochs if requested, then begins the epoch. */
+/** Learns where the streams, the order and the record begin, downloads earlier epochs if requested, then begins the epoch. */
 async function join(parts: Joining): Promise<void> {
   const { manager, node, directory, past, cluster, keys, options, hooks } = parts;
   const { host, dir } = directory;
-  const self = requireMember(cluster, await keys.require(cluster)).id;
+  const identity = await keys.require(cluster);
+  const self = requireMember(cluster, identity).id;
   const record = await directory.add(cluster);
   const { epoch } = cluster;
   const logger = loggerOf(options);
@@ -268,13 +275,16 @@ async function join(parts: Joining): Promise<void> {
     need: cluster.committee.quorums.adopt,
     hint: 'waiting for members of this epoch to report where its streams begin',
   });
+  const { keeper } = manager;
+  await keeper?.turn(cluster, identity);
   const bootstrap = await manager.openBootstrap(record);
   const check = (): void => {
     refuseAborted(options.signal);
     if (manager.closing) throw closedWhileJoining();
   };
   let download: HistoryDownload | undefined;
-  const joining = new JoiningNode(cluster, self, bootstrap, options, () => download?.reasons());
+  let lacking: readonly string[] | undefined;
+  const joining = new JoiningNode(cluster, self, bootstrap, options, () => download?.reasons() ?? lacking);
   manager.joining = joining;
   let starts: readonly number[] | undefined;
   try {
@@ -292,8 +302,17 @@ async function join(parts: Joining): Promise<void> {
         logger?.warn('epoch.not-joined', { reasons: joining.reasons(), hint: JOIN_HINT });
       await pause(host.clock, ASK_MS);
     }
+    if (wantsHistory) await saveStarts(dir, cluster, starts, host.disk);
+    for (let waitedMs = 0; keeper !== undefined; waitedMs += HANDOVER_LOOK_MS) {
+      const lacks = await keeper.prepareToJoin();
+      check();
+      if (lacks === undefined || mayLearnLater(cluster, bootstrap, keeper, waitedMs)) break;
+      lacking = [LACKING[lacks](cluster)];
+      if (waitedMs > 0 && waitedMs % (ASKS_TO_WARN * ASK_MS) === 0)
+        logger?.warn('epoch.not-joined', { reasons: lacking, hint: 'start the members that are away' });
+      await pause(host.clock, HANDOVER_LOOK_MS);
+    }
     if (wantsHistory) {
-      await saveStarts(dir, cluster, starts, host.disk);
       const lossy = options.history === 'available';
       const owner = { cluster, member: cluster.member(self).name, logId: record.identity.logId };
       download = new HistoryDownload({
@@ -313,6 +332,29 @@ async function join(parts: Joining): Promise<void> {
   }
   const log = logStartBehind(past.at(-1), cluster, starts, self, host.clock.wallMs());
   await manager.begin(cluster, { log, joined: true });
+}
+
+/** What a member that joins an ordered cluster may have to wait for. */
+const LACKING = {
+  handover: ({ committee, epoch }: ClusterDefinition): string =>
+    `joining: needs f+1 = ${committee.quorums.adopt} members to sign where the order stood when epoch ${epoch} began`,
+  edge: ({ epoch }: ClusterDefinition): string =>
+    `joining: needs one member to send the edge of the record at the beginning of epoch ${epoch}`,
+};
+
+/**
+ * Members that switched under an earlier release have signed no handover, and have no record. If they leave too few that can tell,
+ * the member begins, and learns its place in the order from the marks and checkpoints of its peers.
+ */
+function mayLearnLater(
+  cluster: ClusterDefinition,
+  { answered, earlier }: BootstrapSession,
+  { unaware }: RecordKeeper,
+  waitedMs: number,
+): boolean {
+  if (cluster.record !== undefined) return false;
+  const unable = answered.filter((name) => earlier.has(name) || unaware.has(name)).length;
+  return unable >= cluster.committee.quorums.adopt || (unable > 0 && waitedMs >= HANDOVER_PATIENCE_MS);
 }
 
 function closedWhileJoining(): QuorumcastError {

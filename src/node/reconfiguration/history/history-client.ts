@@ -6,6 +6,7 @@ import {
   ANSWER_BYTES_MAX,
   answerIn,
   type HistoryRequest,
+  PART_BYTES,
   QUESTIONS_MAX,
   questionFrame,
   REFUSED,
@@ -17,8 +18,8 @@ export const PATIENCE_MS = 10_000;
 /** The result of a request. `wrong`: the peer sent invalid data. */
 export type Answered = Uint8Array | 'refused' | 'silent' | 'wrong';
 
-interface Open {
-  readonly peer: NodeId;
+interface Open<Peer> {
+  readonly peer: Peer;
   readonly bytesMax: number;
   readonly resolve: (answered: Answered) => void;
   readonly patienceMs: number;
@@ -27,18 +28,18 @@ interface Open {
   filled: number;
 }
 
-/** Sends requests about past epochs, over the links of the epoch that this member joins. */
-export class HistoryClient {
-  readonly #send: (peer: NodeId, frame: Uint8Array) => void;
+/** Sends requests about past epochs and the record, and puts the answers together. */
+export class HistoryClient<Peer = NodeId> {
+  readonly #send: (peer: Peer, frame: Uint8Array) => void;
   readonly #clock: NodeClock;
   readonly #patienceMs: number;
-  readonly #open = new Map<number, Open>();
-  readonly #up = new Map<NodeId, number>();
-  readonly #restingUntilMs = new Map<NodeId, number>();
+  readonly #open = new Map<number, Open<Peer>>();
+  readonly #up = new Map<Peer, number>();
+  readonly #restingUntilMs = new Map<Peer, number>();
   #lastId = 0;
 
   constructor(
-    send: (peer: NodeId, frame: Uint8Array) => void,
+    send: (peer: Peer, frame: Uint8Array) => void,
     { patienceMs = PATIENCE_MS, clock = CLOCK } = {},
   ) {
     this.#clock = clock;
@@ -47,17 +48,17 @@ export class HistoryClient {
   }
 
   /** Whether this peer is connected and supports such requests. */
-  answers(peer: NodeId): boolean {
+  answers(peer: Peer): boolean {
     return (this.#up.get(peer) ?? 0) >= WIRE_VERSION_HISTORY;
   }
 
   /** Whether this peer runs an earlier version without such requests. */
-  isEarlier(peer: NodeId): boolean {
+  isEarlier(peer: Peer): boolean {
     return this.#up.has(peer) && !this.answers(peer);
   }
 
   /** Whether it can get another request now. */
-  isFree(peer: NodeId): boolean {
+  isFree(peer: Peer): boolean {
     return (
       this.answers(peer) &&
       this.load(peer) < QUESTIONS_MAX / 2 &&
@@ -66,26 +67,26 @@ export class HistoryClient {
   }
 
   /** Number of open requests to this peer. */
-  load(peer: NodeId): number {
+  load(peer: Peer): number {
     let load = 0;
     for (const open of this.#open.values()) if (open.peer === peer) load += 1;
     return load;
   }
 
-  linkUp(peer: NodeId, wireVersion: number): void {
+  linkUp(peer: Peer, wireVersion: number): void {
     this.linkDown(peer);
     this.#up.set(peer, wireVersion);
     this.#restingUntilMs.delete(peer);
   }
 
-  linkDown(peer: NodeId): void {
+  linkDown(peer: Peer): void {
     this.#up.delete(peer);
     for (const [id, open] of [...this.#open]) if (open.peer === peer) this.#end(id, 'silent');
   }
 
   /** Sends a request. Never rejects. `bytesMax`: of the answer. `patienceMs`: until its first part, or the next one. */
   ask(
-    peer: NodeId,
+    peer: Peer,
     epoch: string,
     request: HistoryRequest,
     { bytesMax = ANSWER_BYTES_MAX, patienceMs = this.#patienceMs } = {},
@@ -93,7 +94,7 @@ export class HistoryClient {
     this.#lastId += 1;
     const id = this.#lastId;
     return new Promise((resolve) => {
-      const open: Open = {
+      const open: Open<Peer> = {
         peer,
         bytesMax,
         resolve,
@@ -108,11 +109,11 @@ export class HistoryClient {
     });
   }
 
-  /** Handles a frame with a part of an answer. */
-  take(peer: NodeId, body: Uint8Array): void {
+  /** Handles a frame with a part of an answer. Returns whether it was the next part of one that is awaited. */
+  take(peer: Peer, body: Uint8Array): boolean {
     const answer = answerIn(body);
     const open = answer && this.#open.get(answer.id);
-    if (answer === undefined || open?.peer !== peer) return;
+    if (answer === undefined || open === undefined || open.peer !== peer) return false;
     const { id, total, at, bytes } = answer;
     const isNext = at === open.filled && total <= open.bytesMax && (bytes.length > 0 || total === 0);
     const whole = open.bytes ?? new Uint8Array(isNext ? total : 0);
@@ -123,8 +124,11 @@ export class HistoryClient {
       open.bytes = whole;
       open.filled += bytes.length;
       if (open.filled === total) this.#end(id, whole);
-      else this.#wait(id, open);
+      // Parts are full but for the last, so a peer gains no time by sending a byte now and then.
+      else if (bytes.length >= PART_BYTES) this.#wait(id, open);
+      return true;
     }
+    return false;
   }
 
   /** Ends all open requests. */
@@ -132,7 +136,7 @@ export class HistoryClient {
     for (const id of [...this.#open.keys()]) this.#end(id, 'silent');
   }
 
-  #wait(id: number, open: Open): void {
+  #wait(id: number, open: Open<Peer>): void {
     open.cancel?.();
     open.cancel = this.#clock.after(open.patienceMs, () => {
       this.#restingUntilMs.set(open.peer, this.#clock.nowMs() + open.patienceMs);

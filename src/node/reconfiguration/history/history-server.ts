@@ -24,6 +24,8 @@ import {
 const BYTES_PER_SECOND = 33_554_432;
 /** While more than this is queued on a link, nothing more is read for it. */
 const LINK_BYTES_BUSY = 1_048_576;
+/** A question about the record counts as this many bytes: a short answer may take much reading and hashing. */
+const RECORD_QUESTION_BYTES = 1_048_576;
 const WAIT_MS = 20;
 /** An unused manifest is closed after this time. */
 const IDLE_MS = 60_000;
@@ -39,14 +41,23 @@ export interface HistoryServerOptions {
   readonly definitions: () => readonly ClusterDefinition[];
   /** The place of a delivery in the total order, if there is one. */
   readonly placeOf: (number: number) => number | undefined;
+  /** Answers questions about handovers and the record, and about definitions if it can; undefined refuses. */
+  readonly record?: (asker: string, question: HistoryQuestion) => Promise<Uint8Array | undefined>;
   /** An epoch cannot be read. */
   readonly onError: (error: unknown) => void;
 }
 
+/** A member that asks, and the link to it. */
+export interface Asker {
+  readonly name: string;
+  /** Returns false if the link is down. */
+  send(frame: Uint8Array): boolean;
+  queuedBytes(): number;
+}
+
 interface Asked {
   readonly question: HistoryQuestion;
-  readonly peer: NodeId;
-  readonly links: AnswerLinks;
+  readonly asker: Asker;
 }
 
 interface Listed {
@@ -54,11 +65,11 @@ interface Listed {
   cancel: Cancel | undefined;
 }
 
-/** Serves the history of past epochs to members that join: one request of each peer at a time, at the pace of its link. */
+/** Serves past epochs and the record to members that lack them: one request of each peer at a time, at the pace of its link. */
 export class HistoryServer {
   readonly #options: HistoryServerOptions;
-  readonly #queues = new Map<NodeId, Asked[]>();
-  readonly #sent = new Map<NodeId, TokenBucket>();
+  readonly #queues = new Map<string, Asked[]>();
+  readonly #sent = new Map<string, TokenBucket>();
   /** By the digest of the definition. A member requests one epoch after another. */
   readonly #listed = new Map<string, Listed>();
   readonly #summaries = new Map<string, EpochSummary>();
@@ -67,14 +78,21 @@ export class HistoryServer {
     this.#options = options;
   }
 
-  /** Handles a frame of a peer. Ignores requests above the rate limit, which the peer repeats. */
+  /** Handles a frame of a peer. */
   take(peer: NodeId, body: Uint8Array, links: AnswerLinks): void {
+    const send = (frame: Uint8Array): boolean => links.send(peer, frame);
+    this.answer({ name: links.nameOf(peer), send, queuedBytes: () => links.queuedBytes(peer) }, body);
+  }
+
+  /** Handles the body of a request. Ignores requests above the rate limit, which the peer repeats. */
+  answer(asker: Asker, body: Uint8Array): void {
+    const peer = asker.name;
     const queue = this.#queues.get(peer);
     // A long question takes long to parse, so one that finds no room is not read at all.
     if (queue !== undefined && queue.length >= QUESTIONS_MAX) return;
     const question = questionIn(body);
     if (question === undefined) return;
-    const asked = { question, peer, links };
+    const asked = { question, asker };
     if (queue === undefined) {
       const begun = [asked];
       this.#queues.set(peer, begun);
@@ -95,8 +113,16 @@ export class HistoryServer {
   }
 
   async #answer(asked: Asked): Promise<void> {
-    const { epoch, request } = asked.question;
-    if (!this.#options.mayRead(asked.links.nameOf(asked.peer))) {
+    const { asker, question } = asked;
+    const { epoch, request } = question;
+    if (request.ask !== 'summary' && request.ask !== 'manifest' && request.ask !== 'payloads') {
+      await this.#pace(asker, RECORD_QUESTION_BYTES);
+      const bytes = (await this.#options.record?.(asker.name, question)) ?? this.#pastDefinition(asked);
+      if (bytes === undefined) refuse(asked);
+      else await this.#send(asked, [bytes]);
+      return;
+    }
+    if (!this.#options.mayRead(asker.name)) {
       if (request.ask === 'summary') await this.#send(asked, [utf8(JSON.stringify(WITHHELD))]);
       else refuse(asked);
       return;
@@ -111,6 +137,12 @@ export class HistoryServer {
     const parts = await this.#partsOf(epoch, past, request);
     if (parts === undefined) refuse(asked);
     else await this.#send(asked, parts);
+  }
+
+  #pastDefinition({ asker, question: { epoch, request } }: Asked): Uint8Array | undefined {
+    if (request.ask !== 'definition' || !this.#options.mayRead(asker.name)) return undefined;
+    const definition = this.#definition(epoch);
+    return definition && utf8(serializeClusterDefinition(definition));
   }
 
   #definition(epoch: string): ClusterDefinition | undefined {
@@ -131,12 +163,8 @@ export class HistoryServer {
   async #partsOf(
     epoch: string,
     past: ClosedEpoch | undefined,
-    request: Exclude<HistoryRequest, { readonly ask: 'summary' }>,
+    request: Extract<HistoryRequest, { readonly ask: 'manifest' | 'payloads' }>,
   ): Promise<Parts | undefined> {
-    if (request.ask === 'definition') {
-      const definition = this.#definition(epoch);
-      return definition && [utf8(serializeClusterDefinition(definition))];
-    }
     if (past === undefined) return undefined;
     const { cluster, store } = past;
     if (request.ask === 'manifest') {
@@ -194,18 +222,22 @@ export class HistoryServer {
 
   /** False if the link is gone. */
   async #sendPart(
-    { peer, links, question: { id } }: Asked,
+    { asker, question: { id } }: Asked,
     total: number,
     at: number,
     bytes: Uint8Array,
   ): Promise<boolean> {
+    await this.#pace(asker, bytes.length);
+    return asker.send(answerFrame({ id, total, at, bytes }));
+  }
+
+  /** Waits until the link has room and the peer is within its rate, and charges it these bytes. */
+  async #pace(asker: Asker, bytes: number): Promise<void> {
     const { clock } = this.#options;
-    const sent = this.#sent.get(peer) ?? new TokenBucket(BYTES_PER_SECOND);
-    this.#sent.set(peer, sent);
-    while (links.queuedBytes(peer) > LINK_BYTES_BUSY || sent.isOver(clock.nowMs()))
-      await pause(clock, WAIT_MS);
-    sent.spend(bytes.length, clock.nowMs());
-    return links.send(peer, answerFrame({ id, total, at, bytes }));
+    const sent = this.#sent.get(asker.name) ?? new TokenBucket(BYTES_PER_SECOND);
+    this.#sent.set(asker.name, sent);
+    while (asker.queuedBytes() > LINK_BYTES_BUSY || sent.isOver(clock.nowMs())) await pause(clock, WAIT_MS);
+    sent.spend(bytes, clock.nowMs());
   }
 }
 
@@ -219,8 +251,8 @@ const WITHHELD: EpochSummary = { lacking: 'unknown', withheld: true };
 type Part = Uint8Array | { readonly length: number; readonly read: () => Loaded };
 type Parts = readonly Part[];
 
-function refuse({ peer, links, question: { id } }: Asked): void {
-  links.send(peer, answerFrame({ id, total: REFUSED, at: 0, bytes: new Uint8Array(0) }));
+function refuse({ asker, question: { id } }: Asked): void {
+  asker.send(answerFrame({ id, total: REFUSED, at: 0, bytes: new Uint8Array(0) }));
 }
 
 function utf8(text: string): Uint8Array {

@@ -1,11 +1,11 @@
 import * as v from 'valibot';
-import { ByteReader, beginFrame, FRAME_KIND } from '../../../codec/index.ts';
+import { ByteReader, beginFrame, CHANNEL_BODY_BYTES_MAX, FRAME_KIND } from '../../../codec/index.ts';
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 /** Hexadecimal. */
 const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/));
 
-/** Requests about a past epoch. */
+/** Requests about a past epoch, and about the record. */
 const request = v.variant('ask', [
   /** The summary of its manifest, or why this member cannot provide it. */
   v.object({ ask: v.literal('summary') }),
@@ -15,6 +15,14 @@ const request = v.variant('ask', [
   v.object({ ask: v.literal('manifest'), from: count, entries: count }),
   /** Several payloads, each identified by sender and instance. */
   v.object({ ask: v.literal('payloads'), of: v.array(v.tuple([count, count])) }),
+  /** The signatures for the end of the epoch before it. */
+  v.object({ ask: v.literal('handover') }),
+  /** The right edge of the record at this size. This and the next two are about the record of all epochs. */
+  v.object({ ask: v.literal('edge'), size: count }),
+  /** The first entries of a range of leaves that the member has, proven in the tree of `size`. */
+  v.object({ ask: v.literal('entries'), from: count, until: count, size: count }),
+  /** The payloads of the messages from this leaf on. */
+  v.object({ ask: v.literal('messages'), from: count, count }),
 ]);
 
 const question = v.object({
@@ -67,6 +75,7 @@ export interface HistoryAnswer {
 
 const QUESTION = 0;
 const ANSWER = 1;
+const ANSWER_HEADER_BYTES = 13;
 
 /** Encodes a request as a frame. */
 export function questionFrame(asked: HistoryQuestion): Uint8Array {
@@ -79,7 +88,7 @@ export function questionFrame(asked: HistoryQuestion): Uint8Array {
 
 /** Encodes a part of an answer as a frame. */
 export function answerFrame({ id, total, at, bytes }: HistoryAnswer): Uint8Array {
-  return beginFrame(FRAME_KIND.pastEpoch, bytes.length + 13)
+  return beginFrame(FRAME_KIND.pastEpoch, bytes.length + ANSWER_HEADER_BYTES)
     .u8(ANSWER)
     .u32(id)
     .u32(total)
@@ -97,6 +106,10 @@ export function questionIn(body: Uint8Array): HistoryQuestion | undefined {
   } catch {
     return undefined;
   }
+}
+
+export function isAnswer(body: Uint8Array): boolean {
+  return body[0] === ANSWER;
 }
 
 /** Decodes a part of an answer, as a view; undefined if it is invalid. */
@@ -117,7 +130,7 @@ export const ANSWER_BYTES_MAX = 1_048_576;
 export const PAYLOADS_MAX = 1_024;
 /** Longest request: of so many payloads, each identified by numbers of up to 16 digits. */
 const QUESTION_BYTES_MAX = 40 * PAYLOADS_MAX;
-/** Bytes of an answer per frame. Every cluster allows frames of this length. */
-export const PART_BYTES = 61_440;
+/** Bytes of an answer per frame. With its header a part fits the body of a channel. */
+export const PART_BYTES = CHANNEL_BODY_BYTES_MAX - ANSWER_HEADER_BYTES;
 /** Number of open requests per peer. */
 export const QUESTIONS_MAX = 8;

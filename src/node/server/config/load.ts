@@ -41,6 +41,7 @@ export interface Config {
   readonly dataDir: string | false;
   readonly history: boolean | 'available';
   readonly historyFor: 'all' | 'none' | readonly string[];
+  readonly archive: string | undefined;
   readonly listen: string | undefined;
   readonly http: {
     readonly listen: string | false;
@@ -185,6 +186,7 @@ function assemble(settings: readonly EffectiveSetting[]): Config {
     dataDir: orFalse('dataDir'),
     history: values.get('history') as Config['history'],
     historyFor: values.get('historyFor') as Config['historyFor'],
+    archive: text('archive'),
     listen: text('listen'),
     http: {
       listen: orFalse('http.listen'),

@@ -72,6 +72,14 @@ export const configSchema = v.object({
       ),
     ),
   ),
+  archive: v.optional(
+    v.pipe(
+      pathField,
+      v.description(
+        'A folder of `quorumcast record export`, from which this member fills gaps in its record.',
+      ),
+    ),
+  ),
   listen: v.optional(
     v.pipe(
       listenField('[::]'),

@@ -1,0 +1,92 @@
+import { FRAME_HEADER_BYTES, WIRE_VERSION_CHANNELS } from '../../../codec/index.ts';
+import type { Channel, Channels, NodeClock } from '../../../runtime/index.ts';
+import type { Logger } from '../../client/api.ts';
+import { type Answered, HistoryClient, PATIENCE_MS } from './history-client.ts';
+import type { HistoryServer } from './history-server.ts';
+import { type HistoryRequest, isAnswer } from './messages.ts';
+
+/** A peer that has sent wrong data is not asked for this long. Its disk may be at fault, and be repaired. */
+const DISTRUST_MS = 600_000;
+
+/** Options of `HistoryPeers`. */
+export interface HistoryPeersOptions {
+  readonly channels: Channels;
+  readonly clock: NodeClock;
+  readonly server: HistoryServer;
+  readonly logger: Logger | undefined;
+  /** The link to this peer is new, so it may have what it lacked. */
+  readonly onLinked: (peer: string) => void;
+}
+
+/** Carries the questions and answers of history over a channel, so that a running member can ask too. */
+export class HistoryPeers {
+  readonly #options: HistoryPeersOptions;
+  readonly #channel: Channel;
+  readonly #client: HistoryClient<string>;
+  readonly #distrustedUntilMs = new Map<string, number>();
+  /** By peer: the time that its last answer took. */
+  readonly #tookMs = new Map<string, number>();
+
+  constructor(options: HistoryPeersOptions) {
+    const { channels, clock, server, onLinked } = options;
+    const send = (peer: string, frame: Uint8Array): boolean =>
+      this.#channel.send(peer, frame.subarray(FRAME_HEADER_BYTES));
+    this.#options = options;
+    this.#client = new HistoryClient(send, { clock });
+    this.#channel = channels.open('history', {
+      linked: (peer) => {
+        this.#client.linkUp(peer, WIRE_VERSION_CHANNELS);
+        onLinked(peer);
+      },
+      receive: (name, body) => {
+        if (isAnswer(body)) {
+          if (this.#client.take(name, body)) this.#channel.expect(name, body.length);
+          return;
+        }
+        const queuedBytes = (): number => this.#channel.queuedBytes(name);
+        server.answer({ name, send: (frame) => send(name, frame), queuedBytes }, body);
+      },
+    });
+  }
+
+  /** The peers that can be asked now, the quickest first: a slow one then delays one answer, not all. */
+  get free(): readonly string[] {
+    const nowMs = this.#options.clock.nowMs();
+    return this.#channel
+      .peers()
+      .filter((peer) => this.#client.isFree(peer) && nowMs >= (this.#distrustedUntilMs.get(peer) ?? 0))
+      .sort((a, b) => (this.#tookMs.get(a) ?? 0) - (this.#tookMs.get(b) ?? 0));
+  }
+
+  /** Asks about the epoch with this digest, in hexadecimal. Never rejects. */
+  async ask(
+    peer: string,
+    epoch: string,
+    request: HistoryRequest,
+    bytesMax: number,
+  ): Promise<Exclude<Answered, 'wrong'>> {
+    const { clock } = this.#options;
+    if (!this.#channel.peers().includes(peer)) return 'silent';
+    const askedMs = clock.nowMs();
+    // Until it has answered, the peer counts as slow.
+    this.#tookMs.set(peer, PATIENCE_MS);
+    const answered = await this.#client.ask(peer, epoch, request, { bytesMax });
+    if (answered !== 'silent') this.#tookMs.set(peer, clock.nowMs() - askedMs);
+    if (answered !== 'wrong') return answered;
+    this.blame(peer, 'a malformed answer');
+    return 'silent';
+  }
+
+  /** Names a peer that has sent wrong data, and avoids it. */
+  blame(peer: string, sent: string): void {
+    const { clock, logger } = this.#options;
+    this.#distrustedUntilMs.set(peer, clock.nowMs() + DISTRUST_MS);
+    logger?.warn('history.wrong', { peer, sent });
+  }
+
+  /** Ends all open questions. */
+  close(): void {
+    this.#channel.close();
+    this.#client.close();
+  }
+}

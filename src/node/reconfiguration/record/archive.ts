@@ -1,0 +1,114 @@
+import { join } from 'node:path';
+import { reasonOf } from '../../../base/index.ts';
+import {
+  CHECKPOINT_PATH,
+  decodeEntry,
+  parseCheckpoint,
+  RecordReader,
+  rootOver,
+  spanOf,
+  TILE_WIDTH,
+} from '../../../proof/index.ts';
+import type { LeafRange } from '../../../record/index.ts';
+import type { Logger } from '../../client/api.ts';
+import { nativeSha256 } from '../../platform/sha256.ts';
+import { type Disk, readIfThere } from '../../storage/index.ts';
+import { ANSWER_BYTES_MAX } from '../history/index.ts';
+import { encodeMessages, type Holding, makePiece } from './pieces.ts';
+
+/**
+ * A folder that `quorumcast record export` has written, as one more holder of the record. It answers as a peer does, and is
+ * believed no more than one.
+ */
+export class Archive {
+  readonly dir: string;
+  readonly #disk: Disk;
+  readonly #logger: Logger | undefined;
+  #complaint = '';
+
+  constructor(dir: string, disk: Disk, logger: Logger | undefined) {
+    this.dir = dir;
+    this.#disk = disk;
+    this.#logger = logger;
+  }
+
+  /** As `makePiece`. Never rejects. */
+  piece(range: LeafRange, size: number): Promise<Uint8Array | undefined> {
+    return this.#reading((reader, held) => makePiece(holdingOf(reader, held), range, size));
+  }
+
+  /** Encodes the payloads of the first of these entries, which begin with leaf `from`; undefined if it lacks the first. Never rejects. */
+  messages(from: number, entries: readonly Uint8Array[]): Promise<Uint8Array | undefined> {
+    return this.#reading(async (reader, held) => {
+      if (from >= held) return undefined;
+      const bundle = Math.floor(from / TILE_WIDTH);
+      const digests = (await reader.entries(bundle)).map((entry) => {
+        const decoded = decodeEntry(entry);
+        return decoded.ok ? decoded.value.digest : new Uint8Array(0);
+      });
+      const bundled = await reader.payloads(bundle, digests);
+      const payloads: Uint8Array[] = [];
+      for (
+        let at = from % TILE_WIDTH, bytes = 0;
+        payloads.length < entries.length && bytes < ANSWER_BYTES_MAX;
+        at += 1
+      ) {
+        const payload =
+          bundled[at] === 'long'
+            ? await reader.longPayload(bundle * TILE_WIDTH + at, digests[at] as Uint8Array)
+            : bundled[at];
+        if (payload === undefined || typeof payload === 'string') break;
+        payloads.push(payload);
+        bytes += payload.length;
+      }
+      return payloads.length === 0 ? undefined : encodeMessages(payloads);
+    });
+  }
+
+  /** Says once what is wrong with the folder. */
+  complain(message: string): void {
+    if (message !== this.#complaint)
+      this.#logger?.warn('record.archive-unusable', { dir: this.dir, message });
+    this.#complaint = message;
+  }
+
+  /** An export may have appended since the last call, so each reads the checkpoint again. */
+  async #reading(
+    read: (reader: RecordReader, size: number) => Promise<Uint8Array | undefined>,
+  ): Promise<Uint8Array | undefined> {
+    const fetch = (path: string): Promise<Uint8Array | undefined> =>
+      readIfThere(join(this.dir, path), this.#disk);
+    try {
+      const text = await fetch(CHECKPOINT_PATH);
+      if (text === undefined)
+        throw new Error(
+          `it has no file "${CHECKPOINT_PATH}": \`quorumcast record export\` writes such a folder`,
+        );
+      const tree = parseCheckpoint(text);
+      return await read(new RecordReader({ sha256: nativeSha256, fetch, tree }), tree.size);
+    } catch (error) {
+      this.complain(reasonOf(error));
+      return undefined;
+    }
+  }
+}
+
+function holdingOf(reader: RecordReader, size: number): Holding {
+  return {
+    size,
+    first: 0,
+    missing: [],
+    async hashes(subtrees) {
+      const roots: Uint8Array[] = [];
+      for (const { level, index, from, count } of subtrees.map(spanOf))
+        roots.push(rootOver(nativeSha256, (await reader.hashes(level, index)).slice(from, from + count)));
+      return roots;
+    },
+    async entries(from, count) {
+      const entries: Uint8Array[] = [];
+      for (let bundle = Math.floor(from / TILE_WIDTH); bundle * TILE_WIDTH < from + count; bundle += 1)
+        entries.push(...(await reader.entries(bundle)));
+      return entries.slice(from % TILE_WIDTH, (from % TILE_WIDTH) + count);
+    },
+  };
+}

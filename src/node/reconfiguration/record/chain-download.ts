@@ -1,0 +1,196 @@
+import { bytesEqual, decodeUtf8, QuorumcastError, toHex } from '../../../base/index.ts';
+import {
+  CLUSTER_BYTES_MAX,
+  type Handover,
+  handoverSigners,
+  parseHandover,
+  sameEnd,
+} from '../../../proof/index.ts';
+import type { NodeClock } from '../../../runtime/index.ts';
+import {
+  type ClusterDefinition,
+  parseClusterDefinition,
+  verifyApprovals,
+  verifySignatures,
+} from '../../membership/cluster/index.ts';
+import { verifyBytes } from '../../membership/identity/index.ts';
+import type { HistoryPeers } from '../history/index.ts';
+import { Backoff } from './backoff.ts';
+import type { ChainStore } from './chain-store.ts';
+
+/** More than a handover with the signatures of 256 members. */
+const HANDOVER_BYTES_MAX = 65_536;
+
+/** Options of `ChainDownload`. */
+export interface ChainDownloadOptions {
+  readonly store: ChainStore;
+  readonly peers: HistoryPeers;
+  readonly clock: NodeClock;
+  /** The store has something new. */
+  readonly onProgress: () => void;
+}
+
+/** Whether a quorum of the members of `next` has signed the handover that leads to it. Its signatures are verified. */
+export function isComplete(handover: Handover | undefined, next: ClusterDefinition): handover is Handover {
+  return handover !== undefined && handover.signatures.size >= next.committee.quorums.approve;
+}
+
+/**
+ * Asks peers for the signatures of handovers, and for the definitions that this member has not seen. It only takes answers to its
+ * own questions, one at a time from each peer, so no peer can make it verify more than it chooses to.
+ */
+export class ChainDownload {
+  readonly #options: ChainDownloadOptions;
+  readonly #backoff: Backoff;
+  readonly #asked = new Set<string>();
+  /** By the digest of the next definition, and by peer: what it says about an end that this member does not know. */
+  readonly #offers = new Map<string, Map<string, Handover>>();
+  /** Whether a definition has the approvals of a quorum. Its digest does not cover them. */
+  readonly #isApproved = new WeakMap<ClusterDefinition, boolean>();
+  /** The peers that did not know where the present epoch begins, when they were last asked. */
+  readonly unaware = new Set<string>();
+
+  constructor(options: ChainDownloadOptions) {
+    this.#options = options;
+    this.#backoff = new Backoff(() => options.clock.nowMs());
+  }
+
+  /** Lets the next `poll` ask this peer again, or all. */
+  renew(peer?: string): void {
+    this.#backoff.reset(peer);
+    if (peer !== undefined) this.unaware.delete(peer);
+  }
+
+  /** Whether anything is left to ask for. */
+  get isLacking(): boolean {
+    return this.#lackingHandovers().length > 0 || this.#lackingDefinitions().length > 0;
+  }
+
+  /** Asks the peers that are due. Resolves when they have answered. */
+  async poll(): Promise<void> {
+    const due = this.#options.peers.free.filter(
+      (peer) => !this.#asked.has(peer) && this.#backoff.isDue(peer),
+    );
+    await Promise.all(due.map((peer) => this.#visit(peer)));
+  }
+
+  async #visit(peer: string): Promise<void> {
+    const { peers } = this.#options;
+    this.#asked.add(peer);
+    try {
+      for (let isFruitful = true; isFruitful; ) {
+        isFruitful = false;
+        for (const next of this.#lackingHandovers())
+          if (peers.free.includes(peer)) await this.#askHandover(peer, next);
+        for (const digest of this.#lackingDefinitions())
+          if (peers.free.includes(peer) && (await this.#askDefinition(peer, digest))) isFruitful = true;
+      }
+    } finally {
+      this.#asked.delete(peer);
+      this.#backoff.pause(peer);
+    }
+  }
+
+  /** Without a record nobody needs a quorum: joiners only have to learn where the present epoch begins. */
+  #lackingHandovers(): readonly ClusterDefinition[] {
+    const { store } = this.#options;
+    return store.definitions.filter((next, age) => {
+      if (next.previous === undefined) return false;
+      const handover = store.handoverTo(next.digest);
+      return next.record === undefined ? age === 0 && handover === undefined : !isComplete(handover, next);
+    });
+  }
+
+  /** A verifier begins with the first definition, and needs the approvals of each later one. */
+  #lackingDefinitions(): readonly Uint8Array[] {
+    const { definitions } = this.#options.store;
+    if (definitions[0]?.record === undefined) return [];
+    return definitions.flatMap((definition, age) => {
+      if (definition.previous === undefined) return [];
+      if (age === definitions.length - 1) return [definition.previous];
+      return this.#hasApprovals(definition) ? [] : [definition.digest];
+    });
+  }
+
+  /** True as long as the definition before it is unknown. */
+  #hasApprovals(definition: ClusterDefinition): boolean {
+    const before = definition.previous && this.#options.store.definition(toHex(definition.previous));
+    if (before === undefined) return true;
+    if (!this.#isApproved.has(definition)) {
+      const { approved, need } = verifyApprovals(before, definition);
+      this.#isApproved.set(definition, approved.length >= need);
+    }
+    return this.#isApproved.get(definition) === true;
+  }
+
+  /** Returns whether the answer was of use. */
+  async #askDefinition(peer: string, digest: Uint8Array): Promise<boolean> {
+    const { peers, store, onProgress } = this.#options;
+    const answered = await peers.ask(peer, toHex(digest), { ask: 'definition' }, CLUSTER_BYTES_MAX);
+    if (typeof answered === 'string') return false;
+    // Another peer was quicker.
+    if (!this.#lackingDefinitions().some((lacking) => bytesEqual(lacking, digest))) return true;
+    const definition = parsed(() => parseClusterDefinition(decodeUtf8(answered), peer));
+    if (definition === undefined || !bytesEqual(definition.digest, digest)) {
+      peers.blame(peer, 'a wrong definition');
+      return false;
+    }
+    // A correct member may have been started with a copy that lacks approvals.
+    const isSigned = verifySignatures(definition).signed.length === definition.members.length;
+    if (!isSigned || !this.#hasApprovals(definition)) return false;
+    store.addDefinition(definition);
+    onProgress();
+    return true;
+  }
+
+  async #askHandover(peer: string, next: ClusterDefinition): Promise<void> {
+    const { peers, store, onProgress } = this.#options;
+    const digest = toHex(next.digest);
+    const answered = await peers.ask(peer, digest, { ask: 'handover' }, HANDOVER_BYTES_MAX);
+    if (answered === 'refused' && next.epoch === store.definitions[0]?.epoch) this.unaware.add(peer);
+    if (typeof answered === 'string') return;
+    const handover = parsed(() => parseHandover(answered));
+    const known = store.handoverTo(digest);
+    if (handover === undefined || !isSignedFor(next, handover, known)) {
+      peers.blame(peer, 'a wrong handover');
+      return;
+    }
+    if (known === undefined) this.#offer(peer, next, handover);
+    else store.addSignatures(next, handover, handover.signatures);
+    if (store.handoverTo(digest) !== known) onProgress();
+  }
+
+  /** Believes an end once f+1 members have signed it, since one of them is correct. */
+  #offer(peer: string, next: ClusterDefinition, handover: Handover): void {
+    const { peers, store } = this.#options;
+    const digest = toHex(next.digest);
+    const offers = (this.#offers.get(digest) ?? new Map<string, Handover>()).set(peer, handover);
+    this.#offers.set(digest, offers);
+    const alike = [...offers.values()].filter((other) => sameEnd(other, handover));
+    const signatures = new Map(alike.flatMap((other) => [...other.signatures]));
+    if (signatures.size < next.committee.quorums.adopt) return;
+    store.addSignatures(next, handover, signatures);
+    this.#offers.delete(digest);
+    for (const [other, offered] of offers)
+      if (!alike.includes(offered)) peers.blame(other, 'a wrong handover');
+  }
+}
+
+/** Whether the handover has the known end, and only right signatures by members of `next`. */
+function isSignedFor(next: ClusterDefinition, handover: Handover, known: Handover | undefined): boolean {
+  if (!bytesEqual(handover.next, next.digest) || (known !== undefined && !sameEnd(known, handover)))
+    return false;
+  const isNew = ([name, signature]: [string, Uint8Array]): boolean =>
+    !bytesEqual(signature, known?.signatures.get(name) ?? new Uint8Array(0));
+  const signatures = new Map([...handover.signatures].filter(isNew));
+  return handoverSigners(verifyBytes, { ...handover, signatures }, next.members).length === signatures.size;
+}
+
+function parsed<Value>(parse: () => Value): Value | undefined {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof QuorumcastError) return undefined;
+    throw error;
+  }
+}

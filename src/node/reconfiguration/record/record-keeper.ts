@@ -1,0 +1,311 @@
+import { join } from 'node:path';
+import { type EpochLink, noRecord, type RecordedMessage } from '../../../api/index.ts';
+import { assert, copyBytes, QuorumcastError, toHex } from '../../../base/index.ts';
+import { decodeEntry, formatHandover, TreeEdge } from '../../../proof/index.ts';
+import type { Recorder, RecordStart } from '../../../record/index.ts';
+import type { Cancel } from '../../../runtime/index.ts';
+import type { Logger } from '../../client/api.ts';
+import type { ClusterDefinition } from '../../membership/cluster/index.ts';
+import type { Identity } from '../../membership/identity/index.ts';
+import { nativeSha256 } from '../../platform/sha256.ts';
+import { type Disk, filesIn } from '../../storage/index.ts';
+import type { EpochDirectory } from '../epoch-directory.ts';
+import { ANSWER_BYTES_MAX, HistoryPeers, type HistoryServer, PAYLOADS_MAX } from '../history/index.ts';
+import type { ClusterNode } from '../surroundings.ts';
+import { Archive } from './archive.ts';
+import { ChainDownload, isComplete } from './chain-download.ts';
+import { ChainStore } from './chain-store.ts';
+import { isLack, RecordDownload } from './record-download.ts';
+import { keptPayloads } from './record-server.ts';
+
+/** Interval of looks at what is lacking. */
+const LOOK_MS = 100;
+/** After a failure of the disk its work waits this long. */
+const RETRY_MS = 5_000;
+/** A handover without a quorum is reported after this time. */
+const INCOMPLETE_MS = 10_000;
+
+/** Options of `RecordKeeper`. */
+export interface RecordKeeperOptions {
+  readonly node: ClusterNode;
+  readonly chain: ChainStore;
+  readonly server: HistoryServer;
+  /** An exported folder, and the disk that it is on. */
+  readonly archive: { readonly dir: string; readonly disk: Disk } | undefined;
+  readonly logger: Logger | undefined;
+}
+
+/** Returns the chain of epochs that this data directory keeps. */
+export function chainIn(directory: EpochDirectory | undefined, logger: Logger | undefined): ChainStore {
+  const dir = directory && join(directory.dir, 'chain');
+  return new ChainStore({
+    files: dir === undefined ? undefined : directory && filesIn(dir, directory.host.disk),
+    recorded: () => directory?.records.map(({ cluster }) => cluster) ?? [],
+    onDamage: (name) =>
+      logger?.warn('epoch.damaged-file', {
+        file: join(dir ?? '', name),
+        hint: 'peers replace it; check the disk',
+      }),
+  });
+}
+
+/**
+ * Carries the order and the record of a member across epochs and gaps: signs where each epoch ends, and gets from peers the
+ * handovers, edges and entries that it lacks. Nothing of that holds up a running node.
+ */
+export class RecordKeeper {
+  readonly #options: RecordKeeperOptions;
+  readonly #peers: HistoryPeers;
+  readonly #chainDownload: ChainDownload;
+  readonly #download: RecordDownload;
+  #present:
+    | { readonly cluster: ClusterDefinition; readonly identity: Identity; readonly sinceMs: number }
+    | undefined;
+  /** The edge at the beginning of the epoch that this member joins. */
+  #joinedAt: TreeEdge | undefined;
+  /** By kind of work that is under way or has failed: when it may begin again. */
+  readonly #busyUntilMs = new Map<string, number>();
+  #isChainLacking = true;
+  #stopLooking: Cancel | undefined;
+  #isStopped = false;
+
+  constructor(options: RecordKeeperOptions) {
+    const { node, chain, server, archive, logger } = options;
+    const { clock } = node.ports;
+    this.#options = options;
+    const peers = new HistoryPeers({
+      channels: node.channels,
+      clock,
+      server,
+      logger,
+      onLinked: (peer) => {
+        this.#chainDownload.renew(peer);
+        this.#download.renew(peer);
+        // The next epoch may follow at once, and this peer may leave with it.
+        clock.soon(() => this.#look());
+      },
+    });
+    this.#peers = peers;
+    this.#chainDownload = new ChainDownload({
+      store: chain,
+      peers,
+      clock,
+      onProgress: () => this.#onProgress(),
+    });
+    this.#download = new RecordDownload({
+      peers,
+      archive: archive && new Archive(archive.dir, archive.disk, logger),
+      clock,
+      logger,
+      epoch: () => toHex(this.#epoch.cluster.digest),
+    });
+  }
+
+  get #epoch(): {
+    readonly cluster: ClusterDefinition;
+    readonly identity: Identity;
+    readonly sinceMs: number;
+  } {
+    assert(this.#present !== undefined, 'the keeper is told of an epoch before it works');
+    return this.#present;
+  }
+
+  /** This member is about to begin this epoch, or to join it. */
+  async turn(cluster: ClusterDefinition, identity: Identity): Promise<void> {
+    const { chain, node } = this.#options;
+    await chain.turn(cluster);
+    this.#present = { cluster, identity, sinceMs: node.ports.clock.nowMs() };
+    this.#chainDownload.renew();
+    this.#onProgress();
+    if (!this.#isStopped) this.#stopLooking ??= node.ports.clock.every(LOOK_MS, () => this.#look());
+  }
+
+  /** Where the present epoch begins; undefined while this member does not know it. */
+  get start(): RecordStart['handover'] {
+    const handover = this.#options.chain.handoverTo(this.#epoch.cluster.digest);
+    return (
+      handover && { ...handover, edge: this.#joinedAt?.size === handover.size ? this.#joinedAt : undefined }
+    );
+  }
+
+  /** The peers that have said that they do not know that. */
+  get unaware(): ReadonlySet<string> {
+    return this.#chainDownload.unaware;
+  }
+
+  /**
+   * For a member that joins: makes the handover durable, and fetches the edge of the record there. Returns what is still lacking.
+   * @throws QuorumcastError ERR_STORAGE_FAILED
+   */
+  async prepareToJoin(): Promise<'handover' | 'edge' | undefined> {
+    const { start } = this;
+    if (start === undefined) return 'handover';
+    await this.#options.chain.save();
+    this.#joinedAt = start.size === 0 ? new TreeEdge(nativeSha256) : await this.#download.edge(start);
+    return this.#joinedAt === undefined ? 'edge' : undefined;
+  }
+
+  /**
+   * Signs the end of the epoch that has just retired, durably: once the next one has begun, the order no longer tells it. A member
+   * that has skipped signs later, what f+1 others have signed. @throws QuorumcastError ERR_STORAGE_FAILED
+   */
+  async signEnd(next: ClusterDefinition, identity: Identity): Promise<void> {
+    const { chain, node } = this.#options;
+    const order = node.readers.order?.store.log;
+    if (order?.begun !== true) return;
+    const empty = { ...new TreeEdge(nativeSha256).head(), ordered: order.length };
+    const end = node.record === undefined ? empty : await node.record.endOf(next.epoch - 1);
+    if (end === undefined) return;
+    chain.sign(next, { ...end, next: next.digest }, identity);
+    await chain.save();
+  }
+
+  /** The definitions that lead to the present one, the oldest first, each with the complete handover that ends its epoch. */
+  get links(): readonly EpochLink<ClusterDefinition>[] {
+    const { chain, node } = this.#options;
+    // While an epoch begins, the chain is ahead of the node.
+    const definitions = chain.definitions.filter(({ epoch }) => epoch <= node.cluster.epoch).toReversed();
+    return definitions.map((definition, at) => {
+      const next = definitions[at + 1];
+      const handover = next && chain.handoverTo(next.digest);
+      return {
+        definition,
+        handover: next && isComplete(handover, next) ? formatHandover(handover) : undefined,
+      };
+    });
+  }
+
+  /** Says what the handover that leads to the present epoch lacks, if it has done so for a while. */
+  get reasons(): readonly string[] {
+    if (this.#present === undefined || !this.#isChainLacking) return [];
+    const { chain, node } = this.#options;
+    const { cluster, sinceMs } = this.#present;
+    if (cluster.record === undefined || cluster.previous === undefined || !node.hasBegun) return [];
+    const handover = chain.handoverTo(cluster.digest);
+    const missing = cluster.members.filter(({ name }) => handover?.signatures.has(name) !== true);
+    if (isComplete(handover, cluster) || node.ports.clock.nowMs() - sinceMs < INCOMPLETE_MS) return [];
+    const names = missing.map(({ name }) => name).join(', ');
+    return [
+      `the handover of epoch ${cluster.epoch - 1} takes ${cluster.committee.quorums.approve} signatures: those of ${names} are missing`,
+    ];
+  }
+
+  /** Returns messages of the record from this index on, at least one. @throws QuorumcastError */
+  async recorded(index: number, limit: number): Promise<readonly RecordedMessage[]> {
+    const { node } = this.#options;
+    const { record } = node;
+    if (record === undefined) throw noRecord();
+    const { log, firstIndex = Number.POSITIVE_INFINITY } = record;
+    const from = index - firstIndex;
+    if (from < 0 || from >= log.size) throw notRecorded(index, record);
+    const entries = await log.entries(
+      from,
+      Math.min(limit, PAYLOADS_MAX, log.size - from, untilGap(record, from)),
+    );
+    const kept = await keptPayloads(node, index, entries.length).catch((error: unknown) => {
+      if (isLack(error)) return [];
+      throw error;
+    });
+    const bytesMax =
+      4 * PAYLOADS_MAX + 1 + Math.max(ANSWER_BYTES_MAX, this.#epoch.cluster.limits.payloadBytes);
+    const payloads =
+      kept.length > 0 ? kept.map(copyBytes) : await this.#download.messages(from, entries, bytesMax);
+    if (payloads === undefined) throw notHeld(index);
+    return payloads.map((payload, at) => {
+      const entry = decodeEntry(entries[at] as Uint8Array);
+      assert(entry.ok, 'the record has entries of messages');
+      return { index: index + at, senderName: entry.value.from, seq: entry.value.seq, payload };
+    });
+  }
+
+  /** Asks no more. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#stopLooking?.();
+    this.#peers.close();
+  }
+
+  /** Saves what was gathered. After a failure peers give it again. */
+  close(): Promise<void> {
+    return this.#options.chain.save().catch(() => undefined);
+  }
+
+  /** A member signs the end that it has learned, so that the new epoch alone can reach a quorum. */
+  #onProgress(): void {
+    const { chain } = this.#options;
+    const { cluster, identity } = this.#epoch;
+    const handover = chain.handoverTo(cluster.digest);
+    if (handover?.signatures.has(identity.name) === false) chain.sign(cluster, handover, identity);
+    this.#isChainLacking = this.#chainDownload.isLacking;
+  }
+
+  #look(): void {
+    const { chain, node } = this.#options;
+    if (this.#isStopped || this.#present === undefined) return;
+    const { record } = node;
+    if (this.#isChainLacking)
+      this.#chainDownload.poll().catch((cause: unknown) => this.#failed('chain', cause));
+    if (!chain.isSaved) this.#work('handover', () => chain.save());
+    if (record?.wantedEdge !== undefined) this.#work('edge', () => this.#fetchEdge(record));
+    if (record !== undefined && record.log.missing.length > 0)
+      this.#work('entries', () => this.#download.fill(record.log));
+  }
+
+  /** Does one kind of work, unless it is under way. */
+  #work(kind: string, work: () => Promise<void>): void {
+    const { clock } = this.#options.node.ports;
+    if (clock.nowMs() < (this.#busyUntilMs.get(kind) ?? 0)) return;
+    this.#busyUntilMs.set(kind, Number.POSITIVE_INFINITY);
+    work().then(
+      () => this.#busyUntilMs.delete(kind),
+      (cause: unknown) => {
+        this.#busyUntilMs.set(kind, clock.nowMs() + RETRY_MS);
+        this.#failed(kind, cause);
+      },
+    );
+  }
+
+  #failed(reason: string, cause: unknown): void {
+    if (!this.#isStopped) this.#options.logger?.warn('record.trouble', { reason, cause });
+  }
+
+  /** The root is that of the handover, or one that f+1 members have cosigned since: a quorum may need this very member. */
+  async #fetchEdge(record: Recorder): Promise<void> {
+    const { start } = this;
+    const before =
+      record.firstIndex === undefined ? start && start.ordered - start.size : record.firstIndex - 1;
+    const wanted = record.wantedEdge;
+    if (before === undefined || wanted === undefined) return;
+    for (const head of [start, record.cosigning.vouched()]) {
+      if (head === undefined || before + head.size < wanted.ordered) continue;
+      const edge = await this.#download.edge(head);
+      if (edge === undefined || this.#isStopped) continue;
+      record.beginAt(edge, before);
+      return;
+    }
+  }
+}
+
+/** The number of entries from this leaf up to the next gap; 1 inside a gap, so that the log says what it lacks. */
+function untilGap({ log }: Recorder, leaf: number): number {
+  return Math.max(1, (log.missing.find(({ until }) => until > leaf)?.from ?? log.size) - leaf);
+}
+
+function notRecorded(index: number, { firstIndex, log }: Recorder): QuorumcastError {
+  const has =
+    firstIndex === undefined || log.size === 0 ? 'none' : `${firstIndex} to ${firstIndex + log.size - 1}`;
+  return new QuorumcastError('ERR_NOT_FOUND', `index ${index} is not in the record here, which has ${has}`, {
+    retryable: firstIndex === undefined || index >= firstIndex,
+  });
+}
+
+function notHeld(index: number): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_RETENTION',
+    `neither this member nor a connected peer gives the message with index ${index}`,
+    {
+      hint: 'start a member that keeps it and whose `historyFor` allows it, or name an exported folder as `archive`',
+      retryable: true,
+    },
+  );
+}

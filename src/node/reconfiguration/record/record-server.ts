@@ -1,0 +1,93 @@
+import { encodeUtf8 } from '../../../base/index.ts';
+import { messagesOf } from '../../../codec/index.ts';
+import { formatHandover } from '../../../proof/index.ts';
+import { serializeClusterDefinition } from '../../membership/cluster/index.ts';
+import { ANSWER_BYTES_MAX, type HistoryQuestion, PAYLOADS_MAX } from '../history/index.ts';
+import type { ClusterNode } from '../surroundings.ts';
+import type { ChainStore } from './chain-store.ts';
+import { encodeEdge, encodeMessages, makePiece } from './pieces.ts';
+import { isLack } from './record-download.ts';
+
+/** Answers the questions of peers about the record and the chain of epochs. `HistoryServer` queues and paces them. */
+export class RecordServer {
+  readonly #node: ClusterNode;
+  readonly #chain: ChainStore;
+  readonly #mayRead: (name: string) => boolean;
+
+  /** `mayRead`: whether the member of this name may read the epochs before it joined. */
+  constructor(node: ClusterNode, chain: ChainStore, mayRead: (name: string) => boolean) {
+    this.#node = node;
+    this.#chain = chain;
+    this.#mayRead = mayRead;
+  }
+
+  /** Returns undefined if this member lacks the answer, or withholds it. @throws QuorumcastError if its disk fails */
+  async answer(asker: string, { epoch, request }: HistoryQuestion): Promise<Uint8Array | undefined> {
+    const { record } = this.#node;
+    if (request.ask === 'handover') {
+      const handover = this.#chain.handoverTo(epoch);
+      return handover && encodeUtf8(formatHandover(handover));
+    }
+    if (record === undefined) return undefined;
+    try {
+      switch (request.ask) {
+        case 'definition': {
+          // No receipt can be traced to the first epoch without the definitions, so every member gets them.
+          const definition = this.#chain.definition(epoch);
+          return definition && encodeUtf8(serializeClusterDefinition(definition));
+        }
+        case 'edge':
+          if (request.size < this.#firstReadable(asker)) return undefined;
+          return encodeEdge(await record.log.edgeAt(request.size));
+        case 'entries': {
+          const from = Math.max(request.from, this.#firstReadable(asker));
+          return await makePiece(record.log, { from, until: request.until }, request.size);
+        }
+        case 'messages': {
+          if (request.from < this.#firstReadable(asker) || record.firstIndex === undefined) return undefined;
+          const payloads = await keptPayloads(this.#node, record.firstIndex + request.from, request.count);
+          return payloads.length === 0 ? undefined : encodeMessages(payloads);
+        }
+        default:
+          return undefined;
+      }
+    } catch (error) {
+      if (isLack(error)) return undefined;
+      throw error;
+    }
+  }
+
+  /** The first leaf that a member may read. Everybody may read the epochs since it joined. */
+  #firstReadable(name: string): number {
+    if (this.#mayRead(name)) return 0;
+    const { definitions } = this.#chain;
+    let first = Number.POSITIVE_INFINITY;
+    for (const definition of definitions) {
+      if (definition.memberNamed(name) === undefined) break;
+      if (definition.record?.since === definition.epoch) return 0;
+      first = this.#chain.handoverTo(definition.digest)?.size ?? first;
+      // It has returned under the same name, as a new member.
+      if (definition.givenUp.includes(name)) break;
+    }
+    return first;
+  }
+}
+
+/** Reads payloads from this member's log, from an index on: at most `count`, and beyond the first at most one answer's bytes. */
+export async function keptPayloads(node: ClusterNode, index: number, count: number): Promise<Uint8Array[]> {
+  const order = node.readers.order?.store;
+  if (order === undefined || index < order.firstNumber) return [];
+  const most = Math.min(count, PAYLOADS_MAX);
+  const payloads: Uint8Array[] = [];
+  let bytes = 0;
+  for (const { payload: batch, firstNumber } of await order.deliveries(index, most, ANSWER_BYTES_MAX)) {
+    for (const payload of messagesOf(batch, node.current.definition.limits).slice(
+      Math.max(0, index - firstNumber),
+    )) {
+      bytes += payload.length;
+      if (payloads.length >= most || (payloads.length > 0 && bytes > ANSWER_BYTES_MAX)) return payloads;
+      payloads.push(payload);
+    }
+  }
+  return payloads;
+}
