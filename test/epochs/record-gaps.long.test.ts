@@ -206,9 +206,10 @@ describe('a member that has skipped', () => {
 
 test('a damaged tile is fetched again', async () => {
   const stage = await withPast(3_000);
+  await stage.until(() => stage.node('p1').status().record.size === 3_000);
   await stage.settle(stage.node('p1').close());
   await stage.until(() => !stage.server('p1').isRunning);
-  const file = [...stage.server('p1').disk.names].find(([path]) => path.endsWith('.qct'))[1];
+  const file = stage.file('p1', 'record/tile-1-0.qct');
   overwrite(file, file.content.whole().length - 60_000, new Uint8Array(30_000));
   await stage.run(['p1']);
   for (let index = 1; index < 3_000; index += 256)
