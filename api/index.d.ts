@@ -27,6 +27,7 @@ export {
   DeliveryGap,
   Divergence,
   ERROR_CODES,
+  EpochLink,
   EpochMemberView,
   EpochsView,
   Evidence,
@@ -55,6 +56,10 @@ export {
   QuorumcastError,
   QuorumcastErrorCode,
   QuorumcastNode,
+  Receipt,
+  RecordView,
+  RecordedMessage,
+  RecordedOptions,
   ReplicateOptions,
   Replicated,
   RetentionLimits,
@@ -152,6 +157,20 @@ interface SignedRecordKey {
     readonly recordKey: string;
     readonly recordKeySignature: string;
 }
+interface EpochLink<Definition> {
+    readonly definition: Definition;
+    readonly handover: string | undefined;
+}
+interface RecordedMessage {
+    readonly index: number;
+    readonly senderName: string;
+    readonly seq: number;
+    readonly payload: Uint8Array;
+}
+interface RecordedOptions {
+    readonly limit?: number;
+    readonly signal?: Signal;
+}
 
 // api/logger
 interface Logger {
@@ -225,6 +244,9 @@ interface Broadcast extends InstanceRef {
     ordered(options?: {
         readonly signal?: Signal;
     }): Promise<OrderedDelivery>;
+    certified(options?: {
+        readonly signal?: Signal;
+    }): Promise<Receipt>;
 }
 interface BroadcastRange {
     readonly sender: NodeId;
@@ -235,6 +257,9 @@ interface BroadcastRange {
         readonly signal?: Signal;
     }): Promise<void>;
     ordered(options?: {
+        readonly signal?: Signal;
+    }): Promise<void>;
+    certified(options?: {
         readonly signal?: Signal;
     }): Promise<void>;
 }
@@ -274,7 +299,7 @@ interface DeliveryGap {
 }
 interface BroadcastOptions {
     readonly idempotencyKey?: string;
-    readonly waitFor?: 'accepted' | 'delivered' | 'ordered';
+    readonly waitFor?: 'accepted' | 'delivered' | 'ordered' | 'certified';
     readonly signal?: Signal;
 }
 interface BroadcastManyOptions extends Omit<BroadcastOptions, 'idempotencyKey'> {
@@ -410,6 +435,7 @@ interface NodeStatus {
     };
     readonly order?: OrderView | undefined;
     readonly machines?: readonly MachineStatus[] | undefined;
+    readonly record?: RecordView | undefined;
     readonly memoryBoundBytes: number;
 }
 interface OrderView {
@@ -519,6 +545,9 @@ interface QuorumcastNode extends AsyncDisposable, AgreeingNode {
     deliveryBatches(options?: DeliveriesOptions): AsyncIterableIterator<DeliveryBatch> & AsyncDisposable;
     ordered(options?: DeliveriesOptions): AsyncIterableIterator<OrderedDelivery> & AsyncDisposable;
     orderedBatches(options?: DeliveriesOptions): AsyncIterableIterator<DeliveryBatch> & AsyncDisposable;
+    receipt(index: number, options?: {
+        readonly signal?: Signal;
+    }): Promise<Receipt>;
     consumers(): readonly ConsumerView[];
     deleteConsumer(name: string): Promise<boolean>;
     usedKey(idempotencyKey: string): (InstanceRef & {
@@ -545,6 +574,25 @@ interface QuorumcastNode extends AsyncDisposable, AgreeingNode {
     readonly closed: Promise<CloseReport>;
 }
 declare const VERSION: string;
+
+// api/record
+interface Receipt {
+    readonly index: number;
+    readonly senderName: string;
+    readonly seq: number;
+    readonly digest: string;
+    readonly epoch: number;
+    readonly signers: readonly string[];
+    readonly text: string;
+}
+interface RecordView {
+    readonly origin: string;
+    readonly firstIndex: number | undefined;
+    readonly size: number;
+    readonly certified: number;
+    readonly missing: number;
+    readonly bytes: number;
+}
 
 // base/brand
 declare const brand: unique symbol;
@@ -650,6 +698,7 @@ interface NodeOptions {
     readonly dataDir?: string | false;
     readonly history?: boolean | 'available';
     readonly historyFor?: 'all' | 'none' | readonly string[];
+    readonly archive?: string | URL;
     readonly validate?: (candidate: {
         readonly sender: NodeId;
         readonly payload: Uint8Array;
@@ -834,6 +883,8 @@ interface ChangingNode {
     changeEpoch(next: ClusterDefinition): Promise<void>;
     epochs(): EpochsView;
     recordKeys(): readonly SignedRecordKey[];
+    chain(): readonly EpochLink<ClusterDefinition>[];
+    recorded(index: number, options?: RecordedOptions): Promise<readonly RecordedMessage[]>;
 }
 
 // node/reconfiguration/start
@@ -917,7 +968,7 @@ interface ApprovalReport {
 }
 
 // protocol/protocol
-declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash'];
+declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash', 'bad-cosignature', 'conflicting-root'];
 type FaultCode = (typeof FAULT_CODES)[number];
 
 import { * as v } from 'valibot';

@@ -138,6 +138,9 @@ interface Broadcast extends InstanceRef {
     ordered(options?: {
         readonly signal?: Signal;
     }): Promise<OrderedDelivery>;
+    certified(options?: {
+        readonly signal?: Signal;
+    }): Promise<Receipt>;
 }
 interface BroadcastRange {
     readonly sender: NodeId;
@@ -148,6 +151,9 @@ interface BroadcastRange {
         readonly signal?: Signal;
     }): Promise<void>;
     ordered(options?: {
+        readonly signal?: Signal;
+    }): Promise<void>;
+    certified(options?: {
         readonly signal?: Signal;
     }): Promise<void>;
 }
@@ -187,7 +193,7 @@ interface DeliveryGap {
 }
 interface BroadcastOptions {
     readonly idempotencyKey?: string;
-    readonly waitFor?: 'accepted' | 'delivered' | 'ordered';
+    readonly waitFor?: 'accepted' | 'delivered' | 'ordered' | 'certified';
     readonly signal?: Signal;
 }
 interface BroadcastManyOptions extends Omit<BroadcastOptions, 'idempotencyKey'> {
@@ -323,6 +329,7 @@ interface NodeStatus {
     };
     readonly order?: OrderView | undefined;
     readonly machines?: readonly MachineStatus[] | undefined;
+    readonly record?: RecordView | undefined;
     readonly memoryBoundBytes: number;
 }
 interface OrderView {
@@ -432,6 +439,9 @@ interface QuorumcastNode extends AsyncDisposable, AgreeingNode {
     deliveryBatches(options?: DeliveriesOptions): AsyncIterableIterator<DeliveryBatch> & AsyncDisposable;
     ordered(options?: DeliveriesOptions): AsyncIterableIterator<OrderedDelivery> & AsyncDisposable;
     orderedBatches(options?: DeliveriesOptions): AsyncIterableIterator<DeliveryBatch> & AsyncDisposable;
+    receipt(index: number, options?: {
+        readonly signal?: Signal;
+    }): Promise<Receipt>;
     consumers(): readonly ConsumerView[];
     deleteConsumer(name: string): Promise<boolean>;
     usedKey(idempotencyKey: string): (InstanceRef & {
@@ -456,6 +466,25 @@ interface QuorumcastNode extends AsyncDisposable, AgreeingNode {
         readonly timeoutMs?: number;
     }): Promise<CloseReport>;
     readonly closed: Promise<CloseReport>;
+}
+
+// api/record
+interface Receipt {
+    readonly index: number;
+    readonly senderName: string;
+    readonly seq: number;
+    readonly digest: string;
+    readonly epoch: number;
+    readonly signers: readonly string[];
+    readonly text: string;
+}
+interface RecordView {
+    readonly origin: string;
+    readonly firstIndex: number | undefined;
+    readonly size: number;
+    readonly certified: number;
+    readonly missing: number;
+    readonly bytes: number;
 }
 
 // base/bit
@@ -1017,7 +1046,7 @@ type Effect<Message, Output> = {
     readonly payloads?: readonly [Uint8Array, Uint8Array];
 };
 type Effects<Message, Output> = readonly Effect<Message, Output>[];
-declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash'];
+declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash', 'bad-cosignature', 'conflicting-root'];
 type FaultCode = (typeof FAULT_CODES)[number];
 
 // simulator/adversary/adversary
@@ -1110,6 +1139,7 @@ declare class TestCluster implements AsyncDisposable {
     get lies(): readonly (Lie & {
         readonly liar: NodeId;
     })[];
+    get policy(): string | undefined;
     node(number: number): TestNode;
     deliveredTexts(): Promise<string[]>;
     settle(): Promise<void>;
