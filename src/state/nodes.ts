@@ -13,7 +13,7 @@ const BUCKET = '\x01';
 const BRANCH = '\x02';
 const HEX = '0123456789abcdef';
 /** A child is its digit, its number of keys (u32) and its hash. */
-const CHILD_BYTES = 1 + 4 + HASH_BYTES;
+export const CHILD_BYTES = 1 + 4 + HASH_BYTES;
 
 /** The first digits of keys: a key in hexadecimal, followed by `KEY_END`, is its whole path. */
 export type Path = string;
@@ -106,23 +106,52 @@ export function bucketHash(hash: HashBytes, leaves: ByteString): ByteString {
 
 /** Returns the bytes whose hash is that of the branch. */
 export function encodeBranch({ prefix, children }: Branch): ByteString {
-  let bytes = BRANCH + u16(prefix.length) + prefix;
-  for (const { digit, count, hash } of children) bytes += digit + u32(count) + hash;
-  return bytes;
+  return branchHead(prefix) + children.map(encodeChild).join('');
 }
 
-/** Decodes a branch that begins at `from`. The caller has checked its hash. */
-export function decodeBranch(bytes: ByteString, from = 0): Branch {
-  const start = from + 3 + u16At(bytes, from + 1);
+/** Returns the bytes of a branch that come before its children. */
+export function branchHead(prefix: Path): ByteString {
+  return BRANCH + u16(prefix.length) + prefix;
+}
+
+/** Returns the bytes of a child in its branch. */
+export function encodeChild({ digit, count, hash }: Child): ByteString {
+  return digit + u32(count) + hash;
+}
+
+/** Decodes a branch. The caller has checked its hash. */
+export function decodeBranch(bytes: ByteString): Branch {
+  const prefix = prefixOf(bytes);
   const children: Child[] = [];
-  for (let at = start; at + CHILD_BYTES <= bytes.length; at += CHILD_BYTES) {
-    children.push({
-      digit: bytes[at] as string,
-      count: u32At(bytes, at + 1),
-      hash: bytes.slice(at + 5, at + CHILD_BYTES),
-    });
-  }
-  return { prefix: bytes.slice(from + 3, start), children };
+  for (let at = childrenAt(prefix); at < bytes.length; at += CHILD_BYTES) children.push(childAt(bytes, at));
+  return { prefix, children };
+}
+
+/** Reads the prefix of an encoded branch. */
+export function prefixOf(branch: ByteString): Path {
+  return branch.slice(3, 3 + u16At(branch, 1));
+}
+
+/** Returns the offset of the first child in a branch with this prefix. */
+export function childrenAt(prefix: Path): number {
+  return 3 + prefix.length;
+}
+
+/** Returns the offset, from `at` on, at which an encoded branch has or would have the child with this digit. */
+export function seekChild(branch: ByteString, at: number, digit: string): number {
+  const code = digit.charCodeAt(0);
+  let found = at;
+  while (found < branch.length && branch.charCodeAt(found) < code) found += CHILD_BYTES;
+  return found;
+}
+
+/** Reads one child of an encoded branch. */
+export function childAt(branch: ByteString, at: number): Child {
+  return {
+    digit: branch[at] as string,
+    count: u32At(branch, at + 1),
+    hash: branch.slice(at + 5, at + CHILD_BYTES),
+  };
 }
 
 /** Tells whether bytes with a trusted hash are those of a branch, and not of a bucket or a leaf. */

@@ -195,6 +195,8 @@ export class TrieStore extends Reader implements StateStore {
     }
     const before = this.#current;
     this.#current = this.#latest();
+    // Views of it may stay for long, and are seldom read by key.
+    before.trie.forget();
     before.release();
     return this.root;
   }

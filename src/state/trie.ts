@@ -1,36 +1,35 @@
+import { BucketCursor, leavesOf, type StoredLeaf } from './bucket.ts';
 import { type ByteString, type HashBytes, textOf } from './byte-string.ts';
 import {
   type Branch,
   BUCKET_KEYS_MAX,
+  childAt,
+  childrenAt,
+  decodeBranch,
   digitAt,
   isUnder,
   type Path,
   pathOf,
+  prefixOf,
   type Subtree,
+  seekChild,
   subtreeHash,
 } from './nodes.ts';
-import {
-  findInBucket,
-  type Head,
-  readBranch,
-  readBucket,
-  readHead,
-  readValue,
-  type StoredLeaf,
-  type Table,
-} from './records.ts';
+import { type Head, readBranch, readBucket, readHead, readValue, type Table } from './records.ts';
 
-/** A reader keeps at most this many branches decoded, whatever the size of the state. */
-const CACHED_MAX = 1_024;
+/** A reader keeps at most this many branches in memory, whatever the size of the state. */
+const CACHED_MAX = 4_096;
 
 /** A subtree with the path at which its parent has it. */
 export interface Located extends Subtree {
   readonly path: Path;
 }
 
-/** A decoded branch, with those of its children that are kept decoded too. */
-interface CachedBranch extends Branch {
-  readonly below: (CachedBranch | undefined)[];
+/** An encoded branch, with those of its children that are kept in memory too, by their digits. */
+interface CachedBranch {
+  readonly bytes: ByteString;
+  readonly prefix: Path;
+  below: Map<string, CachedBranch> | undefined;
 }
 
 /** Reads the trie in a table that does not change. */
@@ -38,7 +37,7 @@ export class Trie {
   readonly head: Head;
   readonly hash: HashBytes;
   readonly #table: Table;
-  readonly #top: (CachedBranch | undefined)[] = [];
+  #top: CachedBranch | undefined;
   #cached = 0;
 
   constructor(table: Table, hash: HashBytes) {
@@ -50,21 +49,27 @@ export class Trie {
   /** Returns the value of a key as text. */
   get(key: ByteString): string | undefined {
     let subtree: Subtree = this.head;
-    let path = '';
-    let siblings = this.#top;
-    let position = 0;
+    let parent: CachedBranch | undefined;
+    let digit = '';
     while (subtree.count > BUCKET_KEYS_MAX) {
-      const branch = siblings[position] ?? this.#load(path, subtree, siblings, position);
-      // The prefix is not compared: a key that leaves it is missing from whichever bucket it reaches.
-      const digit = digitAt(key, branch.prefix.length);
-      position = branch.children.findIndex((child) => child.digit === digit);
-      if (position < 0) return undefined;
-      subtree = branch.children[position] as Subtree;
-      path = branch.prefix + digit;
-      siblings = branch.below;
+      parent =
+        (parent === undefined ? this.#top : parent.below?.get(digit)) ?? this.#load(parent, digit, subtree);
+      digit = digitAt(key, parent.prefix.length);
+      const at = seekChild(parent.bytes, childrenAt(parent.prefix), digit);
+      if (parent.bytes[at] !== digit) return undefined;
+      subtree = childAt(parent.bytes, at);
     }
-    const value = findInBucket(this.#table, path, subtree, key);
-    return value === undefined ? undefined : textOf(value);
+    const path = (parent?.prefix ?? '') + digit;
+    const cursor = new BucketCursor(readBucket(this.#table, path, subtree));
+    const leaf = cursor.seek(key, path.length >> 1) ? cursor.take() : undefined;
+    // No prefix was compared on the way down, so the key may have reached the bucket of others.
+    return leaf?.key === key ? textOf(this.value(leaf)) : undefined;
+  }
+
+  /** Frees the branches that it keeps in memory. */
+  forget(): void {
+    this.#top = undefined;
+    this.#cached = 0;
   }
 
   /** Yields the leaves under `path` in order; with `after` only those with a greater key; none under `except`. */
@@ -117,11 +122,11 @@ export class Trie {
   }
 
   branch(node: Located): Branch {
-    return readBranch(this.#table, node.path, node);
+    return decodeBranch(readBranch(this.#table, node.path, node));
   }
 
   bucket(node: Located): StoredLeaf[] {
-    return readBucket(this.#table, node.path, node);
+    return leavesOf(readBucket(this.#table, node.path, node));
   }
 
   /** Returns the value of a leaf in UTF-8. */
@@ -129,19 +134,14 @@ export class Trie {
     return readValue(this.#table, leaf);
   }
 
-  #load(
-    path: Path,
-    subtree: Subtree,
-    siblings: (CachedBranch | undefined)[],
-    position: number,
-  ): CachedBranch {
-    const { prefix, children } = readBranch(this.#table, path, subtree);
-    const branch = { prefix, children, below: [] };
+  #load(parent: CachedBranch | undefined, digit: string, subtree: Subtree): CachedBranch {
+    const bytes = readBranch(this.#table, (parent?.prefix ?? '') + digit, subtree);
+    const branch = { bytes, prefix: prefixOf(bytes), below: undefined };
     // Large subtrees are few, and most reads pass them.
-    if (this.#cached < CACHED_MAX && subtree.count * CACHED_MAX >= 2 * this.head.count) {
-      this.#cached += 1;
-      siblings[position] = branch;
-    }
+    if (this.#cached >= CACHED_MAX || subtree.count * CACHED_MAX < 2 * this.head.count) return branch;
+    this.#cached += 1;
+    if (parent === undefined) this.#top = branch;
+    else parent.below = (parent.below ?? new Map()).set(digit, branch);
     return branch;
   }
 }

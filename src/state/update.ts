@@ -1,28 +1,41 @@
 import { assert } from '../base/index.ts';
+import {
+  type Bucket,
+  BucketCursor,
+  bucketOf,
+  encodeEntry,
+  INLINE_BYTES_MAX,
+  leavesOf,
+  type StoredLeaf,
+} from './bucket.ts';
 import { type ByteString, type HashBytes, utf8Of } from './byte-string.ts';
 import { KEY_BYTES_MAX } from './key.ts';
 import {
-  type Branch,
   BUCKET_KEYS_MAX,
+  branchHead,
   bucketHash,
   byDigit,
+  CHILD_BYTES,
   type Child,
+  childAt,
+  childrenAt,
   commonPath,
-  countOf,
+  decodeBranch,
   encodeBranch,
+  encodeChild,
+  HASH_BYTES,
   leafHash,
   type Path,
+  prefixOf,
   type Subtree,
+  seekChild,
   sharedDigits,
 } from './nodes.ts';
 import {
-  encodeEntries,
-  INLINE_BYTES_MAX,
   nodeName,
   readBranch,
   readBucket,
   readHead,
-  type StoredLeaf,
   valueName,
   type WritableTable,
   writeHead,
@@ -69,68 +82,76 @@ export class TrieWriter {
     const now =
       old.count > BUCKET_KEYS_MAX
         ? this.#updateBranch(path, old, writes)
-        : this.#build(path, this.#merge(readBucket(this.#table, path, old), writes));
+        : this.#putBucket(path, this.#merge(path, readBucket(this.#table, path, old), writes));
     const wasReplaced = now.count > 0 && now.count > BUCKET_KEYS_MAX === old.count > BUCKET_KEYS_MAX;
     if (old.count > 0 && !wasReplaced) this.#table.set(nodeName(path, old.count), undefined);
     return now;
   }
 
   #updateBranch(path: Path, old: Subtree, writes: readonly Write[]): Subtree {
-    let branch = readBranch(this.#table, path, old);
+    let before = readBranch(this.#table, path, old);
+    let prefix = prefixOf(before);
     // The writes are sorted, so none leaves the prefix earlier than the first or the last.
     const shared = Math.min(
-      sharedDigits((writes[0] as Write).key, branch.prefix, path.length),
-      sharedDigits((writes.at(-1) as Write).key, branch.prefix, path.length),
+      sharedDigits((writes[0] as Write).key, prefix, path.length),
+      sharedDigits((writes.at(-1) as Write).key, prefix, path.length),
     );
-    if (shared < branch.prefix.length) {
-      const moved = this.#putBranch(branch.prefix.slice(0, shared + 1), branch);
-      const child = { digit: branch.prefix[shared] as string, hash: moved.hash, count: moved.count };
-      branch = { prefix: branch.prefix.slice(0, shared), children: [child] };
+    if (shared < prefix.length) {
+      const { hash, count } = this.#putBranch(prefix.slice(0, shared + 1), before, old.count);
+      const digit = prefix[shared] as string;
+      prefix = prefix.slice(0, shared);
+      before = encodeBranch({ prefix, children: [{ digit, hash, count }] });
     }
-    const { prefix, children: before } = branch;
-    const children: Child[] = [];
-    let next = 0;
+    let branch = branchHead(prefix);
+    let copied = childrenAt(prefix);
+    let total = old.count;
     for (const [digit, group] of byDigit(writes, prefix.length)) {
-      while (next < before.length && (before[next] as Child).digit < digit)
-        children.push(before[next++] as Child);
-      const child = before[next]?.digit === digit ? (before[next++] as Child) : NOTHING;
+      const at = seekChild(before, copied, digit);
+      const child = before[at] === digit ? childAt(before, at) : NOTHING;
       const { hash, count } = this.#update(prefix + digit, child, group);
-      if (count > 0) children.push({ digit, hash, count });
+      branch += before.slice(copied, at) + (count > 0 ? encodeChild({ digit, hash, count }) : '');
+      copied = child === NOTHING ? at : at + CHILD_BYTES;
+      total += count - child.count;
     }
-    while (next < before.length) children.push(before[next++] as Child);
-    return this.#join(path, { prefix, children });
+    branch += before.slice(copied);
+    const isStillBranch = total > BUCKET_KEYS_MAX && branch.length > childrenAt(prefix) + CHILD_BYTES;
+    return isStillBranch ? this.#putBranch(path, branch, total) : this.#dissolve(path, branch, total);
   }
 
-  /** Stores a branch, or what takes its place if it has become too small or has only one child. */
-  #join(path: Path, branch: Branch): Subtree {
-    const { prefix, children } = branch;
-    if (countOf(children) <= BUCKET_KEYS_MAX) {
-      const leaves = children.flatMap((child) => {
-        const found = readBucket(this.#table, prefix + child.digit, child);
-        this.#table.set(nodeName(prefix + child.digit, child.count), undefined);
-        return found;
-      });
-      return this.#build(path, leaves);
-    }
-    if (children.length > 1) return this.#putBranch(path, branch);
-    const only = children[0] as Child;
-    const lifted = readBranch(this.#table, prefix + only.digit, only);
-    this.#table.set(nodeName(prefix + only.digit, only.count), undefined);
-    return this.#putBranch(path, lifted);
+  /** Stores what takes the place of a branch that has become too small, or has only one child. */
+  #dissolve(path: Path, branch: ByteString, total: number): Subtree {
+    const { prefix, children } = decodeBranch(branch);
+    const take = <Node>(
+      child: Child,
+      read: (table: WritableTable, at: Path, subtree: Subtree) => Node,
+    ): Node => {
+      const node = read(this.#table, prefix + child.digit, child);
+      this.#table.set(nodeName(prefix + child.digit, child.count), undefined);
+      return node;
+    };
+    if (total > BUCKET_KEYS_MAX) return this.#putBranch(path, take(children[0] as Child, readBranch), total);
+    return this.#putBucket(path, bucketOf(children.flatMap((child) => leavesOf(take(child, readBucket)))));
   }
 
-  #merge(before: readonly StoredLeaf[], writes: readonly Write[]): StoredLeaf[] {
-    const leaves: StoredLeaf[] = [];
-    let next = 0;
+  #merge(path: Path, before: Bucket, writes: readonly Write[]): Bucket {
+    const cursor = new BucketCursor(before);
+    let hashes = '';
+    let entries = '';
     for (const { key, value } of writes) {
-      while (next < before.length && (before[next] as StoredLeaf).key < key)
-        leaves.push(before[next++] as StoredLeaf);
-      const old = before[next]?.key === key ? before[next++] : undefined;
-      if (old !== undefined && old.value === undefined) this.#table.set(valueName(key), undefined);
-      if (value !== undefined) leaves.push(this.#leaf(key, utf8Of(value)));
+      const { hashAt, entryAt } = cursor;
+      const isThere = cursor.seek(key, path.length >> 1);
+      hashes += before.hashes.slice(hashAt, cursor.hashAt);
+      entries += before.entries.slice(entryAt, cursor.entryAt);
+      if (isThere && cursor.take().value === undefined) this.#table.set(valueName(key), undefined);
+      if (value === undefined) continue;
+      const leaf = this.#leaf(key, utf8Of(value));
+      hashes += leaf.hash;
+      entries += encodeEntry(leaf);
     }
-    while (next < before.length) leaves.push(before[next++] as StoredLeaf);
-    return leaves;
+    return {
+      hashes: hashes + before.hashes.slice(cursor.hashAt),
+      entries: entries + before.entries.slice(cursor.entryAt),
+    };
   }
 
   #leaf(key: ByteString, value: ByteString): StoredLeaf {
@@ -141,30 +162,30 @@ export class TrieWriter {
     return { key, hash, value: undefined };
   }
 
-  /** Stores a new subtree. */
-  #build(path: Path, leaves: readonly StoredLeaf[]): Subtree {
-    const count = leaves.length;
+  /** Stores a bucket, or a new subtree if it has too many leaves. */
+  #putBucket(path: Path, bucket: Bucket): Subtree {
+    const count = bucket.hashes.length / HASH_BYTES;
     if (count === 0) return NOTHING;
-    if (count <= BUCKET_KEYS_MAX) {
-      let hashes = '';
-      for (const leaf of leaves) hashes += leaf.hash;
-      const hash = bucketHash(this.#hash, hashes);
-      this.#table.set(nodeName(path, count), hash + hashes + encodeEntries(leaves));
-      return { hash, count };
-    }
+    if (count > BUCKET_KEYS_MAX) return this.#build(path, leavesOf(bucket));
+    const hash = bucketHash(this.#hash, bucket.hashes);
+    this.#table.set(nodeName(path, count), hash + bucket.hashes + bucket.entries);
+    return { hash, count };
+  }
+
+  #build(path: Path, leaves: readonly StoredLeaf[]): Subtree {
+    if (leaves.length <= BUCKET_KEYS_MAX) return this.#putBucket(path, bucketOf(leaves));
     const prefix = commonPath((leaves[0] as StoredLeaf).key, (leaves.at(-1) as StoredLeaf).key);
     const children = byDigit(leaves, prefix.length).map(([digit, group]) => ({
       digit,
       hash: this.#build(prefix + digit, group).hash,
       count: group.length,
     }));
-    return this.#putBranch(path, { prefix, children });
+    return this.#putBranch(path, encodeBranch({ prefix, children }), leaves.length);
   }
 
-  #putBranch(path: Path, branch: Branch): Subtree {
-    const bytes = encodeBranch(branch);
-    const subtree = { hash: this.#hash(bytes), count: countOf(branch.children) };
-    this.#table.set(nodeName(path, subtree.count), subtree.hash + bytes);
-    return subtree;
+  #putBranch(path: Path, branch: ByteString, count: number): Subtree {
+    const hash = this.#hash(branch);
+    this.#table.set(nodeName(path, count), hash + branch);
+    return { hash, count };
   }
 }

@@ -113,7 +113,7 @@ export class StateTransfer {
   fetch<Target extends FetchTarget>(options: FetchOptions<Target>): Promise<Target> {
     const writer = new PartialWriter(this.#options.store);
     return this.#withTaker(options.signal, (taker) =>
-      this.#fetch(taker, writer, options).finally(() => writer.settle()),
+      this.#follow(taker, writer, options).finally(() => writer.settle()),
     );
   }
 
@@ -147,7 +147,7 @@ export class StateTransfer {
     this.#channel.close();
   }
 
-  async #fetch<Target extends FetchTarget>(
+  async #follow<Target extends FetchTarget>(
     taker: Taker,
     writer: PartialWriter,
     { target, onProgress }: FetchOptions<Target>,

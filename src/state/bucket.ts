@@ -1,0 +1,95 @@
+// How the keys and short values of a bucket are stored. Most reads and writes concern one of its keys, so they step over the
+// others without decoding them.
+import { type ByteString, u16, u16At } from './byte-string.ts';
+import { HASH_BYTES, type Leaf } from './nodes.ts';
+
+/** Longer values stay out of their bucket, which is written anew whenever one of its keys changes. */
+export const INLINE_BYTES_MAX = 128;
+
+/** Stands for the length of a value that is not in the bucket. */
+const OUTSIDE = 255;
+/** An entry begins with the lengths of its key (u16) and its value (u8). */
+const HEAD_BYTES = 3;
+
+/** Leaves in the order of their keys. */
+export interface Bucket {
+  /** Their hashes, one after another. */
+  readonly hashes: ByteString;
+  readonly entries: ByteString;
+}
+
+/** A key as it lies in a bucket. */
+export interface StoredLeaf extends Leaf {
+  /** Undefined if the value is long, and has a record of its own. */
+  readonly value: ByteString | undefined;
+}
+
+/** A place in a bucket, which only moves forward. */
+export class BucketCursor {
+  readonly #bucket: Bucket;
+  /** Where the hash of the present leaf begins. */
+  hashAt = 0;
+  /** Where its entry begins. */
+  entryAt = 0;
+
+  constructor(bucket: Bucket) {
+    this.#bucket = bucket;
+  }
+
+  get isAtEnd(): boolean {
+    return this.hashAt >= this.#bucket.hashes.length;
+  }
+
+  /** Moves to the first leaf whose key is not less, and tells whether it is this one. The first `known` bytes are taken as equal. */
+  seek(key: ByteString, known: number): boolean {
+    const { entries } = this.#bucket;
+    for (; !this.isAtEnd; this.#skip()) {
+      const keyBytes = u16At(entries, this.entryAt);
+      const keyAt = this.entryAt + HEAD_BYTES;
+      const shorter = Math.min(keyBytes, key.length);
+      let order = 0;
+      for (let i = known; order === 0 && i < shorter; i += 1)
+        order = entries.charCodeAt(keyAt + i) - key.charCodeAt(i);
+      order ||= keyBytes - key.length;
+      if (order >= 0) return order === 0;
+    }
+    return false;
+  }
+
+  /** Returns the present leaf, and moves to the next. */
+  take(): StoredLeaf {
+    const { hashAt, entryAt } = this;
+    const { hashes, entries } = this.#bucket;
+    const keyEnd = entryAt + HEAD_BYTES + u16At(entries, entryAt);
+    this.#skip();
+    return {
+      key: entries.slice(entryAt + HEAD_BYTES, keyEnd),
+      hash: hashes.slice(hashAt, this.hashAt),
+      value: entries.charCodeAt(entryAt + 2) === OUTSIDE ? undefined : entries.slice(keyEnd, this.entryAt),
+    };
+  }
+
+  #skip(): void {
+    const { entries } = this.#bucket;
+    const valueBytes = entries.charCodeAt(this.entryAt + 2);
+    this.entryAt += HEAD_BYTES + u16At(entries, this.entryAt) + (valueBytes === OUTSIDE ? 0 : valueBytes);
+    this.hashAt += HASH_BYTES;
+  }
+}
+
+/** Decodes all leaves of a bucket. */
+export function leavesOf(bucket: Bucket): StoredLeaf[] {
+  const leaves: StoredLeaf[] = [];
+  for (const cursor = new BucketCursor(bucket); !cursor.isAtEnd; ) leaves.push(cursor.take());
+  return leaves;
+}
+
+/** Encodes leaves, which are sorted by key. */
+export function bucketOf(leaves: readonly StoredLeaf[]): Bucket {
+  return { hashes: leaves.map((leaf) => leaf.hash).join(''), entries: leaves.map(encodeEntry).join('') };
+}
+
+/** Returns the entry of a leaf. */
+export function encodeEntry({ key, value }: StoredLeaf): ByteString {
+  return u16(key.length) + String.fromCharCode(value?.length ?? OUTSIDE) + key + (value ?? '');
+}
