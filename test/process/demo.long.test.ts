@@ -260,6 +260,10 @@ test('demo ledger: all members have the same balances, despite a liar and a kill
     withoutOrder: 'differs',
     submitted: 108,
   });
+  expect(seen.slice(-3, -1)).toMatchObject([
+    { event: 'receipt', verified: true, from: 'p0' },
+    { event: 'forgery', verified: false, reason: 'not-included' },
+  ]);
   expect(seen.some(({ event }) => event === 'lie')).toBe(true);
   expect(code).toBe(0);
 });

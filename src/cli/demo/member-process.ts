@@ -17,7 +17,7 @@ import {
 } from '../../node/index.ts';
 import { ADVERSARIES, type AdversaryName, AGREEMENT_LIARS } from '../../simulator/index.ts';
 import { AgreementStory, type PhaseStory } from './agree/index.ts';
-import { asDelivered, type Books, ledgerAt } from './ledger/books.ts';
+import { asDelivered, type Books, firstReceipt, ledgerAt, type PaymentReceipt } from './ledger/books.ts';
 import type { Accounts, Payment } from './ledger/rules.ts';
 import type { Command, MemberFiles, MemberSetup, Reply } from './protocol.ts';
 
@@ -40,7 +40,10 @@ export interface MemberReport {
 }
 
 /** The methods that a demo may call, also while the member starts. Arguments and results travel as JSON. */
-export type MemberMethods = Pick<DemoMember, 'broadcast' | 'report' | 'agree' | 'story' | 'pay' | 'books'>;
+export type MemberMethods = Pick<
+  DemoMember,
+  'broadcast' | 'report' | 'agree' | 'story' | 'pay' | 'books' | 'receipt'
+>;
 
 class DemoMember {
   readonly #closing = new AbortController();
@@ -116,6 +119,10 @@ class DemoMember {
     if (ledger === undefined) throw new Error('this member keeps no ledger');
     await ledger.sync();
     return { ordered: ledger.state, delivered: await asDelivered(await this.#started), index: ledger.index };
+  }
+
+  async receipt(): Promise<PaymentReceipt> {
+    return firstReceipt(await this.#started);
   }
 
   async stop(): Promise<void> {

@@ -1,4 +1,4 @@
-import type { ClusterNode } from '../../../node/index.ts';
+import { type ClusterNode, QuorumcastError } from '../../../node/index.ts';
 import { type Accounts, ledgerOf, type Payment } from './rules.ts';
 
 /** The accounts at one member. */
@@ -37,6 +37,23 @@ export async function asDelivered(node: ClusterNode): Promise<Accounts> {
     if (index >= delivered) break;
   }
   return accounts;
+}
+
+/** A payment, the message that carried it, and the receipt of that. */
+export interface PaymentReceipt {
+  readonly payment: Payment;
+  readonly payload: string;
+  readonly receipt: string;
+}
+
+/** The receipt of this member's first payment, which must have been ordered. */
+export async function firstReceipt(node: ClusterNode): Promise<PaymentReceipt> {
+  for await (const { senderName, index, text } of node.ordered()) {
+    const { command } = parsed(text());
+    if (senderName === node.name && command !== undefined)
+      return { payment: command, payload: text(), receipt: (await node.receipt(index)).text };
+  }
+  throw new QuorumcastError('ERR_CLOSED', 'the member closed before it found a payment');
 }
 
 function parsed(text: string): { readonly command?: Payment; readonly key?: string } {

@@ -1,3 +1,4 @@
+import { serializeClusterDefinition } from '../../../node/index.ts';
 import type { Cli } from '../../cli.ts';
 import { type ClusterFolder, makeClusterFolder } from '../../cluster-folder.ts';
 import { EXIT, type ExitCode } from '../../exit.ts';
@@ -6,7 +7,8 @@ import { orderLink } from '../../sim/studio-link.ts';
 import { inTemporaryFolder } from '../../temporary-folder.ts';
 import { table } from '../../terminal.ts';
 import { MemberHandle, type Seen } from '../members.ts';
-import type { Books } from './books.ts';
+import type { Books, PaymentReceipt } from './books.ts';
+import { showReceipts } from './receipts.ts';
 import { BEGINNING, type Payment } from './rules.ts';
 
 const MEMBERS = 4;
@@ -56,7 +58,7 @@ class LedgerDemo {
       await Promise.all(this.#correct.map((member) => member.ready));
       for (let round = 0; round < ROUNDS; round += 1) await this.#round(round);
       const books = await Promise.all(this.#correct.map((member) => member.call('books')));
-      return this.#conclude(books);
+      return this.#conclude(books, await (this.#members[0] as MemberHandle).call('receipt'));
     } catch (error) {
       if (!this.#interrupted.aborted) throw error;
       terminal.talk('interrupted: there is nothing to judge');
@@ -119,7 +121,7 @@ class LedgerDemo {
     return isPaid;
   }
 
-  #conclude(books: readonly Books[]): ExitCode {
+  #conclude(books: readonly Books[], receipt: PaymentReceipt): ExitCode {
     const { terminal } = this.#cli;
     const names = this.#cluster.members.map(({ name }) => name);
     const rowsOf = (which: 'ordered' | 'delivered'): readonly string[][] =>
@@ -146,6 +148,11 @@ class LedgerDemo {
         `\nbalances without it: each member applies payments as it delivers them\n${indented(heads, rowsOf('delivered'))}\n`,
       );
     }
+    const isForgeryRefused = showReceipts(
+      terminal,
+      serializeClusterDefinition(this.#cluster.definition),
+      receipt,
+    );
     terminal.emit(
       {
         event: 'verdict',
@@ -157,7 +164,7 @@ class LedgerDemo {
         `verdict: ${holds ? 'all members have one ledger' : 'the ledger is VIOLATED'}; without the order ${same('delivered') ? 'they agree by chance' : 'they would disagree'}`,
     );
     terminal.talk(`\nthe order step by step, in a browser: ${orderLink()}`);
-    return holds ? EXIT.ok : EXIT.failed;
+    return holds && isForgeryRefused ? EXIT.ok : EXIT.failed;
   }
 
   async #stop(): Promise<void> {

@@ -1,0 +1,55 @@
+import { nativeCrypto, nativeSha256 } from '../../../node/index.ts';
+import {
+  decodeEntry,
+  encodeEntry,
+  formatReceipt,
+  ProofError,
+  parseReceipt,
+  verifyReceiptWith,
+} from '../../../proof/index.ts';
+import type { Terminal } from '../../terminal.ts';
+import type { PaymentReceipt } from './books.ts';
+
+/** Checks a payment's receipt as an outsider would, and then a forgery of it. Returns whether both verdicts are right. */
+export function showReceipts(
+  terminal: Terminal,
+  cluster: string,
+  { receipt, payload, payment }: PaymentReceipt,
+): boolean {
+  const { from, index, signers } = verifyReceiptWith(nativeCrypto, receipt, { cluster, payload });
+  const names = signers.map(({ name }) => name);
+  terminal.emit(
+    { event: 'receipt', verified: true, from, index, ...payment, signers: names, receipt },
+    `\na receipt of ${Buffer.byteLength(receipt)} bytes, checked with cluster.json alone\n` +
+      `  verified: ${from} asked to pay ${payment.amount} to ${payment.to}, at index ${index}; signed by ${names.join(', ')}`,
+  );
+  const amount = 100 * payment.amount;
+  const forged = payload.replace(`"amount":${payment.amount}`, `"amount":${amount}`);
+  const refusal = refusalOf(withPayload(receipt, forged), cluster, forged);
+  terminal.emit(
+    { event: 'forgery', verified: refusal === undefined, amount, reason: refusal?.reason },
+    `the same receipt, rewritten for a payment of ${amount}\n  ${refusal === undefined ? 'ACCEPTED' : `refused: ${refusal.message}`}`,
+  );
+  return refusal !== undefined;
+}
+
+/** A forger can put any digest into the entry, and keep the true signatures. */
+function withPayload(receipt: string, payload: string): string {
+  const parts = parseReceipt(receipt);
+  const entry = decodeEntry(parts.entry);
+  if (!entry.ok) return receipt;
+  return formatReceipt({
+    ...parts,
+    entry: encodeEntry({ ...entry.value, digest: nativeSha256(Buffer.from(payload)) }),
+  });
+}
+
+function refusalOf(receipt: string, cluster: string, payload: string): ProofError | undefined {
+  try {
+    verifyReceiptWith(nativeCrypto, receipt, { cluster, payload });
+    return undefined;
+  } catch (error) {
+    if (error instanceof ProofError) return error;
+    throw error;
+  }
+}
