@@ -383,6 +383,7 @@ interface Evidence {
     readonly first: string;
     readonly last: string;
     readonly proofs: readonly ProofDocument[];
+    readonly fork?: ForkDocument;
 }
 interface NodeStatus {
     readonly id: NodeId;
@@ -965,6 +966,17 @@ interface ApprovalReport {
     readonly missing: readonly string[];
     readonly invalid: readonly string[];
     readonly need: number;
+}
+
+// proof/fork
+interface ForkDocument {
+    quorumcast: 'fork';
+    version: 1;
+    checkpoints: [string, string];
+    prefix?: {
+        root: string;
+        proof: string[];
+    } | undefined;
 }
 
 // protocol/protocol

@@ -277,6 +277,7 @@ interface Evidence {
     readonly first: string;
     readonly last: string;
     readonly proofs: readonly ProofDocument[];
+    readonly fork?: ForkDocument;
 }
 interface NodeStatus {
     readonly id: NodeId;
@@ -1013,6 +1014,17 @@ interface StreamStatus {
     readonly behind: number;
     readonly beyond: boolean;
     readonly canSkipTo: number | undefined;
+}
+
+// proof/fork
+interface ForkDocument {
+    quorumcast: 'fork';
+    version: 1;
+    checkpoints: [string, string];
+    prefix?: {
+        root: string;
+        proof: string[];
+    } | undefined;
 }
 
 // protocol/protocol

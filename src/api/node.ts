@@ -2,6 +2,7 @@
 import { QuorumcastError, type Signal } from '../base/index.ts';
 import type { Phase } from '../broadcast/index.ts';
 import type { NodeId } from '../committee/index.ts';
+import type { ForkDocument } from '../proof/index.ts';
 import type { FaultCode } from '../protocol/index.ts';
 import type { AgreeingNode, AgreementCounts, AnyAgreement } from './agreement.ts';
 import type { MachineState, MachineStatus } from './machines.ts';
@@ -236,6 +237,8 @@ export interface Evidence {
   readonly last: string;
   /** Verifiable proofs of equivocation, at most eight. Empty for other violations. */
   readonly proofs: readonly ProofDocument[];
+  /** For a conflicting root in the record: the two checkpoints, which anyone can check. */
+  readonly fork?: ForkDocument;
 }
 
 export interface NodeStatus {

@@ -1,7 +1,7 @@
 import type { Evidence, Members, ProofDocument } from '../api/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { MemberEffect } from '../member/index.ts';
-import type { SignedCheckpoint } from '../proof/index.ts';
+import type { ForkDocument, SignedCheckpoint } from '../proof/index.ts';
 import type { FaultCode } from '../protocol/index.ts';
 
 /** Most proofs per member. One is enough to convict it, and each uses a file. */
@@ -18,6 +18,7 @@ interface FaultEntry {
   lastMs: number;
   count: number;
   readonly proofs: ProofDocument[];
+  readonly fork?: ForkDocument;
 }
 
 /**
@@ -102,6 +103,23 @@ export class FaultLog {
     }
   }
 
+  /** Takes in the proof that a peer signed a conflicting root. Returns false if it has one already, which is enough. */
+  protected addFork(peer: NodeId, fork: ForkDocument, atMs: number): boolean {
+    const code = 'conflicting-root';
+    const entry = this.#entries[peer]?.get(code) ?? {
+      peer,
+      code,
+      about: undefined,
+      firstMs: atMs,
+      lastMs: atMs,
+      count: 1,
+      proofs: [],
+    };
+    if (entry.fork !== undefined) return false;
+    this.#entries[peer]?.set(code, { ...entry, fork });
+    return true;
+  }
+
   #prove({ proofs, lastMs }: FaultEntry, fault: Fault): void {
     if (proofs.length >= PROOFS_PER_MEMBER || fault.payloads === undefined) return;
     const proof = this.proofIn(fault, proofs, isoTime(lastMs));
@@ -112,10 +130,10 @@ export class FaultLog {
     return this.#entries.flatMap((ofPeer) => [...ofPeer.values()]);
   }
 
-  #view({ peer, code, about, count, firstMs, lastMs, proofs }: FaultEntry): Evidence {
+  #view({ peer, code, about, count, firstMs, lastMs, proofs, fork }: FaultEntry): Evidence {
     const { name } = this.#cluster.member(peer);
     const [first, last] = [isoTime(firstMs), isoTime(lastMs)];
-    return { peer, name, code, about, count, first, last, proofs: [...proofs] };
+    return { peer, name, code, about, count, first, last, proofs: [...proofs], ...(fork && { fork }) };
   }
 }
 

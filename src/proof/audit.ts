@@ -18,7 +18,7 @@ import {
   verifyInEpochs,
 } from './epochs.ts';
 import { ProofError, unknownEntry } from './error.ts';
-import { type Fork, ForkError, forkAuthors, forkDocument } from './fork.ts';
+import { type Fork, ForkError, forkDocument, judgeFork } from './fork.ts';
 import { parseHandover } from './handover.ts';
 import { type BundledPayload, CHECKPOINT_PATH, CONTENTS_PATH, epochPath, parseContents } from './layout.ts';
 import type { TextInput } from './lines.ts';
@@ -255,7 +255,7 @@ async function requireExtends(
   if (bytesEqual(root, before.root)) return;
   const prefix =
     now.size === before.size ? undefined : { root, proof: await reader.consistency(before.size) };
-  const accused = epochs.flatMap(({ policy }) => forkAuthors(crypto, { checkpoints, prefix }, policy));
+  const accused = epochs.flatMap(({ policy }) => judgeFork(crypto, { checkpoints, prefix }, policy).authors);
   throw new ForkError(forkDocument({ checkpoints, prefix }), [...new Set(accused)], before.size);
 }
 

@@ -81,19 +81,28 @@ function hashOf(text: unknown): Uint8Array {
   return hash;
 }
 
-/**
- * Returns the members of the policy that signed both checkpoints. It takes no quorum: a correct member signs only what is final.
- * @throws ProofError if the checkpoints are of another record, or are not shown to contradict each other.
- */
-export function forkAuthors(crypto: ProofCrypto, { checkpoints, prefix }: Fork, policy: Policy): string[] {
+/** Whom a fork shows to have signed what. */
+export interface ForkVerdict {
+  /** The members that signed both checkpoints. That takes no quorum: a correct member signs only what is final. */
+  readonly authors: readonly string[];
+  /** The members that signed only the checkpoint without a quorum, if the other has one. They are faulty, unless that whole quorum is. */
+  readonly dissenters: readonly string[];
+}
+
+/** @throws ProofError if the checkpoints are of another record, or are not shown to contradict each other. */
+export function judgeFork(crypto: ProofCrypto, { checkpoints, prefix }: Fork, policy: Policy): ForkVerdict {
   const [first, second] = checkpoints;
   for (const checkpoint of checkpoints) requireOrigin(checkpoint, policy.origin);
   const { root, proof } = prefix ?? { root: second.root, proof: [] };
   const isShown = verifyConsistency(crypto.sha256, { size: first.size, root }, second, proof);
   if (!isShown || bytesEqual(root, first.root))
     throw new ProofError('malformed', 'nothing shows that the two checkpoints contradict each other');
-  const signersOf = (checkpoint: SignedCheckpoint): string[] =>
-    checkCosignatures(crypto, checkpoint, policy).valid.map(({ name }) => name);
-  const others = signersOf(second);
-  return signersOf(first).filter((name) => others.includes(name));
+  const [fewer = [], more = []] = checkpoints
+    .map((checkpoint) => checkCosignatures(crypto, checkpoint, policy).valid.map(({ name }) => name))
+    .sort((a, b) => a.length - b.length);
+  const isDecided = more.length >= policy.quorum && fewer.length < policy.quorum;
+  return {
+    authors: fewer.filter((name) => more.includes(name)),
+    dissenters: isDecided ? fewer.filter((name) => !more.includes(name)) : [],
+  };
 }

@@ -57,7 +57,7 @@ export {
   verifyInEpochs,
 } from './epochs.ts';
 export { PROOF_REASONS, ProofError, type ProofReason } from './error.ts';
-export { type Fork, type ForkDocument, ForkError, forkAuthors, forkDocument, parseFork } from './fork.ts';
+export { type Fork, type ForkDocument, ForkError, forkDocument, judgeFork, parseFork } from './fork.ts';
 export {
   type EpochEnd,
   epochEndBytes,

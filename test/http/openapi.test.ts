@@ -149,17 +149,32 @@ describe('the OpenAPI document', () => {
     // With one order of all messages: else the routes that read it have nothing to say.
     const [node] = await new TestCluster({ members: 1, ordered: true }).startAll();
     const { port } = await serve(node);
-    await node.broadcast('hello', { waitFor: 'ordered', idempotencyKey: 'k' });
+    await node.broadcast('hello', { waitFor: 'certified', idempotencyKey: 'k' });
     const { paths } = v.parse(description, (await ask(port, '/openapi.json')).json());
     const [, file = ''] = /assets\/([^"]+)/.exec((await ask(port, '/studio')).text) ?? [];
-    const fill: Record<string, string> = { sender: 'p0', seq: '1', consumer: 'ledger', file };
+    const fill: Record<string, string> = {
+      sender: 'p0',
+      seq: '1',
+      consumer: 'ledger',
+      file,
+      index: '1',
+      epoch: '1',
+    };
+    const own = {
+      getEpochFile: { file: 'policy' },
+      getTile: { rest: '0/000.p/1' },
+      getPayloads: { rest: '000.p/1' },
+    };
     for (const [path, methods] of Object.entries(paths)) {
       for (const [method, { operationId: operation, responses }] of Object.entries(methods)) {
         // It takes a whole cluster elsewhere: test/process/epochs.long.test.ts.
         if (method === 'post' && path === '/v1/epochs') continue;
         // The same of a member that was away for long: test/node/beyond.long.test.ts.
         if (operation === 'skip') continue;
-        const real = path.replace(/\{([a-z]+)\}/g, (_, name: string) => fill[name] ?? name);
+        const real = path.replace(
+          /\{([a-z]+)\}/g,
+          (_, name: string) => own[operation]?.[name] ?? fill[name] ?? name,
+        );
         const query = path.endsWith('/ack') ? '?cursor=d1' : operation === 'getUsedKey' ? '?key=k' : '';
         const isStream = responses['200']?.content['text/event-stream'] !== undefined;
         const reply = await ask(port, `${real}${query}`, {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { nativeCrypto } from '../../src/node/index.ts';
-import { auditWith, forkAuthors, parseFork, policyOf } from '../../src/proof/index.ts';
+import { auditWith, forkDocument, judgeFork, parseFork, policyOf } from '../../src/proof/index.ts';
 import { audit, ForkError } from '../../src/verify.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { fetchFrom, firstEpoch, flipped, namesOf, nextEpoch, SampleRecord, textOf, verdict } from './kit.ts';
@@ -106,7 +106,7 @@ test('an audit stops at its signal', async () => {
 describe('a fork', () => {
   const forked = new SampleRecord(600, (leaf) => (leaf === 7 ? 'rewritten' : payloadOf(leaf)));
   const authors = (evidence) =>
-    forkAuthors(nativeCrypto, parseFork(JSON.stringify(evidence)), policyOf(first));
+    judgeFork(nativeCrypto, parseFork(JSON.stringify(evidence)), policyOf(first)).authors;
 
   test.each([300, 600])('at size %i names those who signed both', async (size) => {
     const { seen } = await run(upTo(300));
@@ -116,6 +116,19 @@ describe('a fork', () => {
     expect(error).toBeInstanceOf(ForkError);
     expect(error.accused).toEqual(['globex', 'initech']);
     expect(authors(error.evidence)).toEqual(['globex', 'initech']);
+  });
+
+  test.each([
+    [['acme', 'globex', 'initech'], ['umbrella'], [], ['umbrella']],
+    [['acme', 'globex', 'initech'], ['acme', 'umbrella'], ['acme'], ['umbrella']],
+    [['acme', 'globex'], ['umbrella'], [], []],
+    [['acme', 'globex', 'initech'], ['acme', 'globex', 'umbrella'], ['acme', 'globex'], []],
+  ])('of %j against %j has the authors %j and the dissenters %j', (these, those, both, dissenters) => {
+    const checkpoints = [record.checkpoint(first, 9, these), forked.checkpoint(first, 9, those)];
+    for (const pair of [checkpoints, checkpoints.toReversed()]) {
+      const fork = parseFork(JSON.stringify(forkDocument({ checkpoints: pair })));
+      expect(judgeFork(nativeCrypto, fork, policyOf(first))).toEqual({ authors: both, dissenters });
+    }
   });
 
   test('cannot be made up from checkpoints that agree', async () => {

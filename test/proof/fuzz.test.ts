@@ -11,10 +11,10 @@ import {
   encodeBundle,
   encodeEntry,
   encodePayloads,
-  forkAuthors,
   forkDocument,
   formatCheckpoint,
   formatPolicy,
+  judgeFork,
   PROOF_BYTES_MAX,
   parseCheckpoint,
   parseDefinition,
@@ -62,7 +62,10 @@ const FILES = {
       forkDocument({ checkpoints: [checkpoint, new SampleRecord(12, String).checkpoint(first)] }),
     ),
     // A spoilt line hides its author, and must never name another.
-    (bytes) => forkAuthors(crypto, parseFork(bytes), policy).includes('umbrella'),
+    (bytes) =>
+      Object.values(judgeFork(crypto, parseFork(bytes), policy))
+        .flat()
+        .includes('umbrella'),
   ],
 };
 

@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { reasonOf } from '../../base/index.ts';
 import type { Evidence } from '../../node/index.ts';
+import { parseCheckpoint } from '../../proof/index.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
@@ -18,7 +19,7 @@ export async function run(cli: Cli, _args: readonly string[], options: ExportOpt
   const { terminal, cwd } = cli;
   const client = await NodeClient.of(cli, options);
   const { evidence } = await client.json<{ evidence: readonly Evidence[] }>('/v1/evidence');
-  const proofs = evidence.flatMap((entry) => entry.proofs);
+  const proofs = evidence.flatMap(filesOf);
   const folder = pathFrom(cwd, options.out ?? '.');
   if (proofs.length > 0)
     await mkdir(folder, { recursive: true }).catch((cause: unknown) => {
@@ -27,15 +28,14 @@ export async function run(cli: Cli, _args: readonly string[], options: ExportOpt
         cause,
       });
     });
-  for (const proof of proofs) {
-    const { name } = proof.accused;
-    const path = join(folder, `evidence-${name}-${proof.instance}.json`);
+  for (const { file, document, facts, deed } of proofs) {
+    const path = join(folder, file);
     // Another member's file with the same proof is equivalent: keeps existing files.
     const kept = await exists(path);
-    if (!kept) await replaceFile(path, `${JSON.stringify(proof, undefined, 2)}\n`);
+    if (!kept) await replaceFile(path, `${JSON.stringify(document, undefined, 2)}\n`);
     terminal.emit(
-      { event: 'exported', accused: name, instance: proof.instance, path, written: !kept },
-      `${path}${kept ? ' (was there already)' : ''}  ${name} signed two batches for its instance ${proof.instance}`,
+      { event: 'exported', ...facts, path, written: !kept },
+      `${path}${kept ? ' (was there already)' : ''}  ${deed}`,
     );
   }
   if (proofs.length > 0) {
@@ -46,4 +46,27 @@ export async function run(cli: Cli, _args: readonly string[], options: ExportOpt
     evidence.length === 0 ? 'this node has no evidence' : 'what it saw is suspicion, not proof';
   terminal.emit({ event: 'nothing', suspicions: evidence.length }, `nothing to export: ${suspicions}`);
   return EXIT.unknown;
+}
+
+interface EvidenceFile {
+  readonly file: string;
+  readonly document: object;
+  readonly facts: object;
+  readonly deed: string;
+}
+
+function filesOf({ name, proofs, fork }: Evidence): EvidenceFile[] {
+  const files: EvidenceFile[] = proofs.map((document) => ({
+    file: `evidence-${name}-${document.instance}.json`,
+    document,
+    facts: { accused: name, instance: document.instance },
+    deed: `${name} signed two batches for its instance ${document.instance}`,
+  }));
+  if (fork === undefined) return files;
+  const { size } = parseCheckpoint(fork.checkpoints[0]);
+  const deed = `${name} signed a conflicting root of the record at size ${size}`;
+  return [
+    ...files,
+    { file: `evidence-${name}-fork-${size}.json`, document: fork, facts: { accused: name, size }, deed },
+  ];
 }

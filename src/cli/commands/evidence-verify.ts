@@ -7,7 +7,7 @@ import {
   parseProof,
   verifySignatures,
 } from '../../node/index.ts';
-import { forkAuthors, ProofError, parseFork, policyOf } from '../../proof/index.ts';
+import { judgeFork, ProofError, parseFork, policyOf } from '../../proof/index.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom, readText } from '../files.ts';
@@ -23,20 +23,26 @@ export async function run(cli: Cli, args: readonly string[], options: VerifyOpti
   const { missing, invalid } = verifySignatures(cluster);
   const unsigned = [...missing, ...invalid];
   let all = true;
+  let areLies = true;
   for (const file of args) {
     const text = await readText(pathFrom(cwd, file));
-    const { facts, claim, complaint } = FORK.test(text)
-      ? judgeFork(text, cluster)
-      : judgeEquivocation(text, file, cluster);
+    const { facts, claim, complaint, isLie } = FORK.test(text)
+      ? forkVerdict(text, cluster)
+      : equivocationVerdict(text, file, cluster);
     const proven = complaint === '';
     all &&= proven;
+    areLies &&= isLie;
     terminal.emit(
       { file, proven, complaint, ...facts },
       visible(`${file}: ${proven ? `proven: ${claim}` : `not proven: ${complaint}`}`),
     );
   }
   if (all) {
-    terminal.talk('  -> its key was used to lie, by its operator or by another person who has the key');
+    terminal.talk(
+      areLies
+        ? '  -> its key was used to lie, by its operator or by another person who has the key'
+        : '  -> a member that signs against a quorum lies or has lost the order, unless that whole quorum lies',
+    );
   }
   if (unsigned.length > 0) {
     terminal.talk(
@@ -51,34 +57,45 @@ interface Verdict {
   readonly facts: object;
   readonly claim: string;
   readonly complaint: string;
+  /** Whether one key signed both statements. */
+  readonly isLie: boolean;
 }
 
 const FORK = /"quorumcast"\s*:\s*"fork"/;
 
-function judgeEquivocation(text: string, file: string, cluster: ClusterDefinition): Verdict {
+function equivocationVerdict(text: string, file: string, cluster: ClusterDefinition): Verdict {
   const document = parseProof(text, file);
   const { accused, instance } = document;
   return {
     facts: { accused: accused.name, instance },
     claim: `${accused.name} signed two different batches for its instance ${instance} of cluster ${cluster.name}, epoch ${cluster.epoch}`,
     complaint: checkProof(document, cluster).complaint,
+    isLie: true,
   };
 }
 
-function judgeFork(text: string, cluster: ClusterDefinition): Verdict {
+function forkVerdict(text: string, cluster: ClusterDefinition): Verdict {
   try {
     const fork = parseFork(text);
     const policy = policyOf(cluster);
     if (policy === undefined) throw new ProofError('no-record', 'this definition has no keys for a record');
-    const authors = forkAuthors(nativeCrypto, fork, policy);
+    const { authors, dissenters } = judgeFork(nativeCrypto, fork, policy);
     const { size } = fork.checkpoints[0];
+    const deeds = [
+      ...(authors.length > 0 ? [`${authors.join(', ')} signed both`] : []),
+      ...(dissenters.length > 0 ? [`${dissenters.join(', ')} signed one, and a quorum the other`] : []),
+    ];
     return {
-      facts: { authors, size },
-      claim: `${authors.join(', ')} signed two records of cluster ${cluster.name} that differ within their first ${size} entries`,
-      complaint: authors.length > 0 ? '' : `no member of epoch ${cluster.epoch} signed both checkpoints`,
+      facts: { authors, dissenters, size },
+      claim: `two records of cluster ${cluster.name} differ within their first ${size} entries: ${deeds.join('; ')}`,
+      complaint:
+        deeds.length > 0
+          ? ''
+          : `no member of epoch ${cluster.epoch} signed both checkpoints, or one against a quorum`,
+      isLie: authors.length > 0,
     };
   } catch (error) {
     if (!(error instanceof ProofError)) throw error;
-    return { facts: { authors: [] }, claim: '', complaint: error.message };
+    return { facts: { authors: [], dissenters: [] }, claim: '', complaint: error.message, isLie: false };
   }
 }

@@ -17,18 +17,18 @@ export async function run(cli: Cli, _args: readonly string[], options: ReachOpti
     terminal.talk('none: this node has seen no protocol violation');
     return EXIT.ok;
   }
-  const rows = evidence.map(({ name, code, count, about, first, last, proofs }) => [
+  const rows = evidence.map(({ name, code, count, about, first, last, proofs, fork }) => [
     name,
     code,
     String(count),
-    proofs.length === 0 ? '-' : String(proofs.length),
+    String(proofs.length + (fork === undefined ? 0 : 1) || '-'),
     about === undefined ? '-' : `member ${about.sender}, instance ${about.instance}`,
     first,
     last,
   ]);
   const head = ['MEMBER', 'WHAT', 'COUNT', 'PROOFS', 'FIRST SEEN IN', 'FIRST', 'LAST'];
   terminal.table([head, ...rows], [2, 3], 2);
-  if (evidence.some(({ proofs }) => proofs.length > 0))
+  if (evidence.some(({ proofs, fork }) => proofs.length > 0 || fork !== undefined))
     terminal.talk('`quorumcast evidence export` writes the proofs as files that others can verify');
   terminal.talk('what each means and what to do: docs/faults.md');
   return EXIT.ok;

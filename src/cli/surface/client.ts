@@ -186,7 +186,9 @@ function knowledge(program: Command, lazily: LoadCommand): void {
   const exported = evidence
     .command('export')
     .summary('write proofs as files')
-    .description('Writes each proof to evidence-MEMBER-INSTANCE.json. Exit code 2: there are none.')
+    .description(
+      'Writes each proof to evidence-MEMBER-INSTANCE.json or evidence-MEMBER-fork-SIZE.json. Exit code 2: there are none.',
+    )
     .option('-o, --out <folder>', 'default: the current folder')
     .addHelpText('after', jsonHelp('{"event","accused","instance","path","written"} each'));
   reach(exported).action(lazily(() => import('../commands/evidence-export.ts')));
@@ -199,7 +201,7 @@ function knowledge(program: Command, lazily: LoadCommand): void {
     .addHelpText(
       'after',
       jsonHelp(
-        '{"file","proven","complaint","accused","instance"} each; for a fork "authors" and "size" in place of the last two',
+        '{"file","proven","complaint","accused","instance"} each; for a fork "authors", "dissenters" and "size" in place of the last two',
       ),
     )
     .action(lazily(() => import('../commands/evidence-verify.ts')));

@@ -1,11 +1,23 @@
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { ProofDocument } from '../../api/index.ts';
 import { codeOf } from '../../base/index.ts';
+import type { NodeId } from '../../committee/index.ts';
 import type { PayloadHasher } from '../../crypto/index.ts';
 import { type Fault, FaultLog } from '../../engine/index.ts';
 import { equivocationProof } from '../../member/index.ts';
+import {
+  type Fork,
+  forkDocument,
+  judgeFork,
+  ProofError,
+  parseFork,
+  parseObject,
+  policyOf,
+  type SignedCheckpoint,
+} from '../../proof/index.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import { checkProof, memberVerify, parseProof, proofDocument } from '../membership/document.ts';
+import { nativeCrypto } from '../membership/identity/index.ts';
 import { type Disk, filesIn } from '../storage/index.ts';
 
 /** Pairs of signatures checked per member: limits the work that bad signatures cause. */
@@ -24,7 +36,7 @@ export interface EvidenceBookOptions {
   readonly onTrouble: (message: string, cause: unknown) => void;
 }
 
-/** Misbehaviour that this node has seen, with proofs of equivocation, which it keeps in files. */
+/** Misbehaviour that this node has seen, with proofs of equivocation and of conflicting roots, which it keeps in files. */
 export class EvidenceBook extends FaultLog {
   readonly #attempts: number[];
   readonly #options: EvidenceBookOptions;
@@ -50,7 +62,37 @@ export class EvidenceBook extends FaultLog {
       if (proven) book.recall(document);
       else onTrouble(`${path} proves nothing about ${document.accused.name}: ${complaint}`, undefined);
     }
+    for (const { path, fork, seenMs } of (await folder?.readForks(onBad)) ?? []) {
+      const culprit = book.#culpritsOf(fork).find((peer) => basename(path) === forkName(peer));
+      if (culprit === undefined) onTrouble(`${path} proves nothing about its member`, undefined);
+      else book.addFork(culprit, forkDocument(fork), seenMs);
+    }
     return book;
+  }
+
+  override noteContradiction(peer: NodeId, first: SignedCheckpoint, second: SignedCheckpoint): void {
+    const fork: Fork = { checkpoints: [first, second] };
+    const { folder, wallMs, onTrouble } = this.#options;
+    const [document, nowMs] = [forkDocument(fork), wallMs()];
+    if (!this.#culpritsOf(fork).includes(peer) || !this.addFork(peer, document, nowMs)) return;
+    this.#written = this.#written
+      .then(() => folder?.writeOnce(forkName(peer), { ...document, seen: new Date(nowMs).toISOString() }))
+      .catch((cause: unknown) =>
+        onTrouble('a proof of a fork cannot be written to the data directory', cause),
+      );
+  }
+
+  /** Only the record counts: a member whose program computes another state signs another root in good faith. */
+  #culpritsOf(fork: Fork): readonly NodeId[] {
+    const { cluster } = this.#options;
+    const policy = policyOf(cluster);
+    try {
+      const names = policy === undefined ? [] : Object.values(judgeFork(nativeCrypto, fork, policy)).flat();
+      return cluster.members.filter(({ name }) => names.includes(name)).map(({ id }) => id);
+    } catch (error) {
+      if (error instanceof ProofError) return [];
+      throw error;
+    }
   }
 
   /** Resolves when all proofs so far are in their files, or cannot be. */
@@ -73,7 +115,7 @@ export class EvidenceBook extends FaultLog {
     if (proof === undefined) return undefined;
     const document = proofDocument(proof, cluster, { by, seen });
     this.#written = this.#written
-      .then(() => folder?.write(document))
+      .then(() => folder?.writeOnce(`${document.accused.member}-${document.instance}.json`, document))
       .catch((cause: unknown) =>
         onTrouble('a proof of equivocation cannot be written to the data directory', cause),
       );
@@ -82,12 +124,25 @@ export class EvidenceBook extends FaultLog {
 }
 
 const NAME = /^[0-9]{1,3}-[0-9]{1,16}\.json$/;
+const FORK_NAME = /^fork-[0-9]{1,3}\.json$/;
 /** Most files that are read: more than the largest cluster can leave. */
 const FILES_MAX = 4_096;
 
 interface ProofFile {
   readonly path: string;
   readonly document: ProofDocument;
+}
+
+interface ForkFile {
+  readonly path: string;
+  readonly fork: Fork;
+  readonly seenMs: number;
+}
+
+type OnBad = (path: string, error: unknown) => void;
+
+function forkName(member: NodeId): string {
+  return `fork-${member}.json`;
 }
 
 /** Stores proofs as files in the data directory, so that they survive restarts. */
@@ -100,20 +155,37 @@ export class ProofFolder {
     this.#disk = disk;
   }
 
-  /** Reads all proofs in the folder. Leaves alone what is unreadable, and reports it. */
-  async read(onBad: (path: string, error: unknown) => void): Promise<readonly ProofFile[]> {
+  /** Reads all proofs of equivocation in the folder. Leaves alone what is unreadable, and reports it. */
+  read(onBad: OnBad): Promise<readonly ProofFile[]> {
+    return this.#readAll(NAME, onBad, (text, path) => ({ path, document: parseProof(text, path) }));
+  }
+
+  /** The same for forks. */
+  readForks(onBad: OnBad): Promise<readonly ForkFile[]> {
+    return this.#readAll(FORK_NAME, onBad, (text, path) => {
+      const seenMs = Date.parse(String(parseObject(text, 'fork')['seen']));
+      return { path, fork: parseFork(text), seenMs: Number.isNaN(seenMs) ? 0 : seenMs };
+    });
+  }
+
+  async #readAll<File>(
+    pattern: RegExp,
+    onBad: OnBad,
+    parse: (text: string, path: string) => File,
+  ): Promise<File[]> {
     const names = await this.#disk.list(this.#dir).catch((error: unknown) => {
-      if (codeOf(error) !== 'ENOENT') onBad(this.#dir, error);
+      // A folder that cannot be listed is reported once, not for each kind of file.
+      if (codeOf(error) !== 'ENOENT' && pattern === NAME) onBad(this.#dir, error);
       return [];
     });
-    const files: ProofFile[] = [];
+    const files: File[] = [];
     for (const name of names
-      .filter((one) => NAME.test(one))
+      .filter((one) => pattern.test(one))
       .sort()
       .slice(0, FILES_MAX)) {
       const path = join(this.#dir, name);
       try {
-        files.push({ path, document: parseProof((await this.#disk.read(path)).toString('utf8'), path) });
+        files.push(parse((await this.#disk.read(path)).toString('utf8'), path));
       } catch (error) {
         onBad(path, error);
       }
@@ -121,10 +193,9 @@ export class ProofFolder {
     return files;
   }
 
-  /** Writes a proof, unless there is a file for the same instance. @throws errors of the file system */
-  async write(document: ProofDocument): Promise<void> {
+  /** Writes a proof, unless there is a file of this name. @throws errors of the file system */
+  async writeOnce(name: string, document: object): Promise<void> {
     const files = filesIn(this.#dir, this.#disk);
-    const name = `${document.accused.member}-${document.instance}.json`;
     if ((await files.read(name)) === undefined)
       await files.write(name, `${JSON.stringify(document, undefined, 2)}\n`);
   }

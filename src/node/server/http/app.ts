@@ -107,8 +107,9 @@ function openPaths(routes: readonly Route[]): RegExp {
   return new RegExp(`^(?:${patterns.join('|')})$`);
 }
 
+/** The parameter `rest` takes the rest of a path, with its slashes. */
 function honoPath(path: string): string {
-  return path.replaceAll(/\{([a-z]+)\}/g, ':$1');
+  return path.replace('{rest}', ':rest{.+}').replaceAll(/\{([a-z]+)\}/g, ':$1');
 }
 
 /** A problem as a response. */

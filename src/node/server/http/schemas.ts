@@ -130,6 +130,19 @@ const status = v.object({
       v.description('how far the one order of all messages is; left out where there is none'),
     ),
   ),
+  record: v.optional(
+    v.pipe(
+      v.object({
+        origin: v.string(),
+        firstIndex: v.optional(count),
+        size: count,
+        certified: count,
+        missing: count,
+        bytes: count,
+      }),
+      v.description('the record from which receipts are made; left out where there is none'),
+    ),
+  ),
   memoryBoundBytes: count,
 });
 
@@ -173,6 +186,13 @@ const proof = v.pipe(
   v.description('an evidence file: `quorumcast evidence verify` checks it'),
 );
 
+const fork = v.object({
+  quorumcast: v.literal('fork'),
+  version: v.literal(1),
+  checkpoints: v.tuple([v.string(), v.string()]),
+  prefix: v.optional(v.object({ root: v.string(), proof: v.array(v.string()) })),
+});
+
 const evidence = v.object({
   peer: memberId,
   name: memberName,
@@ -182,6 +202,7 @@ const evidence = v.object({
   first: v.string(),
   last: v.string(),
   proofs: v.array(proof),
+  fork: v.optional(fork),
 });
 
 const trace = v.object({
@@ -311,6 +332,10 @@ export const SCHEMAS = {
     ),
     cursor: v.pipe(v.optional(cursor), v.description('absent if the message is no longer kept')),
     index: v.optional(index),
+    certified: v.pipe(
+      v.optional(v.boolean()),
+      v.description('after wait=certified: whether a quorum has signed its place, so that it has a receipt'),
+    ),
   }),
   Message: v.variant('delivered', [
     v.object({ delivered: v.literal(true), message: delivery }),

@@ -20,10 +20,13 @@ import {
 import { type JsonOf, SCHEMAS } from '../schemas.ts';
 import { JSON_FACTOR } from '../stream.ts';
 import { deliveryView, senderOf, unknownMessage } from '../views.ts';
+import { recordOf } from './record.ts';
 import { REF } from './state.ts';
 
 /** Longest wait per request, less than the idle timeout of connections. */
 const WAIT_MAX_MS = 60_000;
+
+const WAITS = ['accepted', 'delivered', 'ordered', 'certified'] as const;
 
 const BYTES = 'application/octet-stream';
 
@@ -39,7 +42,7 @@ export const broadcast = route({
   ].join(' '),
   parameters: {
     query: {
-      wait: choice('what to wait for', ['accepted', 'delivered', 'ordered'], 'accepted'),
+      wait: choice('what to wait for', WAITS, 'accepted'),
       timeout: duration('how long to wait', WAIT_MAX_MS, '10s'),
     },
     header: {
@@ -63,7 +66,7 @@ export const broadcast = route({
     try {
       const payload = await payloadOf(call, share);
       deadline = new Deadline([call.gone, api.closing], query.timeout);
-      if (query.wait === 'ordered' && !api.node.cluster.ordered) throw noOrder();
+      requireWait(api, query.wait);
       const idempotencyKey = header['Idempotency-Key'];
       const accepted = await api.node.broadcast(payload, {
         ...(idempotencyKey === undefined ? {} : { idempotencyKey }),
@@ -77,8 +80,11 @@ export const broadcast = route({
           : accepted.duplicate
             ? await unlessForgotten(api.node.delivery(accepted))
             : undefined;
-      const place = query.wait === 'ordered' ? await placeIn(accepted, deadline.signal) : undefined;
-      return answerTo(call, accepted, delivery, place);
+      const isCertified = query.wait === 'certified';
+      const place =
+        query.wait === 'ordered' || isCertified ? await placeIn(accepted, deadline.signal) : undefined;
+      const certified = isCertified ? await isDone(accepted.certified, deadline.signal) : undefined;
+      return answerTo(call, accepted, delivery, place, certified);
     } finally {
       share.release();
       deadline?.release();
@@ -97,13 +103,16 @@ export const broadcastMany = route({
   ].join(' '),
   parameters: {
     query: {
-      wait: choice('what to wait for', ['accepted', 'delivered', 'ordered'], 'accepted'),
+      wait: choice('what to wait for', WAITS, 'accepted'),
       timeout: duration('how long to wait', WAIT_MAX_MS, '10s'),
     },
   },
   takes: { 'application/json': 'NewMessages' },
   answers: {
-    200: jsonResponse('Broadcasts', 'All are delivered here, and ordered if that was waited for'),
+    200: jsonResponse(
+      'Broadcasts',
+      'All are delivered here, and ordered or certified if that was waited for',
+    ),
     202: jsonResponse('Broadcasts', 'Accepted: durable here'),
   },
   problems: [409, 413, 415, 429, 504],
@@ -111,7 +120,7 @@ export const broadcastMany = route({
     const { api, query } = call;
     const { node } = api;
     const messages = await readJson(call, listBodyBytesMax(api.limits.payloadBytes), messagesOf);
-    if (query.wait === 'ordered' && !node.cluster.ordered) throw noOrder();
+    requireWait(api, query.wait);
     const deadline = new Deadline([call.gone, api.closing], query.timeout);
     try {
       const keys = messages.flatMap(({ key }) => key ?? []);
@@ -136,8 +145,17 @@ export const broadcastMany = route({
   },
 });
 
+/** Refuses, before anything is broadcast, a wait that this cluster cannot end. @throws QuorumcastError ERR_USAGE */
+function requireWait({ node }: Api, wait: (typeof WAITS)[number]): void {
+  if (wait === 'ordered' && !node.cluster.ordered) throw noOrder();
+  if (wait === 'certified') recordOf({ node });
+}
+
 /** False if the time was over first. */
-async function isDone(wait: BroadcastRange['delivered'], signal: AbortSignal): Promise<boolean> {
+async function isDone(
+  wait: (options: { signal: AbortSignal }) => Promise<unknown>,
+  signal: AbortSignal,
+): Promise<boolean> {
   try {
     await wait({ signal });
     return true;
@@ -251,10 +269,11 @@ function answerTo(
   accepted: Broadcast,
   delivery: Place | undefined,
   index: number | undefined,
+  certified: boolean | undefined,
 ): Response {
   const { sender, seq, digest, duplicate } = accepted;
   const senderName = api.node.name;
-  const base = { sender, senderName, seq, digest, duplicate, delivered: delivery !== undefined };
+  const base = { sender, senderName, seq, digest, duplicate, delivered: delivery !== undefined, certified };
   const place = index === undefined ? {} : { index };
   const view: JsonOf<'Broadcast'> =
     delivery?.cursor === undefined

@@ -8,6 +8,7 @@ import { changeEpoch, epochs } from './epochs.ts';
 import { events } from './events.ts';
 import { asset, studio } from './pages.ts';
 import { index, livez, metricsText, openApi, readyz } from './process.ts';
+import { checkpoint, contents, epochFile, payloads, policy, receipt, tile } from './record.ts';
 import { skip } from './skip.ts';
 import { cluster, evidence, peers, samples, status, trace } from './state.ts';
 
@@ -34,6 +35,13 @@ export const ROUTES: readonly Route[] = [
   acknowledge,
   consumers,
   deleteConsumer,
+  receipt,
+  checkpoint,
+  policy,
+  contents,
+  epochFile,
+  tile,
+  payloads,
   agree,
   agreements,
   epochs,

@@ -1,0 +1,237 @@
+import { noRecord } from '../../../../api/index.ts';
+import { reasonOf } from '../../../../base/index.ts';
+import { messagesOf } from '../../../../codec/index.ts';
+import {
+  BUNDLED_BYTES_MAX,
+  type BundledPayload,
+  encodePayloads,
+  formatCheckpoint,
+  formatContents,
+  formatPolicy,
+  parseLongPayloadPath,
+  parsePayloadsPath,
+  parseTilePath,
+  policyOf,
+  RECORD_FILE_BYTES_MAX,
+  TILE_WIDTH,
+} from '../../../../proof/index.ts';
+import type { Recorder } from '../../../../record/index.ts';
+import { type ClusterDefinition, serializeClusterDefinition } from '../../../membership/cluster/index.ts';
+import { nativeCrypto } from '../../../membership/identity/index.ts';
+import { QuorumcastError } from '../../../platform/errors.ts';
+import type { ClusterNode } from '../../../reconfiguration/index.ts';
+import { sliced } from '../body.ts';
+import { duration, required, whole } from '../fields.ts';
+import { HttpProblem } from '../problem.ts';
+import { type Api, Deadline, type HttpConnection, type ResponseKind, route } from '../route.ts';
+
+const TEXT = 'text/plain; charset=utf-8';
+const JSON_TYPE = 'application/json';
+const BYTES = 'application/octet-stream';
+
+const textAnswer = (description: string): ResponseKind => ({
+  description,
+  content: { 'text/plain': 'text' },
+});
+const bytesAnswer = (description: string): ResponseKind => ({ description, content: { [BYTES]: 'bytes' } });
+
+const REST = /^[a-z0-9./]{1,64}$/;
+
+export const receipt = route({
+  method: 'GET',
+  path: '/v1/record/receipts/{index}',
+  operationId: 'getReceipt',
+  summary: 'The proof that a message has this index in the order, which anybody can check offline',
+  description:
+    'Waits until a quorum has signed. A cluster without a record answers 400, as on all paths under /v1/record.',
+  parameters: {
+    path: { index: whole('the index of the message, from 1', 1, Number.MAX_SAFE_INTEGER) },
+    query: { timeout: duration('how long to wait', 60_000, '10s') },
+  },
+  answers: { 200: textAnswer('The receipt, in the format c2sp.org/tlog-proof') },
+  problems: [404, 410, 504],
+  handle: async ({ api, gone, path, query }) => {
+    const deadline = new Deadline([gone, api.closing], query.timeout);
+    try {
+      const { text } = await api.node.receipt(path.index, { signal: deadline.signal });
+      return textResponse(text, TEXT);
+    } finally {
+      deadline.release();
+    }
+  },
+});
+
+export const checkpoint = route({
+  method: 'GET',
+  path: '/v1/record/checkpoint',
+  operationId: 'getCheckpoint',
+  summary: 'The newest size and root of the record that a quorum has signed',
+  answers: { 200: textAnswer('The checkpoint, in the format c2sp.org/tlog-checkpoint') },
+  problems: [404],
+  handle: ({ api }) => {
+    const signed = recordOf(api).record.checkpoint();
+    return textResponse(formatCheckpoint(signed ?? absent('no quorum has signed a checkpoint yet')), TEXT);
+  },
+});
+
+export const policy = route({
+  method: 'GET',
+  path: '/v1/record/policy',
+  operationId: 'getPolicy',
+  summary: 'The keys of the present epoch, for outside verifiers',
+  answers: { 200: textAnswer('The policy, in the format c2sp.org/tlog-policy') },
+  handle: ({ api }) => policyResponse(recordOf(api).node.current.definition),
+});
+
+export const contents = route({
+  method: 'GET',
+  path: '/v1/record/record.json',
+  operationId: 'getRecordContents',
+  summary: 'The version of the layout under /v1/record, and the first epoch whose definition is there',
+  answers: { 200: { description: 'As in an exported folder', content: { [JSON_TYPE]: 'object' } } },
+  handle: ({ api }) => {
+    const { node } = recordOf(api);
+    return textResponse(formatContents(node.chain()[0]?.definition.epoch ?? node.cluster.epoch), JSON_TYPE);
+  },
+});
+
+export const epochFile = route({
+  method: 'GET',
+  path: '/v1/record/epochs/{epoch}/{file}',
+  operationId: 'getEpochFile',
+  summary: 'The definition of an epoch, its policy, or the handover that says where it ended',
+  parameters: {
+    path: {
+      epoch: whole('the number of the epoch', 1, 0xffff_ffff),
+      file: required(
+        'cluster.json, handover.json or policy',
+        /^(cluster\.json|handover\.json|policy)$/,
+        'cluster.json',
+      ),
+    },
+  },
+  answers: { 200: { description: 'The file', content: { [JSON_TYPE]: 'object', 'text/plain': 'text' } } },
+  problems: [404],
+  handle: ({ api, path: { epoch, file } }) => {
+    const link = recordOf(api)
+      .node.chain()
+      .find(({ definition }) => definition.epoch === epoch);
+    const { definition, handover } = link ?? absent(`this member has no definition of epoch ${epoch}`);
+    if (file === 'policy') return policyResponse(definition);
+    if (file === 'cluster.json') return textResponse(serializeClusterDefinition(definition), JSON_TYPE);
+    return textResponse(handover ?? absent(`no quorum has signed an end of epoch ${epoch} yet`), JSON_TYPE);
+  },
+});
+
+export const tile = route({
+  method: 'GET',
+  path: '/v1/record/tile/{rest}',
+  operationId: 'getTile',
+  summary: 'Up to 256 hashes or entries of the record',
+  parameters: {
+    path: { rest: required('level and number, whose slashes are not escaped', REST, 'entries/000.p/1') },
+  },
+  answers: { 200: bytesAnswer('The tile, in the format c2sp.org/tlog-tiles') },
+  problems: [404],
+  handle: async (call) => {
+    const path = `tile/${call.path.rest}`;
+    const wanted = parseTilePath(path) ?? absent(`${path} is no path of a tile`);
+    const bytes = await recordOf(call.api)
+      .record.log.tile(wanted)
+      .catch((error: unknown) => {
+        if (isLack(error)) absent(reasonOf(error));
+        throw error;
+      });
+    return bytesResponse(call, bytes ?? absent(`the record does not reach ${path}`));
+  },
+});
+
+export const payloads = route({
+  method: 'GET',
+  path: '/v1/record/payloads/{rest}',
+  operationId: 'getPayloads',
+  summary: 'The payloads that belong to a tile of entries, or one long payload',
+  parameters: { path: { rest: required('the number, whose slashes are not escaped', REST, '000.p/1') } },
+  answers: { 200: bytesAnswer('As in an exported folder: docs/receipts.md') },
+  problems: [404],
+  handle: async (call) => {
+    const { node, record } = recordOf(call.api);
+    const path = `payloads/${call.path.rest}`;
+    const leaf = parseLongPayloadPath(path);
+    const bundle = parsePayloadsPath(path);
+    const first = leaf ?? (bundle ?? absent(`${path} is no path of payloads`)).index * TILE_WIDTH;
+    const count = bundle?.width ?? 1;
+    if (record.firstIndex === undefined || first + count > record.log.size)
+      absent(`the record does not reach ${path}`);
+    await call.share.take(call.api.limits.payloadBytes + (leaf === undefined ? RECORD_FILE_BYTES_MAX : 0));
+    const bundled = new Array<BundledPayload>(count).fill('absent');
+    for await (const [at, payload] of keptPayloads(node, record.firstIndex + first, count, call.gone)) {
+      if (leaf !== undefined) return bytesResponse(call, payload);
+      // A view would keep its whole batch in memory.
+      bundled[at] = payload.length > BUNDLED_BYTES_MAX ? 'long' : new Uint8Array(payload);
+    }
+    if (leaf !== undefined) absent(`this member no longer has the payload of entry ${leaf}`);
+    return bytesResponse(call, encodePayloads(bundled));
+  },
+});
+
+/** Yields those of `count` messages from this index on that the log still has, each with its distance from the index. */
+async function* keptPayloads(
+  node: ClusterNode,
+  index: number,
+  count: number,
+  gone: AbortSignal,
+): AsyncGenerator<[number, Uint8Array]> {
+  const order = node.readers.order?.store;
+  const end = index + count;
+  for (let next = index; order !== undefined && !gone.aborted; ) {
+    // Retention may delete the beginning at any moment.
+    next = Math.max(next, order.firstNumber);
+    if (next >= end) return;
+    const batches = await order.deliveries(next, end - next).catch((error: unknown) => {
+      if (isLack(error)) return [];
+      throw error;
+    });
+    if (batches.length === 0) next += 1;
+    for (const { payload: batch, firstNumber } of batches) {
+      const messages = messagesOf(batch, node.current.definition.limits);
+      for (next = Math.max(next, firstNumber); next < Math.min(end, firstNumber + messages.length); next += 1)
+        yield [next - index, messages[next - firstNumber] as Uint8Array];
+    }
+  }
+}
+
+/** The tiles of a record are no part of a node's public interface. @throws QuorumcastError ERR_USAGE */
+export function recordOf(api: Pick<Api, 'node'>): { readonly node: ClusterNode; readonly record: Recorder } {
+  const node = api.node as ClusterNode;
+  if (node.record !== undefined) return { node, record: node.record };
+  if (node.state !== 'joining') throw noRecord();
+  throw new HttpProblem(503, 'this member has not begun its epoch yet', {
+    hint: 'try again, or ask another member',
+  });
+}
+
+function isLack(error: unknown): boolean {
+  return (
+    error instanceof QuorumcastError &&
+    ['ERR_RETENTION', 'ERR_NOT_FOUND', 'ERR_BACKLOG_FULL'].includes(error.code)
+  );
+}
+
+/** @throws HttpProblem 404 */
+function absent(detail: string): never {
+  throw new HttpProblem(404, detail, { code: 'ERR_NOT_FOUND' });
+}
+
+function policyResponse(definition: ClusterDefinition): Response {
+  const keys = policyOf(definition) ?? absent(`epoch ${definition.epoch} has no record`);
+  return textResponse(formatPolicy(nativeCrypto, keys), TEXT);
+}
+
+function textResponse(text: string, type: string): Response {
+  return sliced(text, { headers: { 'Content-Type': type } });
+}
+
+function bytesResponse({ share }: HttpConnection, bytes: Uint8Array): Response {
+  return sliced(Buffer.from(bytes), { headers: { 'Content-Type': BYTES }, left: share.left });
+}
