@@ -7,6 +7,7 @@ export {
   AgreementCounts,
   AgreementValue,
   AgreementView,
+  AnyMachine,
   ApprovalReport,
   Broadcast,
   BroadcastManyOptions,
@@ -19,6 +20,8 @@ export {
   ClusterInfo,
   ClusterMember,
   CommandContext,
+  CommandOf,
+  CommandSchema,
   ConsumerView,
   Cursor,
   DeliveriesOptions,
@@ -37,10 +40,13 @@ export {
   Identity,
   InstanceRef,
   InstanceView,
+  Key,
+  KeyPart,
   Logger,
   MachineState,
   MachineStatus,
   MachineWait,
+  MigrationContext,
   NextClusterOptions,
   NodeEvents,
   NodeId,
@@ -51,30 +57,51 @@ export {
   OrderView,
   OrderWait,
   OrderedDelivery,
+  OutcomeReceipt,
   PeerLimit,
   PeerView,
+  ProvenValue,
+  Queries,
+  QueriesOf,
+  QueryArguments,
+  QueryResult,
   QuorumcastError,
   QuorumcastErrorCode,
   QuorumcastNode,
+  RangeOptions,
   Receipt,
   RecordView,
   RecordedMessage,
   RecordedOptions,
+  Refusal,
   ReplicateOptions,
   Replicated,
+  ReplicatedKeys,
+  ReplicatedMachine,
+  ResultOf,
   RetentionLimits,
+  RulesVersion,
   ServeHttpOptions,
   SignedRecordKey,
+  StateDifference,
+  StateEntry,
   StateMachine,
+  StateView,
   SubmitOptions,
+  TransactContext,
+  TransactRules,
+  Transaction,
   VERSION,
+  VersionedRules,
   approveCluster,
   createNode,
+  defineRules,
   generateIdentity,
   initCluster,
   loadCard,
   loadClusterDefinition,
   loadIdentity,
+  machinesOf,
   makeCard,
   nextCluster,
   parseClusterDefinition,
@@ -183,7 +210,7 @@ interface Logger {
 // api/machines
 type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
 interface MachineWait {
-    readonly code: 'state' | 'pieces' | 'beginning' | 'seal' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator';
+    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'migration' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator';
     readonly members: readonly string[];
     readonly text: string;
 }
@@ -602,7 +629,7 @@ type Brand<Base, Name extends string> = Base & {
 };
 
 // base/quorumcast-error
-declare const ERROR_CODES: readonly ['ERR_CONFIG', 'ERR_CLUSTER_INVALID', 'ERR_CLUSTER_UNSIGNED', 'ERR_CLUSTER_MISMATCH', 'ERR_IDENTITY', 'ERR_NOT_A_MEMBER', 'ERR_HISTORY_REFUSED', 'ERR_ADDRESS_IN_USE', 'ERR_LISTEN', 'ERR_DATA_DIR_LOCKED', 'ERR_DATA_DIR', 'ERR_STORAGE_CORRUPT', 'ERR_STORAGE_FAILED', 'ERR_STATE_LOST', 'ERR_STATE_ROLLED_BACK', 'ERR_PAYLOAD_TOO_LARGE', 'ERR_BACKLOG_FULL', 'ERR_RETENTION', 'ERR_GAP', 'ERR_DIVERGED', 'ERR_UNVERIFIED', 'ERR_REFUSED', 'ERR_IDEMPOTENCY_CONFLICT', 'ERR_CONSUMER_BUSY', 'ERR_CURSOR', 'ERR_TIMEOUT', 'ERR_ABORTED', 'ERR_CLOSED', 'ERR_UNREACHABLE', 'ERR_NOT_FOUND', 'ERR_FORBIDDEN', 'ERR_USAGE', 'ERR_INTERNAL'];
+declare const ERROR_CODES: readonly ['ERR_CONFIG', 'ERR_CLUSTER_INVALID', 'ERR_CLUSTER_UNSIGNED', 'ERR_CLUSTER_MISMATCH', 'ERR_IDENTITY', 'ERR_NOT_A_MEMBER', 'ERR_HISTORY_REFUSED', 'ERR_ADDRESS_IN_USE', 'ERR_LISTEN', 'ERR_DATA_DIR_LOCKED', 'ERR_DATA_DIR', 'ERR_STORAGE_CORRUPT', 'ERR_STORAGE_FAILED', 'ERR_STATE_LOST', 'ERR_STATE_ROLLED_BACK', 'ERR_PAYLOAD_TOO_LARGE', 'ERR_BACKLOG_FULL', 'ERR_RETENTION', 'ERR_GAP', 'ERR_DIVERGED', 'ERR_NOT_READY', 'ERR_UNVERIFIED', 'ERR_REFUSED', 'ERR_IDEMPOTENCY_CONFLICT', 'ERR_CONSUMER_BUSY', 'ERR_CURSOR', 'ERR_TIMEOUT', 'ERR_ABORTED', 'ERR_CLOSED', 'ERR_UNREACHABLE', 'ERR_NOT_FOUND', 'ERR_FORBIDDEN', 'ERR_USAGE', 'ERR_INTERNAL'];
 type QuorumcastErrorCode = (typeof ERROR_CODES)[number];
 interface ErrorDetails {
     readonly hint?: string;
@@ -892,46 +919,11 @@ interface ChangingNode {
 declare function createNode(options: NodeOptions): Promise<QuorumcastNode & ChangingNode>;
 
 // node/replicate/index
-declare function replicate<State, Command, Result>(node: QuorumcastNode, machine: StateMachine<State, Command, Result>, options?: ReplicateOptions): Promise<Replicated<State, Command, Result>>;
-
-// node/replicate/replica
-interface ReplicateOptions {
-    readonly signal?: AbortSignal;
-    readonly onProgress?: (progress: FetchProgress) => void;
-}
-interface SubmitOptions {
-    readonly idempotencyKey?: string;
-    readonly signal?: AbortSignal;
-}
-interface Replicated<State, Command, Result> extends AsyncDisposable {
-    readonly state: State;
-    readonly index: number;
-    readonly failed: QuorumcastError | undefined;
-    submit(command: Command, options?: SubmitOptions): Promise<Result>;
-    sync(options?: {
-        readonly signal?: AbortSignal;
-    }): Promise<void>;
-    close(): Promise<void>;
-}
-
-// node/replicate/state-machine
-interface StateMachine<State, Command, Result> {
-    readonly name?: string;
-    initial(): State;
-    apply(state: State, command: Command, context: CommandContext): Result;
-    save?(state: State): unknown;
-    load?(saved: unknown): State;
-}
-interface CommandContext {
-    readonly from: string;
-    readonly index: number;
-}
-
-// node/replicate/state-transfer
-interface FetchProgress {
-    readonly pieces: number;
-    readonly of: number;
-}
+type AnyMachine = ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>;
+declare function replicate<Command, Result, Named extends Queries = Record<never, never>, Input = Command>(node: QuorumcastNode, rules: TransactRules<Command, Result, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, Result, Named, undefined>>;
+declare function replicate<Versions extends Readonly<Record<number, RulesVersion>>>(node: QuorumcastNode, rules: VersionedRules<Versions>, options?: ReplicateOptions): Promise<ReplicatedKeys<CommandOf<VersionedRules<Versions>>, ResultOf<VersionedRules<Versions>>, QueriesOf<VersionedRules<Versions>>>>;
+declare function replicate<State, Command, Result>(node: QuorumcastNode, machine: StateMachine<State, Command, Result>, options?: ReplicateOptions): Promise<ReplicatedMachine<State, Command, Result>>;
+declare function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine>;
 
 // node/server/http/server
 interface HttpServer {
@@ -982,5 +974,177 @@ interface ForkDocument {
 // protocol/protocol
 declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash', 'bad-cosignature', 'conflicting-root'];
 type FaultCode = (typeof FAULT_CODES)[number];
+
+// replica/machine/refusal
+declare class Refusal extends Error {
+    readonly name = "Refusal";
+    readonly code: string;
+    readonly definite = true;
+    constructor(code: string, message?: string, options?: {
+        readonly cause?: unknown;
+    });
+}
+
+// replica/machine/rules
+interface CommandContext {
+    readonly from: string;
+    readonly index: number;
+}
+interface StateMachine<State, Command, Result> {
+    readonly name?: string;
+    initial(): State;
+    apply(state: State, command: Command, context: CommandContext): Result;
+    save?(state: State): unknown;
+    load?(saved: unknown): State;
+}
+interface RangeOptions {
+    readonly prefix?: Key | undefined;
+    readonly after?: Key | undefined;
+    readonly limit?: number | undefined;
+}
+interface StateEntry<Value = unknown> {
+    readonly key: Key;
+    readonly value: Value;
+}
+interface StateView {
+    get<Value = unknown>(key: Key): Value | undefined;
+    range<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
+}
+interface Transaction extends StateView {
+    put(key: Key, value: unknown): void;
+    delete(key: Key): void;
+}
+interface TransactContext extends CommandContext {
+    readonly now: number;
+    readonly id: () => string;
+}
+interface MigrationContext {
+    readonly state: unknown;
+}
+interface CommandSchema<Input = unknown, Output = Input> {
+    readonly '~standard': {
+        readonly validate: (value: unknown) => unknown;
+        readonly types?: {
+            readonly input: Input;
+            readonly output: Output;
+        } | undefined;
+    };
+}
+type Queries = Readonly<Record<string, (view: StateView, ...args: never[]) => unknown>>;
+interface TransactRules<Command = unknown, Result = unknown, Named extends Queries = Queries, Input = Command> {
+    readonly name?: string;
+    readonly command?: CommandSchema<Input, Command>;
+    initial?(tx: Transaction): void;
+    transact(tx: Transaction, command: Command, context: TransactContext): Result;
+    readonly queries?: Named;
+    readonly tickMs?: number;
+    onTick?(tx: Transaction, now: number): void;
+    readonly fractions?: boolean;
+    migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
+    readonly fingerprint?: string;
+}
+type RulesVersion = TransactRules<never, unknown, Queries, unknown> | TransactRules<unknown, unknown, Queries, unknown> | {
+    transact(tx: Transaction, command: never, context: TransactContext): unknown;
+} | StateMachine<unknown, never, unknown>;
+interface VersionedRules<Versions = Readonly<Record<number, RulesVersion>>> {
+    readonly name?: string;
+    readonly versions: Versions;
+    readonly force?: boolean;
+}
+type VersionsOf<Rules> = Rules extends {
+    readonly versions: infer All;
+} ? All[keyof All] : Rules;
+type InputOf<One> = One extends {
+    transact(tx: never, command: infer Command, context: never): unknown;
+} ? One extends {
+    readonly command?: CommandSchema<infer Input, unknown>;
+} ? unknown extends Input ? Command : Input : Command : One extends {
+    apply(state: never, command: infer Command, context: never): unknown;
+} ? Command : never;
+type OutputOf<One> = One extends {
+    transact(...args: never[]): infer Result;
+} ? Result : One extends {
+    apply(...args: never[]): infer Result;
+} ? Result : never;
+type NamedOf<One> = One extends {
+    readonly queries?: infer Named extends Queries;
+} ? Named : never;
+type Intersection<Union> = (Union extends unknown ? (one: Union) => void : never) extends (all: infer All) => void ? All : never;
+type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
+type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
+type QueriesOf<Rules> = Intersection<NamedOf<VersionsOf<Rules>>>;
+type QueryArguments<Query> = Query extends (view: never, ...args: infer Args) => unknown ? Args : never;
+type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
+declare function defineRules<Command, Result, Named extends Queries = Record<never, never>, Input = Command>(rules: TransactRules<Command, Result, Named, Input>): TransactRules<Command, Result, Named, Input>;
+
+// replica/types
+interface ReplicateOptions {
+    readonly signal?: AbortSignal & Signal;
+    readonly onProgress?: (progress: FetchProgress) => void;
+}
+interface SubmitOptions {
+    readonly idempotencyKey?: string;
+    readonly signal?: AbortSignal & Signal;
+}
+interface Replicated<State, Command, Result> extends AsyncDisposable {
+    readonly state: State;
+    readonly index: number;
+    readonly failed: QuorumcastError | undefined;
+    submit(command: Command, options?: SubmitOptions): Promise<Result>;
+    sync(options?: {
+        readonly signal?: Signal;
+    }): Promise<void>;
+    close(): Promise<void>;
+}
+interface OutcomeReceipt<Result = unknown> {
+    readonly index: number;
+    readonly command: unknown;
+    readonly result?: Result;
+    readonly refused?: string;
+    readonly receipt: string;
+}
+interface StateDifference {
+    readonly index: number;
+    readonly keys: readonly {
+        readonly key: string;
+        readonly ours: string | undefined;
+        readonly theirs: string | undefined;
+    }[];
+    readonly complete: boolean;
+}
+interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown> extends Replicated<State, Command, Result> {
+    readonly name: string;
+    status(): MachineStatus;
+    submitWithReceipt(command: Command, options?: SubmitOptions): Promise<OutcomeReceipt<Result>>;
+    receipt(index: number, options?: {
+        readonly position?: number;
+        readonly signal?: Signal;
+    }): Promise<string>;
+    diff(member: string, options?: {
+        readonly limit?: number;
+        readonly signal?: Signal;
+    }): Promise<StateDifference>;
+}
+interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, State = unknown> extends ReplicatedMachine<State, Command, Result> {
+    readonly queries: readonly string[];
+    query<Name extends keyof Named & string>(name: Name, ...args: QueryArguments<Named[Name]>): QueryResult<Named[Name]>;
+    get<Value = unknown>(key: Key): Value | undefined;
+    list<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
+    prove(key: Key, options?: {
+        readonly signal?: Signal;
+    }): Promise<ProvenValue>;
+}
+
+// state/key
+type KeyPart = string | number | boolean;
+type Key = readonly KeyPart[];
+
+// state/proven-value
+interface ProvenValue {
+    readonly key: Key;
+    readonly value?: unknown;
+    readonly proof: string;
+    readonly receipt: string;
+}
 
 import { * as v } from 'valibot';

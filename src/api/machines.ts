@@ -24,7 +24,9 @@ export interface MachineWait {
    * - `state`: f+1 members must offer the same state, or n−f must agree that the machine is new.
    * - `pieces`: the pieces of a state.
    * - `beginning`: f+1 members must run this release before states are compared. Commands are applied meanwhile.
-   * - `seal`: f+1 members must ask for a seal before keys can be proven. Commands are applied meanwhile.
+   * - `time`: f+1 members must tell their clocks before commands are sent.
+   * - `version`: these members must be ready for the next version of the rules. Commands are applied meanwhile.
+   * - `migration`: the steps of a migration.
    * - `backlog`: its own work on what is ordered.
    * - `disk`: a write has failed, and is repeated.
    * - `majority`: it has diverged, and no majority of the members has one state.
@@ -35,7 +37,9 @@ export interface MachineWait {
     | 'state'
     | 'pieces'
     | 'beginning'
-    | 'seal'
+    | 'time'
+    | 'version'
+    | 'migration'
     | 'backlog'
     | 'disk'
     | 'majority'

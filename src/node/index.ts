@@ -1,3 +1,4 @@
+export type { FetchProgress } from '../api/index.ts';
 export { VERSION } from '../api/index.ts';
 export {
   agreementsBoundBytes,
@@ -5,6 +6,36 @@ export {
   memoryBoundBytes,
   valueAgreementsBoundBytes,
 } from '../engine/index.ts';
+export {
+  type CommandContext,
+  type CommandOf,
+  type CommandSchema,
+  defineRules,
+  type MigrationContext,
+  type OutcomeReceipt,
+  type Queries,
+  type QueriesOf,
+  type QueryArguments,
+  type QueryResult,
+  type RangeOptions,
+  Refusal,
+  type Replicated,
+  type ReplicatedKeys,
+  type ReplicatedMachine,
+  type ReplicateOptions,
+  type ResultOf,
+  type RulesVersion,
+  type StateDifference,
+  type StateEntry,
+  type StateMachine,
+  type StateView,
+  type SubmitOptions,
+  type TransactContext,
+  type Transaction,
+  type TransactRules,
+  type VersionedRules,
+} from '../replica/index.ts';
+export type { Key, KeyPart, ProvenValue } from '../state/index.ts';
 export type { AgreementJson, AgreementViewJson } from './client/agreement-json.ts';
 export type {
   AgreeingNode,
@@ -141,15 +172,7 @@ export {
   startingMember,
   startNode,
 } from './reconfiguration/index.ts';
-export {
-  type CommandContext,
-  type FetchProgress,
-  type Replicated,
-  type ReplicateOptions,
-  replicate,
-  type StateMachine,
-  type SubmitOptions,
-} from './replicate/index.ts';
+export { type AnyMachine, machinesOf, replicate } from './replicate/index.ts';
 export {
   CONFIG_FILE_NAME,
   type Config,

@@ -1,1 +1,36 @@
-export type { Guard, MachinePlatform } from './machine/index.ts';
+export { MachineHandle } from './handle.ts';
+export {
+  type CommandContext,
+  type CommandOf,
+  type CommandSchema,
+  checkRules,
+  defineRules,
+  type Guard,
+  type MachinePlatform,
+  type MigrationContext,
+  type Queries,
+  type QueriesOf,
+  type QueryArguments,
+  type QueryResult,
+  type RangeOptions,
+  Refusal,
+  type ResultOf,
+  type RulesVersion,
+  type StateEntry,
+  type StateMachine,
+  type StateView,
+  type TransactContext,
+  type Transaction,
+  type TransactRules,
+  type VersionedRules,
+} from './machine/index.ts';
+export { Replica, type ReplicaPlatform } from './replica.ts';
+export type {
+  OutcomeReceipt,
+  Replicated,
+  ReplicatedKeys,
+  ReplicatedMachine,
+  ReplicateOptions,
+  StateDifference,
+  SubmitOptions,
+} from './types.ts';

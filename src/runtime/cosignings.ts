@@ -34,7 +34,7 @@ export class Cosignings {
   /** Begins cosigning a log on a channel of its own, until the result is closed or the node is. Call it once an epoch has begun. */
   open(
     topic: string,
-    options: Pick<CosigningOptions, 'origin' | 'rootAt' | 'onDiverged'>,
+    options: Pick<CosigningOptions, 'origin' | 'rootAt' | 'onDiverged'> & Partial<Shared>,
     certified?: Certified,
   ): Cosigning {
     assert(this.#epoch !== undefined, 'cosigning needs the members of an epoch');

@@ -1,5 +1,5 @@
 import { getEventListeners } from 'node:events';
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PerformanceObserver } from 'node:perf_hooks';
 import { describe, expect, test, vi } from 'vitest';
@@ -113,11 +113,7 @@ describe('a signal that outlives a replicated state', () => {
     const node = await stage.start(0, { dataDir: stage.folder });
     const controller = new AbortController();
     const counting = await replicate(node, counter, { signal: controller.signal });
-    await counting.submit(1);
-    const file = join(stage.folder, 'state.state.json');
-    await until(() => existsSync(file));
-    rmSync(file);
-    mkdirSync(file);
+    writeFileSync(join(stage.folder, 'state.outcomes'), 'a file where its folder belongs');
     await counting.submit(1);
     controller.abort();
     await until(() => counting.failed?.code === 'ERR_STORAGE_FAILED');

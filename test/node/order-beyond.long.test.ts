@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { NodeOptions } from '../../src/node/index.ts';
-import { replicate, type StateMachine } from '../../src/node/replicate/index.ts';
+import { replicate, type StateMachine } from '../../src/node/index.ts';
 import { errorOf, TestCluster, until } from './kit.ts';
 
 const LONG = 'x'.repeat(900_000);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { replicate, type StateMachine } from '../../src/node/replicate/index.ts';
+import { replicate, type StateMachine } from '../../src/node/index.ts';
 import { errorOf, TestCluster, turns, until, watchProcess } from './kit.ts';
 
 interface Transfer {
@@ -102,18 +102,21 @@ test('a member whose state diverges stops, and names the first differing command
   const replicas = await Promise.all(nodes.map((node, i) => replicate(node, rules(i === 3))));
   const [first, , , wrong] = replicas;
   if (first === undefined || wrong === undefined) throw new Error('four');
+  let refusal: Promise<unknown> | undefined;
+  nodes[3]?.addEventListener('machine:state', ({ detail }) => {
+    if (detail.to === 'diverged') refusal = errorOf(() => wrong.submit(1));
+  });
   const said = Array.from({ length: 4_096 }, (_, i) => first.submit(i === 3_000 ? 7 : 1));
   await Promise.all(said);
-  await until(() => wrong.failed !== undefined);
-  expect(wrong.failed).toMatchObject({ code: 'ERR_DIVERGED' });
-  const at = Number(/first differ at index (\d+)/.exec(wrong.failed?.message ?? '')?.[1]);
+  await until(() => wrong.status().divergence?.index !== undefined);
+  const at = wrong.status().divergence?.index;
   const texts: string[] = [];
   for await (const delivery of nodes[0].ordered({ from: `o${at - 1}` })) {
     texts.push(delivery.text());
     break;
   }
   expect(texts[0]).toContain('"command":7');
-  expect(await errorOf(() => wrong.submit(1))).toMatchObject({ code: 'ERR_DIVERGED' });
+  expect(await refusal).toMatchObject({ code: 'ERR_DIVERGED' });
   expect(first.failed).toBeUndefined();
 }, 60_000);
 
@@ -234,6 +237,8 @@ test('a false digest does not hide a divergence, whose command is found after a 
   const commands = Array.from({ length: 4_095 }, (_, i) => ({ command: i + 2 === 3_000 ? 7 : 1 }));
   const messages = [...commands, { at: 4_096, digest: 'false', trace: '' }];
   await liar.broadcastMany(messages.map((message) => JSON.stringify({ machine: 'state', ...message })));
-  await until(() => wrong.failed !== undefined);
-  expect(wrong.failed?.message).toContain('results first differ at index 3000');
-});
+  await until(() => wrong.status().divergence?.index !== undefined);
+  const index = wrong.status().divergence?.index;
+  const { value } = await liar.ordered({ from: `o${index - 1}` }).next();
+  expect(value.json()).toMatchObject({ command: 7 });
+}, 30_000);

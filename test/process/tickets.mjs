@@ -3,7 +3,7 @@ import { hrtime } from 'node:process';
 import { replicate } from '../../dist/node/replicate/index.js';
 
 /** @import { ClusterNode } from '../../dist/node/index.js' */
-/** @import { StateMachine } from '../../dist/node/replicate/index.js' */
+/** @import { StateMachine } from '../../dist/node/index.js' */
 /** @import { Operation } from './history.ts' */
 
 /** @type {StateMachine<string[], string, number>} */

@@ -18,8 +18,8 @@ const withMap = {
   apply: ({ items }, item) => items.set(item, 1).size,
 };
 
-test('a restart loses a Map in a state, as a real one does', async () => {
-  await expect(fourthAfterRestart(withMap)).rejects.toThrow('set is not a function');
+test('a restart loses no Map in a state', async () => {
+  expect(await fourthAfterRestart(withMap)).toBe(4);
 });
 
 test('a restart continues from the saved state, and applies no command again', async () => {

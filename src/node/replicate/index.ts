@@ -1,44 +1,107 @@
-import { withSignal } from '../../api/index.ts';
+import { abortError, noOrder, withSignal } from '../../api/index.ts';
 import { checkCall } from '../../base/index.ts';
+import {
+  type CommandOf,
+  checkRules,
+  MachineHandle,
+  type Queries,
+  type QueriesOf,
+  Replica,
+  type ReplicaPlatform,
+  type ReplicatedKeys,
+  type ReplicatedMachine,
+  type ReplicateOptions,
+  type ResultOf,
+  type RulesVersion,
+  type StateMachine,
+  type TransactRules,
+  type VersionedRules,
+} from '../../replica/index.ts';
+import { type Node, nodeBehind } from '../../runtime/index.ts';
 import type { QuorumcastNode } from '../client/api.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { Replica, type Replicated, type ReplicateOptions } from './replica.ts';
-import type { StateMachine } from './state-machine.ts';
+import { MACHINE_PLATFORM } from '../platform/machine.ts';
 
-export type { Replicated, ReplicateOptions, SubmitOptions } from './replica.ts';
-export type { CommandContext, StateMachine } from './state-machine.ts';
-export type { FetchProgress } from './state-transfer.ts';
+const PLATFORM: ReplicaPlatform = {
+  ...MACHINE_PLATFORM,
+  runtime: process.versions.node,
+  warn: ({ code, message, hint }) => process.emitWarning(message, { code, detail: hint }),
+};
+
+/** A machine whose rules the caller does not know. */
+export type AnyMachine = ReplicatedKeys<
+  unknown,
+  unknown,
+  Record<string, (view: never, ...args: unknown[]) => unknown>
+>;
+
+const WAITING = 'waiting for the state of the others';
+const HANDLES = new WeakMap<object, AnyMachine>();
 
 /**
  * Maintains a state that is equal at every correct member: each applies the commands of all members in their total order. The
- * cluster needs one (`cluster init --ordered`), and every member must run the same state machine. Resolves once the state is
- * available.
- * @throws QuorumcastError ERR_USAGE, ERR_DATA_DIR, ERR_CLOSED, ERR_ABORTED, ERR_TIMEOUT
+ * cluster needs one (`cluster init --ordered`), and every member must run the same rules. Resolves once the state contains all
+ * that this member has ordered so far.
+ * @throws QuorumcastError ERR_USAGE, ERR_DATA_DIR, ERR_STORAGE_CORRUPT, ERR_CONSUMER_BUSY, ERR_CLOSED, ERR_ABORTED, ERR_TIMEOUT
  */
-export async function replicate<State, Command, Result>(
+export function replicate<Command, Result, Named extends Queries = Record<never, never>, Input = Command>(
+  node: QuorumcastNode,
+  rules: TransactRules<Command, Result, Named, Input>,
+  options?: ReplicateOptions,
+): Promise<ReplicatedKeys<Input, Result, Named, undefined>>;
+/** The same for rules that have changed. */
+export function replicate<Versions extends Readonly<Record<number, RulesVersion>>>(
+  node: QuorumcastNode,
+  rules: VersionedRules<Versions>,
+  options?: ReplicateOptions,
+): Promise<
+  ReplicatedKeys<
+    CommandOf<VersionedRules<Versions>>,
+    ResultOf<VersionedRules<Versions>>,
+    QueriesOf<VersionedRules<Versions>>
+  >
+>;
+/** The same for a small state that is one object in memory. */
+export function replicate<State, Command, Result>(
   node: QuorumcastNode,
   machine: StateMachine<State, Command, Result>,
+  options?: ReplicateOptions,
+): Promise<ReplicatedMachine<State, Command, Result>>;
+export async function replicate(
+  given: QuorumcastNode,
+  unchecked: unknown,
   options: ReplicateOptions = {},
-): Promise<Replicated<State, Command, Result>> {
-  // For callers without types.
-  for (const part of ['initial', 'apply'] as const)
-    if (typeof machine?.[part] !== 'function')
-      throw new QuorumcastError('ERR_USAGE', `a state machine needs a function \`${part}\``, {
-        hint: 'for example { initial: () => ({}), apply: (state, command) => … }',
-      });
+): Promise<unknown> {
+  const rules = checkRules(unchecked);
   checkCall('replicate', options, ['signal', 'onProgress']);
-  const { name = 'state' } = machine;
-  if (!/^[a-z0-9][a-z0-9-]{0,31}$/.test(name)) {
-    throw new QuorumcastError('ERR_USAGE', `"${name}" is no name of a state machine`, {
-      hint: 'it has 1 to 32 of a-z, 0-9 and "-"',
-    });
-  }
-  const replica = new Replica(node, machine, name, options);
+  const node = nodeOf(given);
+  if (!node.cluster.ordered) throw noOrder();
+  if (node.state === 'closed')
+    throw new QuorumcastError('ERR_CLOSED', 'this node is closed: it runs no state machine');
+  const { signal, onProgress } = options;
+  if (signal?.aborted === true) throw abortError(signal, WAITING);
+  const replica = new Replica({ node, given, rules, platform: PLATFORM, onProgress });
   try {
-    await withSignal(replica.start(), options.signal, 'waiting for the state of the others');
+    await withSignal(replica.whenStarted(), signal, WAITING);
   } catch (error) {
-    await replica.close();
+    await replica.close().catch(() => undefined);
     throw error;
   }
-  return replica;
+  const handle = new MachineHandle(replica, signal);
+  HANDLES.set(replica, handle);
+  return handle;
+}
+
+/** The state machines of a node for which `replicate` has resolved, by name. `status().machines` also has those that start. */
+export function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine> {
+  const handles = nodeOf(node).machines.all.flatMap((replica) => HANDLES.get(replica) ?? []);
+  return new Map(handles.map((handle) => [handle.name, handle]));
+}
+
+function nodeOf(given: QuorumcastNode): Node {
+  const node = typeof given?.status === 'function' ? nodeBehind(given) : undefined;
+  if (node !== undefined) return node;
+  throw new QuorumcastError('ERR_USAGE', 'this is no node of `createNode` or of a test cluster', {
+    hint: 'a wrapper around a node must pass on `status().cluster` as it is, and `broadcast` and `ordered`',
+  });
 }

@@ -1,7 +1,7 @@
 export { type CheckedRules, checkRules } from './check-rules.ts';
 export { Machine, type MachineOptions } from './machine.ts';
 export { MachineMessages, type Packed, type PreparedCommand } from './outgoing.ts';
-export { describeKey } from './own-keys.ts';
+export { describeKey, ownKey } from './own-keys.ts';
 export type { ImportedState } from './plain-object.ts';
 export type { Guard, MachinePlatform } from './platform.ts';
 export { REFUSED, Refusal } from './refusal.ts';

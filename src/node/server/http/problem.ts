@@ -89,6 +89,7 @@ const STATUS_OF: Partial<Record<QuorumcastErrorCode, number>> = {
   ERR_RETENTION: 410,
   ERR_GAP: 410,
   ERR_DIVERGED: 500,
+  ERR_NOT_READY: 503,
   ERR_REFUSED: 409,
   ERR_BACKLOG_FULL: 429,
   ERR_INTERNAL: 500,

@@ -22,19 +22,20 @@ export const readyz = route({
   method: 'GET',
   path: '/readyz',
   operationId: 'getReady',
-  summary: 'Whether a quorum is connected and broadcasts are taken',
+  summary: 'Whether a quorum is connected, broadcasts are taken and state machines are current',
   description: 'Needs no token, since probes send none: without a valid one the response names no members.',
   open: true,
   parameters: { query: { margin: whole('ready only if so many more members may fail', 0, 255, 0) } },
   answers: { 200: jsonResponse('Readiness', 'Ready'), 503: jsonResponse('Readiness', 'Not ready, and why') },
   handle: ({ api: { node }, authorized, query }) => {
-    const { state, margin, reasons } = node.status();
-    const ready = (state === 'ready' || state === 'degraded') && margin >= query.margin;
+    const { state, margin, reasons, machines = [] } = node.status();
+    const areCurrent = machines.every((machine) => machine.ready);
+    const ready = (state === 'ready' || state === 'degraded') && margin >= query.margin && areCurrent;
     const away = authorized ? node.peers().filter(({ connected }) => !connected) : [];
     const missing = away.map(({ name, reason, sinceMs }) => {
       return { peer: name, reason, for_s: Math.floor(sinceMs / 1_000) };
     });
-    const why = authorized && state === 'joining' ? { reasons } : {};
+    const why = authorized && (state === 'joining' || !areCurrent) ? { reasons } : {};
     return respond('Readiness', { ready, state, margin, missing, ...why }, ready ? 200 : 503);
   },
 });

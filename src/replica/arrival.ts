@@ -1,0 +1,180 @@
+import type { FetchProgress } from '../api/index.ts';
+import type { Signal } from '../base/index.ts';
+import type { Node } from '../runtime/index.ts';
+import { aborter } from './abort.ts';
+import { BeginningTally, BeginningVoter, beginningNoteIn } from './beginning.ts';
+import type { PatientDisk } from './committer.ts';
+import type { MachineMessages } from './machine/index.ts';
+import { isLostPlace, type OrderAccess } from './order-access.ts';
+import type { Peers } from './peers.ts';
+import { encodeSaved, type Saved } from './saved.ts';
+import type { SealSearch, Vouched } from './seal-search.ts';
+import { rootOf, type Shelf } from './shelf.ts';
+import type { Speaker } from './speaker.ts';
+
+/** A newcomer looks back so many messages, in case it has voted before a restart. */
+const LOOK_BACK = 4_096;
+/** It waits so long for members that have the machine, before it proposes to begin it. */
+const LISTEN_MS = 500;
+/** The bytes that count as one piece in the report of progress. */
+const PIECE_BYTES = 65_536;
+
+export interface ArrivalOptions {
+  readonly node: Node;
+  readonly order: OrderAccess;
+  readonly shelf: Shelf;
+  readonly disk: PatientDisk;
+  readonly peers: Peers;
+  readonly search: SealSearch;
+  readonly speaker: Speaker;
+  /** Encodes and decodes notes; undefined if this member knows that the machine exists. */
+  readonly newcomer: MachineMessages | undefined;
+  /** The seal must be at or after this index, and offered by so many peers or by f+1. */
+  readonly indexMin: number;
+  readonly peersMin: number;
+  readonly signal: Signal;
+  readonly onProgress: (progress: FetchProgress) => void;
+}
+
+/** Gets a state for a member that has none to go on with: that of the others, or the empty one if they agree that it is new. */
+export class Arrival {
+  readonly #options: ArrivalOptions;
+  readonly #tally = new BeginningTally();
+  readonly #voter: BeginningVoter;
+  readonly #sinceMs: number;
+  /** It has read the notes up to here. */
+  #read: number | undefined;
+  #target: Vouched | undefined;
+  #progress: FetchProgress | undefined;
+
+  constructor(options: ArrivalOptions) {
+    this.#options = options;
+    this.#voter = new BeginningVoter(options.node.name, 'anew');
+    this.#sinceMs = options.node.ports.clock.nowMs();
+  }
+
+  /** The log must keep what comes after this index. */
+  get pinned(): number | undefined {
+    return this.#target?.offer.index ?? this.#read;
+  }
+
+  /** Undefined before the first piece. */
+  get progress(): FetchProgress | undefined {
+    return this.#progress;
+  }
+
+  /** The members that offer the seal that it fetches; undefined while there is none. */
+  get givers(): readonly string[] | undefined {
+    return this.#target?.peers;
+  }
+
+  get isNewcomer(): boolean {
+    return this.#options.newcomer !== undefined;
+  }
+
+  /** Resolves once the store holds what is to go on with. @throws QuorumcastError ERR_ABORTED, and the errors of the store */
+  async run(): Promise<void> {
+    const { node, shelf, disk, newcomer, signal } = this.#options;
+    const ending = aborter(signal);
+    const counting = newcomer && this.#count(newcomer, ending.signal).finally(() => ending.abort());
+    // Whichever ends first ends the other. A failure of counting shows below.
+    counting?.catch(() => undefined);
+    try {
+      await disk.write(() => this.#fetch(ending.signal));
+    } catch (error) {
+      ending.abort();
+      const index = await counting;
+      if (index === undefined || shelf.store.partial) throw error;
+      const meta = encodeSaved(savedAnew(index), node.current.definition);
+      await disk.write(() => shelf.store.commit(new Map(), meta));
+    }
+    ending.abort();
+    await counting;
+  }
+
+  async #fetch(signal: Signal): Promise<void> {
+    const { node, shelf, onProgress } = this.#options;
+    const report = (progress: FetchProgress): void => {
+      this.#progress = progress;
+      onProgress(progress);
+    };
+    await shelf.transfer.fetch({
+      signal,
+      target: () => {
+        this.#target = this.#best();
+        if (this.#target === undefined) return undefined;
+        const { offer, peers } = this.#target;
+        const { base, size, edge, index, version, now } = offer;
+        const saved = { index, log: { base, size, edge }, seal: { version, now }, isUsed: true };
+        return { root: rootOf(offer), peers, meta: encodeSaved(saved, node.current.definition) };
+      },
+      onProgress: ({ keys, keysTotal, bytes }) => {
+        const pieces = Math.max(1, Math.ceil(bytes / PIECE_BYTES));
+        report({ pieces, of: Math.max(pieces, Math.ceil((pieces * keysTotal) / Math.max(1, keys))) });
+      },
+    });
+    const pieces = this.#progress?.pieces ?? 1;
+    if (this.#progress?.of !== pieces) report({ pieces, of: pieces });
+  }
+
+  #best(): Vouched | undefined {
+    const { order, search, indexMin, peersMin } = this.#options;
+    const { first, epoch } = order;
+    return first === undefined
+      ? undefined
+      : search.best(Math.max(indexMin, first - 1), Math.max(peersMin, epoch.f + 1));
+  }
+
+  /** Reads notes, and resolves to the index after which the machine begins; to undefined if it is ended before. */
+  async #count(messages: MachineMessages, signal: Signal): Promise<number | undefined> {
+    const { node, order } = this.#options;
+    while (!signal.aborted && node.state !== 'closed') {
+      this.#read = Math.max((order.first ?? 1) - 1, order.length - LOOK_BACK);
+      try {
+        for await (const read of order.read(this.#read, signal)) {
+          const { from, firstIndex, payloads, epoch } = order.runOf(read);
+          for (const [i, payload] of payloads.entries()) {
+            const note = beginningNoteIn(messages.noteIn(payload) ?? '');
+            const begins = note && this.#tally.take(note, from, firstIndex + i, epoch);
+            // Once a state is on its way, that is the shorter road.
+            if (begins === 'anew' && this.#target === undefined && this.#progress === undefined)
+              return firstIndex + i;
+          }
+          this.#read = firstIndex + payloads.length - 1;
+          this.#vote();
+        }
+        return undefined;
+      } catch (error) {
+        if (!isLostPlace(error)) throw error;
+        // Nothing may be counted across a gap. The timer lets the order's own state catch up with its log.
+        this.#tally.forget();
+        this.#voter.repeat();
+        await new Promise<void>((resolve) => node.ports.clock.after(LISTEN_MS, resolve, false));
+      }
+    }
+    return undefined;
+  }
+
+  tick(nowMs: number): void {
+    const { order, search } = this.#options;
+    search.ask(order.epoch.number, nowMs, this.#best() !== undefined);
+    this.#vote();
+  }
+
+  #vote(): void {
+    const { node, order, peers, speaker, newcomer } = this.#options;
+    const nowMs = node.ports.clock.nowMs();
+    if (newcomer === undefined || this.#target !== undefined || this.#progress !== undefined) return;
+    if ((this.#read ?? -1) < order.length - LOOK_BACK || nowMs - this.#sinceMs < LISTEN_MS) return;
+    const { epoch } = order;
+    if (!speaker.isFree('note', this.#read ?? 0) || peers.withLog(() => true).length > epoch.f) return;
+    const note = this.#voter.next(this.#tally.memory, epoch.number, nowMs);
+    if (note !== undefined)
+      speaker.say('note', newcomer.noteMessage(JSON.stringify(note)), () => this.#voter.repeat());
+  }
+}
+
+/** The note of an empty state that begins after this index. */
+export function savedAnew(index: number): Saved {
+  return { index, log: { base: index, size: 0, edge: '' }, isUsed: false };
+}

@@ -1,0 +1,221 @@
+import { abortError } from '../api/index.ts';
+import { onAbort, QuorumcastError, type Signal, toHex } from '../base/index.ts';
+import type { Machine, Outcome, PreparedCommand } from './machine/index.ts';
+import type { OrderAccess } from './order-access.ts';
+
+/** A message of commands is at most this long, unless one command is. */
+const LIST_BYTES = 32_768;
+/** No message takes more commands. */
+const LIST_COMMANDS = 256;
+
+/** What came of a call, and where. */
+export interface Answer {
+  readonly index: number;
+  /** Undefined for `sync`. */
+  readonly outcome: Outcome | undefined;
+  /** The command's entry in the outcome log; undefined if it has none. */
+  readonly entry: { readonly base: number; readonly leaf: number } | undefined;
+}
+
+interface Call {
+  /** Undefined for `sync`. */
+  readonly command: PreparedCommand | undefined;
+  readonly resolve: (answer: Answer) => void;
+  readonly reject: (error: unknown) => void;
+  /** Its message; undefined while it is held. */
+  sentIn: Message | undefined;
+  isSettled: boolean;
+  forgetSignal: (() => void) | undefined;
+}
+
+interface Message {
+  readonly id: string;
+  readonly payload: Uint8Array;
+  readonly calls: readonly Call[];
+  unsettled: number;
+}
+
+export interface CallsOptions {
+  readonly order: OrderAccess;
+  readonly random: (length: number) => Uint8Array;
+  readonly payloadBytes: () => number;
+  /** Returns the machine that encodes messages; undefined while calls must be held. */
+  readonly encoder: () => Machine | undefined;
+}
+
+/** The calls of `submit` and `sync` that wait. Those of one turn leave together. */
+export class Calls {
+  readonly #options: CallsOptions;
+  readonly #held = new Set<Call>();
+  /** By id, in the order in which they were sent. */
+  readonly #sent = new Map<string, Message>();
+  #count = 0;
+  #isScheduled = false;
+  /** One call for many ids: each call to the system's generator costs more than a command. */
+  #ids = '';
+
+  constructor(options: CallsOptions) {
+    this.#options = options;
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  get isHolding(): boolean {
+    return this.#held.size > 0;
+  }
+
+  /** Takes a command, or a `sync` if there is none. */
+  add(command: PreparedCommand | undefined, signal: Signal | undefined): Promise<Answer> {
+    return new Promise((resolve, reject) => {
+      const call: Call = {
+        command,
+        resolve,
+        reject,
+        sentIn: undefined,
+        isSettled: false,
+        forgetSignal: undefined,
+      };
+      this.#held.add(call);
+      this.#count += 1;
+      if (signal?.aborted === true) this.#abort(call, signal);
+      else if (signal !== undefined) call.forgetSignal = onAbort(signal, () => this.#abort(call, signal));
+      if (this.#isScheduled) return;
+      this.#isScheduled = true;
+      void Promise.resolve().then(() => this.release());
+    });
+  }
+
+  #abort(call: Call, signal: Signal): void {
+    const error = abortError(signal, 'the command');
+    this.#reject(call, call.sentIn === undefined ? withEffect(error, 'none') : error);
+  }
+
+  /** Sends the calls that are held, unless they still have to wait. */
+  release(): void {
+    this.#isScheduled = false;
+    const machine = this.#held.size === 0 ? undefined : this.#options.encoder();
+    if (machine === undefined) return;
+    const calls = [...this.#held];
+    this.#held.clear();
+    const messages = this.#pack(
+      machine,
+      calls.filter(({ command }) => command !== undefined),
+    );
+    // One message answers every `sync` of a turn.
+    const syncs = calls.filter(({ command }) => command === undefined);
+    if (syncs.length > 0) {
+      const id = this.#newId();
+      messages.push(this.#register(id, machine.syncMessage(id), syncs));
+    }
+    if (this.#options.order.takesLists) this.#send(messages);
+    else for (const message of messages) this.#send([message]);
+  }
+
+  #pack(machine: Machine, calls: readonly Call[]): Message[] {
+    const bytesMax = Math.min(LIST_BYTES, this.#options.payloadBytes());
+    const commands = calls.flatMap(({ command }) => command ?? []);
+    const messages: Message[] = [];
+    for (let at = 0; at < calls.length; ) {
+      const id = this.#newId();
+      const offered = commands.slice(at, at + (commands[at]?.plain === undefined ? LIST_COMMANDS : 1));
+      const { payload, count } = machine.pack(offered, id, bytesMax);
+      messages.push(this.#register(id, payload, calls.slice(at, at + count)));
+      at += count;
+    }
+    return messages;
+  }
+
+  #register(id: string, payload: Uint8Array, calls: readonly Call[]): Message {
+    const message = { id, payload, calls, unsettled: calls.length };
+    for (const call of calls) call.sentIn = message;
+    this.#sent.set(id, message);
+    return message;
+  }
+
+  #send(messages: readonly Message[]): void {
+    this.#options.order.send(messages.map(({ payload }) => payload)).catch((error: unknown) => {
+      // One message that the node refuses must not take the others with it.
+      const isRefused = messages.length > 1 && error instanceof QuorumcastError && error.definite;
+      for (const message of messages) {
+        if (!isRefused) for (const call of message.calls) this.#reject(call, error);
+        else if (this.#sent.has(message.id)) this.#send([message]);
+      }
+    });
+  }
+
+  /** The command at this position of an own message was applied. */
+  answer(id: string, position: number, answer: Answer): void {
+    const call = this.#sent.get(id)?.calls[position];
+    if (call !== undefined && this.#settle(call)) call.resolve(answer);
+  }
+
+  /** An own `sync` was reached. */
+  synced(id: string, index: number): void {
+    for (const call of this.#sent.get(id)?.calls ?? [])
+      if (this.#settle(call)) call.resolve({ index, outcome: undefined, entry: undefined });
+  }
+
+  /**
+   * The replica has passed over a part of the order, and so perhaps over messages that were sent. The messages of one member keep
+   * their order: those that have no answer when a later `sync` has one will never get any.
+   */
+  passedOver(error: QuorumcastError): void {
+    const doubtful = [...this.#sent.values()].flatMap(({ calls }) => calls);
+    if (doubtful.length === 0) return;
+    this.add(undefined, undefined).then(
+      (answer) => {
+        for (const call of doubtful)
+          if (call.command !== undefined) this.#reject(call, error);
+          else if (this.#settle(call)) call.resolve(answer);
+      },
+      () => {
+        for (const call of doubtful) this.#reject(call, error);
+      },
+    );
+  }
+
+  /** Rejects all calls. Only those that were never sent are certain to have no effect. */
+  rejectAll(error: QuorumcastError): void {
+    const [unsent, sent] = [withEffect(error, 'none'), withEffect(error, 'unknown')];
+    for (const call of this.#held) this.#reject(call, unsent);
+    for (const { calls } of this.#sent.values()) for (const call of calls) this.#reject(call, sent);
+  }
+
+  #reject(call: Call, error: unknown): void {
+    if (this.#settle(call)) call.reject(error);
+  }
+
+  /** Returns false if it was settled before. */
+  #settle(call: Call): boolean {
+    if (call.isSettled) return false;
+    call.isSettled = true;
+    call.forgetSignal?.();
+    this.#count -= 1;
+    const message = call.sentIn;
+    if (message === undefined) this.#held.delete(call);
+    else if (--message.unsettled === 0) this.#sent.delete(message.id);
+    return true;
+  }
+
+  #newId(): string {
+    if (this.#ids === '') this.#ids = toHex(this.#options.random(1_024));
+    const id = this.#ids.slice(0, 32);
+    this.#ids = this.#ids.slice(32);
+    return id;
+  }
+}
+
+/** Returns the error with the `definite` that fits one call. */
+export function withEffect(error: QuorumcastError, effect: 'none' | 'unknown'): QuorumcastError {
+  const definite = effect === 'none';
+  if (error.definite === definite) return error;
+  const { code, message, hint, retryable, cause } = error;
+  return new QuorumcastError(code, message, {
+    ...(hint !== undefined && { hint }),
+    retryable,
+    cause,
+    definite,
+  });
+}

@@ -1,0 +1,196 @@
+import { Condition } from '../api/index.ts';
+import { QuorumcastError, toBase64 } from '../base/index.ts';
+import { encodeSealEntry } from '../proof/index.ts';
+import type { Node } from '../runtime/index.ts';
+import type { StateStore } from '../state/index.ts';
+import type { Batch } from './machine/index.ts';
+import type { OutcomeLog } from './outcome-log.ts';
+import type { SealOffer } from './peer-messages.ts';
+import { encodeSaved, type Saved } from './saved.ts';
+
+/** So many commits may wait before applying does. */
+const COMMITS_MAX = 2;
+const RETRY_MS = 1_000;
+
+/** One commit of the state. */
+export interface Commit {
+  readonly batch: Batch;
+  readonly saved: Omit<Saved, 'log'>;
+}
+
+type Item = Uint8Array | Commit | { readonly rebase: number };
+
+export interface CommitterOptions {
+  readonly node: Node;
+  readonly store: StateStore;
+  readonly log: OutcomeLog;
+  /** A commit is durable. `offer` is there if it is a seal in the outcome log. */
+  readonly onCommitted: (commit: Commit, offer: SealOffer | undefined) => void;
+  /** The outcome log has begun anew. */
+  readonly onRebased: () => void;
+  /** Nothing more is committed. */
+  readonly onError: (error: unknown) => void;
+  readonly disk: PatientDisk;
+}
+
+/** Repeats writes that fail for lack of room, until the replica closes. */
+export class PatientDisk {
+  readonly #node: Node;
+  readonly #onChange: () => void;
+  #wake: (() => void) | undefined;
+  #isImpatient = false;
+  /** The failure that it waits to end. */
+  failure: QuorumcastError | undefined;
+
+  constructor(node: Node, onChange: () => void) {
+    this.#node = node;
+    this.#onChange = onChange;
+  }
+
+  /** @throws what `write` throws; ERR_STORAGE_FAILED only after `giveUp` */
+  async write<Value>(write: () => Promise<Value>): Promise<Value> {
+    for (;;) {
+      try {
+        const value = await write();
+        this.#note(undefined);
+        return value;
+      } catch (error) {
+        const isPassing = error instanceof QuorumcastError && error.code === 'ERR_STORAGE_FAILED';
+        if (!isPassing || this.#isImpatient) throw error;
+        this.#note(error);
+      }
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve;
+        this.#node.ports.clock.after(RETRY_MS, resolve, false);
+      });
+    }
+  }
+
+  #note(failure: QuorumcastError | undefined): void {
+    const isChange = (failure === undefined) !== (this.failure === undefined);
+    this.failure = failure;
+    if (isChange) this.#onChange();
+  }
+
+  /** Lets a write that waits have one last try. */
+  giveUp(): void {
+    this.#isImpatient = true;
+    this.#wake?.();
+  }
+}
+
+/** Appends the entry of a seal whose commit has this root, and returns its offer. */
+export function appendSeal(log: OutcomeLog, saved: Saved, root: Uint8Array): SealOffer | undefined {
+  const { index, seal } = saved;
+  if (seal === undefined || saved.log === undefined) return undefined;
+  log.append(encodeSealEntry({ index, root, version: seal.version, now: seal.now }));
+  log.state();
+  return { ...saved.log, index, root: toBase64(root), version: seal.version, now: seal.now };
+}
+
+/**
+ * Writes what a machine gives out, in its order, while the machine goes on. The entry of a seal needs the root that its commit
+ * returns, so later entries wait here until then.
+ */
+export class Committer {
+  readonly #options: CommitterOptions;
+  readonly #progress = new Condition();
+  #queue: Item[] = [];
+  #commits = 0;
+  #running: Promise<void> | undefined;
+  #isStateDue = false;
+  #isStopped = false;
+
+  constructor(options: CommitterOptions) {
+    this.#options = options;
+  }
+
+  get isIdle(): boolean {
+    return this.#running === undefined;
+  }
+
+  /** Whether applying must wait for `progress`. */
+  get isFull(): boolean {
+    return this.#commits > COMMITS_MAX && !this.#isStopped;
+  }
+
+  progress(): Promise<void> {
+    return this.#progress.wait();
+  }
+
+  leaf(entry: Uint8Array): void {
+    if (this.#running === undefined) this.#options.log.append(entry);
+    else this.#queue.push(entry);
+  }
+
+  commit(commit: Commit): void {
+    this.#commits += 1;
+    this.#push(commit);
+  }
+
+  /** The outcome log begins anew after this index. */
+  rebase(index: number): void {
+    this.#push({ rebase: index });
+  }
+
+  /** Has the root after all entries so far cosigned. */
+  state(): void {
+    if (this.#running === undefined) this.#options.log.state();
+    else this.#isStateDue = true;
+  }
+
+  /** Resolves when all is written, or nothing more will be. */
+  async idle(): Promise<void> {
+    while (this.#running !== undefined) await this.#running;
+  }
+
+  /** Begins no further write. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#progress.notify();
+  }
+
+  #push(item: Item): void {
+    this.#queue.push(item);
+    this.#running ??= this.#run();
+  }
+
+  async #run(): Promise<void> {
+    // The caller may add more first, and has `#running` set by then.
+    await undefined;
+    try {
+      while (this.#queue.length > 0 && !this.#isStopped) {
+        const items = this.#queue;
+        this.#queue = [];
+        for (const item of items) {
+          if (this.#isStopped) break;
+          if (item instanceof Uint8Array) this.#options.log.append(item);
+          else await ('rebase' in item ? this.#rebase(item.rebase) : this.#commit(item));
+        }
+      }
+      if (this.#isStateDue && !this.#isStopped) this.#options.log.state();
+    } catch (error) {
+      this.stop();
+      this.#options.onError(error);
+    }
+    this.#isStateDue = false;
+    this.#running = undefined;
+  }
+
+  async #rebase(base: number): Promise<void> {
+    const { log, disk, onRebased } = this.#options;
+    await disk.write(() => log.continueAt({ base, size: 0, edge: '' }));
+    onRebased();
+  }
+
+  async #commit(commit: Commit): Promise<void> {
+    const { node, store, log, disk, onCommitted } = this.#options;
+    const saved = { ...commit.saved, log: await disk.write(() => log.flush()) };
+    if (this.#isStopped) return;
+    const meta = encodeSaved(saved, node.current.definition);
+    const root = await disk.write(() => store.commit(commit.batch.writes, meta));
+    this.#commits -= 1;
+    this.#progress.notify();
+    if (!this.#isStopped) onCommitted(commit, appendSeal(log, saved, root));
+  }
+}

@@ -1,0 +1,135 @@
+import type { Divergence } from '../api/index.ts';
+import { QuorumcastError, type Signal } from '../base/index.ts';
+import { decodeOutcomeEntry } from '../proof/index.ts';
+import { type NodeClock, pause } from '../runtime/index.ts';
+import { USER_SPACE } from '../state/index.ts';
+import { aborter } from './abort.ts';
+import type { Comparison, Dissent } from './comparison.ts';
+import { describeKey } from './machine/index.ts';
+import { differingPaths, isPiece, PARSED_PIECES_MAX } from './object-paths.ts';
+import type { OutcomeLog } from './outcome-log.ts';
+import type { Diverged } from './saved.ts';
+import type { SealSearch } from './seal-search.ts';
+import { rootOf, type Shelf } from './shelf.ts';
+import type { StateDifference } from './types.ts';
+
+/** So long it looks for the keys that differ. */
+const KEYS_MS = 5_000;
+const LOOK_MS = 100;
+const KEYS_NAMED = 8;
+
+export interface Sources {
+  readonly clock: NodeClock;
+  readonly shelf: Shelf;
+  /** Somebody must keep it asking. */
+  readonly search: SealSearch;
+}
+
+/**
+ * Waits for a seal that this member and one of `members` have at the same index, at or after `indexMin`, and compares the states.
+ * @throws QuorumcastError ERR_ABORTED, ERR_CLOSED
+ */
+export async function differingKeys(
+  { clock, shelf, search }: Sources,
+  wanted: { readonly members: readonly string[]; readonly indexMin: number; readonly limit: number },
+  signal: Signal,
+): Promise<StateDifference> {
+  for (; !signal.aborted; await pause(clock, LOOK_MS)) {
+    for (const own of shelf.offers.filter(({ index }) => index >= wanted.indexMin)) {
+      const [theirs] = search.all
+        .filter(({ offer }) => offer.index === own.index)
+        .map(({ offer, peers }) => ({ offer, peers: peers.filter((peer) => wanted.members.includes(peer)) }))
+        .sort((a, b) => b.peers.length - a.peers.length);
+      const base = shelf.stateAt(own);
+      if (theirs === undefined || theirs.peers.length === 0 || base === undefined) continue;
+      const limit = wanted.limit + 2 * PARSED_PIECES_MAX;
+      const { keys, complete } = await shelf.transfer
+        .diff({ root: rootOf(theirs.offer), peers: theirs.peers, base, limit, signal })
+        .catch((error: unknown) => {
+          // This member's own view was released for a newer one.
+          if (!(error instanceof QuorumcastError) || error.code !== 'ERR_CLOSED') throw error;
+          return { keys: [], complete: false };
+        });
+      if (keys.length === 0 && !complete) break;
+      const pieces = keys.filter(isPiece);
+      const ours = shelf.stateAt(own);
+      const paths =
+        complete && ours && pieces.length > 0 ? differingPaths(ours, pieces, wanted.limit + 1) : undefined;
+      // Objects that differ only in the order of their fields have no such path.
+      const hasPaths = paths !== undefined && paths.length > 0;
+      const others = keys.filter((one) => !(hasPaths && isPiece(one)));
+      // What the machine keeps for itself sorts first, and mostly differs as a consequence.
+      const byUse = [
+        ...others.filter(({ key }) => key.startsWith(USER_SPACE)),
+        ...others.filter(({ key }) => !key.startsWith(USER_SPACE)),
+      ];
+      const named = [...(paths ?? []), ...byUse.map((one) => ({ ...one, key: describeKey(one.key) }))];
+      return {
+        index: own.index,
+        keys: named.slice(0, wanted.limit),
+        complete: complete && named.length <= wanted.limit,
+      };
+    }
+  }
+  throw new QuorumcastError('ERR_ABORTED', 'the comparison of keys was aborted');
+}
+
+/** Finds where a dissent begins and which keys it concerns. What the others do not tell in time stays open. Never rejects. */
+export async function investigate(
+  sources: Sources & { readonly comparison: Comparison; readonly log: OutcomeLog; readonly f: number },
+  dissent: Dissent,
+  parent: Signal,
+): Promise<Diverged> {
+  const { clock, comparison, log, f } = sources;
+  const leaf = await comparison.locate(dissent, f);
+  const entry = await log.entry(leaf).then(decodeOutcomeEntry, () => undefined);
+  const limited = aborter(parent);
+  const cancel = clock.after(KEYS_MS, () => limited.abort(), false);
+  const wanted = { members: dissent.members, indexMin: entry?.index ?? 0, limit: KEYS_NAMED };
+  const found = await differingKeys(sources, wanted, limited.signal).catch(() => undefined);
+  cancel();
+  limited.abort();
+  return {
+    members: dissent.members,
+    size: leaf + 1,
+    index: entry?.index,
+    at: entry && (entry.kind === 'seal' ? 'seal' : 'command'),
+    keys: [...new Set(found?.keys.map(({ key }) => key))],
+  };
+}
+
+/** Says where a member differs, in one sentence. */
+export function divergenceText({ members, index, at, keys }: Divergence): string {
+  const where =
+    at === 'command'
+      ? `: outcomes first differ at index ${index}`
+      : at === 'seal'
+        ? `: the states differ at index ${index}, although all results so far were equal`
+        : '';
+  return `differs from that of ${members.join(', ')}${where}${keys.length === 0 ? '' : `; see ${keys.join(', ')}`}`;
+}
+
+/** `remedy`: whether a majority has one state, and if so, whether this member still takes it by itself. */
+export function divergedError(
+  machine: string,
+  divergence: Divergence,
+  remedy: 'undecided' | 'repairing' | 'exhausted',
+): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_DIVERGED',
+    `the state "${machine}" of this member ${divergenceText(divergence)}`,
+    {
+      hint: HINTS[remedy],
+      retryable: remedy === 'repairing',
+    },
+  );
+}
+
+const HINTS = {
+  undecided:
+    'keep every state, and compare the programs of the members: this member goes on by itself once more than half have one state (docs/protocols/state.md, "No majority")',
+  repairing:
+    'this member takes the state of the majority now; compare its program with theirs, or it will differ again',
+  exhausted:
+    'it has differed again after each repair: give this member the program and the version of Node.js that the majority runs, and restart it; it then takes their state',
+} as const;

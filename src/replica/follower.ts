@@ -1,0 +1,369 @@
+import { onAbort, type Signal } from '../base/index.ts';
+import type { Node } from '../runtime/index.ts';
+import type { StateStore } from '../state/index.ts';
+import { type Aborter, aborter } from './abort.ts';
+import { BeginningTally, beginningNoteIn } from './beginning.ts';
+import { Brake } from './brake.ts';
+import type { Calls } from './calls.ts';
+import { type Commit, Committer, type PatientDisk } from './committer.ts';
+import type { Batch, EpochMembers, Machine, RulesWarning, Step } from './machine/index.ts';
+import { isLostPlace, type OrderAccess, type OrderedRun } from './order-access.ts';
+import type { OutcomeLog } from './outcome-log.ts';
+import type { SealOffer } from './peer-messages.ts';
+import type { Diverged, Saved } from './saved.ts';
+import type { SealPacer } from './seal-pacer.ts';
+
+/** Applying gives way to the event loop after this time. */
+const SLICE_MS = 8;
+/** Without a seal, the state is saved after this time, or once so much of the order was read. */
+const SAVE_MS = 10_000;
+const SAVE_BYTES = 4_194_304;
+/** What a message takes in the log besides its payload, roughly. */
+const MESSAGE_BYTES = 16;
+/** A save that has to look at so many bytes waits a millisecond longer. */
+const COST_BYTES_PER_MS = 1_000;
+
+/** Why a follower has ended. */
+export type Ending =
+  /** Its signal has fired, or the node has closed. */
+  | { readonly kind: 'closed' }
+  /** It was told to make way for another state. */
+  | { readonly kind: 'replaced' }
+  /** The log no longer has its next message. */
+  | { readonly kind: 'lost' }
+  /** The members have agreed that the machine begins after this index. */
+  | { readonly kind: 'anew'; readonly index: number }
+  | { readonly kind: 'failed'; readonly error: unknown };
+
+export interface FollowerOptions {
+  readonly node: Node;
+  readonly order: OrderAccess;
+  readonly store: StateStore;
+  readonly log: OutcomeLog;
+  readonly disk: PatientDisk;
+  readonly calls: Calls;
+  readonly pacer: SealPacer;
+  readonly machine: Machine;
+  readonly saved: Saved;
+  readonly signal: Signal;
+  /** It has applied a part of the order. */
+  readonly onProgress: () => void;
+  /** The store has a new commit, which is this seal or none. */
+  readonly onCommitted: (offer: SealOffer | undefined) => void;
+  readonly onRebased: () => void;
+  readonly onWarning: (warning: RulesWarning) => void;
+}
+
+/** Applies the order to one state, from where that was saved, and has it committed. Another state gets another follower. */
+export class Follower {
+  readonly machine: Machine;
+  readonly tally: BeginningTally;
+  readonly brake = new Brake();
+  readonly #options: FollowerOptions;
+  readonly #committer: Committer;
+  readonly #reading: Aborter;
+  /** What was ordered at its start. */
+  readonly #replayUntil: number;
+  /** The members whose commands it has applied since then. */
+  readonly #users = new Set<string>();
+  #ending: Ending | undefined;
+  #index: number;
+  #committed: number;
+  /** The last commit that was begun. */
+  #saving: { readonly index: number; readonly atMs: number };
+  #unsavedBytes = 0;
+  /** The base of the outcome log and the number of its next entry, with all that the committer has yet to write. */
+  #base: number | undefined;
+  #nextLeaf: number;
+  #isUsed: boolean;
+  #diverged: Diverged | undefined;
+  #isNoteDue = false;
+  #isCrashed = false;
+  #sliceEndMs = 0;
+
+  /** The outcome log must stand where `saved` says. */
+  constructor(options: FollowerOptions) {
+    const { node, store, log, disk, saved, order } = options;
+    this.#options = options;
+    this.machine = options.machine;
+    this.tally = new BeginningTally(saved.tally);
+    this.#reading = aborter(options.signal);
+    this.#replayUntil = order.length;
+    this.#index = saved.index;
+    this.#committed = saved.index;
+    this.#saving = { index: saved.index, atMs: node.ports.clock.nowMs() };
+    this.#base = log.base;
+    this.#nextLeaf = log.size;
+    this.#isUsed = saved.isUsed;
+    this.#diverged = saved.diverged;
+    this.#committer = new Committer({
+      node,
+      store,
+      log,
+      disk,
+      onCommitted: (commit, offer) => this.#onCommitted(commit, offer),
+      onRebased: options.onRebased,
+      onError: (error) => this.end({ kind: 'failed', error }),
+    });
+  }
+
+  /** It has applied the order up to here. */
+  get index(): number {
+    return this.#index;
+  }
+
+  /** After a restart it continues here. */
+  get committed(): number {
+    return this.#committed;
+  }
+
+  /** Undefined while the beginning of the outcome log is not agreed. */
+  get base(): number | undefined {
+    return this.#base;
+  }
+
+  /** The size that the outcome log has once all is written. */
+  get outcomes(): number {
+    return this.#nextLeaf;
+  }
+
+  /** Whether no commit is under way. */
+  get isAllCommitted(): boolean {
+    return this.#committer.isIdle;
+  }
+
+  get isUsed(): boolean {
+    return this.#isUsed;
+  }
+
+  get isEnded(): boolean {
+    return this.#ending !== undefined;
+  }
+
+  /** Whether it has applied all that was ordered at its start. */
+  get hasReplayed(): boolean {
+    return this.#index >= this.#replayUntil && this.machine.condition.kind !== 'migrating';
+  }
+
+  get diverged(): Diverged | undefined {
+    return this.#diverged;
+  }
+
+  /** Notes a divergence, or its end, with the next commit. */
+  setDiverged(diverged: Diverged | undefined): void {
+    this.#diverged = diverged;
+    this.#isNoteDue = true;
+  }
+
+  /** Ends it after the present message. A failure outweighs every other reason. */
+  end(ending: Ending): void {
+    if (this.#ending === undefined || (ending.kind === 'failed' && this.#ending.kind !== 'failed'))
+      this.#ending = ending;
+    this.#reading.abort();
+  }
+
+  /** Ends it without another write. */
+  crash(): void {
+    this.#committer.stop();
+    this.#isCrashed = true;
+    this.end({ kind: 'closed' });
+  }
+
+  /** Resolves when it has ended and all is committed. Never rejects. */
+  async run(): Promise<Ending> {
+    const { machine } = this;
+    try {
+      await this.#read();
+      const { condition } = machine;
+      const isKept =
+        this.#ending === undefined || this.#ending.kind === 'closed' || this.#ending.kind === 'lost';
+      if (isKept && !this.#isCrashed) this.#save();
+      if (condition.kind === 'lacking') this.end({ kind: 'failed', error: condition.error });
+    } catch (error) {
+      this.end({ kind: 'failed', error });
+    }
+    this.brake.release();
+    this.#options.node.machines.release();
+    await this.#committer.idle();
+    this.end({ kind: 'closed' });
+    return this.#ending ?? { kind: 'closed' };
+  }
+
+  async #read(): Promise<void> {
+    const { order, onProgress } = this.#options;
+    const { signal } = this.#reading;
+    if (!(await this.#prepare())) return;
+    onProgress();
+    try {
+      for await (const read of order.read(this.#index, signal)) {
+        const run = order.runOf(read);
+        for (let at = 0; at < run.payloads.length; ) {
+          at = this.#apply(run, at);
+          if (this.#mustPause() && !(await this.#prepare())) return;
+        }
+        if (this.#index >= order.length) this.#committer.state();
+        this.#progressed();
+      }
+    } catch (error) {
+      if (!isLostPlace(error)) throw error;
+      this.end({ kind: 'lost' });
+    }
+  }
+
+  /** Applies messages from `at` on until it must pause, and returns where to go on. */
+  #apply({ from, firstIndex, payloads, epoch }: OrderedRun, first: number): number {
+    let at = first;
+    do {
+      const payload = payloads[at] as Uint8Array;
+      const index = firstIndex + at;
+      const steps = this.machine.take({ payload, from, index, epoch });
+      this.#index = index;
+      this.#unsavedBytes += payload.length + MESSAGE_BYTES;
+      if (steps.length > 0) this.#take(steps, from, epoch);
+      at += 1;
+    } while (at < payloads.length && !this.#mustPause());
+    return at;
+  }
+
+  #mustPause(): boolean {
+    return (
+      this.#ending !== undefined ||
+      this.#committer.isFull ||
+      this.machine.condition.kind !== 'running' ||
+      this.#options.node.ports.clock.nowMs() > this.#sliceEndMs
+    );
+  }
+
+  /** Waits for the event loop and the disk, and runs a migration. Returns whether the machine takes another message. */
+  async #prepare(): Promise<boolean> {
+    const { clock } = this.#options.node.ports;
+    const { signal } = this.#reading;
+    for (;;) {
+      // A driven clock stands still while code runs, and would not call back unless somebody waits.
+      if (clock.driven === undefined && clock.nowMs() > this.#sliceEndMs) {
+        this.#progressed();
+        await new Promise<void>((resolve) => clock.soon(resolve));
+      }
+      while (this.#committer.isFull && !signal.aborted) await this.#commitOrEnd(signal);
+      if (clock.nowMs() > this.#sliceEndMs) this.#sliceEndMs = clock.nowMs() + SLICE_MS;
+      const { kind } = this.machine.condition;
+      if (signal.aborted || kind !== 'migrating') return !signal.aborted && kind === 'running';
+      this.#take(this.machine.migrate(this.#index), undefined, undefined);
+    }
+  }
+
+  #commitOrEnd(signal: Signal): Promise<void> {
+    return new Promise((resolve) => {
+      const forget = onAbort(signal, resolve);
+      void this.#committer.progress().then(forget).then(resolve);
+    });
+  }
+
+  #progressed(): void {
+    const { node, order, onProgress } = this.#options;
+    const wasBehind = this.brake.behindSinceMs !== undefined;
+    this.brake.look(this.#index, order.length, node.ports.clock.nowMs());
+    if (wasBehind && !this.brake.holds(this.#index, order.length)) node.machines.release();
+    if (this.#unsavedBytes >= SAVE_BYTES + this.machine.sealCost) this.#saveIfIdle();
+    onProgress();
+  }
+
+  /** `from` and `epoch` are those of the message, if the steps come from one. */
+  #take(steps: readonly Step[], from: string | undefined, epoch: EpochMembers | undefined): void {
+    const { calls, pacer, node, onWarning } = this.#options;
+    const index = this.#index;
+    let leaf: number | undefined;
+    for (const step of steps) {
+      if (step.kind === 'leaf') {
+        leaf = this.#base === undefined ? undefined : this.#nextLeaf++;
+        if (leaf !== undefined) this.#committer.leaf(step.leaf);
+        if (!this.#isUsed && from !== undefined && epoch !== undefined) this.#usedBy(from, epoch);
+        continue;
+      }
+      if (step.kind === 'outcome') {
+        const entry = leaf === undefined || this.#base === undefined ? undefined : { base: this.#base, leaf };
+        calls.answer(step.id, step.position, { index, outcome: step.outcome, entry });
+      } else if (step.kind === 'sync') calls.synced(step.id, index);
+      else if (step.kind === 'ask' && step.from !== node.name) pacer.heardAsk();
+      else if (step.kind === 'warning') onWarning(step.warning);
+      else if (step.kind === 'note' && epoch !== undefined) this.#hear(step.text, step.from, epoch);
+      else if (step.kind === 'seal') {
+        const { batch, version, now } = step.seal;
+        if (this.#base !== undefined) this.#nextLeaf += 1;
+        pacer.sealed();
+        this.#commit(batch, { version, now });
+      }
+      leaf = undefined;
+    }
+  }
+
+  /** What liars alone have submitted, or what is only replayed, does not show that the machine is in use. */
+  #usedBy(from: string, { f }: EpochMembers): void {
+    if (this.#index <= this.#replayUntil) return;
+    this.#isUsed = from === this.#options.node.name || this.#users.add(from).size > f;
+  }
+
+  #hear(text: string, from: string, epoch: EpochMembers): void {
+    const note = beginningNoteIn(text);
+    const index = this.#index;
+    const begins = note && this.tally.take(note, from, index, epoch);
+    if (begins === 'anew') this.end({ kind: 'anew', index });
+    if (begins !== 'carry') return;
+    const steps = this.machine.rebase(index);
+    this.#base = index;
+    this.#nextLeaf = 0;
+    this.#diverged = undefined;
+    this.#committer.rebase(index);
+    this.#take(steps, undefined, undefined);
+  }
+
+  /** Saves the state if that is due. */
+  tick(nowMs: number): void {
+    const { order } = this.#options;
+    this.brake.look(this.#index, order.length, nowMs);
+    const isOld = nowMs - this.#saving.atMs >= SAVE_MS + this.machine.sealCost / COST_BYTES_PER_MS;
+    try {
+      if (isOld || this.#isNoteDue) this.#saveIfIdle();
+    } catch (error) {
+      this.end({ kind: 'failed', error });
+    }
+  }
+
+  #saveIfIdle(): void {
+    if (this.#committer.isIdle && this.#ending === undefined) this.#save();
+  }
+
+  /** Commits between two seals. That changes no later seal, so each member does it when it needs to. */
+  #save(): void {
+    if (this.#index === this.#saving.index && !this.#isNoteDue) return;
+    if (this.machine.condition.kind === 'migrating') return;
+    const { batch, steps } = this.machine.save();
+    this.#take(steps, undefined, undefined);
+    if (batch !== undefined) this.#commit(batch, undefined);
+    else this.#markSaving(this.#saving.index);
+  }
+
+  #commit(batch: Batch, seal: Saved['seal']): void {
+    const index = this.#index;
+    const tally = JSON.parse(JSON.stringify(this.tally.memory));
+    this.#markSaving(index);
+    this.#committer.commit({
+      batch,
+      saved: { index, seal, tally, isUsed: this.#isUsed, diverged: this.#diverged },
+    });
+  }
+
+  #markSaving(index: number): void {
+    this.#saving = { index, atMs: this.#options.node.ports.clock.nowMs() };
+    this.#unsavedBytes = 0;
+    this.#isNoteDue = false;
+  }
+
+  #onCommitted({ batch, saved }: Commit, offer: SealOffer | undefined): void {
+    const { order, onCommitted } = this.#options;
+    this.machine.committed(batch);
+    this.#committed = saved.index;
+    void order.acknowledge(saved.index);
+    onCommitted(offer);
+  }
+}

@@ -1,0 +1,301 @@
+import { abortError, ignoreUnhandledClose, type MachineStatus, noRecord } from '../api/index.ts';
+import {
+  assert,
+  checkCall,
+  onAbort,
+  QuorumcastError,
+  SIGNAL_ONLY,
+  type Signal,
+  toBase64,
+} from '../base/index.ts';
+import { decodeOutcomeEntry, isCount } from '../proof/index.ts';
+import { encodeKey, type Key, type ProvenValue, USER_SPACE } from '../state/index.ts';
+import { aborter } from './abort.ts';
+import { type Answer, withEffect } from './calls.ts';
+import { differingKeys } from './divergence.ts';
+import type { Follower } from './follower.ts';
+import type { Machine, RangeOptions, StateEntry } from './machine/index.ts';
+import type { OutcomeLog } from './outcome-log.ts';
+import type { SealOffer } from './peer-messages.ts';
+import type { Replica } from './replica.ts';
+import type { OutcomeReceipt, ReplicatedKeys, StateDifference, SubmitOptions } from './types.ts';
+
+const DIFF_KEYS = 100;
+const DIFF_KEYS_MAX = 1_000;
+/** A comparison of keys gives up after this time: the other member may not answer at all. */
+const DIFF_MS = 30_000;
+
+type WithSignal = { readonly signal?: Signal };
+
+/** What programs get from `replicate`: checks their calls, and answers them from a replica that has started. */
+export class MachineHandle
+  implements ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>
+{
+  readonly name: string;
+  readonly #replica: Replica;
+
+  /** The signal closes it. */
+  constructor(replica: Replica, signal: Signal | undefined) {
+    this.name = replica.name;
+    this.#replica = replica;
+    // A state that cannot be saved is reported by the node.
+    if (signal !== undefined)
+      onAbort(
+        replica.signal,
+        onAbort(signal, () => void replica.close().catch(() => undefined)),
+      );
+  }
+
+  get #served(): Follower {
+    const { served } = this.#replica;
+    assert(served !== undefined, 'a handle is made once its replica has started');
+    return served;
+  }
+
+  get state(): unknown {
+    return this.#served.machine.state;
+  }
+
+  get index(): number {
+    return this.#served.index;
+  }
+
+  get failed(): QuorumcastError | undefined {
+    return this.#replica.failed;
+  }
+
+  get queries(): readonly string[] {
+    return this.#served.machine.queries;
+  }
+
+  status(): MachineStatus {
+    return this.#replica.status();
+  }
+
+  submit(command: unknown, options: SubmitOptions = {}): Promise<unknown> {
+    return ignoreUnhandledClose(this.#submit(command, options, 'submit').then(resultOf));
+  }
+
+  #submit(command: unknown, options: SubmitOptions, call: string): Promise<Answer> {
+    try {
+      checkCall(call, options, ['idempotencyKey', 'signal']);
+      const { idempotencyKey: key, signal } = options;
+      if (key !== undefined && (typeof key !== 'string' || key === ''))
+        throw usage('an idempotency key is a text', 'use the same one when you repeat the command');
+      const prepared = this.#served.machine.prepare(command, key);
+      this.#requireWorking();
+      return this.#replica.calls.add(prepared, signal);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  sync(options: WithSignal = {}): Promise<void> {
+    return ignoreUnhandledClose(this.#sync(options));
+  }
+
+  async #sync({ signal }: WithSignal): Promise<void> {
+    this.#requireWorking();
+    await this.#replica.calls.add(undefined, signal);
+    // After a fetch, programs see the old state until the new one has come as far.
+    while (!this.#replica.isCurrent) await this.#replica.nextChange(signal, 'the sync');
+  }
+
+  submitWithReceipt(command: unknown, options: SubmitOptions = {}): Promise<OutcomeReceipt> {
+    return this.#driven(this.#submitWithReceipt(command, options), 'the receipt');
+  }
+
+  async #submitWithReceipt(command: unknown, options: SubmitOptions): Promise<OutcomeReceipt> {
+    const log = this.#signedLog();
+    const answering = this.#submit(command, options, 'submitWithReceipt');
+    let sent: unknown;
+    try {
+      sent = copyOf(command);
+    } catch {
+      // `answering` rejects with the reason.
+    }
+    const { index, outcome, entry } = await answering;
+    assert(outcome !== undefined, 'a command has an outcome');
+    if (entry === undefined && !outcome.accepted) throw outcome.error;
+    try {
+      if (entry === undefined) throw this.#notReady('had no outcome log when it applied the command');
+      const claim = outcome.accepted ? { result: copyOf(outcome.result) } : { refused: outcome.code };
+      return {
+        index,
+        command: sent,
+        ...claim,
+        receipt: await log.receipt(entry.base, entry.leaf, options.signal),
+      };
+    } catch (error) {
+      throw error instanceof QuorumcastError ? withEffect(error, 'unknown') : error;
+    }
+  }
+
+  receipt(index: number, options: WithSignal & { readonly position?: number } = {}): Promise<string> {
+    return this.#driven(this.#receipt(index, options), 'the receipt');
+  }
+
+  async #receipt(index: number, options: WithSignal & { readonly position?: number }): Promise<string> {
+    checkCall('receipt', options, ['position', 'signal']);
+    const { position = 0, signal } = options;
+    if (!isCount(index) || !isCount(position))
+      throw usage('an index and a position are whole numbers', 'for example receipt(17)');
+    const log = this.#signedLog();
+    const served = this.#served;
+    const { base = 0, outcomes } = served;
+    // Entries wait behind the commit of a seal.
+    while (log.size < outcomes && log.base === base) await this.#replica.nextChange(signal, 'the receipt');
+    for (const leaf of await log.leavesAt(index)) {
+      const entry = decodeOutcomeEntry(await log.entry(leaf));
+      if (entry?.kind === 'command' && entry.position === position) return log.receipt(base, leaf, signal);
+    }
+    throw new QuorumcastError(
+      'ERR_NOT_FOUND',
+      `"${this.name}" has applied no command at index ${index}, position ${position}`,
+      {
+        hint: `this member has applied the order up to index ${served.index}`,
+        retryable: index > served.index,
+      },
+    );
+  }
+
+  query(name: string, ...args: unknown[]): unknown {
+    return this.#readable().query(name, args);
+  }
+
+  get<Value>(key: Key): Value | undefined {
+    return this.#readable().read((view) => view.get<Value>(key));
+  }
+
+  list<Value>(options?: RangeOptions): StateEntry<Value>[] {
+    return this.#readable().read((view) => view.range<Value>(options));
+  }
+
+  prove(key: Key, options: WithSignal = {}): Promise<ProvenValue> {
+    return this.#driven(this.#prove(key, options), 'the proof');
+  }
+
+  async #prove(key: Key, options: WithSignal): Promise<ProvenValue> {
+    checkCall('prove', options, SIGNAL_ONLY);
+    const { signal } = options;
+    const replica = this.#replica;
+    const log = this.#signedLog();
+    // This refuses a plain object, and a key that is none.
+    this.get(key);
+    const encoded = encodeKey(key, USER_SPACE);
+    const { base = 0, outcomes } = this.#served;
+    const isRecent = (offer: SealOffer): boolean => offer.base > base || offer.size + 1 >= outcomes;
+    const read = () => {
+      const shelf = replica.sources?.shelf;
+      const offer = shelf?.offers.find(isRecent);
+      const state = offer && shelf?.stateAt(offer);
+      return offer && state && { offer, text: state.get(encoded), path: toBase64(state.prove(encoded)) };
+    };
+    const { offer, text, path } =
+      read() ??
+      (await replica.sealing(async () => {
+        for (let found = read(); ; found = read()) {
+          if (found !== undefined) return found;
+          await replica.nextChange(signal, 'the proof');
+        }
+      }));
+    const receipt = await log.receipt(offer.base, offer.size, signal);
+    return { key: [...key], ...(text !== undefined && { value: JSON.parse(text) }), proof: path, receipt };
+  }
+
+  diff(member: string, options: WithSignal & { readonly limit?: number } = {}): Promise<StateDifference> {
+    return this.#driven(this.#diff(member, options), 'the comparison');
+  }
+
+  /** It works at a member that has diverged, too. */
+  async #diff(member: string, options: WithSignal & { readonly limit?: number }): Promise<StateDifference> {
+    checkCall('diff', options, ['limit', 'signal']);
+    const { limit = DIFF_KEYS, signal } = options;
+    const replica = this.#replica;
+    const { node, sources } = replica;
+    if (!isCount(limit) || limit < 1 || limit > DIFF_KEYS_MAX)
+      throw usage(`\`limit\` is 1 to ${DIFF_KEYS_MAX}`, `the default is ${DIFF_KEYS}`);
+    const others = node.peers().map(({ name }) => name);
+    if (!others.includes(member))
+      throw usage(`"${member}" is no other member`, `there are ${others.join(', ')}`);
+    if (replica.signal.aborted) this.#requireWorking();
+    if (sources === undefined || !replica.isCurrent || this.#served.base === undefined)
+      throw this.#notReady('has no seals at present');
+    const ending = aborter(replica.signal);
+    const forget = signal && onAbort(signal, () => ending.abort());
+    const cancel = node.ports.clock.after(DIFF_MS, () => ending.abort());
+    if (signal?.aborted === true) ending.abort();
+    try {
+      const wanted = { members: [member], indexMin: this.index, limit };
+      return await replica.sealing(() => differingKeys(sources, wanted, ending.signal));
+    } catch (error) {
+      if (!ending.signal.aborted) throw error;
+      if (signal?.aborted === true) throw abortError(signal, 'the comparison');
+      if (replica.signal.aborted) this.#requireWorking();
+      throw new QuorumcastError('ERR_TIMEOUT', `${member} has shown no seal that this member has, too`, {
+        hint: 'it must be connected and run this machine, and so must f+1 members in all',
+        retryable: true,
+      });
+    } finally {
+      forget?.();
+      cancel();
+      ending.abort();
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#replica.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #requireWorking(): void {
+    const { refusal } = this.#replica;
+    if (refusal !== undefined) throw withEffect(refusal, 'none');
+  }
+
+  #readable(): Machine {
+    this.#requireWorking();
+    if (!this.#replica.isCurrent) throw this.#notReady('takes its state from the others');
+    return this.#served.machine;
+  }
+
+  #signedLog(): OutcomeLog {
+    const { node, log } = this.#replica;
+    this.#requireWorking();
+    if (node.current.definition.record === undefined) throw noRecord();
+    if (log?.base === undefined) throw this.#notReady('has no outcome log at present');
+    return log;
+  }
+
+  #notReady(why: string): QuorumcastError {
+    return new QuorumcastError('ERR_NOT_READY', `the state machine "${this.name}" ${why}`, {
+      hint: this.status().reasons[0] ?? 'try again',
+      retryable: true,
+    });
+  }
+
+  /** A test cluster moves its time for the caller, and says so if that is in vain. */
+  #driven<Value>(work: Promise<Value>, what: string): Promise<Value> {
+    const why = (): string => 'A quorum of members must run this state machine.';
+    return this.#replica.node.ports.clock.driven?.call(work, what, why) ?? ignoreUnhandledClose(work);
+  }
+}
+
+function resultOf({ outcome }: Answer): unknown {
+  assert(outcome !== undefined, 'a command has an outcome');
+  if (outcome.accepted) return outcome.result;
+  throw outcome.error;
+}
+
+/** Returns a value as it comes back from JSON. */
+function copyOf(value: unknown): unknown {
+  const text = JSON.stringify(value);
+  return text === undefined ? undefined : JSON.parse(text);
+}
+
+function usage(message: string, hint: string): QuorumcastError {
+  return new QuorumcastError('ERR_USAGE', message, { hint });
+}

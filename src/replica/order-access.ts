@@ -1,0 +1,122 @@
+import type { Delivery, DeliveryBatch, QuorumcastNode } from '../api/index.ts';
+import { QuorumcastError, type Signal } from '../base/index.ts';
+import type { Node } from '../runtime/index.ts';
+import type { EpochMembers, MachinePlatform } from './machine/index.ts';
+
+/** The calls of a node that carry a machine's messages. */
+export type Messenger = Pick<QuorumcastNode, 'broadcast' | 'ordered'>;
+
+/** Consecutive messages of one sender. */
+export interface OrderedRun {
+  readonly from: string;
+  readonly firstIndex: number;
+  readonly payloads: readonly Uint8Array[];
+  readonly epoch: EpochMembers;
+}
+
+const OBJECT_BEGINS = 0x7b;
+
+/** A replica's way to the total order. Messages pass through a program's wrapper around the node, if it gave one. */
+export class OrderAccess {
+  readonly #node: Node;
+  readonly #wrapper: Messenger | undefined;
+  readonly #consumer: string;
+  readonly #platform: MachinePlatform;
+  #epoch: EpochMembers | undefined;
+
+  constructor(node: Node, given: Messenger, machine: string, platform: MachinePlatform) {
+    this.#node = node;
+    this.#wrapper = given === node ? undefined : given;
+    this.#consumer = `state-${machine}`;
+    this.#platform = platform;
+  }
+
+  /** The number of ordered messages. */
+  get length(): number {
+    return this.#node.readers.order?.store.log.length ?? 0;
+  }
+
+  /** The lowest index that can be read; undefined while a member that has joined does not know it. */
+  get first(): number | undefined {
+    const log = this.#node.readers.order?.store.log;
+    return log?.begun === true ? log.first : undefined;
+  }
+
+  /** The members of the present epoch. */
+  get epoch(): EpochMembers {
+    return this.#epochAt(Number.POSITIVE_INFINITY);
+  }
+
+  /** Whether a replica of this machine has ever acknowledged something at this member. */
+  get isAcknowledged(): boolean {
+    return this.#node.readers.order?.store.consumers().has(this.#consumer) === true;
+  }
+
+  /** Whether `send` takes several messages at once. */
+  get takesLists(): boolean {
+    return this.#wrapper === undefined;
+  }
+
+  /** Resolves when the messages are accepted. Either all or none are. */
+  async send(payloads: readonly Uint8Array[]): Promise<void> {
+    const [only] = payloads;
+    if (this.#wrapper === undefined || only === undefined) await this.#node.broadcastMany(payloads);
+    else await this.#wrapper.broadcast(this.#asBefore(only));
+  }
+
+  /** Resolves when the message has its index. */
+  async say(payload: Uint8Array): Promise<void> {
+    await (this.#wrapper ?? this.#node).broadcast(this.#asBefore(payload), { waitFor: 'ordered' });
+  }
+
+  /** Wrappers of released programs expect the JSON of a plain object as text. */
+  #asBefore(payload: Uint8Array): Uint8Array | string {
+    return (payload[0] === OBJECT_BEGINS ? this.#platform.textOf(payload) : undefined) ?? payload;
+  }
+
+  /** Reads what comes after `index`. Ends with the signal or the node. */
+  read(index: number, signal: Signal): AsyncIterable<Delivery | DeliveryBatch> {
+    const options = { from: `o${index}`, consumer: this.#consumer, signal };
+    return this.#wrapper?.ordered(options) ?? this.#node.orderedBatches(options);
+  }
+
+  /** Describes what `read` gave. */
+  runOf(read: Delivery | DeliveryBatch): OrderedRun {
+    const payloads = 'payloads' in read ? read.payloads : [read.payload];
+    const last = Number(read.cursor.slice(1));
+    return {
+      from: read.senderName,
+      firstIndex: last - payloads.length + 1,
+      payloads,
+      epoch: this.#epochAt(last),
+    };
+  }
+
+  #epochAt(index: number): EpochMembers {
+    const cluster = this.#node.epochAt(index);
+    if (this.#epoch?.number !== cluster.epoch) {
+      const { ids, f } = cluster.committee;
+      this.#epoch = { number: cluster.epoch, names: ids.map((id) => cluster.member(id).name), f };
+    }
+    return this.#epoch;
+  }
+
+  /** Lets the log drop what is ordered up to this index. If that fails the log is only kept for longer. */
+  async acknowledge(index: number): Promise<void> {
+    const store = this.#node.readers.order?.store;
+    if (store === undefined || index === 0 || store.consumers().get(this.#consumer) === index) return;
+    try {
+      store.append({ kind: 'cursor', consumer: this.#consumer, number: index });
+      await store.sync();
+    } catch {
+      // The node reports the failure of its own files.
+    }
+  }
+}
+
+/** Whether a reader has failed because the log no longer has its next message. */
+export function isLostPlace(error: unknown): boolean {
+  return (
+    error instanceof QuorumcastError && (error.code === 'ERR_RETENTION' || error.code === 'ERR_BACKLOG_FULL')
+  );
+}

@@ -1,0 +1,202 @@
+import {
+  assert,
+  bytesEqual,
+  encodeUtf8,
+  fromBase64,
+  QuorumcastError,
+  type Signal,
+  toBase64,
+} from '../base/index.ts';
+import { decodeOutcomeEntry, formatReceipt, leafHash, TreeEdge, verifyInclusion } from '../proof/index.ts';
+import { type Cosigning, MerkleLog } from '../record/index.ts';
+import type { Node } from '../runtime/index.ts';
+import type { Saved } from './saved.ts';
+
+/** A member without a data directory keeps at least so many entries. */
+const VOLATILE_ENTRIES = 65_536;
+
+type Position = NonNullable<Saved['log']>;
+
+/**
+ * The outcome log of one machine, and its cosigning. Each commit of the state notes the log's edge, so the state decides where the
+ * log stands: entries beyond it are derived again, and lost ones only cost their receipts.
+ */
+export class OutcomeLog {
+  readonly #node: Node;
+  readonly #machine: string;
+  readonly #log: MerkleLog;
+  /** The base of the entries that are stored. */
+  #stored: string | undefined;
+  #base: number | undefined;
+  #cosigning: Cosigning | undefined;
+  #isMuted = false;
+
+  private constructor(node: Node, machine: string, log: MerkleLog) {
+    this.#node = node;
+    this.#machine = machine;
+    this.#log = log;
+    this.#stored = log.note && String.fromCharCode(...log.note);
+  }
+
+  /** @throws QuorumcastError */
+  static async open(node: Node, machine: string): Promise<OutcomeLog> {
+    const { storage, platform } = node.ports;
+    const folder = storage.openFolder(`${machine}.outcomes`);
+    return new OutcomeLog(node, machine, await MerkleLog.open({ folder, sha256: platform.sha256 }));
+  }
+
+  /** The index after which it begins; undefined while it is not in use. */
+  get base(): number | undefined {
+    return this.#base;
+  }
+
+  get size(): number {
+    return this.#log.size;
+  }
+
+  /** The size of the newest checkpoint. */
+  get certified(): number {
+    return this.#cosigning?.certified()?.size ?? 0;
+  }
+
+  /** Continues at this position, with the stored entries that lead there. It can be repeated. @throws QuorumcastError */
+  async continueAt({ base, size, edge: encoded }: Position): Promise<void> {
+    this.suspend();
+    const log = this.#log;
+    const edge = TreeEdge.fromBytes(
+      this.#node.ports.platform.sha256,
+      size,
+      fromBase64(encoded) ?? new Uint8Array(0),
+    );
+    assert(edge !== undefined, 'a correct member has made this edge');
+    await this.keepOnly(this.#stored === String(base) ? size : 0);
+    if (log.size === size && !bytesEqual(log.root(), edge.root())) await log.truncate(0);
+    log.beginAt(edge);
+    this.#stored = String(base);
+    this.#base = base;
+    this.#cosign();
+  }
+
+  /** Forgets the entries from this one on, or all if those before it are incomplete. @throws QuorumcastError */
+  async keepOnly(size: number): Promise<void> {
+    if (size >= this.#log.size) return;
+    const isKnown = (await this.#log.edgeAt(size).catch(() => undefined)) !== undefined;
+    await this.#log.truncate(isKnown ? size : 0);
+  }
+
+  /** Stops cosigning until `continueAt`. */
+  suspend(): void {
+    this.#cosigning?.close();
+    this.#cosigning = undefined;
+    this.#base = undefined;
+  }
+
+  #origin(base: number): string {
+    const { record, name } = this.#node.current.definition;
+    // A log that begins elsewhere is another log: no member signs two trees under one name.
+    return `${record?.origin ?? `quorumcast/${name}`}/state/${this.#machine}${base === 0 ? '' : `@${base}`}`;
+  }
+
+  #cosign(): void {
+    this.#cosigning?.close();
+    if (this.#base === undefined) return;
+    this.#isMuted = false;
+    this.#cosigning = this.#node.cosignings.open(`outcomes/${this.#machine}/${this.#base}`, {
+      origin: this.#origin(this.#base),
+      onDiverged: () => {
+        this.#isMuted = true;
+      },
+      // Rules that are not deterministic give a correct member another root. That is no evidence against it.
+      onFault: () => undefined,
+      onContradiction: undefined,
+    });
+    this.state();
+  }
+
+  /** Cosigns anew if the cluster has got its record, or if cosigning had stopped over a dissent that `isUndisputed` ends. */
+  review(isUndisputed: boolean): void {
+    if (this.#base === undefined) return;
+    if (this.#cosigning?.origin !== this.#origin(this.#base) || (this.#isMuted && isUndisputed))
+      this.#cosign();
+  }
+
+  append(entry: Uint8Array): void {
+    this.#log.append(entry);
+  }
+
+  /** Cosigns the present root. */
+  state(): void {
+    if (this.size > (this.#cosigning?.stated ?? this.size))
+      this.#cosigning?.state(this.size, this.#log.root());
+  }
+
+  /** Makes the entries durable, and returns the position after them. @throws QuorumcastError ERR_STORAGE_FAILED */
+  async flush(): Promise<Position | undefined> {
+    const base = this.#base;
+    if (base === undefined) return undefined;
+    const edge = await this.#log.edgeAt(this.size);
+    await this.#log.flush(encodeUtf8(String(base)));
+    if (this.#node.ports.storage.files === undefined)
+      await this.#log.prune(Math.max(0, edge.size - VOLATILE_ENTRIES));
+    return { base, size: edge.size, edge: toBase64(edge.toBytes()) };
+  }
+
+  rootAt(size: number): Promise<Uint8Array> {
+    return this.#log.rootAt(size);
+  }
+
+  entry(leaf: number): Promise<Uint8Array> {
+    return this.#log.entry(leaf);
+  }
+
+  /** Returns the numbers of the entries at this index of the order. @throws QuorumcastError ERR_RETENTION */
+  async leavesAt(index: number): Promise<number[]> {
+    const log = this.#log;
+    const indexOf = async (leaf: number): Promise<number> =>
+      decodeOutcomeEntry(await log.entry(leaf))?.index ?? 0;
+    const first = Math.max(log.first, log.missing.at(-1)?.until ?? 0);
+    let [low, high] = [first, log.size];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if ((await indexOf(middle)) < index) low = middle + 1;
+      else high = middle;
+    }
+    const leaves: number[] = [];
+    for (let leaf = low; leaf < log.size && (await indexOf(leaf)) === index; leaf += 1) leaves.push(leaf);
+    if (leaves.length === 0 && low === first && (first > 0 || index <= (this.#base ?? 0))) throw notKept();
+    return leaves;
+  }
+
+  /** Waits for a quorum, and proves one entry of the log at `base`. @throws QuorumcastError */
+  async receipt(base: number, leaf: number, signal: Signal | undefined): Promise<string> {
+    for (;;) {
+      const cosigning = this.#cosigning;
+      if (cosigning === undefined || base !== this.#base) throw notKept();
+      const certified = await cosigning.whenCertified(leaf + 1, signal).catch((error: unknown) => {
+        if (this.#cosigning === cosigning || this.#cosigning === undefined) throw error;
+      });
+      if (certified === undefined) continue;
+      const checkpoint = cosigning.checkpointOf(certified);
+      assert(checkpoint !== undefined, 'receipts are asked for only in clusters with a record');
+      const [entry, proof] = await Promise.all([
+        this.#log.entry(leaf),
+        this.#log.inclusion(leaf, certified.size),
+      ]);
+      // Entries from before a gap were never compared with those of the others.
+      const { sha256 } = this.#node.ports.platform;
+      if (!verifyInclusion(sha256, certified, leaf, leafHash(sha256, entry), proof)) throw notKept();
+      return formatReceipt({ entry, leaf, proof, checkpoint });
+    }
+  }
+
+  async close(): Promise<void> {
+    this.suspend();
+    await this.#log.close();
+  }
+}
+
+function notKept(): QuorumcastError {
+  return new QuorumcastError('ERR_RETENTION', 'this member does not have that part of the outcome log', {
+    hint: 'ask a member that applied the command itself',
+  });
+}

@@ -1,0 +1,77 @@
+// What replicas of one machine tell each other over their channel: docs/wire.md. The frame has the checksum.
+import { isCount } from '../proof/index.ts';
+
+/** A seal, and all that a member needs to continue after it. Hashes are in base64. */
+export interface SealOffer {
+  /** The index after which the outcome log begins. */
+  readonly base: number;
+  readonly index: number;
+  /** The root of the state. */
+  readonly root: string;
+  readonly version: number;
+  readonly now: number;
+  /** The size and the right edge of the outcome log before the seal's own entry. */
+  readonly size: number;
+  readonly edge: string;
+}
+
+export type PeerMessage =
+  /** Its sender runs the machine, and may have another state than before. `base` is absent while it has no outcome log. */
+  | { readonly kind: 'hello'; readonly runtime: string; readonly base?: number | undefined }
+  /** Asks for the last seals. `fresh` also asks to bring about another one. */
+  | { readonly kind: 'want'; readonly fresh: boolean }
+  | { readonly kind: 'offers'; readonly offers: readonly SealOffer[] }
+  /** Asks for the roots of the outcome log at these sizes, or at its end if it is shorter. */
+  | { readonly kind: 'probe'; readonly id: number; readonly base: number; readonly sizes: readonly number[] }
+  | { readonly kind: 'roots'; readonly id: number; readonly roots: readonly (readonly [number, string])[] };
+
+export const OFFERS_MAX = 4;
+export const PROBED_MAX = 16;
+const FORMAT = 1;
+const BYTES_MAX = 16_384;
+
+/** All of it is ASCII. */
+export function encodePeerMessage(message: PeerMessage): Uint8Array {
+  const text = JSON.stringify({ format: FORMAT, ...message });
+  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+}
+
+/** Returns undefined for what is malformed, or of a later format. */
+export function decodePeerMessage(body: Uint8Array): PeerMessage | undefined {
+  if (body.length > BYTES_MAX) return undefined;
+  try {
+    const { format, kind, runtime, base, fresh, offers, id, sizes, roots } = JSON.parse(
+      String.fromCharCode(...body),
+    );
+    if (format !== FORMAT) return undefined;
+    if (kind === 'hello' && isText(runtime, /^[\w.+-]{1,32}$/) && (base === undefined || isCount(base)))
+      return { kind, runtime, base };
+    if (kind === 'want') return { kind, fresh: fresh === true };
+    if (kind === 'offers' && isList(offers, OFFERS_MAX, isOffer)) return { kind, offers };
+    if (kind === 'probe' && isCount(id) && isCount(base) && isList(sizes, PROBED_MAX, isCount))
+      return { kind, id, base, sizes };
+    if (kind === 'roots' && isCount(id) && isList(roots, PROBED_MAX, isRoot)) return { kind, id, roots };
+  } catch {
+    // It is no JSON, or has null in the place of an object.
+  }
+  return undefined;
+}
+
+const HASH = /^[A-Za-z0-9+/]{43}=$/;
+
+function isOffer(value: unknown): value is SealOffer {
+  const { base, index, root, version, now, size, edge } = value as Record<keyof SealOffer, unknown>;
+  return [base, index, version, now, size].every(isCount) && isText(root, HASH) && isText(edge, /^[\w+/=]*$/);
+}
+
+function isRoot(value: unknown): value is [number, string] {
+  return Array.isArray(value) && isCount(value[0]) && isText(value[1], HASH);
+}
+
+function isText(value: unknown, pattern: RegExp): value is string {
+  return typeof value === 'string' && pattern.test(value);
+}
+
+function isList<Item>(value: unknown, max: number, isItem: (item: unknown) => item is Item): value is Item[] {
+  return Array.isArray(value) && value.length <= max && value.every(isItem);
+}

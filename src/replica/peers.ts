@@ -1,0 +1,100 @@
+import { TokenBucket } from '../engine/index.ts';
+import type { Channel, Node } from '../runtime/index.ts';
+import { decodePeerMessage, encodePeerMessage, type PeerMessage } from './peer-messages.ts';
+
+/** What a peer's messages may cost in a second. A question costs one for each root or offer that it asks for. */
+const COST_PER_SECOND = 256;
+
+type Hello = Extract<PeerMessage, { kind: 'hello' }>;
+
+/** The other replicas of one machine: their channel, and what each has said of itself. */
+export class Peers {
+  readonly #node: Node;
+  readonly #channel: Channel;
+  readonly #hellos = new Map<string, Hello>();
+  readonly #budgets = new Map<string, TokenBucket>();
+  #own: Hello;
+  #lastId = 0;
+
+  constructor(
+    node: Node,
+    name: string,
+    runtime: string,
+    receive: (from: string, message: PeerMessage) => void,
+  ) {
+    this.#node = node;
+    this.#own = { kind: 'hello', runtime };
+    this.#channel = node.channels.open(`machine/${name}`, {
+      linked: (peer) => this.send(peer, this.#own),
+      receive: (from, body) => {
+        const message = this.#admit(from, body);
+        if (message?.kind === 'hello') this.#hellos.set(from, message);
+        if (message !== undefined) receive(from, message);
+      },
+    });
+  }
+
+  #admit(from: string, body: Uint8Array): PeerMessage | undefined {
+    const { clock } = this.#node.ports;
+    const nowMs = (clock.rateMs ?? clock.nowMs)();
+    const budget = this.#budgets.get(from) ?? new TokenBucket(COST_PER_SECOND);
+    this.#budgets.set(from, budget);
+    if (budget.isOver(nowMs)) return undefined;
+    const message = decodePeerMessage(body);
+    budget.spend(
+      message?.kind === 'probe' ? 1 + message.sizes.length : message?.kind === 'want' ? 8 : 1,
+      nowMs,
+    );
+    return message;
+  }
+
+  /** The other members of the present epoch. */
+  get all(): readonly string[] {
+    const { name, current } = this.#node;
+    const { definition } = current;
+    return definition.committee.ids.map((id) => definition.member(id).name).filter((other) => other !== name);
+  }
+
+  /** The connected members whose outcome log begins at a base that `fits`. */
+  withLog(fits: (base: number) => boolean): readonly string[] {
+    return this.#channel.peers().filter((peer) => {
+      const base = this.#hellos.get(peer)?.base;
+      return base !== undefined && fits(base);
+    });
+  }
+
+  /** The members that run the machine, this one first, with their versions of Node.js. */
+  get runtimes(): { readonly name: string; readonly runtime: string }[] {
+    const others = this.all.flatMap((name) => {
+      const hello = this.#hellos.get(name);
+      return hello === undefined ? [] : [{ name, runtime: hello.runtime }];
+    });
+    return [{ name: this.#node.name, runtime: this.#own.runtime }, ...others];
+  }
+
+  /** Tells all that this member has another outcome log from now on, or none. */
+  announce(base: number | undefined): void {
+    this.#own = { ...this.#own, base };
+    this.sendAll(this.#own);
+  }
+
+  /** Numbers a question. */
+  newId(): number {
+    this.#lastId += 1;
+    return this.#lastId;
+  }
+
+  send(peer: string, message: PeerMessage): void {
+    this.#channel.send(peer, encodePeerMessage(message));
+  }
+
+  sendAll(message: PeerMessage): void {
+    const body = encodePeerMessage(message);
+    for (const peer of this.#channel.peers()) this.#channel.send(peer, body);
+  }
+
+  close(): void {
+    this.announce(undefined);
+    this.#channel.close();
+  }
+}

@@ -1,0 +1,667 @@
+import {
+  abortError,
+  Condition,
+  type Divergence,
+  type FetchProgress,
+  type MachineState,
+  type MachineStatus,
+} from '../api/index.ts';
+import { onAbort, QuorumcastError, reasonOf, type Signal, toHex } from '../base/index.ts';
+import type { Cancel, HostedMachine, Node } from '../runtime/index.ts';
+import { aborter } from './abort.ts';
+import { Arrival, savedAnew } from './arrival.ts';
+import { BeginningVoter } from './beginning.ts';
+import { Calls } from './calls.ts';
+import { appendSeal, PatientDisk } from './committer.ts';
+import { divergedError, divergenceText, type Sources } from './divergence.ts';
+import { type Ending, Follower } from './follower.ts';
+import {
+  type CheckedRules,
+  type ImportedState,
+  Machine,
+  MachineMessages,
+  type MachinePlatform,
+  type RulesWarning,
+} from './machine/index.ts';
+import { type Messenger, OrderAccess } from './order-access.ts';
+import { OutcomeLog } from './outcome-log.ts';
+import type { PeerMessage } from './peer-messages.ts';
+import { Peers } from './peers.ts';
+import { type Observed, stateOf, waitsOf } from './report.ts';
+import { decodeSaved, encodeSaved, foreign, readStateFile, type Saved } from './saved.ts';
+import { SealPacer } from './seal-pacer.ts';
+import { SealSearch } from './seal-search.ts';
+import { rootOf, Shelf } from './shelf.ts';
+import { Speaker } from './speaker.ts';
+import { DivergenceWatch, majorityOf, Repairs } from './watch.ts';
+
+const TICK_MS = 100;
+
+/** What a replica needs of its JavaScript runtime besides the ports of its node. */
+export interface ReplicaPlatform extends MachinePlatform {
+  /** Its version. Results of arithmetic can differ between versions, so members show them to each other. */
+  readonly runtime: string;
+  /** Tells the programmer, also if the program listens to no event. */
+  readonly warn: (warning: RulesWarning) => void;
+}
+
+export interface ReplicaOptions {
+  readonly node: Node;
+  /** The node as the program gave it. */
+  readonly given: Messenger;
+  readonly rules: CheckedRules;
+  readonly platform: ReplicaPlatform;
+  readonly onProgress?: ((progress: FetchProgress) => void) | undefined;
+}
+
+/** The state to go on with. */
+interface Start {
+  readonly saved: Saved;
+  readonly imported?: ImportedState;
+}
+
+/** The state that a replica has to get from its peers. */
+interface Need {
+  readonly isNewcomer: boolean;
+  readonly indexMin: number;
+  readonly peersMin: number;
+}
+
+/**
+ * One state machine at one member, from its start to its end. It alternates between two phases: a `Follower` applies the order to
+ * a state, and an `Arrival` gets another state when there is none, or none that can go on.
+ */
+export class Replica implements HostedMachine {
+  readonly name: string;
+  readonly node: Node;
+  readonly calls: Calls;
+  /** Notified when its phase changes, and of each seal. */
+  readonly changed = new Condition();
+  readonly #options: ReplicaOptions;
+  readonly #order: OrderAccess;
+  readonly #messages: MachineMessages;
+  readonly #peers: Peers;
+  readonly #search: SealSearch;
+  readonly #speaker: Speaker;
+  readonly #disk: PatientDisk;
+  readonly #pacer = new SealPacer();
+  readonly #repairs = new Repairs();
+  readonly #ending = aborter();
+  readonly #stopTicks: Cancel;
+  readonly #running: Promise<void>;
+  #shelf: Shelf | undefined;
+  #log: OutcomeLog | undefined;
+  #arrival: Arrival | undefined;
+  #follower: Follower | undefined;
+  #watch: DivergenceWatch | undefined;
+  #voter: BeginningVoter | undefined;
+  /** Why the present follower makes way. */
+  #need: Need | undefined;
+  /** The last follower that was current. Programs read its state until the next one has come as far. */
+  #served: Follower | undefined;
+  #clockTicks: { readonly everyMs: number; readonly stop: Cancel } | undefined;
+  /** The number of callers that wait for a seal. */
+  #sealWaiters = 0;
+  /** Where the follower stood when it saw that the others have a later outcome log. */
+  #outdatedAt: number | undefined;
+  #divergence: Divergence | undefined;
+  #reported: MachineState = 'starting';
+  #failed: QuorumcastError | undefined;
+  /** Why the state could not be saved at the end. */
+  #unsaved: QuorumcastError | undefined;
+  #isClosed = false;
+
+  /** Starts it. @throws QuorumcastError ERR_CONSUMER_BUSY */
+  constructor(options: ReplicaOptions) {
+    const { node, given, rules, platform } = options;
+    const { clock } = node.ports;
+    this.name = rules.name;
+    this.node = node;
+    this.#options = options;
+    node.machines.add(this);
+    this.#order = new OrderAccess(node, given, rules.name, platform);
+    this.#messages = new MachineMessages(rules, platform);
+    this.#peers = new Peers(node, rules.name, platform.runtime, (from, message) =>
+      this.#receive(from, message),
+    );
+    this.#search = new SealSearch(this.#peers);
+    this.#speaker = new Speaker(this.#order, clock);
+    this.#disk = new PatientDisk(node, () => this.#review());
+    this.calls = new Calls({
+      order: this.#order,
+      random: node.ports.platform.random,
+      payloadBytes: () => node.cluster.payloadBytes,
+      encoder: () => this.#encoder(),
+    });
+    this.#stopTicks = clock.every(TICK_MS, () => this.#tick());
+    this.#running = this.#run();
+  }
+
+  /** Why calls are refused; undefined while it works, and after a clean end. */
+  get failed(): QuorumcastError | undefined {
+    const diverged = this.#follower?.diverged;
+    return (
+      this.#failed ?? (diverged && divergedError(this.name, diverged, this.#watch?.remedy ?? 'undecided'))
+    );
+  }
+
+  /** The same, and ERR_CLOSED after its end. */
+  get refusal(): QuorumcastError | undefined {
+    return this.failed ?? (this.#ending.signal.aborted ? closed(this.name) : undefined);
+  }
+
+  /** The follower whose state programs see. Undefined until `whenStarted` resolves. */
+  get served(): Follower | undefined {
+    return this.#served;
+  }
+
+  /** Whether that follower is at work, and so its store holds its state. */
+  get isCurrent(): boolean {
+    return this.#served !== undefined && this.#served === this.#follower;
+  }
+
+  get log(): OutcomeLog | undefined {
+    return this.#log;
+  }
+
+  /** What a comparison of keys reads. */
+  get sources(): Sources | undefined {
+    return this.#shelf && { clock: this.node.ports.clock, shelf: this.#shelf, search: this.#search };
+  }
+
+  /** Fires at its end. */
+  get signal(): Signal {
+    return this.#ending.signal;
+  }
+
+  get pinned(): number | undefined {
+    const follower = this.#follower;
+    if (follower === undefined) return this.#arrival?.pinned;
+    if (this.#disk.failure !== undefined) return undefined;
+    const isDurable = this.node.ports.storage.files !== undefined && follower.machine.unsavable === undefined;
+    return isDurable ? follower.committed : follower.index;
+  }
+
+  get isBraking(): boolean {
+    const follower = this.#follower;
+    if (follower === undefined || this.#disk.failure !== undefined) return false;
+    return !follower.isEnded && follower.brake.holds(follower.index, this.#order.length);
+  }
+
+  get isBusy(): boolean {
+    if (this.#ending.signal.aborted) return false;
+    const isAwaited = this.#sealWaiters > 0 || this.calls.isHolding || this.#pacer.isUrgent;
+    return isAwaited || this.#arrival !== undefined || this.#watch?.isInvestigating === true;
+  }
+
+  /** Resolves once it has a state that is no older than what was ordered here at its start. @throws QuorumcastError */
+  async whenStarted(): Promise<void> {
+    while (this.#served === undefined) {
+      if (this.#ending.signal.aborted) throw this.#failed ?? closed(this.name);
+      await this.changed.wait();
+    }
+  }
+
+  /** Has seals made until `work` is settled. */
+  async sealing<Value>(work: () => Promise<Value>): Promise<Value> {
+    this.#sealWaiters += 1;
+    this.#speak();
+    try {
+      return await work();
+    } finally {
+      this.#sealWaiters -= 1;
+    }
+  }
+
+  /** Resolves at the next change. @throws QuorumcastError why calls are refused; ERR_ABORTED, ERR_TIMEOUT */
+  async nextChange(signal: Signal | undefined, what: string): Promise<void> {
+    const forget = signal && onAbort(signal, () => this.changed.notify());
+    if (this.refusal === undefined && signal?.aborted !== true) await this.changed.wait();
+    forget?.();
+    if (signal?.aborted === true) throw abortError(signal, what);
+    if (this.refusal !== undefined) throw this.refusal;
+  }
+
+  async close(): Promise<void> {
+    this.#end();
+    await this.#running;
+    this.#leave();
+    const unsaved = this.#unsaved;
+    this.#unsaved = undefined;
+    if (unsaved !== undefined) throw unsaved;
+  }
+
+  crash(): void {
+    this.#follower?.crash();
+    this.#end();
+    this.#leave();
+  }
+
+  #end(): void {
+    this.#ending.abort();
+    this.#disk.giveUp();
+    this.changed.notify();
+  }
+
+  /** A machine that has stopped stays in the status of its node until it is closed. */
+  #leave(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.node.machines.remove(this);
+    this.#report('closed', 'it was closed');
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#ending;
+    try {
+      this.#shelf = await Shelf.open(this.node, this.name, false);
+      this.#log = await OutcomeLog.open(this.node, this.name);
+      let next = await this.#first(this.#shelf);
+      while (!signal.aborted && this.node.state !== 'closed')
+        next = 'saved' in next ? await this.#after(await this.#follow(next)) : await this.#arrive(next);
+    } catch (cause) {
+      const error = cause instanceof QuorumcastError ? cause : internal(this.name, cause);
+      if (!signal.aborted) this.#failed = error;
+      else if (error.code !== 'ERR_ABORTED' && error.code !== 'ERR_CLOSED') this.#unsaved = error;
+    }
+    await this.#stop();
+  }
+
+  async #stop(): Promise<void> {
+    // A divergence stays on record.
+    this.#failed ??= this.failed ?? this.#unsaved;
+    this.#end();
+    this.#stopTicks();
+    this.#clockTicks?.stop();
+    this.#follower = undefined;
+    this.#arrival = undefined;
+    this.#watch = undefined;
+    this.node.machines.release();
+    this.calls.rejectAll(this.#failed ?? closed(this.name));
+    if (this.#failed !== undefined && this.node.state !== 'closed') this.#review();
+    if (this.node.state === 'closed')
+      void this.node.closed.then(({ error }) => {
+        this.#failed ??= error;
+      });
+    this.#peers.close();
+    await Promise.allSettled([this.#log?.close(), this.#shelf?.close()]);
+  }
+
+  /** Finds what to begin with: the store, the file of an earlier release, the first message of the order, or the peers. */
+  async #first({ store }: Shelf): Promise<Start | Need> {
+    const order = this.#order;
+    while (order.first === undefined && !this.#ending.signal.aborted) await this.changed.wait();
+    const saved = store.partial ? undefined : this.#saved();
+    if (saved !== undefined) return { saved };
+    const file = store.partial ? undefined : await readStateFile(this.node, this.name);
+    if (file !== undefined) {
+      if (
+        file.index > order.length &&
+        !order.isAcknowledged &&
+        this.node.current.definition.previous === undefined
+      )
+        throw foreign(file.path);
+      return { saved: { index: file.index, isUsed: true }, imported: file };
+    }
+    if (order.first === 1 && !store.partial) return { saved: savedAnew(0) };
+    return { isNewcomer: !store.partial, indexMin: 0, peersMin: 0 };
+  }
+
+  #saved(): Saved | undefined {
+    return decodeSaved(this.#shelf?.store.meta ?? '', this.name, this.node.current.definition);
+  }
+
+  async #arrive({ isNewcomer, indexMin, peersMin }: Need): Promise<Start> {
+    const shelf = this.#shelf as Shelf;
+    this.#arrival = new Arrival({
+      node: this.node,
+      order: this.#order,
+      shelf,
+      disk: this.#disk,
+      peers: this.#peers,
+      search: this.#search,
+      speaker: this.#speaker,
+      newcomer: isNewcomer ? this.#messages : undefined,
+      indexMin,
+      peersMin,
+      signal: this.#ending.signal,
+      onProgress: (progress) => this.#options.onProgress?.(progress),
+    });
+    this.#review();
+    this.#arrival.tick(this.node.ports.clock.nowMs());
+    await this.#arrival.run();
+    this.calls.passedOver(passedOver(this.name));
+    return { saved: this.#saved() as Saved };
+  }
+
+  async #follow({ saved, imported }: Start): Promise<Ending> {
+    const { node, rules, platform } = this.#options;
+    const [shelf, log] = [this.#shelf as Shelf, this.#log as OutcomeLog];
+    const { store } = shelf;
+    const position = saved.log;
+    if (position !== undefined) await this.#disk.write(() => log.continueAt(position));
+    const offer = appendSeal(log, saved, store.root);
+    if (offer !== undefined) shelf.add(offer);
+    // Nothing else names the cluster through all its epochs.
+    const origin = `${node.cluster.name}/${this.name}`;
+    const follower = new Follower({
+      node,
+      order: this.#order,
+      store,
+      log,
+      disk: this.#disk,
+      calls: this.calls,
+      pacer: this.#pacer,
+      machine: new Machine({ rules, store, platform, self: node.name, origin, imported }),
+      saved,
+      signal: this.#ending.signal,
+      onProgress: () => this.#progressed(follower),
+      onCommitted: (sealed) => {
+        if (sealed !== undefined) shelf.add(sealed);
+        this.changed.notify();
+      },
+      onRebased: () => {
+        shelf.withdraw();
+        this.#compare(follower);
+      },
+      onWarning: (warning) => this.#warn(warning),
+    });
+    this.#follower = follower;
+    this.#arrival = undefined;
+    this.#divergence = saved.diverged ?? this.#divergence;
+    this.#outdatedAt = undefined;
+    this.#search.end();
+    this.#compare(follower);
+    return follower.run();
+  }
+
+  /** Compares the outcome log that the follower has now, or works towards one. */
+  #compare(follower: Follower): void {
+    const { node, name } = this;
+    const [sources, log] = [this.sources as Sources, this.#log as OutcomeLog];
+    const { base } = log;
+    this.#watch?.close();
+    this.#voter = base === undefined ? new BeginningVoter(node.name, 'carry') : undefined;
+    this.#watch =
+      base === undefined
+        ? undefined
+        : new DivergenceWatch({
+            ...sources,
+            follower,
+            log,
+            base,
+            peers: this.#peers,
+            repairs: this.#repairs,
+            onLocated: (divergence) => {
+              const { hint } = divergedError(name, divergence, 'undecided');
+              const message = `the state "${name}" of this member ${divergenceText(divergence)}`;
+              node.reporter.warn({ code: 'machine-diverged', message, hint });
+            },
+          });
+    this.#peers.announce(base);
+  }
+
+  /** Returns what comes after a follower. @throws what ends the replica */
+  async #after(ending: Ending): Promise<Start | Need> {
+    const follower = this.#follower as Follower;
+    const [shelf, log] = [this.#shelf as Shelf, this.#log as OutcomeLog];
+    const need = this.#need ?? { isNewcomer: false, indexMin: follower.index, peersMin: 0 };
+    this.#need = undefined;
+    this.#watch?.close();
+    if (ending.kind === 'failed') throw ending.error;
+    if (ending.kind === 'closed') {
+      this.#end();
+      this.#unsaved = follower.index > follower.committed ? follower.machine.unsavable : undefined;
+      return need;
+    }
+    if (ending.kind === 'anew' && follower.isUsed) throw begunAnew(this.name);
+    this.#follower = undefined;
+    this.#watch = undefined;
+    this.#voter = undefined;
+    this.#peers.announce(undefined);
+    shelf.withdraw();
+    log.suspend();
+    const { diverged } = follower;
+    if (diverged !== undefined)
+      await this.#disk.write(() => log.keepOnly(diverged.at ? diverged.size - 1 : 0));
+    if (ending.kind !== 'anew') return need;
+    await shelf.close();
+    this.#shelf = await Shelf.open(this.node, this.name, true);
+    const { store } = this.#shelf;
+    const saved = savedAnew(ending.index);
+    await this.#disk.write(() => store.commit(new Map(), encodeSaved(saved, this.node.current.definition)));
+    return { saved };
+  }
+
+  #progressed(follower: Follower): void {
+    if (this.#served !== follower && follower.hasReplayed && follower.index >= (this.#served?.index ?? 0)) {
+      this.#served = follower;
+      this.#review();
+      this.changed.notify();
+      this.#speak();
+    } else if (this.#pacer.isUrgent || follower.machine.tickMs !== this.#clockTicks?.everyMs) this.#speak();
+    this.calls.release();
+  }
+
+  #encoder(): Machine | undefined {
+    const machine = this.#follower?.machine;
+    if (machine === undefined || this.refusal !== undefined) return undefined;
+    return machine.tickMs !== undefined && machine.now === 0 ? undefined : machine;
+  }
+
+  #receive(from: string, message: PeerMessage): void {
+    const { number } = this.#order.epoch;
+    if (message.kind === 'offers') this.#search.hear(from, message.offers, number);
+    else if (message.kind !== 'want') this.#watch?.comparison.receive(from, message);
+    else {
+      this.#peers.send(from, { kind: 'offers', offers: this.#shelf?.offers ?? [] });
+      if (message.fresh && this.#watch !== undefined) this.#pacer.demand(from, this.node.ports.clock.nowMs());
+    }
+  }
+
+  #tick(): void {
+    const nowMs = this.node.ports.clock.nowMs();
+    const follower = this.#follower;
+    if (this.node.state === 'closed') return;
+    this.#arrival?.tick(nowMs);
+    if (follower !== undefined && !follower.isEnded) {
+      follower.tick(nowMs);
+      this.#need = this.#needOf(follower, nowMs);
+      if (this.#need !== undefined) follower.end({ kind: 'replaced' });
+      this.#speak();
+    }
+    if (this.#served === undefined) this.changed.notify();
+    this.#review();
+  }
+
+  /** Looks whether the follower has to make way for the state of the others, and searches for that state meanwhile. */
+  #needOf(follower: Follower, nowMs: number): Need | undefined {
+    const { epoch, first = 1 } = this.#order;
+    const [search, watch] = [this.#search, this.#watch];
+    const isRepair = watch?.tick(epoch) === true;
+    this.#divergence = follower.diverged ?? this.#divergence;
+    if (isRepair) {
+      this.#repairs.add(nowMs);
+      return { isNewcomer: false, indexMin: watch?.wantsSealsFrom ?? 0, peersMin: majorityOf(epoch) };
+    }
+    // The others have begun an outcome log at a place that this member has passed without knowing it.
+    const { base = -1, index } = follower;
+    const isOutdated =
+      follower.hasReplayed && this.#peers.withLog((other) => other > base && other <= index).length > epoch.f;
+    this.#outdatedAt = isOutdated ? (this.#outdatedAt ?? index) : undefined;
+    const indexMin = this.#outdatedAt ?? watch?.wantsSealsFrom;
+    if (indexMin === undefined) {
+      if (this.#sealWaiters === 0) search.end();
+      else search.ask(epoch.number, nowMs, false);
+      return undefined;
+    }
+    const vouched = search.best(Math.max(indexMin, first - 1), epoch.f + 1);
+    // A member that waits for a majority needs no stream of new seals to see it come.
+    const isPatient = !isOutdated && this.#sealWaiters === 0 && watch?.isStalemate === true;
+    search.ask(epoch.number, nowMs, isPatient || (isOutdated && vouched !== undefined));
+    const isThere =
+      isOutdated && vouched !== undefined && vouched.offer.base > base && vouched.offer.index <= index;
+    return isThere ? { isNewcomer: false, indexMin, peersMin: 0 } : undefined;
+  }
+
+  /** Broadcasts what is due. A replica that replays says nothing: it would answer what is long past. */
+  #speak(): void {
+    const follower = this.#follower;
+    if (follower === undefined || !this.isCurrent || follower.isEnded) return;
+    const { machine } = follower;
+    const { node } = this;
+    const [speaker, voter, pacer] = [this.#speaker, this.#voter, this.#pacer];
+    const { epoch } = this.#order;
+    const nowMs = node.ports.clock.nowMs();
+    this.#keepTime(machine);
+    // What it has said shows in the machine only once that is applied.
+    if (speaker.isFree('ready', follower.index)) {
+      const ready = machine.readyMessage(epoch);
+      if (ready !== undefined) speaker.say('ready', ready);
+    }
+    if (voter !== undefined && speaker.isFree('note', follower.index)) {
+      const isAlone = this.#peers.runtimes.length <= epoch.f;
+      const note = isAlone ? undefined : voter.next(follower.tally.memory, epoch.number, nowMs);
+      if (note !== undefined)
+        speaker.say('note', this.#messages.noteMessage(JSON.stringify(note)), () => voter.repeat());
+    }
+    if (follower.base === undefined || !speaker.isFree('ask', follower.index)) return;
+    if (this.#sealWaiters > 0 && follower.isAllCommitted) pacer.want();
+    const unsealed = {
+      hasWork: machine.unsealedWork > 0,
+      costBytes: machine.sealCost,
+      hasAsked: machine.asked.includes(node.name),
+    };
+    if (pacer.isDue(unsealed, nowMs)) speaker.say('ask', machine.askMessage());
+  }
+
+  /** Tells this member's clock at once and then regularly, for as long as the rules want that. */
+  #keepTime({ tickMs }: Machine): void {
+    if (tickMs === this.#clockTicks?.everyMs) return;
+    const { clock } = this.node.ports;
+    const tell = (): void => {
+      const follower = this.#follower;
+      if (follower !== undefined && this.#speaker.isFree('tick', follower.index))
+        // A virtual clock begins at 0, which stands for no time.
+        this.#speaker.say('tick', follower.machine.tickMessage(Math.max(1, clock.wallMs())));
+    };
+    this.#clockTicks?.stop();
+    this.#clockTicks =
+      tickMs === undefined ? undefined : { everyMs: tickMs, stop: clock.every(tickMs, tell) };
+    if (tickMs !== undefined) tell();
+  }
+
+  #warn(warning: RulesWarning): void {
+    this.#options.platform.warn(warning);
+    this.node.reporter.warn({ code: 'machine-rules', message: warning.message, hint: warning.hint });
+  }
+
+  #observed(): Observed {
+    return {
+      failed: this.#failed,
+      diskFailure: this.#disk.failure,
+      arrival: this.#arrival,
+      follower: this.#follower,
+      watch: this.#watch,
+      isCurrent: this.isCurrent,
+      peers: this.#peers,
+      epoch: this.#order.epoch,
+      ordered: this.#order.length,
+      nowMs: this.node.ports.clock.nowMs(),
+    };
+  }
+
+  /** Reports a change of its state, and refuses the calls that wait if it has diverged. */
+  #review(): void {
+    const observed = this.#observed();
+    const state = stateOf(observed);
+    if (state === this.#reported || this.#isClosed) return;
+    const { failed } = this;
+    if (failed !== undefined) this.calls.rejectAll(failed);
+    this.node.machines.release();
+    this.changed.notify();
+    this.#report(
+      state,
+      state === 'running' ? 'it is current' : (waitsOf(observed)[0]?.text ?? 'it opens its state'),
+    );
+  }
+
+  #report(to: MachineState, reason: string): void {
+    const from = this.#reported;
+    this.#reported = to;
+    this.node.reporter.machine({ name: this.name, from, to, reason }, this.failed?.hint);
+  }
+
+  status(): MachineStatus {
+    const observed = this.#observed();
+    const state = this.#isClosed ? 'closed' : stateOf(observed);
+    const waitsFor = waitsOf(observed);
+    const follower = this.#follower ?? this.#served;
+    const index = follower?.index ?? 0;
+    const version = follower?.machine.version ?? 1;
+    const [seal] = this.#shelf?.offers ?? [];
+    const log = this.#log;
+    const divergence = this.#divergence;
+    return {
+      name: this.name,
+      form: this.#options.rules.versions.get(version)?.form === 'plain' ? 'object' : 'keys',
+      state,
+      ready: state === 'running',
+      reasons: waitsFor.map(({ text }) => text),
+      waitsFor,
+      error: this.failed?.code,
+      index,
+      lag: Math.max(0, observed.ordered - index),
+      saved: follower?.committed ?? 0,
+      seal: seal && { index: seal.index, root: toHex(rootOf(seal)) },
+      version,
+      outcomes:
+        log?.base === undefined ? undefined : { base: log.base, size: log.size, certified: log.certified },
+      pending: this.calls.count,
+      progress: this.#arrival?.progress,
+      divergence: divergence && {
+        members: divergence.members,
+        index: divergence.index,
+        at: divergence.at,
+        keys: divergence.keys,
+      },
+      repairs: this.#repairs.count(observed.nowMs),
+      members: this.#peers.runtimes,
+    };
+  }
+}
+
+function closed(name: string): QuorumcastError {
+  return new QuorumcastError('ERR_CLOSED', `the state machine "${name}" was closed here`, {
+    hint: 'a command that was accepted is carried out all the same: repeat it with its key to learn its result',
+    retryable: true,
+  });
+}
+
+function passedOver(name: string): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_RETENTION',
+    `the state "${name}" that this member has fetched contains the command`,
+    {
+      hint: 'its result is not known here: repeat it with its idempotency key to learn that',
+      definite: false,
+      retryable: true,
+    },
+  );
+}
+
+function begunAnew(name: string): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_DIVERGED',
+    `the other members had no state "${name}" and have begun it anew`,
+    {
+      hint: 'this member keeps the old state, perhaps its last copy: docs/protocols/state.md, "No majority", says how to go on with either',
+    },
+  );
+}
+
+function internal(name: string, cause: unknown): QuorumcastError {
+  return new QuorumcastError('ERR_INTERNAL', `the state machine "${name}" ended: ${reasonOf(cause)}`, {
+    cause,
+  });
+}

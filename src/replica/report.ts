@@ -1,0 +1,143 @@
+// What a replica says of itself in `status()`.
+import type { MachineState, MachineWait } from '../api/index.ts';
+import type { QuorumcastError } from '../base/index.ts';
+import type { Arrival } from './arrival.ts';
+import { divergenceText } from './divergence.ts';
+import type { Follower } from './follower.ts';
+import type { EpochMembers } from './machine/index.ts';
+import type { Peers } from './peers.ts';
+import { type DivergenceWatch, majorityOf } from './watch.ts';
+
+/** A replica that has been behind for so long lags. */
+const LAGGING_MS = 5_000;
+
+/** The parts of a replica from which its report is computed. */
+export interface Observed {
+  readonly failed: QuorumcastError | undefined;
+  readonly diskFailure: QuorumcastError | undefined;
+  readonly arrival: Arrival | undefined;
+  readonly follower: Follower | undefined;
+  readonly watch: DivergenceWatch | undefined;
+  readonly isCurrent: boolean;
+  readonly peers: Peers;
+  readonly epoch: EpochMembers;
+  readonly ordered: number;
+  readonly nowMs: number;
+}
+
+export function stateOf({
+  failed,
+  diskFailure,
+  arrival,
+  follower,
+  isCurrent,
+  nowMs,
+}: Observed): MachineState {
+  if (failed !== undefined) return 'stopped';
+  if (follower?.diverged !== undefined) return 'diverged';
+  if (diskFailure !== undefined) return 'waiting';
+  if (arrival !== undefined) return 'fetching';
+  if (follower === undefined || !isCurrent) return 'starting';
+  return nowMs - (follower.brake.behindSinceMs ?? nowMs) >= LAGGING_MS ? 'lagging' : 'running';
+}
+
+/** The most urgent comes first. */
+export function waitsOf(observed: Observed): MachineWait[] {
+  const { failed, diskFailure, arrival, follower } = observed;
+  if (failed !== undefined) return [wait('operator', [], sentence(failed))];
+  return [
+    ...divergenceWaits(observed),
+    ...(diskFailure ? [wait('disk', [], `it goes on once it can write again: ${diskFailure.message}`)] : []),
+    ...(arrival ? [arrivalWait(arrival, observed)] : []),
+    ...(follower ? followerWaits(follower, observed) : []),
+  ];
+}
+
+function divergenceWaits({ follower, watch, epoch }: Observed): MachineWait[] {
+  const diverged = follower?.diverged;
+  const differing = watch?.comparison.differing ?? [];
+  if (diverged === undefined)
+    return differing.length === 0
+      ? []
+      : [
+          wait(
+            'differing',
+            differing,
+            `the state of ${differing.join(', ')} differs from that of this member`,
+          ),
+        ];
+  const what = `it has diverged: its state ${divergenceText(diverged)}`;
+  if (watch?.remedy === 'exhausted')
+    return [
+      wait(
+        'operator',
+        diverged.members,
+        `${what}. Repairs have not helped: mend its program, and restart it`,
+      ),
+    ];
+  return [
+    wait('majority', diverged.members, `${what}. It waits for ${majorityOf(epoch)} members with one state`),
+  ];
+}
+
+function arrivalWait({ givers, progress, isNewcomer }: Arrival, { peers, epoch }: Observed): MachineWait {
+  if (givers !== undefined) {
+    const done = progress === undefined ? '' : `: ${progress.pieces} of about ${progress.of} pieces`;
+    return wait('pieces', givers, `it fetches the state from ${givers.join(', ')}${done}`);
+  }
+  const holders = peers.withLog(() => true);
+  const others = peers.all.filter((name) => !holders.includes(name));
+  const anew = isNewcomer ? `, or ${epoch.names.length - epoch.f} that agree that it is new` : '';
+  const awaited = holders.length > epoch.f ? holders : others;
+  return wait(
+    'state',
+    awaited,
+    `it needs ${epoch.f + 1} members that offer one state${anew}; it waits for ${awaited.join(', ')}`,
+  );
+}
+
+function followerWaits(follower: Follower, observed: Observed): MachineWait[] {
+  const { peers, epoch, ordered } = observed;
+  const { machine, base, index } = follower;
+  const { condition, unsavable } = machine;
+  const running = peers.runtimes.map(({ name }) => name);
+  const absent = peers.all.filter((name) => !running.includes(name));
+  const waits: MachineWait[] = [];
+  if (condition.kind === 'migrating')
+    waits.push(
+      wait('migration', [], `it migrates to version ${condition.version}: ${condition.steps} steps are done`),
+    );
+  if (index < ordered && ['starting', 'lagging'].includes(stateOf(observed)))
+    waits.push(wait('backlog', [], `it has ${ordered - index} ordered messages to apply`));
+  if (unsavable !== undefined) waits.push(wait('operator', [], sentence(unsavable)));
+  if (machine.tickMs !== undefined && machine.now === 0)
+    waits.push(wait('time', absent, `commands wait until ${epoch.f + 1} members have told their clocks`));
+  if (base === undefined)
+    waits.push(
+      wait('beginning', absent, `states are not compared until ${epoch.f + 1} members run this release`),
+    );
+  const upgrade = machine.upgrade(epoch);
+  if (upgrade !== undefined) {
+    const { version, waitingFor, differing } = upgrade;
+    const why = [
+      ...waitingFor.map((name) => `${name} is not ready`),
+      ...differing.map((name) => `${name} has other code`),
+    ];
+    waits.push(
+      wait(
+        'version',
+        [...waitingFor, ...differing],
+        `version ${version} of the rules waits: ${why.join(', ')}`,
+      ),
+    );
+  }
+  return waits;
+}
+
+function sentence({ message, hint }: QuorumcastError): string {
+  return hint === '' ? message : `${message}: ${hint}`;
+}
+
+function wait(code: MachineWait['code'], members: readonly string[], text: string): MachineWait {
+  return { code, members, text };
+}

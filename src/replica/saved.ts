@@ -1,0 +1,95 @@
+// What a replica stores beside the keys of its state: docs/formats.md.
+import type { Divergence } from '../api/index.ts';
+import { QuorumcastError, toHex } from '../base/index.ts';
+import type { EpochDefinition } from '../engine/index.ts';
+import { isCount } from '../proof/index.ts';
+import type { Node } from '../runtime/index.ts';
+import type { TallyMemory } from './beginning.ts';
+import type { ImportedState } from './machine/index.ts';
+import type { SealOffer } from './peer-messages.ts';
+
+/** A divergence that is not over. The outcome logs differ at `size`. */
+export interface Diverged extends Divergence {
+  readonly size: number;
+}
+
+/** The note that is committed with a state. The store keeps a checksum of it. */
+export interface Saved {
+  /** The state is that after this index. */
+  readonly index: number;
+  /** The outcome log at that point, without the entry of `seal`. Absent until its beginning is agreed. */
+  readonly log?: Pick<SealOffer, 'base' | 'size' | 'edge'> | undefined;
+  /** Present if the commit is a seal. */
+  readonly seal?: Pick<SealOffer, 'version' | 'now'> | undefined;
+  readonly tally?: TallyMemory | undefined;
+  /** Whether correct members have used this state: then it is never dropped for an empty one. */
+  readonly isUsed: boolean;
+  readonly diverged?: Diverged | undefined;
+}
+
+/** Names the order in which a state was saved. */
+interface Provenance {
+  readonly epoch: number;
+  readonly digest: string;
+  readonly origin?: string | undefined;
+}
+
+const FORMAT = 1;
+
+export function encodeSaved(saved: Saved, { epoch, digest, record }: EpochDefinition): string {
+  const cluster: Provenance = { epoch, digest: toHex(digest), origin: record?.origin };
+  return JSON.stringify({ format: FORMAT, cluster, ...saved });
+}
+
+/** Returns undefined for a new store. @throws QuorumcastError ERR_DATA_DIR if it is of another order or a later release */
+export function decodeSaved(meta: string, machine: string, definition: EpochDefinition): Saved | undefined {
+  if (meta === '') return undefined;
+  const { format, cluster, ...saved } = JSON.parse(meta);
+  if (format !== FORMAT)
+    throw new QuorumcastError('ERR_DATA_DIR', `the state "${machine}" was saved by a later release`, {
+      hint: 'run that release, or move the state away: it is then taken from the other members',
+    });
+  if (!isOfOrder(cluster, definition)) throw foreign(`the state "${machine}"`);
+  return saved;
+}
+
+/** A member that has joined knows no early definitions, so without a record only the last two can be told apart. */
+function isOfOrder(saved: Provenance, { epoch, digest, previous, record }: EpochDefinition): boolean {
+  if (saved.origin !== undefined) return saved.origin === record?.origin;
+  if (previous === undefined || saved.epoch >= epoch) return saved.digest === toHex(digest);
+  return saved.epoch < epoch - 1 || saved.digest === toHex(previous);
+}
+
+/** The error for a state whose indexes mean nothing here. */
+export function foreign(what: string): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_DATA_DIR',
+    `${what} belongs to another cluster, or to an earlier order of this one`,
+    {
+      hint: 'move it away; to carry its contents over, let `initial` return them at every member',
+    },
+  );
+}
+
+/** Reads NAME.state.json, which earlier releases wrote. @throws QuorumcastError ERR_DATA_DIR if it is damaged */
+export async function readStateFile(
+  node: Node,
+  machine: string,
+): Promise<(ImportedState & { readonly index: number; readonly path: string }) | undefined> {
+  const name = `${machine}.state.json`;
+  const path = node.dataDir === undefined ? name : `${node.dataDir}/${name}`;
+  let cause: unknown;
+  try {
+    const text = await node.ports.storage.files?.read(name);
+    if (text === undefined) return undefined;
+    const { quorumcast, version, index, commands, state, keys } = JSON.parse(text);
+    if (quorumcast === 'state' && version === 1 && isCount(index) && isCount(commands) && Array.isArray(keys))
+      return { index, state, keys, path };
+  } catch (error) {
+    cause = error;
+  }
+  throw new QuorumcastError('ERR_DATA_DIR', `${path} is not a state that this version can read`, {
+    hint: 'move it away: the state is then taken from the other members',
+    cause,
+  });
+}

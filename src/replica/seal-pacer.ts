@@ -1,0 +1,71 @@
+/** Work stays unsealed for so long before this member asks for a seal, unless somebody waits for one. */
+const UNSEALED_MS = 1_000;
+/** The least time between two asks. */
+const GAP_MS = 200;
+/** Each so many bytes that a seal has to look at add a millisecond to it. */
+const COST_BYTES_PER_MS = 2_000;
+/** The pause between the seals that one peer can demand doubles up to this, and is forgotten after twice as long. */
+const DEMAND_PAUSE_MS_MAX = 60_000;
+
+/** What the machine says about its next seal. */
+export interface Unsealed {
+  readonly hasWork: boolean;
+  readonly costBytes: number;
+  /** Whether this member's ask is among those that count for it. */
+  readonly hasAsked: boolean;
+}
+
+/**
+ * Decides when this member asks for a seal. Asks are no work, and a member asks once for each seal, so an idle cluster falls
+ * silent. One member cannot make it ask often.
+ */
+export class SealPacer {
+  readonly #demands = new Map<string, { readonly atMs: number; readonly pauseMs: number }>();
+  #workSinceMs: number | undefined;
+  #askedMs = Number.NEGATIVE_INFINITY;
+  #isWanted = false;
+  #isEchoDue = false;
+
+  /** Whether it will ask soon because somebody waits. */
+  get isUrgent(): boolean {
+    return this.#isWanted || this.#isEchoDue;
+  }
+
+  /** A caller at this member waits for a seal. */
+  want(): void {
+    this.#isWanted = true;
+  }
+
+  /** A peer needs a seal, even if nothing has changed since the last one. */
+  demand(peer: string, nowMs: number): void {
+    const last = this.#demands.get(peer);
+    if (last !== undefined && nowMs - last.atMs < last.pauseMs) return;
+    const isForgotten = last === undefined || nowMs - last.atMs > 2 * DEMAND_PAUSE_MS_MAX;
+    const pauseMs = isForgotten ? GAP_MS : Math.min(DEMAND_PAUSE_MS_MAX, 2 * last.pauseMs);
+    this.#demands.set(peer, { atMs: nowMs, pauseMs });
+    this.#isWanted = true;
+  }
+
+  /** Another member has asked. This one joins it if there is work to seal. */
+  heardAsk(): void {
+    this.#isEchoDue = true;
+  }
+
+  sealed(): void {
+    this.#workSinceMs = undefined;
+    this.#isWanted = false;
+    this.#isEchoDue = false;
+  }
+
+  /** Returns whether to ask now, and then counts that as done. */
+  isDue({ hasWork, costBytes, hasAsked }: Unsealed, nowMs: number): boolean {
+    if (hasWork) this.#workSinceMs ??= nowMs;
+    if (!hasWork || hasAsked) this.#isEchoDue = false;
+    if (hasAsked) this.#isWanted = false;
+    const isOld = hasWork && nowMs - (this.#workSinceMs ?? nowMs) >= UNSEALED_MS;
+    if (hasAsked || !(isOld || this.isUrgent)) return false;
+    if (nowMs - this.#askedMs < GAP_MS + costBytes / COST_BYTES_PER_MS) return false;
+    this.#askedMs = nowMs;
+    return true;
+  }
+}

@@ -1,0 +1,62 @@
+import { fromBase64 } from '../base/index.ts';
+import type { Node } from '../runtime/index.ts';
+import type { StateReader, StateStore } from '../state/index.ts';
+import { OFFERS_MAX, type SealOffer } from './peer-messages.ts';
+import { StateTransfer } from './transfer/index.ts';
+
+/** The store of one machine, and the seals of it that this member can show to others. */
+export class Shelf {
+  readonly store: StateStore;
+  readonly transfer: StateTransfer;
+  /** The newest first. */
+  #offers: SealOffer[] = [];
+
+  private constructor(node: Node, machine: string, store: StateStore) {
+    this.store = store;
+    this.transfer = new StateTransfer({
+      store,
+      clock: node.ports.clock,
+      channels: node.channels,
+      topic: `pieces/${machine}`,
+      onFault: (peer) => node.current.accuse(peer, 'malformed-message'),
+    });
+  }
+
+  /** `discard` deletes what is stored. @throws QuorumcastError */
+  static async open(node: Node, machine: string, discard: boolean): Promise<Shelf> {
+    // Nothing else names a cluster through all its epochs. The note of each commit names the order.
+    const owner = `cluster ${node.cluster.name}`;
+    return new Shelf(node, machine, await node.ports.storage.openState(machine, { owner, discard }));
+  }
+
+  /** The last seals whose states are still readable, the newest first. */
+  get offers(): readonly SealOffer[] {
+    return this.#offers.filter((offer) => this.stateAt(offer) !== undefined);
+  }
+
+  /** The store's last commit is this seal. */
+  add(offer: SealOffer): void {
+    this.transfer.offer(this.store.view());
+    this.#offers = [offer, ...this.#offers.slice(0, OFFERS_MAX - 1)];
+  }
+
+  /** Offers none of its seals any more. */
+  withdraw(): void {
+    this.#offers = [];
+  }
+
+  /** It may be released as soon as the caller yields. */
+  stateAt(offer: SealOffer): StateReader | undefined {
+    return this.transfer.offered(rootOf(offer));
+  }
+
+  async close(): Promise<void> {
+    this.withdraw();
+    this.transfer.close();
+    await this.store.close();
+  }
+}
+
+export function rootOf({ root }: SealOffer): Uint8Array {
+  return fromBase64(root) ?? new Uint8Array(0);
+}

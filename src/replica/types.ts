@@ -1,0 +1,118 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+import type { FetchProgress, MachineStatus } from '../api/index.ts';
+import type { QuorumcastError, Signal } from '../base/index.ts';
+import type { Key, ProvenValue } from '../state/index.ts';
+import type { Queries, QueryArguments, QueryResult, RangeOptions, StateEntry } from './machine/index.ts';
+
+declare global {
+  /** Names the platform's type, so that this compiles without it. */
+  interface AbortSignal {}
+}
+
+/** Options of `replicate`. */
+export interface ReplicateOptions {
+  /** Ends the wait for the state; once the replica runs, closes it. */
+  readonly signal?: AbortSignal & Signal;
+  /** Called for each part of a state that is downloaded from other members. */
+  readonly onProgress?: (progress: FetchProgress) => void;
+}
+
+export interface SubmitOptions {
+  /** Repeated commands with the same key are applied once. 10,000 keys are remembered for each member. */
+  readonly idempotencyKey?: string;
+  readonly signal?: AbortSignal & Signal;
+}
+
+/** A state that all members share. */
+export interface Replicated<State, Command, Result> extends AsyncDisposable {
+  /** The state after the last command that was applied here. Do not modify it. */
+  readonly state: State;
+  /** The index in the total order up to which commands are applied here. */
+  readonly index: number;
+  /** Why calls are refused here; undefined while it works. ERR_DIVERGED goes away when the state is repaired. */
+  readonly failed: QuorumcastError | undefined;
+  /**
+   * Submits a command. Resolves to its result, which is the same at every member. Rejects with what the rules threw.
+   * @throws QuorumcastError as `broadcast`; ERR_DIVERGED; ERR_REFUSED, ERR_IDEMPOTENCY_CONFLICT for a key that was used
+   * before; ERR_RETENTION if this member has passed over the command while it fetched the state
+   */
+  submit(command: Command, options?: SubmitOptions): Promise<Result>;
+  /** Resolves once the state contains everything that was ordered at any member before this call. */
+  sync(options?: { readonly signal?: Signal }): Promise<void>;
+  /** Saves the state and stops the replica. The node continues. */
+  close(): Promise<void>;
+}
+
+/** What came of a command, and the proof of it. All of it is JSON. */
+export interface OutcomeReceipt<Result = unknown> {
+  /** The index of the command in the total order. */
+  readonly index: number;
+  readonly command: unknown;
+  /** Absent if the command was refused. */
+  readonly result?: Result;
+  /** The code of the refusal; absent if the command was accepted. */
+  readonly refused?: string;
+  /** The text that `verifyOutcome` checks. */
+  readonly receipt: string;
+}
+
+/** Keys whose values differ between two members at one seal. */
+export interface StateDifference {
+  /** The index of the seal. */
+  readonly index: number;
+  /** A key is JSON, a path in a plain object, or words for what the machine keeps for itself. A value is JSON. */
+  readonly keys: readonly {
+    readonly key: string;
+    readonly ours: string | undefined;
+    readonly theirs: string | undefined;
+  }[];
+  /** False if there are more. */
+  readonly complete: boolean;
+}
+
+/** A running state machine of either form. `state` is undefined with `transact`. */
+export interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown>
+  extends Replicated<State, Command, Result> {
+  readonly name: string;
+  status(): MachineStatus;
+  /**
+   * Submits a command, and resolves once a quorum has signed what came of it, also if the rules have refused it.
+   * `verifyOutcome` checks the answer.
+   * @throws QuorumcastError as `submit`; ERR_USAGE if the cluster has no record; ERR_NOT_READY
+   */
+  submitWithReceipt(command: Command, options?: SubmitOptions): Promise<OutcomeReceipt<Result>>;
+  /**
+   * Resolves to the receipt of an earlier command, as text. `position` counts the commands that share the index, from 0.
+   * @throws QuorumcastError ERR_NOT_FOUND, ERR_RETENTION, ERR_NOT_READY; ERR_USAGE if the cluster has no record
+   */
+  receipt(index: number, options?: { readonly position?: number; readonly signal?: Signal }): Promise<string>;
+  /**
+   * Compares the state with that of one other member at a new seal, and believes what it says. `limit`: 1 to 1,000, default 100.
+   * @throws QuorumcastError ERR_USAGE, ERR_NOT_READY, ERR_TIMEOUT
+   */
+  diff(
+    member: string,
+    options?: { readonly limit?: number; readonly signal?: Signal },
+  ): Promise<StateDifference>;
+}
+
+/** A running state machine with `transact`. Reads show what is applied here: `sync` makes that current. */
+export interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, State = unknown>
+  extends ReplicatedMachine<State, Command, Result> {
+  /** The names of the queries of the rules in force. */
+  readonly queries: readonly string[];
+  /** Calls a query of the rules. @throws QuorumcastError ERR_NOT_FOUND, ERR_NOT_READY, ERR_DIVERGED; what the query throws */
+  query<Name extends keyof Named & string>(
+    name: Name,
+    ...args: QueryArguments<Named[Name]>
+  ): QueryResult<Named[Name]>;
+  /** The value of a key; undefined if it has none. @throws as `query` */
+  get<Value = unknown>(key: Key): Value | undefined;
+  /** Entries in the order of their keys. @throws as `query` */
+  list<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
+  /**
+   * Proves the value of a key, or that it has none, at a seal that contains all that is applied here. `verifyValue` checks it.
+   * @throws QuorumcastError as `receipt`
+   */
+  prove(key: Key, options?: { readonly signal?: Signal }): Promise<ProvenValue>;
+}

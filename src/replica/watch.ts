@@ -1,0 +1,135 @@
+import type { Divergence } from '../api/index.ts';
+import { aborter } from './abort.ts';
+import { Comparison } from './comparison.ts';
+import { investigate, type Sources } from './divergence.ts';
+import type { Follower } from './follower.ts';
+import type { EpochMembers } from './machine/index.ts';
+import type { OutcomeLog } from './outcome-log.ts';
+import type { Peers } from './peers.ts';
+
+/** A member that differs again after so many repairs has another program. */
+const REPAIRS_MAX = 3;
+/** Repairs are forgotten after a day without one. */
+const REPAIRS_MS = 86_400_000;
+
+/** Counts the repairs of one replica. A restart begins anew, since the operator may have mended the program. */
+export class Repairs {
+  #count = 0;
+  #lastMs = 0;
+
+  count(nowMs: number): number {
+    return nowMs - this.#lastMs > REPAIRS_MS ? 0 : this.#count;
+  }
+
+  add(nowMs: number): void {
+    this.#count = this.count(nowMs) + 1;
+    this.#lastMs = nowMs;
+  }
+}
+
+export interface WatchOptions extends Sources {
+  readonly follower: Follower;
+  readonly log: OutcomeLog;
+  readonly base: number;
+  readonly peers: Peers;
+  readonly repairs: Repairs;
+  /** It knows now where this member differs. */
+  readonly onLocated: (divergence: Divergence) => void;
+}
+
+/** The least number of members that are more than half, and more than f. */
+export function majorityOf({ names, f }: EpochMembers): number {
+  return Math.max(f + 1, Math.floor(names.length / 2) + 1);
+}
+
+/**
+ * Watches one outcome log for divergence, and decides what follows. A diverged member goes on applying and comparing, although it
+ * answers no calls: so it can see that a majority has come over to its state, or has another that it can take.
+ */
+export class DivergenceWatch {
+  readonly comparison: Comparison;
+  readonly #options: WatchOptions;
+  /** Taken at its first look at a divergence. */
+  #case: { readonly sinceIndex: number; readonly isExhausted: boolean; hasMajority: boolean } | undefined;
+  #isInvestigating = false;
+  #canBeOutvoted = false;
+  readonly #ending = aborter();
+
+  constructor(options: WatchOptions) {
+    const { log, base, peers, clock } = options;
+    this.#options = options;
+    const compared = {
+      base,
+      get size() {
+        return log.base === base ? log.size : 0;
+      },
+      rootAt: (size: number) => log.rootAt(size),
+    };
+    this.comparison = new Comparison(compared, peers, clock);
+  }
+
+  /** Whether the members that differ from it make no majority. New seals would not change that. */
+  get isStalemate(): boolean {
+    return !this.#isInvestigating && !this.#canBeOutvoted;
+  }
+
+  close(): void {
+    this.#ending.abort();
+  }
+
+  get remedy(): 'undecided' | 'repairing' | 'exhausted' {
+    if (this.#case?.hasMajority !== true) return 'undecided';
+    return this.#case.isExhausted ? 'exhausted' : 'repairing';
+  }
+
+  /** The index from which on it needs the seals of its peers; undefined if it needs none. */
+  get wantsSealsFrom(): number | undefined {
+    return this.remedy === 'exhausted' && !this.#isInvestigating ? undefined : this.#case?.sinceIndex;
+  }
+
+  get isInvestigating(): boolean {
+    return this.#isInvestigating;
+  }
+
+  /** Returns true if this member is to take the state of the majority now. */
+  tick(epoch: EpochMembers): boolean {
+    const { follower, log, search, repairs, clock, onLocated } = this.#options;
+    const { comparison } = this;
+    comparison.tick(epoch.number);
+    const dissent = comparison.judge(epoch.names.length, epoch.f);
+    log.review(comparison.differing.length <= epoch.f);
+    if (dissent !== undefined && follower.diverged === undefined)
+      follower.setDiverged({ ...dissent, index: undefined, at: undefined, keys: [] });
+    const { diverged } = follower;
+    const majority = majorityOf(epoch);
+    this.#canBeOutvoted = (dissent?.members.length ?? 0) >= majority;
+    if (diverged === undefined || this.#isInvestigating || !follower.hasReplayed) return false;
+    if (dissent === undefined && comparison.agreeing(diverged.size) >= majority) {
+      follower.setDiverged(undefined);
+      this.#case = undefined;
+      return false;
+    }
+    if (dissent === undefined) return false;
+    if (this.#case === undefined) {
+      const isExhausted = repairs.count(clock.nowMs()) >= REPAIRS_MAX;
+      this.#case = { sinceIndex: follower.index, isExhausted, hasMajority: false };
+      if (diverged.at === undefined) {
+        this.#isInvestigating = true;
+        void investigate({ ...this.#options, comparison, f: epoch.f }, dissent, this.#ending.signal).then(
+          (found) => {
+            this.#isInvestigating = false;
+            if (follower.diverged === undefined || this.#ending.signal.aborted) return;
+            follower.setDiverged(found);
+            onLocated(found);
+          },
+        );
+        return false;
+      }
+    }
+    if (this.#canBeOutvoted && search.best(this.#case.sinceIndex, majority) !== undefined)
+      this.#case.hasMajority = true;
+    // So many have shown their states at one seal, and they differ among themselves.
+    else if (search.showing(this.#case.sinceIndex) >= dissent.members.length) this.#canBeOutvoted = false;
+    return this.remedy === 'repairing';
+  }
+}

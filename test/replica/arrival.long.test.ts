@@ -1,0 +1,160 @@
+import { expect, test } from 'vitest';
+import { verifyOutcome } from '../../src/verify.ts';
+import { bank, counter, Scene } from './scene.ts';
+
+test('a member that returns after the logs have moved on fetches the state, and all its calls settle', async () => {
+  const scene = await Scene.open();
+  await scene.replicate(scene.ids, bank());
+  await scene.submit(3, { to: 'ann', amount: 1 });
+  scene.stop([3]);
+  const accounts = Array.from({ length: 500 }, (_, i) =>
+    scene.machines[0].submit({ to: `a${i}`, amount: i }),
+  );
+  await scene.done(Promise.all(accounts));
+  await scene.trim([0, 1, 2]);
+  scene.launch(3);
+  await scene.until(() => scene.node(3) !== undefined);
+  const during = [];
+  const onProgress = () => {
+    const back = scene.machines[3];
+    expect(() => back.get(['balance', 'ann'])).toThrow(expect.objectContaining({ code: 'ERR_NOT_READY' }));
+    if (during.length === 0) during.push(back.submit({ to: 'bob', amount: 2 }), back.sync());
+  };
+  await scene.replicate([3], bank(), { onProgress });
+  const back = scene.machines[3];
+  const command = { to: 'ann', amount: 10 };
+  const early = await scene.done(back.submit(command, { idempotencyKey: 'k' }).catch((error) => error));
+  expect(early).toMatchObject({ code: 'ERR_RETENTION', definite: false });
+  expect(await scene.done(Promise.all(during))).toEqual([2, undefined]);
+  const { receipt, result } = await scene.done(back.submitWithReceipt(command, { idempotencyKey: 'k' }));
+  expect(verifyOutcome(receipt, { ...scene.trust, command, result })).toMatchObject({ repeated: true });
+  expect([back.query('balance', 'ann'), back.query('balance', 'a499')]).toEqual([11, 499]);
+  expect(scene.states[3]).toEqual(['running', 'fetching', 'running']);
+});
+
+test.each([4, 5, 6, 7, 10])(
+  '%i members begin a new machine on a log without its beginning, although f keep proposing',
+  async (n) => {
+    const scene = await Scene.open({ n });
+    await scene.trim(scene.ids);
+    const propose = JSON.stringify({
+      machine: 'state',
+      format: 1,
+      control: { kind: 'note', text: '{"propose":"anew"}' },
+    });
+    scene.each = () => {
+      if (scene.nowMs % 200 === 0) for (const id of scene.liars) void scene.node(id).broadcast(propose);
+    };
+    const begun = [];
+    for (const id of scene.correct) {
+      // Each submits as soon as it can, so a second beginning would lose a command.
+      begun.push(scene.begin(id, counter()).then(() => scene.machines[id].submit(1)));
+      await scene.run(300);
+      if (id === 0)
+        expect(scene.status(0)).toMatchObject({ state: 'fetching', waitsFor: [{ code: 'state' }] });
+    }
+    await scene.done(Promise.all(begun));
+    await scene.sync(scene.correct);
+    for (const id of scene.correct) expect(scene.machines[id].state.total).toBe(scene.correct.length);
+    await scene.certified(scene.correct);
+    expect(scene.status(0).outcomes.base).toBeGreaterThan(0);
+  },
+  60_000,
+);
+
+test('a liar can neither make a newcomer begin a machine anew, nor give it a state', async () => {
+  const scene = await Scene.open();
+  await scene.replicate([0, 1], counter());
+  await scene.submit(0, 5);
+  await scene.trim(scene.ids);
+  const { channels } = scene.node(2);
+  const take = channels.take.bind(channels);
+  let areHoldersHeard = false;
+  channels.take = (from, frame) => (from === 'p3' || areHoldersHeard ? take(from, frame) : true);
+  const offer = {
+    base: 0,
+    index: 1e6,
+    root: Buffer.alloc(32).toString('base64'),
+    version: 1,
+    now: 0,
+    size: 0,
+    edge: '',
+  };
+  scene.impersonate(3, ({ kind }) =>
+    kind === 'want' ? { kind: 'offers', offers: [offer, offer] } : undefined,
+  );
+  const begun = scene.begin(2, counter());
+  await scene.run(1_000);
+  const proposal = await scene.note(3, { propose: 'anew' });
+  await scene.run(2_000);
+  const read = scene.node(3).ordered({ from: `o${proposal}` });
+  const said = [];
+  for (let index = proposal; index < scene.ordered(); index += 1)
+    said.push((await scene.done(read.next())).value.json());
+  expect(said.map(({ control }) => control.text)).toContain(`{"vote":${proposal}}`);
+  for (const _ of [1, 2, 3]) await scene.note(3, { vote: proposal });
+  await scene.run(5_000);
+  expect(scene.status(2)).toMatchObject({
+    state: 'fetching',
+    waitsFor: [{ code: 'state', members: ['p0', 'p1'] }],
+  });
+  areHoldersHeard = true;
+  await scene.done(begun);
+  expect(scene.machines[2].state).toEqual({ total: 5 });
+});
+
+test('a member that demands seals without end gets few', async () => {
+  const scene = await Scene.open();
+  await scene.replicate(scene.correct, counter());
+  const liar = scene.impersonate(3, () => undefined);
+  scene.each = () => {
+    for (const id of scene.correct) liar.send(`p${id}`, { kind: 'want', fresh: true });
+  };
+  await scene.run(30_000);
+  expect(scene.ordered()).toBeGreaterThan(0);
+  expect(scene.ordered()).toBeLessThanOrEqual(3 * 9);
+});
+
+test('the only holder of a state keeps it when the others begin anew', async () => {
+  const scene = await Scene.open();
+  await scene.replicate([0], counter());
+  await scene.submit(0, 5);
+  await scene.trim(scene.ids);
+  await scene.replicate([1, 2, 3], counter());
+  await scene.until(() => scene.status(0).state === 'stopped');
+  expect([scene.machines[0].failed.code, scene.machines[0].state]).toEqual(['ERR_DIVERGED', { total: 5 }]);
+  expect(await scene.submit(1, 1)).toBe(1);
+});
+
+test.each([4, 7])(
+  '%i members with files of an earlier release, each at another index, are upgraded one by one',
+  async (n) => {
+    const scene = await Scene.open({ n });
+    let total = 0;
+    const command = async () => {
+      total += 1;
+      return scene.say(0, { command: 1 });
+    };
+    // The last member has no file, and replays all from index 1.
+    for (const id of scene.ids) {
+      const index = await command();
+      const file = { quorumcast: 'state', version: 1, index, commands: total, state: { total }, keys: [] };
+      const { files } = scene.node(id).ports.storage;
+      if (id < n - 1) await scene.done(files.write('state.state.json', JSON.stringify(file)));
+      await command();
+      await scene.replicate([id], counter());
+      total += 1;
+      expect(await scene.submit(id, 1)).toBe(total);
+      if (id === 0) expect(scene.status(0)).toMatchObject({ ready: true, waitsFor: [{ code: 'beginning' }] });
+      await scene.run(3_000);
+    }
+    await scene.sync();
+    await scene.certified(scene.ids);
+    expect(scene.status(0).outcomes.base).toBeGreaterThan(0);
+    expect(scene.machines.map(({ state }) => state.total)).toEqual(scene.ids.map(() => total));
+    expect(scene.states.flat()).not.toContain('diverged');
+    // One came too late for the beginning, and took the edge of the log from the others.
+    expect(scene.states[n - 2]).toContain('fetching');
+  },
+  60_000,
+);
