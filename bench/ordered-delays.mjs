@@ -6,6 +6,7 @@ import { PayloadHasher } from '../dist/crypto/index.js';
 import { nativeSha256 } from '../dist/node/index.js';
 import { FrameReader } from '../dist/node/transport/frame-reader.js';
 import { Machine } from '../dist/virtual/machine.js';
+import { RecordChecker } from '../dist/virtual/record-checker.js';
 
 const CLUSTER = new Uint8Array(32);
 
@@ -44,6 +45,7 @@ class Cluster {
           cluster: CLUSTER,
           seed: 1,
           lyingDisks: false,
+          record: new RecordChecker((_, violation) => wrong(violation)),
           keeps: undefined,
           nowMs: () => this.#nowMs,
           memberOptions: (self) => ({ committee, self, form: 'early', limits, hasher }),

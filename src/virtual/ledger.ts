@@ -18,10 +18,12 @@ import {
   type StateMachine,
   signCluster,
 } from '../node/index.ts';
-import { pause } from '../runtime/index.ts';
+import { Node, pause } from '../runtime/index.ts';
 import { ADVERSARIES, type AdversaryName } from '../simulator/index.ts';
 import { CRASH_WAYS } from './disk.ts';
+import { falseRoots } from './false-roots.ts';
 import { VirtualNetwork } from './network.ts';
+import { type CheckedNode, RecordChecker } from './record-checker.ts';
 import { type ServerProcess, VirtualServer } from './server.ts';
 
 const STEP_MS = 5;
@@ -92,7 +94,7 @@ interface Participant {
 /**
  * Runs a replicated ledger on whole nodes in virtual time, as `createNode` and `replicate` make them: with liars, short
  * retention, torn and failing writes, and a change of epoch in which joiners replace the liars. In the end all correct members
- * must have one ledger, with each payment once. The same options give the same bytes on every link and disk.
+ * must have one ledger, with each payment once, and give receipts. The same options give the same bytes on every link and disk.
  */
 export function runLedger(options: LedgerOptions): Promise<LedgerResult> {
   return new LedgerRun(options).run();
@@ -110,6 +112,9 @@ class LedgerRun {
   readonly #seen: Record<string, number> = {};
   /** By index: the command that the first correct member applied there. */
   readonly #applied = new Map<number, string>();
+  readonly #record = new RecordChecker((member, violation) =>
+    this.#violations.add(`${member}: ${violation}`),
+  );
   #nowMs = 0;
 
   constructor({ seed, n = 4 }: LedgerOptions) {
@@ -145,7 +150,19 @@ class LedgerRun {
   }
 
   async run(): Promise<LedgerResult> {
-    while (this.#violations.size === 0 && !this.#isOver() && this.#nowMs < PATIENCE_MS) {
+    await this.#runUntil(() => this.#isOver() && this.#correct.every(hasWholeRecord));
+    if (this.#violations.size === 0) this.#judge();
+    if (this.#violations.size === 0) await this.#judgeRecord();
+    for (const { server } of this.#members) {
+      server.kill('before', false);
+      for (const [path, file] of server.disk.names) this.#hash.update(path).update(file.content.whole());
+    }
+    const violations = [...this.#violations];
+    return { violations, fingerprint: this.#hash.digest('hex'), ms: this.#nowMs, seen: this.#seen };
+  }
+
+  async #runUntil(isDone: () => boolean): Promise<void> {
+    while (this.#violations.size === 0 && !isDone() && this.#nowMs < PATIENCE_MS) {
       if (this.#nowMs % LOOK_MS === 0) this.#operate();
       this.#network.deliver();
       for (const member of this.#members) {
@@ -156,13 +173,6 @@ class LedgerRun {
       await (this.#nowMs % 1_000 === 0 ? nextTurn() : new Promise((resolve) => nextTick(resolve)));
       this.#nowMs += STEP_MS;
     }
-    if (this.#violations.size === 0) this.#judge();
-    for (const { server } of this.#members) {
-      server.kill('before', false);
-      for (const [path, file] of server.disk.names) this.#hash.update(path).update(file.content.whole());
-    }
-    const violations = [...this.#violations];
-    return { violations, fingerprint: this.#hash.digest('hex'), ms: this.#nowMs, seen: this.#seen };
   }
 
   /** Starts what does not run, and hands the next definition to members that are still in the first epoch. */
@@ -197,9 +207,12 @@ class LedgerRun {
     const note = (event: string): void => this.#note(event);
     const logger: Logger = { debug: note, info: note, warn: note, error: note };
     const cluster = role === 'joins' ? this.#next : this.#first;
+    const cosigning = this.#record.watch(identity.name, () =>
+      process.isAlive() ? nodeOf(member) : undefined,
+    );
     const node = await process.createNode(
       { cluster, identity, dataDir: `/${identity.name}`, logger },
-      { sizes: SIZES, ...(role === 'lies' && this.#liar()) },
+      { sizes: SIZES, ...(role === 'lies' ? this.#liar(identity) : { cosigning }) },
     );
     void node.closed.then(({ error }) => this.#ended(member, process, error));
     if (role === 'lies') {
@@ -240,12 +253,13 @@ class LedgerRun {
     server.kill('before', false);
   }
 
-  #liar(): NodeInternals {
+  #liar(identity: Identity): NodeInternals {
     const name = this.#prng.pick(Object.keys(ADVERSARIES) as AdversaryName[]);
     const { committee, digest } = this.#first;
     const hasher = new PayloadHasher(nativeSha256, digest);
     const report = (): void => this.#note('lie');
     return {
+      cosigning: falseRoots((message) => identity.cosign(message), this.#prng),
       participant: (honest) =>
         ADVERSARIES[name].make({ committee, self: honest.self, hasher, honest, report }),
     };
@@ -304,7 +318,40 @@ class LedgerRun {
       this.#violations.add(`the balances add up to ${sum}`);
   }
 
+  /** Each correct member must prove the first message, the last, and one in between. */
+  async #judgeRecord(): Promise<void> {
+    const names = this.#correct.map(({ server }) => server.name);
+    let waiting = 0;
+    for (const member of this.#correct) {
+      const node = nodeOf(member);
+      if (node === undefined || !hasWholeRecord(member)) {
+        this.#violations.add(
+          `${member.server.name} has no whole record: ${JSON.stringify(node?.record?.view())}`,
+        );
+        continue;
+      }
+      const last = node.record?.log.size ?? 0;
+      this.#record.judge(node, names);
+      waiting += 1;
+      void this.#record.judgeReceipts(node, [1, 1 + this.#prng.below(last), last]).finally(() => {
+        waiting -= 1;
+      });
+    }
+    await this.#runUntil(() => waiting === 0);
+    if (waiting > 0 && this.#violations.size === 0) this.#violations.add('a receipt never comes');
+    this.#seen['sizes signed'] = this.#record.signed;
+  }
+
   #note(event: string): void {
     this.#seen[event] = (this.#seen[event] ?? 0) + 1;
   }
+}
+
+function nodeOf({ server: { node } }: Participant): CheckedNode | undefined {
+  return node instanceof Node && node.hasBegun ? node : undefined;
+}
+
+function hasWholeRecord(member: Participant): boolean {
+  const node = nodeOf(member);
+  return node !== undefined && RecordChecker.isComplete(node);
 }

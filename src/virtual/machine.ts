@@ -1,6 +1,6 @@
 import { assert, Prng } from '../base/index.ts';
 import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import type { PayloadHasher } from '../crypto/index.ts';
+import type { KeyPair, PayloadHasher } from '../crypto/index.ts';
 import type { EngineObserver, EpochDefinition } from '../engine/index.ts';
 import type { Member, MemberEffect, MemberOptions, Participant } from '../member/index.ts';
 import {
@@ -23,9 +23,12 @@ import {
 import type { Strike } from '../simulator/index.ts';
 import { CRASH_WAYS, type CrashWay, type DiskCalls, VirtualDisk } from './disk.ts';
 import { falseMarks } from './false-marks.ts';
+import { falseRoots } from './false-roots.ts';
+import type { RecordChecker } from './record-checker.ts';
 
 /** The epoch of every virtual cluster. */
 export const EPOCH = 1;
+const ORIGIN = `quorumcast/virtual/${'0'.repeat(32)}`;
 /** Small files: a run fills several. */
 const SEGMENT_BYTES = 65_536;
 /** Where logs drop anything, they drop what is older, and begin a new file ten times as often. */
@@ -40,6 +43,7 @@ export interface MachineContext {
   readonly seed: number;
   readonly nowMs: () => number;
   readonly lyingDisks: boolean;
+  readonly record: RecordChecker;
   /** Delivered messages that logs keep, and those that others may still need; all if undefined. */
   readonly keeps: number | undefined;
   readonly memberOptions: (id: NodeId) => MemberOptions;
@@ -82,6 +86,7 @@ export class Process {
   readonly accepted: number[] = [];
   /** Undefined until the node has begun. */
   running: RunningEpoch | undefined;
+  node: Node | undefined;
   endpoint: VirtualEndpoint | undefined;
   /** By sender: where its stream went on after what this member skipped last, as its log had it; 0 if there was nothing. */
   skippedTo: readonly number[] = [];
@@ -108,7 +113,8 @@ export class Process {
 
   async #begin(chance: Prng): Promise<void> {
     const { id: self } = this;
-    const { memberOptions, corruptOf, cut, seed } = this.#around;
+    const { memberOptions, corruptOf, cut, seed, record } = this.#around;
+    const { sign } = recordKeyOf(self);
     const member = memberOptions(self);
     const participant = corruptOf(self);
     const node = new Node({
@@ -120,7 +126,11 @@ export class Process {
       cluster: definitionOf(this.#around.cluster, member),
       self,
       member,
+      cosign: sign,
       hooks: {
+        cosigning: participant
+          ? falseRoots(sign, new Prng(seed + self))
+          : record.watch(`p${self}`, () => this.node),
         participant,
         marking: participant && ((honest) => falseMarks(honest, new Prng(seed + self))),
         onCut: (after, next) => cut(self, after, next),
@@ -128,6 +138,7 @@ export class Process {
       },
     });
     this.running = node.current;
+    this.node = node;
     await this.#around.started(this);
   }
 
@@ -203,9 +214,19 @@ export class Process {
   }
 }
 
+/** By member. All runs share them, since deriving a key takes longer than many steps. */
+const recordKeys: KeyPair[] = [];
+
+function recordKeyOf(id: NodeId): KeyPair {
+  const { crypto } = NODE_PLATFORM;
+  recordKeys[id] ??= crypto.keyPair(crypto.sha256(Uint8Array.of(id)));
+  return recordKeys[id];
+}
+
 /** The definition of a virtual cluster, whose members are named after their numbers. */
 function definitionOf(digest: Uint8Array, { committee, form, limits }: MemberOptions): EpochDefinition {
   const members = committee.ids.map((id) => ({ id, name: `p${id}`, addresses: [] }));
+  const keys = committee.ids.map((id) => recordKeyOf(id).publicKey);
   return {
     name: 'virtual',
     epoch: EPOCH,
@@ -216,6 +237,7 @@ function definitionOf(digest: Uint8Array, { committee, form, limits }: MemberOpt
     limits,
     ordered: limits.ordered === true,
     orderVersion: ORDER_VERSION,
+    record: limits.ordered === true ? { origin: ORIGIN, keys, since: EPOCH, midway: false } : undefined,
     member: (id) => members[id] ?? { id, name: `p${id}`, addresses: [] },
     memberNamed: (name) => members.find((member) => member.name === name),
   };

@@ -147,7 +147,8 @@ async function complete(run: Run<NodeWorld>, patienceTicks: number): Promise<boo
       if (left === STEPS_PER_TICK / 2) world.areLiarsMuted = true;
     }
     const hasSentAll = world.correct.every((id) => world.hasSentAll(id));
-    if (hasSentAll && !judge.lacking && world.findUnordered() === undefined) break;
+    if (hasSentAll && !judge.lacking && (world.findUnordered() ?? world.findUncertified()) === undefined)
+      break;
     if (world.scenario.keeps !== undefined && (tick + 1) % SKIPPING_TICKS === 0) run.skipAll();
     run.apply(PASS);
     await world.settled();
@@ -155,6 +156,7 @@ async function complete(run: Run<NodeWorld>, patienceTicks: number): Promise<boo
   world.requireAccepted();
   const unordered = world.findUnordered();
   if (unordered !== undefined) world.broken(unordered, 'what it delivered has no index in the order');
+  else world.judgeRecords();
   return true;
 }
 

@@ -17,6 +17,7 @@ import {
 } from '../simulator/world/index.ts';
 import type { CrashWay } from './disk.ts';
 import { EPOCH, Machine, type MachineContext, type Process, STRIKES } from './machine.ts';
+import { RecordChecker } from './record-checker.ts';
 import { Witness } from './witness.ts';
 
 /** How fast links, processors and disks may be, compared with each other. */
@@ -42,6 +43,9 @@ export class NodeWorld extends BaseWorld {
   readonly #plan: DiskPlan;
   readonly #pace: { readonly turns: number; readonly disks: number; readonly links: number };
   readonly #witness: Witness;
+  readonly #record = new RecordChecker((name, violation) =>
+    this.broken(this.committee.member(Number(name.slice(1))), violation),
+  );
   readonly #cursor: FrameCursor;
   readonly #packer = new FramePacker(EPOCH);
   /** Whether anybody needs the decoded messages of frames. */
@@ -177,6 +181,28 @@ export class NodeWorld extends BaseWorld {
         return count > 0 && running?.orderer?.isOrdered(sender, count) !== true;
       });
     });
+  }
+
+  /**
+   * Finds a correct member whose record does not end in a checkpoint. These nodes have no part that fetches an edge, so nothing is
+   * promised once one of them has skipped.
+   */
+  findUncertified(): NodeId | undefined {
+    if (this.scenario.limits.ordered !== true) return undefined;
+    const nodes = this.correct.map((id) => this.#machine(id).process?.node);
+    if (nodes.some((node) => node?.record?.wantedEdge !== undefined)) return undefined;
+    return nodes.find((node) => node !== undefined && !RecordChecker.isComplete(node))?.id;
+  }
+
+  /** Checks the checkpoint of each correct member. */
+  judgeRecords(): void {
+    const names = this.correct.map((id) => `p${id}`);
+    for (const id of this.correct) {
+      const node = this.#machine(id).process?.node;
+      if (node?.record !== undefined) this.#record.judge(node, names);
+    }
+    const uncertified = this.findUncertified();
+    if (uncertified !== undefined) this.broken(uncertified, 'record: it does not end in a checkpoint');
   }
 
   /** Reports every message that a correct member accepted and has not delivered. */
@@ -526,6 +552,7 @@ export class NodeWorld extends BaseWorld {
       cluster: CLUSTER,
       seed,
       lyingDisks: this.#plan.lyingDisks === true,
+      record: this.#record,
       keeps,
       nowMs: () => this.clock,
       memberOptions: (self) => this.memberOptions(self),

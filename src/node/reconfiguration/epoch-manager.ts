@@ -319,7 +319,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
         },
         // An adversary replaces the member only in its first epoch.
         hooks: {
-          ...(isFirst ? internals : { onCut, observer }),
+          ...(isFirst ? internals : { onCut, observer, cosigning: internals.cosigning }),
           recorder: recorder && ((member) => recorder(member, cluster)),
         },
       });

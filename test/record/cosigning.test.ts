@@ -1,0 +1,162 @@
+import { expect, test } from 'vitest';
+import { Prng } from '../../src/base/index.ts';
+import { nativeCrypto } from '../../src/node/membership/identity/signature.ts';
+import { checkCosignatures, cosign, verifyCheckpoint } from '../../src/proof/index.ts';
+import { Cosigning, encodeCosigningMessage } from '../../src/record/index.ts';
+import { sha256 } from './kit.ts';
+
+const origin = 'quorumcast/test/0';
+const KEYS = Array.from({ length: 12 }, (_, id) => nativeCrypto.keyPair(sha256(Uint8Array.of(id))));
+const rootAt = (size: number) => sha256(Buffer.from(`${size}`));
+const FALSE = new Uint8Array(32);
+
+/** Member p0, to which the test speaks in the name of the others. */
+function member(n = 4, { hasKeys = true } = {}) {
+  const f = Math.floor((n - 1) / 3);
+  const quorum = Math.floor((n + f) / 2) + 1;
+  const members = Array.from({ length: n }, (_, id) => `p${id}`);
+  const keys = hasKeys
+    ? { all: KEYS.slice(0, n).map(({ publicKey }) => publicKey), sign: KEYS[0].sign }
+    : undefined;
+  const epoch = { epoch: 1, self: 'p0', members, f, quorum, keys };
+  const seen = { verified: 0, sent: 0, faults: [], diverged: [], contradictions: [] };
+  let listener: { receive(from: string, body: Uint8Array): void; linked(peer: string): void };
+  const cosigning = new Cosigning(
+    {
+      origin,
+      connect: (given) => {
+        listener = given;
+        return { send: () => ++seen.sent > 0, close: () => undefined };
+      },
+      crypto: { ...nativeCrypto, verify: (...about) => ++seen.verified > 0 && nativeCrypto.verify(...about) },
+      wallMs: () => 0,
+      rootAt: async () => FALSE,
+      onDiverged: ({ size, peers }) => seen.diverged.push({ size, peers }),
+      onFault: (peer, code) => seen.faults.push(`${peer} ${code}`),
+      onContradiction: (...found) => seen.contradictions.push(found),
+    },
+    epoch,
+  );
+  const say = (
+    id: number,
+    size: number,
+    { root = rootAt(size), key = id, time = 5, inEpoch = 1, ...given } = {},
+  ) => {
+    const cosignature = given.cosignature ?? (keys && cosign(KEYS[key].sign, { origin, size, root }, time));
+    const statement = { size, root, cosignature };
+    listener.receive(`p${id}`, encodeCosigningMessage({ epoch: inEpoch, asks: false, statement }));
+  };
+  const state = (size: number) => cosigning.state(size, rootAt(size));
+  return { cosigning, epoch, f, quorum, seen, say, state, listener };
+}
+
+test.each([4, 5, 6, 7, 8, 9, 10, 11, 12])(
+  'of %i members it takes a quorum of right signatures',
+  async (n) => {
+    const { cosigning, f, quorum, seen, say, state } = member(n);
+    state(3);
+    const waiting = cosigning.whenCertified(2);
+    for (let id = 1; id <= f; id += 1) say(id, 3, { key: 0 });
+    for (let id = f + 1; id < f + quorum - 1; id += 1) for (let again = 0; again < 3; again += 1) say(id, 3);
+    expect(cosigning.certified()).toBeUndefined();
+    say(f + quorum - 1, 3);
+    const checkpoint = cosigning.checkpointOf(await waiting);
+    expect(verifyCheckpoint(nativeCrypto, checkpoint, cosigning.policy)).toHaveLength(quorum);
+    expect(seen.faults).toEqual(Array.from({ length: f }, (_, i) => `p${i + 1} bad-cosignature`));
+  },
+);
+
+test('nothing is verified until somebody asks, and then only the newest', () => {
+  const { cosigning, seen, say, state } = member();
+  for (let size = 1; size <= 20; size += 1) {
+    state(size);
+    for (const id of [1, 2, 3]) say(id, size);
+  }
+  expect(seen.verified).toBe(0);
+  expect([cosigning.certified().size, seen.verified]).toEqual([20, 2]);
+});
+
+test('floods of false, repeated and far statements cost one verification and few answers, and are named', () => {
+  const { cosigning, seen, say, state, listener } = member();
+  const cosignature = { time: 0, signature: new Uint8Array(64) };
+  state(1);
+  for (let size = 1; size <= 2_000; size += 1) say(1, size, { cosignature });
+  // Only the last 256 are kept.
+  expect(cosigning.compare(1).agreeing).toEqual([]);
+  for (let round = 0; round < 2_000; round += 1) {
+    say(1, 1, { cosignature, root: rootAt(round) });
+    listener.receive('p2', encodeCosigningMessage({ epoch: 1, asks: true, statement: undefined }));
+  }
+  expect(seen).toMatchObject({ verified: 1, sent: 3 + 64, faults: ['p1 bad-cosignature', 'p2 flood'] });
+  listener.linked('p1');
+  cosigning.tick();
+  for (const id of [1, 2]) say(id, 1);
+  expect(cosigning.certified().signers).toEqual(['p0', 'p1', 'p2']);
+});
+
+test('malformed messages and times that verifiers cannot read count for nothing', () => {
+  const { cosigning, seen, say, state, listener } = member();
+  const prng = new Prng(1);
+  state(1);
+  say(1, 1);
+  say(2, 1, { time: 2 ** 52 });
+  expect(seen.faults).toEqual(['p2 malformed-message']);
+  for (let length = 0; length < 200; length += 1)
+    listener.receive('p3', Uint8Array.of(1, length % 8, ...prng.bytes(length)));
+  listener.receive('stranger', Uint8Array.of(1));
+  expect(cosigning.certified()).toBeUndefined();
+});
+
+test.each([4, 7, 10])('of %i members f+1 with one other root stop this one, and f do not', (n) => {
+  const { cosigning, f, seen, say, state } = member(n);
+  state(3);
+  for (let id = 1; id <= f; id += 1) say(id, 3, { root: FALSE });
+  say(f + 1, 3, { root: rootAt(99) });
+  expect([seen.diverged, cosigning.vouched()]).toEqual([[], undefined]);
+  say(f + 2, 3, { root: FALSE });
+  expect(seen.diverged).toMatchObject([{ size: 3, peers: { length: f + 1 } }]);
+  expect(cosigning.vouched()).toEqual({ size: 3, root: FALSE });
+  state(4);
+  expect(cosigning.stated).toBe(3);
+});
+
+test('it compares also at a size that this member has not stated', async () => {
+  const { cosigning, seen, say, state } = member();
+  state(5);
+  for (const id of [1, 2]) say(id, 4);
+  cosigning.tick();
+  await expect.poll(() => seen.diverged).toEqual([{ size: 4, peers: ['p1', 'p2'] }]);
+});
+
+test.each(['itself', 'a quorum'])(
+  'a peer that contradicts %s is reported once, with its signature',
+  (whom) => {
+    const { cosigning, seen, say, state } = member();
+    for (const size of [1, 2]) {
+      state(size);
+      for (const id of whom === 'itself' ? [3] : [1, 2]) say(id, size);
+      say(3, size, { root: FALSE });
+      cosigning.tick();
+    }
+    const signers = (checkpoint) =>
+      checkCosignatures(nativeCrypto, checkpoint, cosigning.policy).valid.map(({ name }) => name);
+    const found = seen.contradictions.map(([peer, ...both]) => [peer, ...both.map(signers)]);
+    expect(found).toEqual([['p3', whom === 'itself' ? ['p3'] : ['p0', 'p1', 'p2'], ['p3']]]);
+    expect(seen.faults).toEqual(['p3 conflicting-root']);
+  },
+);
+
+test.each([true, false])('only statements of the present epoch count (keys: %s)', async (hasKeys) => {
+  const { cosigning, epoch, say, state } = member(4, { hasKeys });
+  state(1);
+  for (const id of [1, 2]) say(id, 1);
+  expect(cosigning.checkpointOf(cosigning.certified()) !== undefined).toBe(hasKeys);
+  cosigning.turn({ ...epoch, epoch: 2 });
+  for (const id of [1, 2]) say(id, 1);
+  expect(cosigning.certified()).toBeUndefined();
+  for (const id of [2, 3]) say(id, 1, { inEpoch: 2 });
+  expect(cosigning.certified()).toMatchObject({ epoch: 2, size: 1, signers: ['p0', 'p2', 'p3'] });
+  const waiting = cosigning.whenCertified(2);
+  cosigning.close();
+  await expect(waiting).rejects.toMatchObject({ code: 'ERR_CLOSED' });
+});
