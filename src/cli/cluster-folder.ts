@@ -55,6 +55,8 @@ export interface ClusterFolderOptions {
   readonly limits?: Partial<ClusterDefinition['limits']>;
   /** Whether all messages have a total order. Default: false. */
   readonly ordered?: boolean;
+  /** Whether an ordered cluster has a record. Default: true. */
+  readonly record?: boolean;
   /** Whether to deal a common coin. Default: false. */
   readonly coin?: boolean;
   /** One port per member, for peers. Default: free ones. */
@@ -71,7 +73,11 @@ const NODES_FILE = 'nodes.json';
 export async function makeClusterFolder(dir: string, options: ClusterFolderOptions): Promise<ClusterFolder> {
   const ports = options.ports ?? (await freePorts(options.members));
   const identities = ports.map((_, index) => generateIdentity(memberName(index, options.members)));
-  const cards = identities.map((identity, index) => makeCard(identity, [`127.0.0.1:${ports[index]}`]));
+  const cards = identities.map((identity, index) => {
+    const card = makeCard(identity, [`127.0.0.1:${ports[index]}`]);
+    const { name, publicKey, addresses, signature } = card;
+    return options.record === false ? { name, publicKey, addresses, signature } : card;
+  });
   let definition = initCluster(cards, {
     name: options.name ?? 'dev',
     ...(options.faulty === undefined ? {} : { faulty: options.faulty }),
