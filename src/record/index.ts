@@ -11,7 +11,7 @@ export {
 export { type FilePiece, type Folder, MemoryFolder } from './folder.ts';
 export { MerkleLog, type MerkleLogOptions } from './merkle-log.ts';
 export type { LeafRange } from './ranges.ts';
-export { type RecordEnd, Recorder, type RecordStart } from './recorder.ts';
+export { type RecordEnd, Recorder, type RecordStart, storedEntryBytes } from './recorder.ts';
 export {
   type CosigningMessage,
   decodeCosigningMessage,

@@ -427,14 +427,13 @@ export class Recorder {
     const { size, first, missing: ranges } = this.log;
     const { cluster } = this.#start;
     const missing = countIn(ranges);
-    const nameBytes = cluster.committee.ids.reduce((sum, id) => sum + cluster.member(id).name.length, 0);
     return {
       origin: this.origin,
       firstIndex: this.firstIndex,
       size,
       certified: this.cosigning.certified()?.size ?? 0,
       missing,
-      bytes: Math.round((size - first - missing) * (STORED_ENTRY_BYTES + nameBytes / cluster.committee.n)),
+      bytes: Math.round((size - first - missing) * storedEntryBytes(cluster)),
     };
   }
 
@@ -486,6 +485,12 @@ export class Recorder {
     const flushed = this.#isStopped ? undefined : this.#flush();
     await Promise.all([flushed, this.halt()]);
   }
+}
+
+/** Estimates what one message adds to the stored record, if all members send equally. */
+export function storedEntryBytes(cluster: Pick<EpochDefinition, 'committee' | 'member'>): number {
+  const { ids, n } = cluster.committee;
+  return STORED_ENTRY_BYTES + ids.reduce((sum, id) => sum + cluster.member(id).name.length, 0) / n;
 }
 
 /** Returns a handler that turns the errors of data that is gone or damaged into `value`. */

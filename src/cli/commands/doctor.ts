@@ -29,6 +29,7 @@ import {
   examineLog,
   examineMemory,
   examinePort,
+  examineRecord,
   examineStates,
   missingDataDir,
 } from '../doctor/local.ts';
@@ -78,6 +79,7 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   if (cluster !== undefined) report.add(examineMemory(cluster, config));
   const { dataDir } = config;
   if (cluster !== undefined && dataDir !== false) report.add(await examineDisk(cluster, config, dataDir));
+  if (cluster?.record !== undefined && dataDir !== false) report.add(await examineRecord(cluster, dataDir));
 
   const found = await report.attempt('node', async () => ({ live: await runningNode(loaded, self?.name) }));
   if (found === undefined) return report.conclude();

@@ -18,6 +18,7 @@ import {
   syncData,
   verifySignatures,
 } from '../../node/index.ts';
+import { storedEntryBytes } from '../../record/index.ts';
 import { signatureLine } from '../cluster-text.ts';
 import { exists } from '../files.ts';
 import { listenError } from '../ports.ts';
@@ -195,8 +196,18 @@ export async function examineDisk(
     );
   const bound = diskBoundOf(cluster, retention);
   const text = `the log takes at most ${formatBytes(bound)}, its index in memory at most ${formatBytes(index)}${room}`;
-  if (free === undefined || free + (await logBytes(dataDir)) >= bound) return ok('disk', text);
+  if (free === undefined || free + (await fileBytes(dataDir, '.qcl')) >= bound) return ok('disk', text);
   return warn('disk', text, 'a member stops when the disk is full: make room, or lower `retention`');
+}
+
+/** Reports what the record takes, and how it grows: no retention limits it. */
+export async function examineRecord(cluster: ClusterDefinition, dataDir: string): Promise<DoctorFinding> {
+  const taken = await fileBytes(join(dataDir, 'record'), '.qct');
+  const perMillion = formatBytes(storedEntryBytes(cluster) * 1_000_000);
+  return ok(
+    'record',
+    `takes ${formatBytes(taken)} and is kept for ever: each million messages add ${perMillion}`,
+  );
 }
 
 /** Undefined if the system does not say. */
@@ -209,12 +220,12 @@ async function freeBytes(dataDir: string): Promise<number | undefined> {
   }
 }
 
-/** What logs take already, those of earlier epochs too. */
-async function logBytes(dataDir: string): Promise<number> {
+/** What the files with this ending take, in all folders below. */
+async function fileBytes(dataDir: string, ending: string): Promise<number> {
   const names = await readdir(dataDir, { recursive: true }).catch(() => []);
-  const logs = names.filter((name) => name.endsWith('.qcl'));
+  const files = names.filter((name) => name.endsWith(ending));
   const sizes = await Promise.all(
-    logs.map((name) =>
+    files.map((name) =>
       stat(join(dataDir, name)).then(
         ({ size }) => size,
         () => 0,

@@ -1,4 +1,4 @@
-import type { Evidence, NodeStatus, OrderView, PeerView } from '../../client/api.ts';
+import type { Evidence, NodeStatus, OrderView, PeerView, RecordView } from '../../client/api.ts';
 
 /** The state of a node at one point in time. */
 export interface NodeReading {
@@ -59,6 +59,13 @@ function ofOrder(
   const read = ({ status: { order } }: NodeReading): readonly MetricSample[] =>
     order === undefined ? [] : one(value(order));
   return { name, help, kind, labels: [], read };
+}
+
+/** Omitted if the cluster has no record. */
+function ofRecord(name: string, help: string, value: (record: RecordView) => number): MetricDefinition {
+  const read = ({ status: { record } }: NodeReading): readonly MetricSample[] =>
+    record === undefined ? [] : one(value(record));
+  return { name, help, kind: 'gauge', labels: [], read };
 }
 
 /** Has one sample for each member, and none if the cluster has no total order. */
@@ -253,6 +260,22 @@ const NODE: readonly MetricDefinition[] = [
     'quorumcast_order_leader_suspensions_total',
     'How often the member was suspended as a leader in this epoch',
     ({ suspensions }) => suspensions,
+  ),
+  ofRecord('quorumcast_record_entries', 'Entries in the record', ({ size }) => size),
+  ofRecord(
+    'quorumcast_record_certified_entries',
+    'Entries under the newest checkpoint',
+    ({ certified }) => certified,
+  ),
+  ofRecord(
+    'quorumcast_record_missing_entries',
+    'Entries that this member has yet to fetch',
+    ({ missing }) => missing,
+  ),
+  ofRecord(
+    'quorumcast_record_bytes',
+    'Estimated size of the record, which retention does not limit',
+    ({ bytes }) => bytes,
   ),
   gauge(
     'quorumcast_consumer_lag_messages',
