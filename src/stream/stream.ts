@@ -86,6 +86,8 @@ export class Stream {
   #allowance: FinalAllowance | undefined;
   /** The instance that the sender announced for its END. */
   #endAt: number | undefined;
+  /** The sender can correct its first announcement up to this instance. */
+  #endAtMax: number | undefined;
   readonly #held = new HeldAnswers();
   #delivering = false;
   /** By instance beyond the window: the digest that the boundary certifies. */
@@ -303,9 +305,13 @@ export class Stream {
     this.#allowance ??= new FinalAllowance(this.#options.committee, this.#options.limits, used);
   }
 
-  /** The sender has announced the instance of its END. Only the first announcement counts. */
+  /**
+   * The sender has announced the instance of its END. A correct one that restarts before its END is durable may send a window of
+   * marks more, and then announces a later instance.
+   */
   announceEnd(instance: number): void {
-    this.#endAt ??= instance;
+    this.#endAtMax ??= instance + this.#options.limits.window + 1;
+    if (instance <= this.#endAtMax) this.#endAt = Math.max(instance, this.#endAt ?? 0);
   }
 
   /** Delivers an END as soon as it is decided. */

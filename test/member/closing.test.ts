@@ -124,18 +124,18 @@ describe.each([4, 5, 6, 7, 10])('n = %i', (n) => {
   });
 });
 
-test('a liar that closes and goes on with marks gets a window, and another only by announcing its END', () => {
+test('a liar that closes and goes on with marks gets a window, another by announcing its END, and one by correcting that', () => {
   const { timed, correct, liars } = cluster(4);
   end(timed, correct);
   say(timed, liars, correct, 'closed');
   timed.advance(200);
   sendMarks(timed, liars[0], 40);
   expect(stream(timed, 0, liars[0]).base).toBe(1 + LIMITS.window);
-  for (const instance of [2 * LIMITS.window, 3 * LIMITS.window]) {
-    say(timed, liars, correct, 'ending', instance);
+  for (const windows of [2, 3, 4]) {
+    say(timed, liars, correct, 'ending', windows * LIMITS.window);
     timed.advance(4_000);
     sendMarks(timed, liars[0], 40);
-    expect(stream(timed, 0, liars[0]).base).toBe(1 + 2 * LIMITS.window);
+    expect(stream(timed, 0, liars[0]).base).toBe(1 + Math.min(windows, 3) * LIMITS.window);
   }
 });
 
@@ -153,6 +153,34 @@ test('a correct member that used up the window with marks before it could end st
   isDeaf = false;
   for (const id of ids.slice(1)) timed.relink(ids[0], id);
   timed.advance(5_000);
+  expect(allEnded(timed, ids)).toBe(true);
+});
+
+test('a correct member that restarts between its ENDING and its END, and sends further marks, still ends', () => {
+  const isOwn = (message: MemberMessage) => message.kind === 'status' || message.sender === 0;
+  let hears = isOwn;
+  const { timed, ids } = cluster(4, {
+    bend: (message, _, to) => (to > 0 || hears(message) ? [message] : []),
+  });
+  const hearOnly = (wanted) => {
+    hears = wanted;
+    for (const id of ids.slice(1)) timed.relink(ids[0], id);
+    timed.advance(200);
+  };
+  end(timed, ids);
+  timed.advance(200);
+  sendMarks(timed, ids[0], 40);
+  // It announces its END, for which its window has no room.
+  hearOnly(({ kind }) => kind === 'status' || kind === 'closing');
+  expect(hasEnded(timed, [ids[0]])).toEqual([true]);
+  timed.stop(ids[0]);
+  timed.start(ids[0]);
+  expect(hasEnded(timed, [ids[0]])).toEqual([false]);
+  end(timed, [ids[0]]);
+  hearOnly(isOwn);
+  sendMarks(timed, ids[0], 40);
+  hearOnly(() => true);
+  timed.advance(10_000);
   expect(allEnded(timed, ids)).toBe(true);
 });
 
