@@ -115,9 +115,9 @@ export class CatchUp {
     }
   }
 
-  /** A link is new. */
-  linkUp(): void {
-    for (const proofs of this.#proofs) proofs?.linkUp();
+  /** The first STATUS has come over a new link. */
+  peerSynced(): void {
+    for (const proofs of this.#proofs) proofs?.peerSynced();
   }
 
   /** Whether messages of this sender that too few peers can confirm are being fetched from one that has them. */

@@ -327,7 +327,6 @@ export class Member {
     state.wireVersion = wireVersion;
     for (const stream of this.#streams) stream.linkReset(peer);
     for (const learner of this.#hashLearners) learner.linkUp();
-    this.#catchUp.linkUp();
     return [{ kind: 'send', to: peer, message: this.#status(true) }];
   }
 
@@ -605,6 +604,7 @@ export class Member {
     if (!peer.up) return NOTHING;
     peer.reached = Math.max(peer.reached, bases[this.self] ?? 1);
     const effects: MemberEffect[] = [];
+    if (!peer.synced) this.#catchUp.peerSynced();
     if (!peer.synced || (resync && this.#tick - peer.resyncedTick >= RESYNC_TICKS)) {
       this.#resync(peer, bases, effects);
       return effects;

@@ -120,8 +120,8 @@ export class ProvenDigests {
     if (tick - Math.max(attempt.askedTick, this.#movedTick) > UNUSED_TIMES * this.#patience) this.#giveUp();
   }
 
-  /** A new link may bring the missing voucher or holder. */
-  linkUp(): void {
+  /** A new link may bring the missing voucher or holder. That shows only with its first STATUS, long after a slow link is up. */
+  peerSynced(): void {
     this.#retryTick = 0;
   }
 

@@ -1,46 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { type MemberMessage, WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/codec/index.ts';
 import { HOLDER_TICKS } from '../../src/member/skip-ahead.ts';
-import { Timed, type TimedOptions } from './timed.ts';
-
-const LIMITS = { window: 16, messagesPerInstance: 1 };
-const ALL = Number.POSITIVE_INFINITY;
-
-/**
- * The last member is away while `sender` broadcasts `count` instances. The first `holders` keep all, the others four instances.
- * When it returns, `silent` members before it have stopped.
- */
-function returning(
-  n: number,
-  count: number,
-  { holders = 1, silent = 1, ...options }: Partial<TimedOptions> & object = {},
-) {
-  const keeps = (self: number) => (self < holders ? ALL : 4);
-  const timed = new Timed({ n, limits: LIMITS, delayMs: () => 1, hashes: true, keeps, ...options });
-  const { ids } = timed.committee;
-  const [sender, back] = [ids[1], ids[n - 1]];
-  timed.stop(back);
-  // Disks drop instances when they write a later one.
-  broadcast(timed, sender, count - 1);
-  broadcast(timed, sender, 1);
-  for (const id of ids.slice(n - 1 - silent, n - 1)) timed.stop(id);
-  timed.start(back);
-  return { timed, ids, sender, back };
-}
-
-function broadcast(timed: Timed, sender, count: number) {
-  const goal = timed.delivered(sender, sender) + count;
-  timed.submit(sender, ...Array.from({ length: count }, (_, i) => Uint8Array.of(i, i >> 8)));
-  while (timed.delivered(sender, sender) < goal) timed.advance(50);
-  timed.advance(200);
-}
-
-const digests = (timed: Timed, id: number) => timed.host(id).disk.log.map(({ digest }) => digest);
-const stream = (timed: Timed, id: number, sender: number) => timed.host(id).member.streams()[sender];
-const isHash = (message: MemberMessage) => message.kind === 'catch-up' && message.body.kind === 'hash';
-const isPayload = (message: MemberMessage) => message.kind === 'instance' && message.body.kind === 'payload';
-const flipped = (bytes: Uint8Array) => bytes.map((byte, at) => (at === bytes.length - 1 ? byte ^ 1 : byte));
-const withBody = (message, body) => ({ ...message, body: { ...message.body, ...body } });
+import {
+  ALL,
+  broadcast,
+  digests,
+  flipped,
+  isHash,
+  isPayload,
+  LIMITS,
+  returning,
+  stream,
+  withBody,
+} from './one-holder.ts';
 
 describe.each([
   [4, 1],

@@ -30,6 +30,8 @@ export interface TimedOptions {
   readonly hashes?: boolean;
   /** Further options of each member. */
   readonly member?: (self: NodeId) => Partial<MemberOptions>;
+  /** The class of the members' hosts, if it is that of a mutant. */
+  readonly Host?: typeof Host;
   /** Members that only say what the test has them say. */
   readonly liars?: readonly number[];
 }
@@ -78,7 +80,7 @@ export class Timed {
         ...options.member?.(self),
       } as const;
       const kept = keeps === undefined ? {} : { keeps: typeof keeps === 'number' ? keeps : keeps(self) };
-      return new Host({
+      return new (options.Host ?? Host)({
         member: coding === undefined ? member : { ...member, coding },
         epoch: 1,
         hashes: options.hashes,

@@ -4,6 +4,7 @@ import { mutate } from '../../src/cli/sim/mutant.ts';
 import { KILLS, MUTANTS } from '../../src/simulator/index.ts';
 import { AGREEMENT_MUTANTS } from '../agreement/mutants.ts';
 import { BRACHA87_MUTANTS } from '../bracha87/mutants.ts';
+import { HASH_MUTANTS } from '../member/hash-mutants.ts';
 import { ORDER_MUTANTS } from '../order/mutants.ts';
 import { SUBSET_MUTANTS } from '../subset/mutants.ts';
 
@@ -14,6 +15,7 @@ describe.each([
   ['binary agreement', AGREEMENT_MUTANTS],
   ['agreement with local coins', BRACHA87_MUTANTS],
   ['the order', ORDER_MUTANTS],
+  ['running hashes', HASH_MUTANTS],
   ['the common subset', SUBSET_MUTANTS],
 ])('the mutants of %s', (_, mutants) => {
   test('have different names', () => {
