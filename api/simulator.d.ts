@@ -1890,6 +1890,7 @@ interface Attacker {
     observe?(from: NodeId, to: NodeId, message: MemberMessage): void;
     act?(): void;
     participant?(honest: Member): Participant;
+    markDelayMs?(leads: boolean): number;
 }
 type AttackerFactory = (context: AttackerContext) => Attacker;
 

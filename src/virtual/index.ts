@@ -1,3 +1,4 @@
+export { type LatencyOptions, type LatencyResult, measureLatency } from './latency.ts';
 export { type LedgerOptions, type LedgerResult, runLedger } from './ledger.ts';
 export { STRIKES } from './machine.ts';
 export { type NodesOptions, type NodesResult, runNodes } from './run.ts';

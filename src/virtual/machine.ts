@@ -1,7 +1,7 @@
 import { assert, Prng } from '../base/index.ts';
 import type { Committee, Limits, NodeId } from '../committee/index.ts';
 import type { KeyPair, PayloadHasher } from '../crypto/index.ts';
-import type { EngineObserver, EpochDefinition } from '../engine/index.ts';
+import type { EngineObserver, EpochDefinition, OrdererOptions } from '../engine/index.ts';
 import type { Member, MemberEffect, MemberOptions, Participant } from '../member/index.ts';
 import {
   diskStorage,
@@ -22,7 +22,7 @@ import {
 } from '../runtime/index.ts';
 import type { Strike } from '../simulator/index.ts';
 import { CRASH_WAYS, type CrashWay, type DiskCalls, VirtualDisk } from './disk.ts';
-import { falseMarks } from './false-marks.ts';
+import { falseMarks, markingBy } from './false-marks.ts';
 import { falseRoots } from './false-roots.ts';
 import type { RecordChecker } from './record-checker.ts';
 
@@ -49,6 +49,8 @@ export interface MachineContext {
   readonly memberOptions: (id: NodeId) => MemberOptions;
   /** Puts a liar in the member's place; undefined for who is correct. */
   readonly corruptOf: (id: NodeId) => ((honest: Member) => Participant) | undefined;
+  /** How late the true marks of a liar leave; undefined if it sends false ones. */
+  readonly markDelayMs: (leads: boolean) => number | undefined;
   /** Bytes leave a machine. */
   readonly send: (from: NodeId, to: NodeId, frames: Uint8Array) => boolean;
   readonly queuedBytes: (from: NodeId, to: NodeId) => number;
@@ -132,7 +134,7 @@ export class Process {
           ? falseRoots(sign, new Prng(seed + self))
           : record.watch(`p${self}`, () => this.node),
         participant,
-        marking: participant && ((honest) => falseMarks(honest, new Prng(seed + self))),
+        marking: participant && ((honest) => this.#lyingMarks(honest)),
         onCut: (after, next) => cut(self, after, next),
         observer: this.#observer(),
       },
@@ -140,6 +142,21 @@ export class Process {
     this.running = node.current;
     this.node = node;
     await this.#around.started(this);
+  }
+
+  #lyingMarks(honest: OrdererOptions['member']): OrdererOptions['member'] {
+    const { markDelayMs, seed } = this.#around;
+    const lying = falseMarks(honest, new Prng(seed + this.id));
+    return markingBy(honest, (mark) => {
+      const delayMs = markDelayMs(this.running?.orderer?.view().leader === this.running?.name);
+      if (delayMs === undefined) lying.mark(mark);
+      else if (delayMs === 0) honest.mark(mark);
+      else if (Number.isFinite(delayMs))
+        this.timers.after(delayMs, () => {
+          honest.mark(mark);
+          this.running?.driver.wake();
+        });
+    });
   }
 
   #ports(chance: Prng): Ports {

@@ -122,6 +122,30 @@ export class NodeWorld extends BaseWorld {
     return undefined;
   }
 
+  /** Under the `latency` schedule: the next step that takes no time, or undefined if time has to pass first. */
+  pickDue(): RunDecision | undefined {
+    for (const { process, id } of this.#machines) {
+      if ((process?.due ?? 0) > 0) return ['turn', id];
+      if ((process?.disk.waiting ?? 0) > 0) return ['disk', id];
+    }
+    const links = this.#links;
+    const wire =
+      links.size > 0 && links.rankAt(links.least()) <= this.clock ? links.at(links.least()) : undefined;
+    return wire && ['arrive', wire.from, wire.to];
+  }
+
+  /** Lets less than a tick pass, for runs that measure time. They cannot be replayed. */
+  elapse(ms: number): void {
+    this.#isSettled = false;
+    this.clock += ms;
+    for (const { process } of this.#machines) process?.timers.fire();
+  }
+
+  /** Whether this message has its index at its sender. */
+  isOrdered(sender: NodeId, seq: number): boolean {
+    return this.#running(sender)?.orderer?.isOrdered(sender, seq) === true;
+  }
+
   /** Under the `latency` schedule: whether a tick comes before anything arrives. */
   get isTickNext(): boolean {
     const links = this.#links;
@@ -557,6 +581,7 @@ export class NodeWorld extends BaseWorld {
       nowMs: () => this.clock,
       memberOptions: (self) => this.memberOptions(self),
       corruptOf: (id) => this.corruptOf(id),
+      markDelayMs: (leads) => this.attacker?.markDelayMs?.(leads),
       send: (from, to, frames) => this.#sendBytes(from, to, frames),
       queuedBytes: (from, to) => this.#links.wire(from, to)?.bytes ?? 0,
       drop: (from, to) => void this.disconnect(from, to),

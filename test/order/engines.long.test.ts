@@ -98,3 +98,14 @@ test('a joiner does not count from the last cut of an epoch, which has the round
   cluster.run(10);
   expect(orderer.isJoining).toBe(true);
 });
+
+test('a member whose own order stands counts backlogs from the cut that the others report', () => {
+  const cluster = new TimedCluster();
+  const [{ orderer: following }, { orderer: paused }] = [cluster.members[0], cluster.last];
+  paused.skip(0, 1_000_000);
+  cluster.load(10);
+  cluster.run(2_000);
+  expect(paused.view().decided).toBe(0);
+  expect(following.ordered(0)).toBeGreaterThan(0);
+  expect(paused.ordered(0)).toBe(following.ordered(0));
+});

@@ -107,8 +107,10 @@ describe('while the order stands', () => {
         : effect;
     const participant = (member) => bending(member, bend);
     const { scene, liar, vouching } = await standing({ n: 7 }, { ...UNBRIDLED, participant });
-    scene.each = () => scene.offer(liar, 1);
-    await scene.until(() => scene.instances(0, liar) * LONG > 4 * vouching.bytes);
+    // One at a time, or the byte budget would keep the long ones out.
+    const { member } = scene.node(liar).current;
+    scene.each = () => member.lastSeq === scene.instances(0, liar) && scene.offer(liar, 1);
+    await scene.until(() => scene.instances(0, liar) * LONG > 3 * vouching.bytes);
     expect(scene.logBytes(0)).toBeGreaterThan(vouching.bytes);
     expect(scene.logBytes(0)).toBeLessThan(2 * vouching.bytes);
   });

@@ -101,7 +101,7 @@ function many(sim: Command, lazily: LoadCommand): void {
     .option('-f, --faulty <count>', 'how many of them lie', integer(0, 10), 0)
     .addOption(
       new Option('-a, --adversary <name>', 'how they lie')
-        .choices(['equivocate', 'silent', 'withhold'])
+        .choices(['equivocate', 'silent', 'withhold', 'late-leader', 'no-marks'])
         .default('equivocate'),
     )
     .option('--ordered', 'give the cluster one order of all messages')

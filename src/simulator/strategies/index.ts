@@ -3,6 +3,7 @@ import type { Attacker, AttackerContext, AttackerFactory } from '../world/index.
 import { plot } from './fixed-plan.ts';
 import { bigPayloads, freshDigests, futureFlood, offByOne } from './floods.ts';
 import { forgedHistory } from './forged-history.ts';
+import { lateLeader, noMarks } from './late-marks.ts';
 import { heardBySome, leaves } from './partly-heard.ts';
 import {
   falseDone,
@@ -124,6 +125,12 @@ const AWAY = {
   },
 } as const satisfies Record<string, Strategy>;
 
+/** Ways to slow down the one order of whole nodes. Elsewhere these members are correct. */
+const ORDERED = {
+  'late-leader': { summary: 'honest, but late with the marks of the rounds that it leads', make: lateLeader },
+  'no-marks': { summary: 'honest, but sends no marks', make: noMarks },
+} as const satisfies Record<string, Strategy>;
+
 /** Lies about payloads in shards, for members that accept those. */
 const SHARDED = {
   'crooked-shards': { summary: 'shards with good proofs that are no code word', make: crookedShards },
@@ -165,6 +172,7 @@ export const STRATEGIES: Readonly<Record<string, Strategy>> = {
   ...SHARDED,
   mixed: { summary: 'three of the others at random, colluding', make: mixed },
   ...AWAY,
+  ...ORDERED,
 };
 
 /** The names of those that any campaign may draw. */

@@ -71,6 +71,11 @@ export interface Attacker {
   act?(): void;
   /** Takes the place of the honest machine of one of its members. Default: that machine says nothing. */
   participant?(honest: Member): Participant;
+  /**
+   * In whole nodes with one order: the marks of its members are true, and each leaves this late. `leads`: whether the member leads
+   * that round. Default: half of the marks are false.
+   */
+  markDelayMs?(leads: boolean): number;
 }
 
 /** Makes the attacker of a run. */

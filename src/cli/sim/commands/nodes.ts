@@ -13,12 +13,18 @@ interface NodesCommandOptions {
   readonly seeds: string;
   readonly members: number;
   readonly faulty: number;
-  readonly adversary: 'equivocate' | 'silent' | 'withhold';
+  readonly adversary: keyof typeof STRATEGIES;
   readonly ordered?: boolean;
 }
 
 /** What the simulator calls these ways to lie. */
-const STRATEGIES = { equivocate: 'bend-equivocate', silent: 'silent', withhold: 'bend-withhold' } as const;
+const STRATEGIES = {
+  equivocate: 'bend-equivocate',
+  silent: 'silent',
+  withhold: 'bend-withhold',
+  'late-leader': 'late-leader',
+  'no-marks': 'no-marks',
+} as const;
 
 /** Runs whole nodes, one seed after another, until one fails. `sim sweep --nodes` does more; this keeps its own output. */
 export async function run(
@@ -28,6 +34,8 @@ export async function run(
 ): Promise<ExitCode> {
   if (3 * faulty >= members)
     throw usage(`${members} members tolerate fewer than ${faulty} liars`, 'write -f 1, or -f 0');
+  if ((adversary === 'late-leader' || adversary === 'no-marks') && !ordered)
+    throw usage(`${adversary} is a way to slow down the one order`, 'add --ordered');
   const lies = faulty === 0 ? {} : { adversary: STRATEGIES[adversary] };
   const selection = select({ members, faulty, ...lies, ordered, nodes: true, chaos: 'crashes,disks,cuts' });
   const engine = await engineOf(selection);
