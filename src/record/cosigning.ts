@@ -305,7 +305,10 @@ export class Cosigning {
 
   #linked(peer: string): void {
     const voice = this.#voices.get(peer);
-    if (voice !== undefined) voice.isIgnored = false;
+    if (voice === undefined) return;
+    voice.isIgnored = false;
+    // The peer repeats itself on each new link, and links may break many times in a second.
+    voice.repeats = Math.max(0, voice.repeats - 1);
     this.#repeat(peer);
   }
 

@@ -160,3 +160,12 @@ test.each([true, false])('only statements of the present epoch count (keys: %s)'
   cosigning.close();
   await expect(waiting).rejects.toMatchObject({ code: 'ERR_CLOSED' });
 });
+
+test('a peer whose link breaks again and again is not taken for a flood', () => {
+  const { seen, say, listener } = member(4, { hasKeys: false });
+  for (let link = 0; link < 200; link += 1) {
+    listener.linked('p1');
+    say(1, 1);
+  }
+  expect(seen.faults).toEqual([]);
+});

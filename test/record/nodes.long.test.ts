@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
+import { encodeEntry } from '../../src/proof/index.ts';
 import { decodeCosigningMessage } from '../../src/record/index.ts';
 import { verifyReceipt } from '../../src/verify.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
+import { sha256 } from './kit.ts';
 
 const texts = (count: number, tag = 'm') => Array.from({ length: count }, (_, i) => `${tag}${i}`);
 
@@ -137,4 +139,44 @@ test('a member that catches up signs far fewer cuts than it orders', async () =>
   await stage.run(['p3'], {}, { cosigning });
   await stage.until(() => signed.has(40));
   expect(signed.size).toBeLessThan(20);
+});
+
+test.each([
+  ['the same', 'next', []],
+  [
+    'another',
+    'lost',
+    [{ code: 'ERR_DIVERGED', message: expect.stringContaining('its own record at entry 2') }],
+  ],
+])(
+  'a record that is ahead of its log signs only once the order has %s message there',
+  async (_, lost, ended) => {
+    const stage = new VirtualEpochs(4);
+    await stage.run();
+    await stage.order('p0', ['first']);
+    await stage.until(() => stage.node('p3').record.log.size === 1);
+    // This is what remains if the disk has lied about a sync of the log, and not about that of the record.
+    const { log } = stage.node('p3').record;
+    log.append(encodeEntry({ from: 'p0', seq: 2, digest: sha256(Buffer.from(lost)) }));
+    await stage.settle(log.flush());
+    stage.kill('p3');
+    await stage.run(['p3']);
+    const { cosigning } = stage.node('p3').record;
+    await stage.pass(500);
+    expect(cosigning.stated).toBe(0);
+    await stage.order('p0', ['next']);
+    await stage.pass(500);
+    expect(stage.events('process.ended')).toMatchObject(ended);
+    expect(cosigning.stated).toBe(ended.length === 0 ? 2 : 0);
+  },
+);
+
+test('members without a data directory give receipts, and forget the oldest entries', async () => {
+  const stage = new VirtualEpochs(4);
+  await stage.run(stage.names, { dataDir: false, limits: { backlogMessages: 8_192 } });
+  for (let list = 0; list < 19; list += 1) await stage.order('p0', new Array(4_096).fill('x'));
+  await stage.until(() => stage.node('p1').record.log.first > 0);
+  expect(await verified(stage, 'p1', 65_537, 'x')).toMatchObject({ leaf: 65_536 });
+  await expect(stage.settle(stage.node('p1').receipt(1))).rejects.toMatchObject({ code: 'ERR_RETENTION' });
+  expect(stage.node('p1').status().record).toMatchObject({ size: 19 * 4_096, missing: 0 });
 });
