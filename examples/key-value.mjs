@@ -1,25 +1,27 @@
 // A key-value store that four members share: node examples/key-value.mjs [FIRST_PORT]
-import { replicate } from 'quorumcast';
+import { defineRules, Refusal, replicate } from 'quorumcast';
+import * as v from 'valibot';
 import { fourMembers } from './four-members.mjs';
 
 const nodes = await fourMembers(Number(process.argv[2] ?? 7450));
 
-/** @typedef {{ key: string, value: string, expected?: string }} Put */
+const text = v.pipe(v.string(), v.maxLength(100));
 // Values are compared and set in the one order: of two members that set at once, one learns that it came second.
-/** @type {import('quorumcast').StateMachine<Record<string, string>, Put, { set: boolean, now: string | undefined }>} */
-const store = {
-  initial: () => ({}),
-  apply(values, { key, value, expected }) {
-    // A faulty member can send any JSON, of any length and as often as it likes.
-    if (![key, value].every((text) => typeof text === 'string' && text.length <= 200))
-      throw new Error('keys and values are texts of up to 200 characters');
-    const now = Object.hasOwn(values, key) ? values[key] : undefined;
-    if (now === undefined && Object.keys(values).length >= 1_000) throw new Error('the store is full');
+const store = defineRules({
+  // A faulty member can send any JSON, of any length and as often as it likes.
+  command: v.object({ key: text, value: text, expected: v.optional(text) }),
+  transact(tx, { key, value, expected }, { from }) {
+    const now = tx.get(['value', key]);
     if (expected !== undefined && now !== expected) return { set: false, now };
-    Object.defineProperty(values, key, { value, enumerable: true, configurable: true, writable: true });
+    if (now === undefined) {
+      const created = Number(tx.get(['created', from]) ?? 0);
+      if (created >= 1_000) throw new Refusal('full', `${from} has created 1,000 keys`);
+      tx.put(['created', from], created + 1);
+    }
+    tx.put(['value', key], value);
     return { set: true, now: value };
   },
-};
+});
 const stores = await Promise.all(nodes.map((node) => replicate(node, store)));
 
 await stores[0]?.submit({ key: 'leader', value: 'nobody' });

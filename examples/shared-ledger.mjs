@@ -1,25 +1,29 @@
 // One ledger of four organisations, without a server in the middle: node examples/shared-ledger.mjs [FIRST_PORT]
-import { replicate } from 'quorumcast';
+import { defineRules, Refusal, replicate } from 'quorumcast';
+import * as v from 'valibot';
 import { fourMembers } from './four-members.mjs';
 
-const nodes = await fourMembers(Number(process.argv[2] ?? 7450));
+const NAMES = ['acme', 'globex', 'initech', 'umbrella'];
+const nodes = await fourMembers(Number(process.argv[2] ?? 7450), NAMES);
 
-/** @typedef {Record<string, number>} Accounts @typedef {{ to: string, amount: number }} Payment */
+/** @type {(view: import('quorumcast').StateView, name: string) => number} */
+const balance = (view, name) => view.get(['balance', name]) ?? 0;
+
 // Every member runs the same rules, and gets the commands of all in the same order.
-/** @type {import('quorumcast').StateMachine<Accounts, Payment, number>} */
-const rules = {
-  initial: () => ({ acme: 100, globex: 100, initech: 100, umbrella: 100 }),
-  apply(accounts, { to, amount }, { from }) {
-    // A faulty member can send any JSON, whatever the types say: check all of it before you change anything.
-    if (typeof to !== 'string' || !Object.hasOwn(accounts, to)) throw new Error('no such account');
-    const left = (accounts[from] ?? 0) - amount;
-    const isPossible = Number.isSafeInteger(amount) && amount > 0 && left >= 0;
-    if (!isPossible) throw new Error(`${from} cannot pay ${amount} to ${to}`);
-    accounts[from] = left;
-    accounts[to] = (accounts[to] ?? 0) + amount;
-    return left;
+const rules = defineRules({
+  // A faulty member can send any JSON: what does not fit this is refused.
+  command: v.object({ to: v.picklist(NAMES), amount: v.pipe(v.number(), v.safeInteger(), v.minValue(1)) }),
+  initial(tx) {
+    for (const name of NAMES) tx.put(['balance', name], 100);
   },
-};
+  transact(tx, { to, amount }, { from }) {
+    if (balance(tx, from) < amount) throw new Refusal('no-funds', `${from} cannot pay ${amount} to ${to}`);
+    tx.put(['balance', from], balance(tx, from) - amount);
+    tx.put(['balance', to], balance(tx, to) + amount);
+    return balance(tx, from);
+  },
+  queries: { balances: (view) => Object.fromEntries(NAMES.map((name) => [name, balance(view, name)])) },
+});
 const [acme, globex, ...others] = await Promise.all(nodes.map((node) => replicate(node, rules)));
 
 // acme pays globex what globex needs to pay initech. Whether that works depends on who comes first, and all see it alike.
@@ -32,6 +36,6 @@ for (const result of results)
 
 for (const ledger of [acme, globex, ...others]) {
   await ledger?.sync();
-  console.log(JSON.stringify(ledger?.state));
+  console.log(JSON.stringify(ledger?.query('balances')));
 }
 await Promise.all(nodes.map((node) => node.close()));

@@ -147,6 +147,7 @@ export {
   QuorumcastError,
   type QuorumcastErrorCode,
 } from './platform/errors.ts';
+export { MACHINE_PLATFORM } from './platform/machine.ts';
 export { messageDigest, nativeSha256 } from './platform/sha256.ts';
 export { listenAddress } from './ports/links.ts';
 export { coinToss, NODE_PLATFORM } from './ports/platform.ts';

@@ -6,6 +6,8 @@ export {
   checkRules,
   defineRules,
   type Guard,
+  Machine,
+  MachineMessages,
   type MachinePlatform,
   type MigrationContext,
   type Queries,

@@ -1,9 +1,14 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { transform } from 'esbuild-wasm';
+import fc from 'fast-check';
+import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
 import { ledgerOf } from '../../src/cli/demo/ledger/rules.ts';
+import { defineRules, Refusal } from '../../src/replica/index.ts';
 import { ROOT } from '../house/rules/tree.ts';
+import { runs } from '../kit/runs.ts';
+import { alone } from '../replica/machine/kit.ts';
 
 // People copy the state machines of the docs and examples. Each gets here what a faulty member can send.
 
@@ -14,90 +19,119 @@ const ODD = [
   ...[[30], ['globex'], ['tea'], [], {}, { toString: 0 }, { valueOf: 0, toString: 0 }],
 ];
 const pairs = (first, second) => ODD.flatMap((a) => ODD.map((b) => ({ [first]: a, [second]: b })));
-const COMMANDS = [...ODD, ...pairs('to', 'amount'), ...pairs('key', 'value'), ...pairs('choice', 'more')]
+const COMMANDS = [...ODD, ...pairs('to', 'amount'), ...pairs('key', 'value'), ...ODD.map((odd) => ({ choice: odd, seat: odd })), { to: 'p1', euros: 30 }, ...ODD.map((euros) => ({ to: 'p1', euros }))]
   .filter((command) => command !== undefined)
   .map((command) => JSON.stringify(command));
 
-/** The object literals of a file that begin with `name` or `initial`, and have an `apply`. */
+const AsyncFunction = (async () => undefined).constructor;
+
+/** The rules that each program in a file gives to `replicate` first. */
 async function machinesIn(path) {
   const text = readFileSync(join(ROOT, path), 'utf8');
-  const literals = text.matchAll(/\{\n(?: {2}name: .*\n)? {2}initial: [\s\S]*?\n\}/g);
-  return Promise.all(
-    Array.from(literals, async ([literal]) => {
-      const { code } = await transform(`const machine = ${literal}`, { loader: 'ts' });
-      return new Function(`${code}; return machine`)();
-    }),
-  );
+  const programs = path.endsWith('.md') ? Array.from(text.matchAll(/```[jt]s\n([\s\S]*?)```/g), ([, code]) => code) : [text];
+  const machines = [];
+  for (const program of programs.filter((code) => /^import .*\breplicate\b/m.test(code))) {
+    const { code } = await transform(program.replace(/^import .*$/gm, ''), { loader: 'ts' });
+    const rules = await new Promise((resolve, reject) => {
+      const scope = {
+        v,
+        defineRules,
+        Refusal,
+        createNode: () => undefined,
+        fourMembers: () => [undefined],
+        createTestCluster: () => ({ node: () => undefined }),
+        // The program goes no further.
+        replicate: (_, given) => new Promise(() => resolve(given)),
+      };
+      new AsyncFunction(...Object.keys(scope), code)(...Object.values(scope)).catch(reject);
+    });
+    machines.push(rules);
+  }
+  return machines;
 }
 
 const isMoney = (amount) => Number.isSafeInteger(amount) && amount >= 0;
-const keepsTheSum = (accounts) =>
-  Object.entries(accounts).every(([name, amount]) => /^[a-z0-9-]{1,32}$/.test(name) && isMoney(amount)) &&
-  Object.values(accounts).reduce((sum, amount) => sum + amount - 100, 0) === 0;
-const isShortText = (text) => typeof text === 'string' && text.length <= 200;
+const valuesOf = (entries, kind) => entries.filter(([key]) => key[0] === kind).map(([, value]) => value);
+const keepsTheSum = (kind, sumOf = (count) => 100 * count) => (entries) => {
+  const amounts = valuesOf(entries, kind);
+  return amounts.every(isMoney) && amounts.reduce((sum, amount) => sum + amount, 0) === sumOf(amounts.length);
+};
+const isShortText = (text) => typeof text === 'string' && text.length <= 100;
 
 /** By file: what holds for the state of each of its machines, whatever is sent. */
 const PROMISES = {
-  'README.md': [keepsTheSum],
-  'docs/api.md': [
+  'README.md': [keepsTheSum('balance')],
+  'docs/api.md': [({ left }) => left === 0 || left === 1],
+  'docs/state.md': [
+    (entries) => entries.every(([[, seat]]) => Number.isInteger(seat) && seat >= 1 && seat <= 500),
     (votes) => Object.values(votes).every((vote) => vote === 'tea' || vote === 'coffee'),
-    ({ left }) => left === 0 || left === 1,
   ],
-  'examples/key-value.mjs': [(values) => Object.entries(values).flat().every(isShortText)],
-  'examples/shared-ledger.mjs': [keepsTheSum],
+  'docs/upgrades.md': [keepsTheSum('euros', () => 100), ({ visits }) => visits.length === 0 || isShortText(visits.at(-1))],
+  'examples/key-value.mjs': [(entries) => valuesOf(entries, 'value').every(isShortText)],
+  'examples/shared-ledger.mjs': [keepsTheSum('balance')],
 };
 
-function expectToWithstand(machine, holds) {
+/** Sends commands as a faulty member may, and returns how many changed the state. */
+function expectToWithstand(rules, holds, commands) {
+  const { order, member } = alone(rules, { self: commands[0][0] });
+  const stateOf = () => order.machine.state ?? member.entries;
   let changes = 0;
-  for (const from of ['acme', 'constructor']) {
-    for (const command of COMMANDS) {
-      const state = machine.initial();
-      const before = JSON.stringify(state);
-      let isRefused = false;
-      try {
-        machine.apply(state, JSON.parse(command), { from, index: 1 });
-      } catch {
-        isRefused = true;
-      }
-      const after = JSON.stringify(state);
-      const about = `${from} sends ${command.slice(0, 80)}`;
-      if (isRefused) expect(after, about).toBe(before);
-      else if (after !== before) changes += 1;
-      expect(holds(state) && holds(JSON.parse(after)), about).toBe(true);
-    }
+  for (const [from, command] of commands) {
+    const before = JSON.stringify(stateOf());
+    const outcome = order.submit(JSON.parse(command), undefined, from);
+    const after = JSON.stringify(stateOf());
+    if (after !== before) changes += 1;
+    if (!(holds(stateOf()) && holds(JSON.parse(after))) || (outcome?.accepted === false && after !== before))
+      expect.fail(`${from} sends ${command.slice(0, 80)}`);
   }
+  return changes;
+}
+
+function expectToWithstandAll(rules, holds) {
+  const changes = ['acme', 'p0', 'constructor'].map((from) =>
+    expectToWithstand(rules, holds, COMMANDS.map((command) => [from, command])),
+  );
   // A machine that refuses everything would pass too.
-  expect(changes).toBeGreaterThan(0);
+  expect(Math.max(...changes)).toBeGreaterThan(0);
 }
 
 describe('hostile commands', () => {
-  test('every state machine of the docs and examples is tried', async () => {
+  test('every state machine of the docs and examples is tried', () => {
     const files = ['docs', 'examples'].flatMap((dir) =>
       readdirSync(join(ROOT, dir), { recursive: true }).map((name) => `${dir}/${name}`),
     );
     const found = ['README.md', ...files]
       .filter((path) => /\.(md|mjs)$/.test(path))
-      .map((path) => [path, readFileSync(join(ROOT, path), 'utf8').match(/^ +initial: /gm)?.length ?? 0])
-      .filter(([, count]) => count > 0);
-    const known = Object.entries(PROMISES).map(([path, promises]) => [path, promises.length]);
-    expect(Object.fromEntries(found)).toEqual(Object.fromEntries(known));
+      .filter((path) => /^import .*\breplicate\b/m.test(readFileSync(join(ROOT, path), 'utf8')));
+    expect(found.sort()).toEqual(Object.keys(PROMISES));
   });
 
   test.each(Object.entries(PROMISES))('%s withstands them', async (path, promises) => {
     const machines = await machinesIn(path);
     expect(machines).toHaveLength(promises.length);
-    for (const [at, machine] of machines.entries()) expectToWithstand(machine, promises[at]);
+    for (const [at, rules] of machines.entries()) expectToWithstandAll(rules, promises[at]);
   });
 
   test('the ledger of the demo withstands them', () => {
-    expectToWithstand(ledgerOf(MEMBERS), ({ balances }) => keepsTheSum(balances));
+    expectToWithstandAll(ledgerOf(MEMBERS), keepsTheSum('balances'));
   });
 
-  test('the key-value store has a limit', async () => {
-    const [store] = await machinesIn('examples/key-value.mjs');
-    const values = store.initial();
-    for (let key = 0; key < 1_000; key += 1) store.apply(values, { key: `${key}`, value: '' });
-    expect(() => store.apply(values, { key: 'one more', value: '' })).toThrow('full');
-    expect(store.apply(values, { key: '7', value: 'new' })).toEqual({ set: true, now: 'new' });
+  test('the ledger of the README keeps its sum under any commands', async () => {
+    const [rules] = await machinesIn('README.md');
+    const member = fc.constantFrom(...MEMBERS);
+    const odd = fc.oneof(fc.jsonValue(), fc.constantFrom(...ODD));
+    const payment = fc.record({ to: fc.oneof(member, odd), amount: fc.oneof(fc.integer({ min: -5, max: 150 }), odd) });
+    const command = fc.oneof(payment, payment, fc.jsonValue()).map((value) => JSON.stringify(value));
+    const property = fc.property(fc.array(fc.tuple(member, command), { minLength: 10, maxLength: 40 }), (commands) => {
+      expectToWithstand(rules, keepsTheSum('balance'), commands);
+    });
+    fc.assert(property, { numRuns: runs(1_000) });
+  });
+
+  test('the key-value store has a limit for each member', async () => {
+    const { order } = alone((await machinesIn('examples/key-value.mjs'))[0]);
+    for (let key = 0; key < 1_000; key += 1) order.submit({ key: `${key}`, value: '' });
+    expect(order.submit({ key: 'one more', value: '' }).code).toBe('full');
+    expect(order.submit({ key: '7', value: 'new' }).result).toEqual({ set: true, now: 'new' });
   });
 });

@@ -21,14 +21,12 @@ const DOCUMENTS = ['README.md', ...readdirSync(join(ROOT, 'docs')).map((name) =>
   (path) => path.endsWith('.md'),
 );
 const samples = DOCUMENTS.flatMap((path) =>
-  Array.from(
-    readFileSync(join(ROOT, path), 'utf8').matchAll(/```ts\n([\s\S]*?)```/g),
-    ([, code = '']) => code,
-  )
-    .filter((code) => /from 'quorumcast/.test(code))
-    .map((code, index) => ({
+  // That of the README is JavaScript, and runs as it stands.
+  Array.from(readFileSync(join(ROOT, path), 'utf8').matchAll(/```(ts|js)\n([\s\S]*?)```/g))
+    .filter(([, language, code]) => (language === 'ts' || path === 'README.md') && /from 'quorumcast/.test(code))
+    .map(([, language, code], index) => ({
       name: `${path} ${index + 1}`,
-      file: `${path.replace(/\W/g, '-')}-${index + 1}.ts`,
+      file: `${path.replace(/\W/g, '-')}-${index + 1}.${language}`,
       code,
     })),
 );
@@ -48,7 +46,7 @@ beforeAll(async () => {
       ...['--strict', '--noUncheckedIndexedAccess', '--exactOptionalPropertyTypes'],
       ...['--target', 'es2023', '--lib', 'es2023,esnext.disposable', '--types', 'node'],
       ...['--module', 'nodenext', '--moduleResolution', 'nodenext', '--skipLibCheck', '--ignoreConfig'],
-      ...samples.map(({ file }) => join(folder, file)),
+      ...samples.filter(({ file }) => file.endsWith('.ts')).map(({ file }) => join(folder, file)),
     ],
     { cwd: ROOT, encoding: 'utf8' },
   );
@@ -70,7 +68,7 @@ test('code samples are found in the documents, including the README', () => {
 
 test.each(samples)('$name runs', async ({ file, code }) => {
   // A sample takes the place of p3: with its key, and its log, which the others know already.
-  const dir = join(folder, file.replace(/\.ts$/, ''));
+  const dir = join(folder, file.replace(/\.[jt]s$/, ''));
   const made = await makeClusterFolder(dir, { members: 4, ordered: /ordered|replicate/.test(code) });
   cluster = await ClusterProcesses.start(made);
   await cluster.ready();

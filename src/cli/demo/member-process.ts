@@ -11,8 +11,10 @@ import {
   loadClusterDefinition,
   nativeSha256,
   QuorumcastError,
-  type Replicated,
+  Refusal,
+  type ReplicatedKeys,
   replicate,
+  type StateView,
   startNode,
 } from '../../node/index.ts';
 import { ADVERSARIES, type AdversaryName, AGREEMENT_LIARS } from '../../simulator/index.ts';
@@ -51,7 +53,7 @@ class DemoMember {
   readonly #started: Promise<ClusterNode>;
   readonly #ready: Promise<void>;
   #node: ClusterNode | undefined;
-  #ledger: Replicated<Accounts, Payment, number> | undefined;
+  #ledger: ReplicatedKeys<Payment, void, { accounts: (view: StateView) => Accounts }> | undefined;
   #story: AgreementStory | undefined;
 
   constructor(setup: MemberSetup & MemberFiles) {
@@ -106,9 +108,10 @@ class DemoMember {
   async pay(payment: Payment, idempotencyKey: string): Promise<boolean> {
     await this.#ready;
     try {
-      return (await this.#ledger?.submit(payment, { idempotencyKey })) !== undefined;
+      await this.#ledger?.submit(payment, { idempotencyKey });
+      return this.#ledger !== undefined;
     } catch (error) {
-      if (error instanceof QuorumcastError && error.code !== 'ERR_REFUSED') throw error;
+      if (!(error instanceof Refusal)) throw error;
       return false;
     }
   }
@@ -118,7 +121,8 @@ class DemoMember {
     const ledger = this.#ledger;
     if (ledger === undefined) throw new Error('this member keeps no ledger');
     await ledger.sync();
-    return { ordered: ledger.state, delivered: await asDelivered(await this.#started), index: ledger.index };
+    const delivered = await asDelivered(await this.#started);
+    return { ordered: ledger.query('accounts'), delivered, index: ledger.index };
   }
 
   async receipt(): Promise<PaymentReceipt> {

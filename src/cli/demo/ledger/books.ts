@@ -1,4 +1,5 @@
-import { type ClusterNode, QuorumcastError } from '../../../node/index.ts';
+import { type ClusterNode, MACHINE_PLATFORM, QuorumcastError } from '../../../node/index.ts';
+import { checkRules, Machine, MachineMessages } from '../../../replica/index.ts';
 import { type Accounts, ledgerOf, type Payment } from './rules.ts';
 
 /** The accounts at one member. */
@@ -18,48 +19,45 @@ export function ledgerAt(node: ClusterNode): ReturnType<typeof ledgerOf> {
 
 /** The result of the same rules without the total order, as for a program that reads `deliveries()`. */
 export async function asDelivered(node: ClusterNode): Promise<Accounts> {
-  const rules = ledgerAt(node);
-  const accounts = rules.initial();
-  const keys = new Set<string>();
+  const machine = new Machine({
+    rules: checkRules(ledgerAt(node)),
+    // Nothing is committed: all writes stay with the machine.
+    store: { get: () => undefined, range: () => [] },
+    platform: MACHINE_PLATFORM,
+    self: node.name,
+    origin: node.cluster.name,
+  });
+  // Without members it counts no requests for seals.
+  const epoch = { number: 1, names: [], f: node.cluster.f };
   const { delivered } = node.status();
   let index = 0;
-  for await (const { senderName: from, text } of node.deliveries()) {
+  for await (const { senderName: from, payload } of node.deliveries()) {
     index += 1;
-    const { command, key } = parsed(text());
-    if (command !== undefined && !keys.has(`${from} ${key}`)) {
-      keys.add(`${from} ${key}`);
-      try {
-        rules.apply(accounts, command, { from, index });
-      } catch {
-        // The payment was refused: whether it is funded depends on earlier ones.
-      }
-    }
+    machine.take({ payload, from, index, epoch });
     if (index >= delivered) break;
   }
-  return accounts;
+  return machine.query('accounts', []) as Accounts;
 }
 
 /** A payment, the message that carried it, and the receipt of that. */
 export interface PaymentReceipt {
   readonly payment: Payment;
+  /** A character for each byte. */
   readonly payload: string;
   readonly receipt: string;
 }
 
 /** The receipt of this member's first payment, which must have been ordered. */
 export async function firstReceipt(node: ClusterNode): Promise<PaymentReceipt> {
-  for await (const { senderName, index, text } of node.ordered()) {
-    const { command } = parsed(text());
-    if (senderName === node.name && command !== undefined)
-      return { payment: command, payload: text(), receipt: (await node.receipt(index)).text };
+  const { binary } = new MachineMessages(checkRules(ledgerAt(node)), MACHINE_PLATFORM);
+  for await (const { senderName, index, payload } of node.ordered()) {
+    const message = senderName === node.name ? binary.decode(payload) : undefined;
+    if (message?.kind !== 'commands') continue;
+    return {
+      payment: message.commands[0]?.command as Payment,
+      payload: Buffer.from(payload).toString('latin1'),
+      receipt: (await node.receipt(index)).text,
+    };
   }
   throw new QuorumcastError('ERR_CLOSED', 'the member closed before it found a payment');
-}
-
-function parsed(text: string): { readonly command?: Payment; readonly key?: string } {
-  try {
-    return JSON.parse(text) ?? {};
-  } catch {
-    return {};
-  }
 }

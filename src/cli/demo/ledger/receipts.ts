@@ -16,7 +16,10 @@ export function showReceipts(
   cluster: string,
   { receipt, payload, payment }: PaymentReceipt,
 ): boolean {
-  const { from, index, signers } = verifyReceiptWith(nativeCrypto, receipt, { cluster, payload });
+  const { from, index, signers } = verifyReceiptWith(nativeCrypto, receipt, {
+    cluster,
+    payload: Buffer.from(payload, 'latin1'),
+  });
   const names = signers.map(({ name }) => name);
   terminal.emit(
     { event: 'receipt', verified: true, from, index, ...payment, signers: names, receipt },
@@ -24,7 +27,7 @@ export function showReceipts(
       `  verified: ${from} asked to pay ${payment.amount} to ${payment.to}, at index ${index}; signed by ${names.join(', ')}`,
   );
   const amount = 100 * payment.amount;
-  const forged = payload.replace(`"amount":${payment.amount}`, `"amount":${amount}`);
+  const forged = Buffer.from(payload.replace(`"amount":${payment.amount}`, `"amount":${amount}`), 'latin1');
   const refusal = refusalOf(withPayload(receipt, forged), cluster, forged);
   terminal.emit(
     { event: 'forgery', verified: refusal === undefined, amount, reason: refusal?.reason },
@@ -34,17 +37,17 @@ export function showReceipts(
 }
 
 /** A forger can put any digest into the entry, and keep the true signatures. */
-function withPayload(receipt: string, payload: string): string {
+function withPayload(receipt: string, payload: Uint8Array): string {
   const parts = parseReceipt(receipt);
   const entry = decodeEntry(parts.entry);
   if (!entry.ok) return receipt;
   return formatReceipt({
     ...parts,
-    entry: encodeEntry({ ...entry.value, digest: nativeSha256(Buffer.from(payload)) }),
+    entry: encodeEntry({ ...entry.value, digest: nativeSha256(payload) }),
   });
 }
 
-function refusalOf(receipt: string, cluster: string, payload: string): ProofError | undefined {
+function refusalOf(receipt: string, cluster: string, payload: Uint8Array): ProofError | undefined {
   try {
     verifyReceiptWith(nativeCrypto, receipt, { cluster, payload });
     return undefined;

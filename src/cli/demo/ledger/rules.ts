@@ -1,4 +1,5 @@
-import type { StateMachine } from '../../../node/index.ts';
+import * as v from 'valibot';
+import { defineRules, Refusal, type StateView } from '../../../replica/index.ts';
 
 /** A payment requested by a member. A faulty one may request anything. */
 export interface Payment {
@@ -15,24 +16,26 @@ export interface Accounts {
 /** The initial balance of each member. */
 export const BEGINNING = 100;
 
-/** The state machine of a ledger that refuses unfunded payments. */
-export function ledgerOf(names: readonly string[]): StateMachine<Accounts, Payment, number> {
-  const all = (amount: number): Record<string, number> =>
-    Object.fromEntries(names.map((name) => [name, amount]));
-  return {
+/** The rules of a ledger that refuses unfunded payments. */
+export function ledgerOf(names: readonly string[]) {
+  const count = (view: StateView, kind: keyof Accounts, name: string): number => view.get([kind, name]) ?? 0;
+  const all = (view: StateView, kind: keyof Accounts): Record<string, number> =>
+    Object.fromEntries(names.map((name) => [name, count(view, kind, name)]));
+  return defineRules({
     name: 'ledger',
-    initial: () => ({ balances: all(BEGINNING), payments: all(0) }),
-    apply({ balances, payments }, payment, { from }) {
-      const { to, amount } = payment ?? {};
-      const left = (balances[from] ?? 0) - amount;
-      if (!Number.isSafeInteger(amount) || amount <= 0 || !(left >= 0))
-        throw new Error(`${from} cannot pay ${amount}`);
-      if (typeof to !== 'string' || to === from || !Object.hasOwn(balances, to))
-        throw new Error(`${from} cannot pay ${to}`);
-      balances[from] = left;
-      balances[to] = (balances[to] ?? 0) + amount;
-      payments[from] = (payments[from] ?? 0) + 1;
-      return left;
+    command: v.object({ to: v.picklist(names), amount: v.pipe(v.number(), v.safeInteger(), v.minValue(1)) }),
+    initial(tx) {
+      for (const name of names) tx.put(['balances', name], BEGINNING);
     },
-  };
+    transact(tx, { to, amount }, { from }) {
+      const left = count(tx, 'balances', from) - amount;
+      if (left < 0) throw new Refusal('no-funds');
+      tx.put(['balances', from], left);
+      tx.put(['balances', to], count(tx, 'balances', to) + amount);
+      tx.put(['payments', from], count(tx, 'payments', from) + 1);
+    },
+    queries: {
+      accounts: (view): Accounts => ({ balances: all(view, 'balances'), payments: all(view, 'payments') }),
+    },
+  });
 }
