@@ -19,7 +19,14 @@ const ODD = [
   ...[[30], ['globex'], ['tea'], [], {}, { toString: 0 }, { valueOf: 0, toString: 0 }],
 ];
 const pairs = (first, second) => ODD.flatMap((a) => ODD.map((b) => ({ [first]: a, [second]: b })));
-const COMMANDS = [...ODD, ...pairs('to', 'amount'), ...pairs('key', 'value'), ...ODD.map((odd) => ({ choice: odd, seat: odd })), { to: 'p1', euros: 30 }, ...ODD.map((euros) => ({ to: 'p1', euros }))]
+const COMMANDS = [
+  ...ODD,
+  ...pairs('to', 'amount'),
+  ...pairs('key', 'value'),
+  ...ODD.map((odd) => ({ choice: odd, seat: odd })),
+  { to: 'p1', euros: 30 },
+  ...ODD.map((euros) => ({ to: 'p1', euros })),
+]
   .filter((command) => command !== undefined)
   .map((command) => JSON.stringify(command));
 
@@ -28,7 +35,9 @@ const AsyncFunction = (async () => undefined).constructor;
 /** The rules that each program in a file gives to `replicate` first. */
 async function machinesIn(path) {
   const text = readFileSync(join(ROOT, path), 'utf8');
-  const programs = path.endsWith('.md') ? Array.from(text.matchAll(/```[jt]s\n([\s\S]*?)```/g), ([, code]) => code) : [text];
+  const programs = path.endsWith('.md')
+    ? Array.from(text.matchAll(/```[jt]s\n([\s\S]*?)```/g), ([, code]) => code)
+    : [text];
   const machines = [];
   for (const program of programs.filter((code) => /^import .*\breplicate\b/m.test(code))) {
     const { code } = await transform(program.replace(/^import .*$/gm, ''), { loader: 'ts' });
@@ -52,10 +61,14 @@ async function machinesIn(path) {
 
 const isMoney = (amount) => Number.isSafeInteger(amount) && amount >= 0;
 const valuesOf = (entries, kind) => entries.filter(([key]) => key[0] === kind).map(([, value]) => value);
-const keepsTheSum = (kind, sumOf = (count) => 100 * count) => (entries) => {
-  const amounts = valuesOf(entries, kind);
-  return amounts.every(isMoney) && amounts.reduce((sum, amount) => sum + amount, 0) === sumOf(amounts.length);
-};
+const keepsTheSum =
+  (kind, sumOf = (count) => 100 * count) =>
+  (entries) => {
+    const amounts = valuesOf(entries, kind);
+    return (
+      amounts.every(isMoney) && amounts.reduce((sum, amount) => sum + amount, 0) === sumOf(amounts.length)
+    );
+  };
 const isShortText = (text) => typeof text === 'string' && text.length <= 100;
 
 /** By file: what holds for the state of each of its machines, whatever is sent. */
@@ -66,7 +79,10 @@ const PROMISES = {
     (entries) => entries.every(([[, seat]]) => Number.isInteger(seat) && seat >= 1 && seat <= 500),
     (votes) => Object.values(votes).every((vote) => vote === 'tea' || vote === 'coffee'),
   ],
-  'docs/upgrades.md': [keepsTheSum('euros', () => 100), ({ visits }) => visits.length === 0 || isShortText(visits.at(-1))],
+  'docs/upgrades.md': [
+    keepsTheSum('euros', () => 100),
+    ({ visits }) => visits.length === 0 || isShortText(visits.at(-1)),
+  ],
   'examples/key-value.mjs': [(entries) => valuesOf(entries, 'value').every(isShortText)],
   'examples/shared-ledger.mjs': [keepsTheSum('balance')],
 };
@@ -89,7 +105,11 @@ function expectToWithstand(rules, holds, commands) {
 
 function expectToWithstandAll(rules, holds) {
   const changes = ['acme', 'p0', 'constructor'].map((from) =>
-    expectToWithstand(rules, holds, COMMANDS.map((command) => [from, command])),
+    expectToWithstand(
+      rules,
+      holds,
+      COMMANDS.map((command) => [from, command]),
+    ),
   );
   // A machine that refuses everything would pass too.
   expect(Math.max(...changes)).toBeGreaterThan(0);
@@ -120,11 +140,17 @@ describe('hostile commands', () => {
     const [rules] = await machinesIn('README.md');
     const member = fc.constantFrom(...MEMBERS);
     const odd = fc.oneof(fc.jsonValue(), fc.constantFrom(...ODD));
-    const payment = fc.record({ to: fc.oneof(member, odd), amount: fc.oneof(fc.integer({ min: -5, max: 150 }), odd) });
-    const command = fc.oneof(payment, payment, fc.jsonValue()).map((value) => JSON.stringify(value));
-    const property = fc.property(fc.array(fc.tuple(member, command), { minLength: 10, maxLength: 40 }), (commands) => {
-      expectToWithstand(rules, keepsTheSum('balance'), commands);
+    const payment = fc.record({
+      to: fc.oneof(member, odd),
+      amount: fc.oneof(fc.integer({ min: -5, max: 150 }), odd),
     });
+    const command = fc.oneof(payment, payment, fc.jsonValue()).map((value) => JSON.stringify(value));
+    const property = fc.property(
+      fc.array(fc.tuple(member, command), { minLength: 10, maxLength: 40 }),
+      (commands) => {
+        expectToWithstand(rules, keepsTheSum('balance'), commands);
+      },
+    );
     fc.assert(property, { numRuns: runs(1_000) });
   });
 

@@ -23,7 +23,9 @@ const DOCUMENTS = ['README.md', ...readdirSync(join(ROOT, 'docs')).map((name) =>
 const samples = DOCUMENTS.flatMap((path) =>
   // That of the README is JavaScript, and runs as it stands.
   Array.from(readFileSync(join(ROOT, path), 'utf8').matchAll(/```(ts|js)\n([\s\S]*?)```/g))
-    .filter(([, language, code]) => (language === 'ts' || path === 'README.md') && /from 'quorumcast/.test(code))
+    .filter(
+      ([, language, code]) => (language === 'ts' || path === 'README.md') && /from 'quorumcast/.test(code),
+    )
     .map(([, language, code], index) => ({
       name: `${path} ${index + 1}`,
       file: `${path.replace(/\W/g, '-')}-${index + 1}.${language}`,

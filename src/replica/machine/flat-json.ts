@@ -11,7 +11,7 @@ type Row = [kind: string, ...cells: Cell[]];
 /** The text begins with this, as no JSON does. */
 const MARK = '~';
 
-/** Writes a value that has no cycle, function or instance of another class. */
+/** Writes a value that has no cycle, function or instance of another class with methods. */
 export function writeFlat(value: unknown): string {
   const containers: object[] = [[value]];
   const cellOf = (part: unknown): Cell => {
@@ -25,7 +25,8 @@ export function writeFlat(value: unknown): string {
   };
   const rows: Row[] = [];
   for (const container of containers) {
-    const kind = classOf(container) ?? 'Object';
+    const found = classOf(container);
+    const kind = found === undefined || found === 'other' ? 'Object' : found;
     const parts =
       kind === 'Object'
         ? Object.entries(container).flatMap((field) => (field[1] === undefined ? [] : field))

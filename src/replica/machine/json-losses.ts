@@ -3,6 +3,7 @@ export type LossKind =
   | 'undefined-field'
   | 'minus-zero'
   | 'no-prototype'
+  | 'data-class'
   | 'shared'
   | 'undefined-item'
   | 'non-finite'
@@ -36,6 +37,7 @@ const WAYS_OUT: Readonly<Record<LossKind, string>> = {
   'undefined-field': 'JSON drops it: use null, or leave the field out',
   'minus-zero': 'JSON makes it 0: add 0 to it',
   'no-prototype': 'JSON gives it one, with "constructor" and "__proto__": use {} and Object.hasOwn',
+  'data-class': 'JSON drops its class, which `instanceof` would notice: use a plain object',
   shared:
     'JSON makes two of it, which then change apart: keep it in one place and its id in the other, or copy it',
   'undefined-item': 'JSON makes it null: use null',
@@ -146,6 +148,7 @@ class Inspector implements Inspection {
       this.#note('collection', `is a ${kind}`);
       return [...(value as Iterable<unknown>)];
     } else if (kind === 'Date') this.#note('date', 'is a Date');
+    else if (isOfDataClass(value)) this.#note('data-class', `is an instance of ${value.constructor.name}`);
     else {
       const hasJson = 'toJSON' in value;
       const showsContent = hasJson || ArrayBuffer.isView(value) || ['Object', 'Array'].includes(tagOf(value));
@@ -219,6 +222,12 @@ export function isAlike(first: unknown, second: unknown): boolean {
     for (const [i, part] of ours.entries()) open.push([part, theirs[i]]);
   }
   return true;
+}
+
+/** Whether its class has no methods and no parent, so that its fields are all there is. */
+function isOfDataClass(value: object): boolean {
+  const prototype: object = Object.getPrototypeOf(value);
+  return classOf(prototype) === 'Object' && Reflect.ownKeys(prototype).map(String).join() === 'constructor';
 }
 
 function contentOf(value: object): unknown[] {

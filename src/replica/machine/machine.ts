@@ -189,9 +189,15 @@ export class Machine {
         done.thrown,
         'it goes on from its last seal',
       );
+    const isOver = done.output === '' || done.output === 'null';
+    if (!isOver && done.output === migration.cursor && done.writes === '')
+      throw this.#usage(
+        `cannot end its migration to version ${head.version}: a step wrote nothing and returned its own cursor`,
+        'return undefined at the end; mend that alike at all members, and start them again',
+      );
     this.#leaf({ kind: 'migration', index, position: 0, from: '' }, migration.cursor, done);
     head.work += COMMAND_WORK + done.work;
-    head.migration = done.output === '' ? null : { cursor: done.output, steps: migration.steps + 1 };
+    head.migration = isOver ? null : { cursor: done.output, steps: migration.steps + 1 };
     if (head.migration !== null) this.#sealIfDue(index);
     else {
       if (head.hasObject) PlainObject.drop(this.#state);

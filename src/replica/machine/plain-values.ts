@@ -66,7 +66,7 @@ export function stateText(name: string, rules: PlainRules, state: unknown, warn:
       return unsavable(found.length, `${fatal.path} ${fatal.what}`, `${fatal.wayOut}; ${SAVE_HINT}`);
     for (const [kind, loss] of found.losses) {
       const isRevived = json !== undefined && (NEEDS_FLAT.includes(kind) || UNWRITABLE.includes(kind));
-      if (!isRevived && !(kind === 'no-prototype' && rules.load !== undefined))
+      if (!isRevived && !(rules.load !== undefined && (kind === 'no-prototype' || kind === 'data-class')))
         warn(`state ${kind}`, lossWarning(name, loss, `${loss.wayOut}; ${SAVE_HINT}`));
     }
     const text = json ?? writeFlat(saved);

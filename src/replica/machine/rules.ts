@@ -105,7 +105,7 @@ export interface TransactRules<
   readonly fractions?: boolean;
   /**
    * Converts the state of the previous version, a part at each call. `cursor` is undefined at first, and then what the last
-   * call returned. Returning undefined ends the migration.
+   * call returned. Undefined or null ends the migration.
    */
   migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
   /** Members change to this version only if theirs are equal. Default: a digest of the source text of its functions. */

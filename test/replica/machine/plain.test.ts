@@ -15,6 +15,13 @@ const COUNTER = { initial: () => ({ n: 0 }), apply: (state) => ({ z: ++state.n, 
 
 class Account {
   cents = 5;
+  add(cents: number) {
+    this.cents += cents;
+  }
+}
+
+class Point {
+  x = 1;
 }
 
 test('commands and `sync` are written as released versions write them, whose other messages are ignored', () => {
@@ -81,6 +88,7 @@ test('a state of any depth is named, and survives a restart', async () => {
 const SHARED = [1];
 test.each([
   [() => ({ a: undefined }), 'state.x.a is undefined'],
+  [() => new Point(), 'state.x is an instance of Point'],
   [() => -0, 'state.x is -0'],
   [() => Object.create(null), 'state.x is an object without a prototype'],
   [() => [SHARED, SHARED], 'state.x[1] is an object that is also held in another place'],

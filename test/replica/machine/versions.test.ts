@@ -103,6 +103,17 @@ test('a migration seals on its way, and goes on after a restart at any step, or 
   expect(member.of('seal').filter(({ seal }) => seal.version === 2).length).toBeGreaterThan(3);
 });
 
+test('a migration ends with null too, and one that makes no progress is an error', () => {
+  const migrating = (migrate) => {
+    const rules = { versions: { 1: FIRST, 2: { ...SECOND, migrate } } };
+    const { order } = alone(rules);
+    sayReady(order, rules);
+    return order.machine.condition;
+  };
+  expect(migrating(() => null)).toEqual({ kind: 'running' });
+  expect(thrownBy(() => migrating(() => 0)).message).toMatch(/cannot end its migration/);
+});
+
 const PLAIN = { initial: () => ({ names: [] }), apply: ({ names }, name) => names.push(name) };
 const MOVING = {
   versions: {
