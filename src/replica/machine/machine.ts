@@ -227,15 +227,15 @@ export class Machine {
     this.#state.committed(batch);
   }
 
-  /** @throws QuorumcastError ERR_USAGE unless rules with `transact` are running; what `call` or the store throws */
+  /** @throws QuorumcastError ERR_USAGE without rules with `transact`, ERR_NOT_READY during a migration; what `call` or the store throws */
   read<Value>(call: (view: StateView) => Value): Value {
     const { condition } = this;
     if (condition.kind === 'lacking') throw condition.error;
     if (condition.kind === 'migrating')
-      throw this.#usage(
-        `is migrating to version ${condition.version}`,
-        'await `sync()`, and ask again',
-        true,
+      throw new QuorumcastError(
+        'ERR_NOT_READY',
+        `the state machine "${this.#parts.name}" is migrating to version ${condition.version}`,
+        { hint: 'await `sync()`, and ask again', retryable: true },
       );
     if (this.#transactor === undefined) throw this.#usage('is a plain object', 'read its `state`');
     return this.#transactor.read(call);
@@ -510,10 +510,9 @@ export class Machine {
     });
   }
 
-  #usage(what: string, hint: string, retryable = false): QuorumcastError {
+  #usage(what: string, hint: string): QuorumcastError {
     return new QuorumcastError('ERR_USAGE', `the state machine "${this.#options.rules.name}" ${what}`, {
       hint,
-      retryable,
     });
   }
 }
