@@ -44,7 +44,7 @@ const HANDLES = new WeakMap<object, AnyMachine>();
  * that this member has ordered so far.
  * @throws QuorumcastError ERR_USAGE, ERR_DATA_DIR, ERR_STORAGE_CORRUPT, ERR_CONSUMER_BUSY, ERR_CLOSED, ERR_ABORTED, ERR_TIMEOUT
  */
-export function replicate<Command, Result, Named extends Queries = Record<never, never>, Input = Command>(
+export function replicate<Command, Result, Named extends Queries = Queries, Input = Command>(
   node: QuorumcastNode,
   rules: TransactRules<Command, Result, Named, Input>,
   options?: ReplicateOptions,

@@ -147,7 +147,12 @@ type OutputOf<One> = One extends { transact(...args: never[]): infer Result }
     ? Result
     : never;
 
-type NamedOf<One> = One extends { readonly queries?: infer Named extends Queries } ? Named : never;
+/** Rules without queries have the type `Queries`, which would allow any name. */
+type NamedOf<One> = One extends { readonly queries?: infer Named extends Queries }
+  ? string extends keyof Named
+    ? never
+    : Named
+  : never;
 
 type Intersection<Union> = (Union extends unknown ? (one: Union) => void : never) extends (
   all: infer All,
@@ -173,7 +178,7 @@ export type QueryArguments<Query> = Query extends (view: never, ...args: infer A
 export type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
 
 /** Returns its argument. Rules that are written apart from the call of `replicate` get their types from it. */
-export function defineRules<Command, Result, Named extends Queries = Record<never, never>, Input = Command>(
+export function defineRules<Command, Result, Named extends Queries = Queries, Input = Command>(
   rules: TransactRules<Command, Result, Named, Input>,
 ): TransactRules<Command, Result, Named, Input> {
   return rules;

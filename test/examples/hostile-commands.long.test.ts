@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
 import { ledgerOf } from '../../src/cli/demo/ledger/rules.ts';
+import { decodeOutcomeEntry } from '../../src/proof/index.ts';
 import { defineRules, Refusal } from '../../src/replica/index.ts';
 import { ROOT } from '../house/rules/tree.ts';
 import { runs } from '../kit/runs.ts';
@@ -89,15 +90,20 @@ const PROMISES = {
 
 /** Sends commands as a faulty member may, and returns how many changed the state. */
 function expectToWithstand(rules, holds, commands) {
-  const { order, member } = alone(rules, { self: commands[0][0] });
+  const { order, member } = alone(rules, { self: 'watcher' });
   const stateOf = () => order.machine.state ?? member.entries;
   let changes = 0;
+  let after = JSON.stringify(stateOf());
   for (const [from, command] of commands) {
-    const before = JSON.stringify(stateOf());
-    const outcome = order.submit(JSON.parse(command), undefined, from);
-    const after = JSON.stringify(stateOf());
+    const before = after;
+    const [{ leaf }] = order.send(from, order.packed(JSON.parse(command))).slice(-1);
+    const state = stateOf();
+    after = JSON.stringify(state);
     if (after !== before) changes += 1;
-    if (!(holds(stateOf()) && holds(JSON.parse(after))) || (outcome?.accepted === false && after !== before))
+    if (
+      !holds(state) ||
+      (after !== before && (!decodeOutcomeEntry(leaf).accepted || !holds(JSON.parse(after))))
+    )
       expect.fail(`${from} sends ${command.slice(0, 80)}`);
   }
   return changes;
