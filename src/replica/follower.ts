@@ -136,6 +136,12 @@ export class Follower {
     return this.#isUsed;
   }
 
+  /** Whether the member must wait for it. A migration can take long, and is no reason to stop all other traffic. */
+  get isBraking(): boolean {
+    const isHeld = this.brake.holds(this.#index, this.#options.order.length);
+    return isHeld && this.#ending === undefined && this.machine.condition.kind === 'running';
+  }
+
   get isEnded(): boolean {
     return this.#ending !== undefined;
   }
@@ -260,12 +266,18 @@ export class Follower {
   }
 
   #progressed(): void {
-    const { node, order, onProgress } = this.#options;
-    const wasBehind = this.brake.behindSinceMs !== undefined;
-    this.brake.look(this.#index, order.length, node.ports.clock.nowMs());
-    if (wasBehind && !this.brake.holds(this.#index, order.length)) node.machines.release();
+    this.#pace();
     if (this.#unsavedBytes >= SAVE_BYTES + this.machine.sealCost) this.#saveIfIdle();
-    onProgress();
+    this.#options.onProgress();
+  }
+
+  #pace(): void {
+    const { node, order } = this.#options;
+    const wasBehind = this.brake.behindSinceMs !== undefined;
+    // The backlog of a migration is worked off like that of a start.
+    if (this.machine.condition.kind === 'migrating') this.brake.release();
+    else this.brake.look(this.#index, order.length, node.ports.clock.nowMs());
+    if (wasBehind && !this.isBraking) node.machines.release();
   }
 
   /** `from` and `epoch` are those of the message, if the steps come from one. */
@@ -319,8 +331,7 @@ export class Follower {
 
   /** Saves the state if that is due. */
   tick(nowMs: number): void {
-    const { order } = this.#options;
-    this.brake.look(this.#index, order.length, nowMs);
+    this.#pace();
     const isOld = nowMs - this.#saving.atMs >= SAVE_MS + this.machine.sealCost / COST_BYTES_PER_MS;
     try {
       if (isOld || this.#isNoteDue) this.#saveIfIdle();

@@ -226,7 +226,8 @@ export class MachineHandle
     const cancel = node.ports.clock.after(DIFF_MS, () => ending.abort());
     if (signal?.aborted === true) ending.abort();
     try {
-      const wanted = { members: [member], indexMin: this.index, limit };
+      const recent = sources.shelf.offers.findLast(({ size }) => size + 1 >= this.#served.outcomes);
+      const wanted = { members: [member], indexMin: recent?.index ?? this.index, limit };
       return await replica.sealing(() => differingKeys(sources, wanted, ending.signal));
     } catch (error) {
       if (!ending.signal.aborted) throw error;

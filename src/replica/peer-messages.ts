@@ -16,8 +16,16 @@ export interface SealOffer {
 }
 
 export type PeerMessage =
-  /** Its sender runs the machine, and may have another state than before. `base` is absent while it has no outcome log. */
-  | { readonly kind: 'hello'; readonly runtime: string; readonly base?: number | undefined }
+  /**
+   * Its sender runs the machine, and may have another state than before. `base` is absent while it has no outcome log. `asks` wants
+   * a hello in return.
+   */
+  | {
+      readonly kind: 'hello';
+      readonly runtime: string;
+      readonly base?: number | undefined;
+      readonly asks?: boolean;
+    }
   /** Asks for the last seals. `fresh` also asks to bring about another one. */
   | { readonly kind: 'want'; readonly fresh: boolean }
   | { readonly kind: 'offers'; readonly offers: readonly SealOffer[] }
@@ -40,12 +48,12 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
 export function decodePeerMessage(body: Uint8Array): PeerMessage | undefined {
   if (body.length > BYTES_MAX) return undefined;
   try {
-    const { format, kind, runtime, base, fresh, offers, id, sizes, roots } = JSON.parse(
+    const { format, kind, runtime, base, asks, fresh, offers, id, sizes, roots } = JSON.parse(
       String.fromCharCode(...body),
     );
     if (format !== FORMAT) return undefined;
     if (kind === 'hello' && isText(runtime, /^[\w.+-]{1,32}$/) && (base === undefined || isCount(base)))
-      return { kind, runtime, base };
+      return { kind, runtime, base, asks: asks === true };
     if (kind === 'want') return { kind, fresh: fresh === true };
     if (kind === 'offers' && isList(offers, OFFERS_MAX, isOffer)) return { kind, offers };
     if (kind === 'probe' && isCount(id) && isCount(base) && isList(sizes, PROBED_MAX, isCount))

@@ -25,10 +25,15 @@ export class Peers {
     this.#node = node;
     this.#own = { kind: 'hello', runtime };
     this.#channel = node.channels.open(`machine/${name}`, {
-      linked: (peer) => this.send(peer, this.#own),
+      linked: (peer) => {
+        // It may have been restarted without the machine.
+        this.#hellos.delete(peer);
+        this.send(peer, { ...this.#own, asks: true });
+      },
       receive: (from, body) => {
         const message = this.#admit(from, body);
         if (message?.kind === 'hello') this.#hellos.set(from, message);
+        if (message?.kind === 'hello' && message.asks === true) this.send(from, this.#own);
         if (message !== undefined) receive(from, message);
       },
     });

@@ -9,8 +9,8 @@ import {
 import { onAbort, QuorumcastError, reasonOf, type Signal, toHex } from '../base/index.ts';
 import type { Cancel, HostedMachine, Node } from '../runtime/index.ts';
 import { aborter } from './abort.ts';
+import { Announcer } from './announcer.ts';
 import { Arrival, savedAnew } from './arrival.ts';
-import { BeginningVoter } from './beginning.ts';
 import { Calls } from './calls.ts';
 import { appendSeal, PatientDisk } from './committer.ts';
 import { divergedError, divergenceText, type Sources } from './divergence.ts';
@@ -94,12 +94,11 @@ export class Replica implements HostedMachine {
   #arrival: Arrival | undefined;
   #follower: Follower | undefined;
   #watch: DivergenceWatch | undefined;
-  #voter: BeginningVoter | undefined;
+  #announcer: Announcer | undefined;
   /** Why the present follower makes way. */
   #need: Need | undefined;
   /** The last follower that was current. Programs read its state until the next one has come as far. */
   #served: Follower | undefined;
-  #clockTicks: { readonly everyMs: number; readonly stop: Cancel } | undefined;
   /** The number of callers that wait for a seal. */
   #sealWaiters = 0;
   /** Where the follower stood when it saw that the others have a later outcome log. */
@@ -107,6 +106,8 @@ export class Replica implements HostedMachine {
   #divergence: Divergence | undefined;
   #reported: MachineState = 'starting';
   #failed: QuorumcastError | undefined;
+  /** What made it fail, as it was thrown: `replicate` rejects with the very exception of `initial` or `load`. */
+  #thrown: unknown;
   /** Why the state could not be saved at the end. */
   #unsaved: QuorumcastError | undefined;
   #isClosed = false;
@@ -185,7 +186,7 @@ export class Replica implements HostedMachine {
   get isBraking(): boolean {
     const follower = this.#follower;
     if (follower === undefined || this.#disk.failure !== undefined) return false;
-    return !follower.isEnded && follower.brake.holds(follower.index, this.#order.length);
+    return follower.isBraking;
   }
 
   get isBusy(): boolean {
@@ -197,7 +198,7 @@ export class Replica implements HostedMachine {
   /** Resolves once it has a state that is no older than what was ordered here at its start. @throws QuorumcastError */
   async whenStarted(): Promise<void> {
     while (this.#served === undefined) {
-      if (this.#ending.signal.aborted) throw this.#failed ?? closed(this.name);
+      if (this.#ending.signal.aborted) throw this.#thrown ?? this.#failed ?? closed(this.name);
       await this.changed.wait();
     }
   }
@@ -248,7 +249,7 @@ export class Replica implements HostedMachine {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.node.machines.remove(this);
-    this.#report('closed', 'it was closed');
+    this.#report('closed', this.#failed?.message ?? 'it was closed');
   }
 
   async #run(): Promise<void> {
@@ -261,7 +262,7 @@ export class Replica implements HostedMachine {
         next = 'saved' in next ? await this.#after(await this.#follow(next)) : await this.#arrive(next);
     } catch (cause) {
       const error = cause instanceof QuorumcastError ? cause : internal(this.name, cause);
-      if (!signal.aborted) this.#failed = error;
+      if (!signal.aborted) [this.#failed, this.#thrown] = [error, cause];
       else if (error.code !== 'ERR_ABORTED' && error.code !== 'ERR_CLOSED') this.#unsaved = error;
     }
     await this.#stop();
@@ -272,7 +273,6 @@ export class Replica implements HostedMachine {
     this.#failed ??= this.failed ?? this.#unsaved;
     this.#end();
     this.#stopTicks();
-    this.#clockTicks?.stop();
     this.#follower = undefined;
     this.#arrival = undefined;
     this.#watch = undefined;
@@ -372,7 +372,16 @@ export class Replica implements HostedMachine {
     this.#outdatedAt = undefined;
     this.#search.end();
     this.#compare(follower);
-    return follower.run();
+    const announcer = new Announcer({
+      node,
+      follower,
+      speaker: this.#speaker,
+      pacer: this.#pacer,
+      peers: this.#peers,
+      messages: this.#messages,
+    });
+    this.#announcer = announcer;
+    return follower.run().finally(() => announcer.close());
   }
 
   /** Compares the outcome log that the follower has now, or works towards one. */
@@ -381,7 +390,6 @@ export class Replica implements HostedMachine {
     const [sources, log] = [this.sources as Sources, this.#log as OutcomeLog];
     const { base } = log;
     this.#watch?.close();
-    this.#voter = base === undefined ? new BeginningVoter(node.name, 'carry') : undefined;
     this.#watch =
       base === undefined
         ? undefined
@@ -417,7 +425,6 @@ export class Replica implements HostedMachine {
     if (ending.kind === 'anew' && follower.isUsed) throw begunAnew(this.name);
     this.#follower = undefined;
     this.#watch = undefined;
-    this.#voter = undefined;
     this.#peers.announce(undefined);
     shelf.withdraw();
     log.suspend();
@@ -439,7 +446,7 @@ export class Replica implements HostedMachine {
       this.#review();
       this.changed.notify();
       this.#speak();
-    } else if (this.#pacer.isUrgent || follower.machine.tickMs !== this.#clockTicks?.everyMs) this.#speak();
+    } else if (this.#announcer?.isUrgent === true) this.#speak();
     this.calls.release();
   }
 
@@ -504,51 +511,10 @@ export class Replica implements HostedMachine {
     return isThere ? { isNewcomer: false, indexMin, peersMin: 0 } : undefined;
   }
 
-  /** Broadcasts what is due. A replica that replays says nothing: it would answer what is long past. */
+  /** A replica that replays says nothing: it would answer what is long past. */
   #speak(): void {
-    const follower = this.#follower;
-    if (follower === undefined || !this.isCurrent || follower.isEnded) return;
-    const { machine } = follower;
-    const { node } = this;
-    const [speaker, voter, pacer] = [this.#speaker, this.#voter, this.#pacer];
-    const { epoch } = this.#order;
-    const nowMs = node.ports.clock.nowMs();
-    this.#keepTime(machine);
-    // What it has said shows in the machine only once that is applied.
-    if (speaker.isFree('ready', follower.index)) {
-      const ready = machine.readyMessage(epoch);
-      if (ready !== undefined) speaker.say('ready', ready);
-    }
-    if (voter !== undefined && speaker.isFree('note', follower.index)) {
-      const isAlone = this.#peers.runtimes.length <= epoch.f;
-      const note = isAlone ? undefined : voter.next(follower.tally.memory, epoch.number, nowMs);
-      if (note !== undefined)
-        speaker.say('note', this.#messages.noteMessage(JSON.stringify(note)), () => voter.repeat());
-    }
-    if (follower.base === undefined || !speaker.isFree('ask', follower.index)) return;
-    if (this.#sealWaiters > 0 && follower.isAllCommitted) pacer.want();
-    const unsealed = {
-      hasWork: machine.unsealedWork > 0,
-      costBytes: machine.sealCost,
-      hasAsked: machine.asked.includes(node.name),
-    };
-    if (pacer.isDue(unsealed, nowMs)) speaker.say('ask', machine.askMessage());
-  }
-
-  /** Tells this member's clock at once and then regularly, for as long as the rules want that. */
-  #keepTime({ tickMs }: Machine): void {
-    if (tickMs === this.#clockTicks?.everyMs) return;
-    const { clock } = this.node.ports;
-    const tell = (): void => {
-      const follower = this.#follower;
-      if (follower !== undefined && this.#speaker.isFree('tick', follower.index))
-        // A virtual clock begins at 0, which stands for no time.
-        this.#speaker.say('tick', follower.machine.tickMessage(Math.max(1, clock.wallMs())));
-    };
-    this.#clockTicks?.stop();
-    this.#clockTicks =
-      tickMs === undefined ? undefined : { everyMs: tickMs, stop: clock.every(tickMs, tell) };
-    if (tickMs !== undefined) tell();
+    if (this.isCurrent && this.#follower?.isEnded === false)
+      this.#announcer?.announce(this.#order.epoch, this.#sealWaiters > 0);
   }
 
   #warn(warning: RulesWarning): void {

@@ -38,6 +38,7 @@ export function stateOf({
   if (diskFailure !== undefined) return 'waiting';
   if (arrival !== undefined) return 'fetching';
   if (follower === undefined || !isCurrent) return 'starting';
+  if (follower.machine.condition.kind === 'migrating') return 'waiting';
   return nowMs - (follower.brake.behindSinceMs ?? nowMs) >= LAGGING_MS ? 'lagging' : 'running';
 }
 

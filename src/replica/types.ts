@@ -87,7 +87,7 @@ export interface ReplicatedMachine<State = unknown, Command = unknown, Result = 
    */
   receipt(index: number, options?: { readonly position?: number; readonly signal?: Signal }): Promise<string>;
   /**
-   * Compares the state with that of one other member at a new seal, and believes what it says. `limit`: 1 to 1,000, default 100.
+   * Compares the state with that of one other member at a seal that contains all that is applied here, and believes what it says. `limit`: 1 to 1,000, default 100.
    * @throws QuorumcastError ERR_USAGE, ERR_NOT_READY, ERR_TIMEOUT
    */
   diff(

@@ -1,0 +1,87 @@
+import type { Cancel, Node } from '../runtime/index.ts';
+import { BeginningVoter } from './beginning.ts';
+import type { Follower } from './follower.ts';
+import type { EpochMembers, MachineMessages } from './machine/index.ts';
+import type { Peers } from './peers.ts';
+import type { SealPacer } from './seal-pacer.ts';
+import type { Speaker } from './speaker.ts';
+
+export interface AnnouncerOptions {
+  readonly node: Node;
+  readonly follower: Follower;
+  readonly speaker: Speaker;
+  readonly pacer: SealPacer;
+  readonly peers: Peers;
+  readonly messages: MachineMessages;
+}
+
+/** Decides what one follower says in the order besides commands: its clock, its next version, its notes and its asks for seals. */
+export class Announcer {
+  readonly #options: AnnouncerOptions;
+  readonly #voter: BeginningVoter;
+  #ticks: { readonly everyMs: number; readonly stop: Cancel } | undefined;
+
+  constructor(options: AnnouncerOptions) {
+    this.#options = options;
+    this.#voter = new BeginningVoter(options.node.name, 'carry');
+  }
+
+  /** Whether something should not wait for the replica's timer. */
+  get isUrgent(): boolean {
+    const { pacer, follower } = this.#options;
+    return pacer.isUrgent || follower.machine.tickMs !== this.#ticks?.everyMs;
+  }
+
+  /** Broadcasts what is due. `isSealAwaited`: a caller at this member waits for a seal. */
+  announce(epoch: EpochMembers, isSealAwaited: boolean): void {
+    const { follower, speaker } = this.#options;
+    const { machine, index, base } = follower;
+    this.#keepTime(machine.tickMs);
+    const ready = speaker.isFree('ready', index) ? machine.readyMessage(epoch) : undefined;
+    if (ready !== undefined) speaker.say('ready', ready);
+    if (base === undefined) this.#vote(epoch);
+    else this.#ask(isSealAwaited);
+  }
+
+  close(): void {
+    this.#keepTime(undefined);
+  }
+
+  /** A member that is upgraded before the others has nobody to agree with, and adds nothing to their order. */
+  #vote({ number, f }: EpochMembers): void {
+    const { node, follower, speaker, peers, messages } = this.#options;
+    if (!speaker.isFree('note', follower.index) || peers.runtimes.length <= f) return;
+    const note = this.#voter.next(follower.tally.memory, number, node.ports.clock.nowMs());
+    if (note !== undefined)
+      speaker.say('note', messages.noteMessage(JSON.stringify(note)), () => this.#voter.repeat());
+  }
+
+  #ask(isSealAwaited: boolean): void {
+    const { node, follower, speaker, pacer } = this.#options;
+    const { machine } = follower;
+    if (!speaker.isFree('ask', follower.index)) return;
+    // The commit that runs may be the seal that the caller needs.
+    if (isSealAwaited && follower.isAllCommitted) pacer.want();
+    const unsealed = {
+      hasWork: machine.unsealedWork > 0,
+      costBytes: machine.sealCost,
+      hasAsked: machine.asked.includes(node.name),
+    };
+    if (pacer.isDue(unsealed, node.ports.clock.nowMs())) speaker.say('ask', machine.askMessage());
+  }
+
+  /** Tells this member's clock at once and then regularly, for as long as the rules want that. */
+  #keepTime(everyMs: number | undefined): void {
+    if (everyMs === this.#ticks?.everyMs) return;
+    const { node, follower, speaker } = this.#options;
+    const { clock } = node.ports;
+    const tell = (): void => {
+      // A virtual clock begins at 0, which stands for no time.
+      const nowMs = Math.max(1, clock.wallMs());
+      if (speaker.isFree('tick', follower.index)) speaker.say('tick', follower.machine.tickMessage(nowMs));
+    };
+    this.#ticks?.stop();
+    this.#ticks = everyMs === undefined ? undefined : { everyMs, stop: clock.every(everyMs, tell) };
+    if (everyMs !== undefined) tell();
+  }
+}
