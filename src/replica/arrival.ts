@@ -80,7 +80,7 @@ export class Arrival {
     // Whichever ends first ends the other. A failure of counting shows below.
     counting?.catch(() => undefined);
     try {
-      await disk.write(() => this.#fetch(ending.signal));
+      await disk.write(() => this.#download(ending.signal));
     } catch (error) {
       ending.abort();
       const index = await counting;
@@ -92,7 +92,7 @@ export class Arrival {
     await counting;
   }
 
-  async #fetch(signal: Signal): Promise<void> {
+  async #download(signal: Signal): Promise<void> {
     const { node, shelf, onProgress } = this.#options;
     const report = (progress: FetchProgress): void => {
       this.#progress = progress;

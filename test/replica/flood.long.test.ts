@@ -1,4 +1,3 @@
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { replicate } from '../../src/node/index.ts';
 import { TestCluster } from '../node/kit.ts';
@@ -26,48 +25,49 @@ test('without data directories a burst far beyond the backlog takes no replica i
   expect([machines.map(({ state }) => state.total), [...states]]).toEqual([[2, 2, 2], ['running']]);
 }, 60_000);
 
-test('a slow replica holds back its member, and leaves the event loop free', async () => {
-  const stage = new TestCluster({ members: 1, ordered: true });
-  const node = await stage.start(0, { dataDir: join(stage.folder, 'p0') });
-  let [inThisTurn, mostInOneTurn, applied] = [0, 0, 0];
+test('slow rules leave the event loop free', async () => {
+  const node = await new TestCluster({ members: 1, ordered: true }).start(0);
+  let [inThisTurn, mostInOneTurn] = [0, 0];
   const machine = await replicate(node, {
     initial: () => ({}),
     apply() {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
-      applied += 1;
       if (inThisTurn++ === 0) setImmediate(() => (inThisTurn = 0));
       mostInOneTurn = Math.max(mostInOneTurn, inThisTurn);
     },
   });
-  const commands = Array.from({ length: 50 }, () => '{"machine":"state","command":1}');
-  let lagWhenBehind: number | undefined;
-  // A list for each turn of the event loop is ten times what the replica can apply.
-  while (applied < 1_500) {
-    await node.broadcastMany(commands, { waitFor: 'ordered' });
-    if (applied >= 700) lagWhenBehind ??= machine.status().lag;
-  }
-  expect(machine.status().lag).toBeLessThanOrEqual(lagWhenBehind + 2 * commands.length);
-  expect(mostInOneTurn).toBeLessThanOrEqual(6);
-}, 60_000);
+  await Promise.all(Array.from({ length: 100 }, () => machine.submit(1)));
+  expect(mostInOneTurn).toBeLessThanOrEqual(10);
+});
 
-test('a log on disk keeps what a running replica has not saved, whatever its retention', async () => {
+test('a replica whose commits hang keeps its log whatever the retention, holds back its member, and says so', async () => {
   const scene = await Scene.open({ n: 1 });
-  const { storage } = scene.node(0).ports;
+  const node = scene.node(0);
+  const { storage } = node.ports;
   const open = storage.openState;
   let release: () => void;
-  const isFast = new Promise((resolve) => (release = resolve));
+  const released = new Promise((resolve) => (release = resolve));
   storage.openState = async (...what) => {
     const store = await open(...what);
     const commit = store.commit.bind(store);
-    store.commit = (...writes) => isFast.then(() => commit(...writes));
+    store.commit = (...writes) => released.then(() => commit(...writes));
     return store;
   };
   await scene.replicate([0], counter());
-  await scene.submit(0, 1);
   const filler = Array.from({ length: 100 }, () => new Uint8Array(8_000));
-  await scene.done(scene.node(0).broadcastMany(filler, { waitFor: 'ordered' }));
-  await scene.run(25_000);
-  expect(scene.node(0).status().order.first).toBe(1);
+  await scene.done(node.broadcastMany(filler, { waitFor: 'ordered' }));
+  const calls = [];
+  scene.each = () => {
+    if (scene.nowMs % 100 === 0) calls.push(scene.machines[0].submit(1));
+  };
+  await scene.until(() => scene.status(0).state === 'lagging');
+  const ordered = scene.ordered();
+  await scene.run(15_000);
+  expect(node.status().order).toMatchObject({ first: 1, ordered });
+  expect(scene.status(0)).toMatchObject({ ready: false, waitsFor: [{ code: 'backlog' }] });
+  scene.each = () => undefined;
   release();
-  await scene.until(() => scene.node(0).status().order.first > 1);
+  expect((await scene.done(Promise.all(calls))).at(-1)).toBe(calls.length);
+  await scene.until(() => node.status().order.first > 1);
+  expect(scene.states[0]).toEqual(['running', 'lagging', 'running']);
 });
