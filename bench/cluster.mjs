@@ -21,6 +21,12 @@ import { spread } from './numbers.mjs';
 /** @import { Case } from './cluster/cases.mjs' */
 /** @import { Latency, Throughput } from './cluster/measure.mjs' */
 
+// It has flags of its own.
+if (process.argv.includes('--state')) {
+  await import('./state.mjs');
+  process.exit();
+}
+
 const { values: flags } = parseArgs({
   options: {
     quick: { type: 'boolean', default: false },
