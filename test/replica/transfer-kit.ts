@@ -110,7 +110,7 @@ export class TransferWorld {
       const timer = [...this.#timers].reduce((first, next) => (next.dueMs < first.dueMs ? next : first));
       if (timer.dueMs > endMs) throw new Error(`it has not ended within ${limitMs} ms`);
       this.#timers.delete(timer);
-      this.nowMs = timer.dueMs;
+      this.nowMs = Math.max(this.nowMs, timer.dueMs);
       timer.run();
     }
     return promise;

@@ -251,6 +251,20 @@ describe('a giver', () => {
     expect(world.given('giver', 'greedy') - before).toBeLessThan(3e6);
   });
 
+  it('spends at most a quarter of its time on short answers that take long', async () => {
+    const world = new TransferWorld();
+    let workedMs = 0;
+    const giver = await world.add('giver', accounts(3), (message, send) => {
+      world.nowMs += 10;
+      workedMs += 10;
+      send(message);
+    });
+    pester(world, await world.add('asker'), giver.store.root, 30, 100);
+    await world.advance(1_000);
+    expect(workedMs).toBeGreaterThan(100);
+    expect(workedMs).toBeLessThan(280);
+  });
+
   it('sends nothing into a full link, and keeps few questions meanwhile', async () => {
     const world = new TransferWorld();
     const [giver, asker] = [await world.add('giver', accounts(3)), await world.add('asker')];

@@ -11,6 +11,8 @@ const SUSTAINED_BYTES_PER_MS = 256;
 const ALLOWANCE_BYTES_LEAST = 16 * 2 ** 20;
 /** A question costs as much as this many bytes, whatever its answer. */
 const QUESTION_BYTES = 1_024;
+/** An answer costs at least this many bytes for each millisecond of work: answers then take at most a quarter of the time. */
+const WORK_BYTES_PER_MS = 4 * PEAK_BYTES_PER_MS;
 /** Timers are late, so the giver may make up for this much time at once. */
 const CATCH_UP_MS = 20;
 /** Answers wait while the link holds more than this, so that votes do not wait behind them. */
@@ -70,9 +72,9 @@ export class Giver {
 
   #serve(): void {
     const { clock } = this.#options;
-    const nowMs = clock.nowMs();
     this.#cancel?.();
     for (;;) {
+      const nowMs = clock.nowMs();
       const waiting = [...this.#askers].filter(([, { questions }]) => questions.length > 0);
       if (waiting.length === 0) return;
       const waitsMs = waiting.map(([peer, asker]) => this.#waitMs(peer, asker, nowMs));
@@ -82,7 +84,9 @@ export class Giver {
         return;
       }
       const [peer, asker] = next;
-      const bytes = QUESTION_BYTES + this.#answer(peer, asker.questions.shift() as Ask);
+      const readBytes = this.#answer(peer, asker.questions.shift() as Ask);
+      // A short piece can be dear: deep in the trie, or not in memory.
+      const bytes = QUESTION_BYTES + Math.max(readBytes, (clock.nowMs() - nowMs) * WORK_BYTES_PER_MS);
       this.#paidMs = Math.max(this.#paidMs, nowMs - CATCH_UP_MS) + bytes / PEAK_BYTES_PER_MS;
       asker.paidMs = Math.max(asker.paidMs, nowMs) + bytes / SUSTAINED_BYTES_PER_MS;
       this.#askers.delete(peer);
