@@ -107,6 +107,18 @@ describe('the state in lmdb', { timeout: SLOW_MS }, () => {
     }
   });
 
+  it('lets its process exit in the middle of a commit', async () => {
+    const dir = temporaryFolder();
+    // lmdb writes pages to its file before a long transaction ends.
+    const { child } = startWith(
+      dir,
+      `const { statSync } = await import('node:fs');
+      store.commit(keys(150_000, () => 'x'.repeat(100)), '');
+      setInterval(() => statSync(${JSON.stringify(dataOf(dir))}).size > 1e6 && process.exit(7), 1);`,
+    );
+    expect(await once(child, 'exit')).toEqual([7, null]);
+  }, 30_000);
+
   it.runIf(process.platform === 'linux')('goes on when a file that could not grow can again', async () => {
     const dir = temporaryFolder();
     const { child, line } = startWith(

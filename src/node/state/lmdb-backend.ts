@@ -4,6 +4,7 @@ import { Worker } from 'node:worker_threads';
 import { internalError, QuorumcastError } from '../../base/index.ts';
 import { type Backend, type Snapshot, type StateStore, TrieStore, type Writes } from '../../state/index.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
+import { dropGate, openGate } from './exit-gate.ts';
 import { PAGE_BYTES } from './lmdb-pages.ts';
 import { MovableSnapshot } from './lmdb-snapshot.ts';
 import { LmdbTable, type TableSize, VIEWS_FOLDER } from './lmdb-table.ts';
@@ -117,8 +118,9 @@ class WriterThread {
   #isClosing = false;
 
   constructor(script: string, task: WorkerTask) {
+    const gate = openGate();
     // The flags of the program, such as --input-type or a loader, are not meant for this script.
-    this.#worker = new Worker(script, { workerData: task, execArgv: [] });
+    this.#worker = new Worker(script, { workerData: { task, gate }, execArgv: [] });
     this.#worker.on('message', (reply: WorkerReply) => {
       if (!this.#isClosing) this.#worker.unref();
       if ('fileBytes' in reply) this.#waiting?.resolve(reply);
@@ -127,6 +129,7 @@ class WriterThread {
     this.#worker.on('error', (error) => this.#fail(error));
     this.#ended = new Promise((resolve) => {
       this.#worker.once('exit', () => {
+        dropGate(gate);
         this.#fail('the thread that writes the state has ended');
         resolve();
       });

@@ -1,7 +1,8 @@
 // The thread that writes one state. It opens it at once, and answers that and every request but `writes` with a reply.
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { internalError, QuorumcastError, type QuorumcastErrorCode } from '../../base/index.ts';
-import type { ByteString } from '../../state/index.ts';
+import type { ByteString, Writes } from '../../state/index.ts';
+import { type ExitGate, throughGate } from './exit-gate.ts';
 import { cannotCommit } from './failures.ts';
 import type { Label } from './label.ts';
 import type { TableSize } from './lmdb-table.ts';
@@ -38,30 +39,41 @@ function failure({ code, message, hint, definite, retryable }: QuorumcastError):
   return { code, message, details: { hint, definite, retryable } };
 }
 
-function serve(port: MessagePort, writer: LmdbWriter): void {
+function commit(writer: LmdbWriter, writes: Writes, meta: string, partial: boolean): WorkerReply {
+  try {
+    writer.commit(writes, meta, partial);
+    return writer.size;
+  } catch (error) {
+    return failure(error instanceof QuorumcastError ? error : internalError(error));
+  }
+}
+
+/** A reply is sent after the gate is free again, so that the next request finds it so. */
+async function serve(
+  port: MessagePort,
+  { library, folder, label }: WorkerTask,
+  gate: ExitGate,
+): Promise<void> {
+  const writer = await throughGate(gate, () => LmdbWriter.open(library, folder, label));
   const writes = new Map<ByteString, string | undefined>();
-  port.on('message', (request: WorkerRequest) => {
+  port.on('message', async (request: WorkerRequest) => {
     if (request.kind === 'writes') {
       for (const [i, key] of request.keys.entries()) writes.set(key, request.values[i]);
-    } else if (request.kind === 'close') void writer.close().finally(() => port.close());
-    else {
-      try {
-        writer.commit(writes, request.meta, request.partial);
-        port.postMessage(writer.size);
-      } catch (error) {
-        port.postMessage(failure(error instanceof QuorumcastError ? error : internalError(error)));
-      }
+    } else if (request.kind === 'commit') {
+      port.postMessage(await throughGate(gate, () => commit(writer, writes, request.meta, request.partial)));
       writes.clear();
-    }
+    } else await writer.close().finally(() => port.close());
   });
   port.postMessage(writer.size);
 }
 
 if (parentPort !== null) {
-  const { library, folder, label }: WorkerTask = workerData;
+  const { task, gate }: { task: WorkerTask; gate: ExitGate } = workerData;
   try {
-    serve(parentPort, await LmdbWriter.open(library, folder, label));
+    await serve(parentPort, task, gate);
   } catch (error) {
-    parentPort.postMessage(failure(error instanceof QuorumcastError ? error : cannotCommit(folder, error)));
+    parentPort.postMessage(
+      failure(error instanceof QuorumcastError ? error : cannotCommit(task.folder, error)),
+    );
   }
 }

@@ -1,0 +1,47 @@
+// When a process exits, Node ends its threads wherever they are. One that is ended inside a transaction of lmdb then waits for
+// its own lock, and the process hangs for ever. So the exit waits for a transaction that runs, and no other begins.
+
+const [IDLE, BUSY, SHUT] = [0, 1, 2];
+/** The exit waits no longer than this for a thread that may have died. */
+const WAIT_MS_MAX = 30_000;
+
+/** One number that two threads share. */
+export type ExitGate = Int32Array;
+
+const gates = new Set<ExitGate>();
+
+/** Makes the gate for a thread that is about to be started. */
+export function openGate(): ExitGate {
+  const gate = new Int32Array(new SharedArrayBuffer(4));
+  if (gates.size === 0) process.on('exit', shutGates);
+  gates.add(gate);
+  return gate;
+}
+
+/** Forgets the gate of a thread that has ended. */
+export function dropGate(gate: ExitGate): void {
+  gates.delete(gate);
+  if (gates.size === 0) process.off('exit', shutGates);
+}
+
+/** Runs transactions in the thread that writes, or never settles if the process is exiting. */
+export async function throughGate<Result>(
+  gate: ExitGate,
+  work: () => Result | Promise<Result>,
+): Promise<Result> {
+  if (Atomics.compareExchange(gate, 0, IDLE, BUSY) !== IDLE) return new Promise(() => undefined);
+  try {
+    return await work();
+  } finally {
+    Atomics.store(gate, 0, IDLE);
+    Atomics.notify(gate, 0);
+  }
+}
+
+function shutGates(): void {
+  for (const gate of gates) {
+    while (Atomics.compareExchange(gate, 0, IDLE, SHUT) === BUSY) {
+      if (Atomics.wait(gate, 0, BUSY, WAIT_MS_MAX) === 'timed-out') break;
+    }
+  }
+}
