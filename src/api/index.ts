@@ -42,7 +42,14 @@ export {
   type StoredDelivery,
 } from './log.ts';
 export type { Logger } from './logger.ts';
-export type { Divergence, FetchProgress, MachineState, MachineStatus, MachineWait } from './machines.ts';
+export {
+  type Divergence,
+  type FetchProgress,
+  MACHINE_STATES,
+  type MachineState,
+  type MachineStatus,
+  type MachineWait,
+} from './machines.ts';
 export type { MemberInfo, Members, Platform } from './members.ts';
 export type {
   Broadcast,

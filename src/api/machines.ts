@@ -112,3 +112,15 @@ export interface MachineStatus {
   /** The members that have said that they run it, this one included, each with its version of Node.js. */
   readonly members: readonly { readonly name: string; readonly runtime: string }[];
 }
+
+/** All values of `MachineState`. */
+export const MACHINE_STATES = Object.keys({
+  starting: true,
+  fetching: true,
+  running: true,
+  lagging: true,
+  waiting: true,
+  diverged: true,
+  stopped: true,
+  closed: true,
+} satisfies Record<MachineState, true>) as readonly MachineState[];

@@ -11,6 +11,8 @@ export interface ProcessOptions {
   /** By member name: its faulty behaviour. */
   readonly byzantine?: ReadonlyMap<string, string>;
   readonly logLevel?: string;
+  /** The files with the rules that every member runs. */
+  readonly machines?: readonly string[];
   /** Called for every process that ended unexpectedly. */
   readonly onLost?: (member: MemberProcess, exit: ProcessExit) => void;
 }
@@ -178,6 +180,7 @@ function start(folder: MemberFolder, options: ProcessOptions): ChildProcess {
   const lie = options.byzantine?.get(folder.name);
   const args = ['run', '--config', folder.configFile, '--exit-with-parent', '--log-format', 'json'];
   if (options.logLevel !== undefined) args.push('--log-level', options.logLevel);
+  for (const file of options.machines ?? []) args.push('--machine', file);
   if (lie !== undefined) args.push('--byzantine', lie);
   const log = openSync(folder.logFile, 'a', 0o600);
   try {

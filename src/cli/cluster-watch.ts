@@ -1,3 +1,4 @@
+import { RESERVED_PREFIX } from '../api/index.ts';
 import { visible } from '../base/index.ts';
 import type { MemberProcess } from './cluster-processes.ts';
 import { CommandError } from './command-error.ts';
@@ -79,6 +80,7 @@ export class ClusterWatch {
     const { senderName, seq } = line;
     if (seq <= (this.#shown.get(senderName) ?? 0)) return;
     this.#shown.set(senderName, seq);
+    if (isOfMachine(line)) return;
     const name = `${senderName}#${seq}`;
     const text = `${this.#terminal.style('bold', name)}  ${cut(preview(line, true), COLUMNS - name.length - 2)}`;
     const shown = this.#terminal.json ? jsonLine({ event: 'delivered', ...line }) : text;
@@ -119,6 +121,8 @@ export class ClusterWatch {
 
   /** Several members report the same event, some of them repeatedly. */
   #isNews({ kind, detail }: MemberEvent, text: string): boolean {
+    // Every machine begins so.
+    if (kind === 'machine:state' && detail.from === 'starting' && detail.to === 'running') return false;
     if (kind === 'peer:connect') {
       const isBack = this.#away.delete(detail.name);
       // After its return the same problems may occur again.
@@ -144,4 +148,10 @@ export class ClusterWatch {
       await pause(RETRY_MS, this.#signal);
     }
   }
+}
+
+/** The messages of machines with `transact` are no text, and with agreed time they never end. */
+function isOfMachine({ base64 }: DeliveryLine): boolean {
+  const head = Buffer.from(base64.slice(0, 2 * RESERVED_PREFIX.length), 'base64');
+  return RESERVED_PREFIX.every((byte, i) => head[i] === byte);
 }

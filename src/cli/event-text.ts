@@ -3,7 +3,11 @@ import { decidedText } from './commands/agree.ts';
 import { count, type Style } from './terminal.ts';
 
 /** Details of the events that are shown while a cluster is watched. */
-interface Details extends Pick<NodeEvents, 'peer:connect' | 'peer:disconnect' | 'consumer:slow' | 'warning'> {
+interface Details
+  extends Pick<
+    NodeEvents,
+    'peer:connect' | 'peer:disconnect' | 'consumer:slow' | 'machine:state' | 'warning'
+  > {
   readonly 'instance:stalled': InstanceView;
   readonly evidence: Evidence;
   readonly 'agreement:decided': AgreementJson;
@@ -22,6 +26,7 @@ export const MEMBER_EVENTS = Object.keys({
   evidence: true,
   'agreement:decided': true,
   'consumer:slow': true,
+  'machine:state': true,
   warning: true,
 } satisfies Record<keyof Details, true>) as readonly (keyof Details)[];
 
@@ -46,13 +51,16 @@ export function eventText(
       const reader = detail.consumer === undefined ? 'a reader' : `the consumer ${detail.consumer}`;
       return [`${reader} of ${member} is ${count(detail.lag, 'message')} behind`];
     }
+    case 'machine:state':
+      return [`the state machine ${detail.name} of ${member} is ${detail.to}: ${detail.reason}`];
     case 'warning':
       return [detail.message, `  -> ${detail.hint}`];
   }
 }
 
 /** The text style of an event. */
-export function eventStyle({ kind }: MemberEvent): Style | undefined {
+export function eventStyle({ kind, detail }: MemberEvent): Style | undefined {
+  if (kind === 'machine:state' && detail.to === 'running') return 'green';
   if (kind === 'evidence') return 'red';
   if (kind === 'peer:connect') return 'green';
   return kind === 'agreement:decided' ? undefined : 'yellow';

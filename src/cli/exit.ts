@@ -33,6 +33,7 @@ const BY_CODE: Readonly<Record<string, ExitCode>> = {
   ERR_DATA_DIR: EXIT.config,
   ERR_STORAGE_CORRUPT: EXIT.config,
   ERR_TIMEOUT: EXIT.unknown,
+  ERR_NOT_READY: EXIT.unknown,
   ERR_ABORTED: EXIT.interrupted,
 };
 

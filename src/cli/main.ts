@@ -3,6 +3,7 @@ import { writeSync } from 'node:fs';
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { codeOf, reasonOf } from '../base/index.ts';
 import { EXIT } from './exit.ts';
+import { endDespiteForeignCode } from './foreign-code.ts';
 import { runCli } from './program.ts';
 
 // Timeout per IP address of a host name: Node's default of a quarter of a second is too short for distant nodes.
@@ -41,4 +42,5 @@ void runCli(process.argv.slice(2), {
 }).then((code) => {
   done = true;
   process.exitCode = code;
+  endDespiteForeignCode();
 });

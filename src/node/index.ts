@@ -173,7 +173,7 @@ export {
   startingMember,
   startNode,
 } from './reconfiguration/index.ts';
-export { type AnyMachine, machinesOf, replicate } from './replicate/index.ts';
+export { type AnyMachine, hostMachine, machinesOf, replicate } from './replicate/index.ts';
 export {
   CONFIG_FILE_NAME,
   type Config,

@@ -1,11 +1,13 @@
 export { MachineHandle } from './handle.ts';
 export {
+  type CheckedRules,
   type CommandContext,
   type CommandOf,
   type CommandSchema,
   checkRules,
   defineRules,
   type Guard,
+  isRefusal,
   Machine,
   MachineMessages,
   type MachinePlatform,

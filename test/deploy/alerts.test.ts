@@ -34,6 +34,41 @@ const node = (name: string): Labels => ({ instance: name });
 
 const CASES: readonly Case[] = [
   {
+    alert: 'QuorumcastMachineStopped',
+    what: 'a machine that has stopped or diverged, but none that has repaired itself',
+    series: {
+      'quorumcast_machine_state{instance="a",machine="bank",state="stopped"}': '0x4 1x20',
+      'quorumcast_machine_state{instance="b",machine="bank",state="diverged"}': '0x4 1x20',
+      'quorumcast_machine_state{instance="c",machine="bank",state="diverged"}': '0x4 1x1 0x20',
+      'quorumcast_machine_state{instance="c",machine="bank",state="running"}': '1x4 0x1 1x20',
+    },
+    at: {
+      '1m30s': [],
+      '3m': [
+        { instance: 'a', machine: 'bank', state: 'stopped' },
+        { instance: 'b', machine: 'bank', state: 'diverged' },
+      ],
+    },
+  },
+  {
+    alert: 'QuorumcastMachineNotReady',
+    what: 'a machine that stays behind, but no short download',
+    series: {
+      'quorumcast_machine_ready{instance="a",machine="bank"}': '0x60',
+      'quorumcast_machine_ready{instance="b",machine="bank"}': '0x20 1x40',
+    },
+    at: { '9m': [], '11m': [{ instance: 'a', machine: 'bank' }] },
+  },
+  {
+    alert: 'QuorumcastMachineWaits',
+    what: 'the member that holds up a new version, but none that was ready in time',
+    series: {
+      'quorumcast_machine_waiting{instance="a",reason="version",member="p3"}': '1x140',
+      'quorumcast_machine_waiting{instance="a",reason="version",member="p2"}': '1x40 stale',
+    },
+    at: { '29m': [], '31m': [{ instance: 'a', reason: 'version', member: 'p3' }] },
+  },
+  {
     alert: 'QuorumcastDown',
     what: 'a member that is dead, whose own series have ended',
     series: {

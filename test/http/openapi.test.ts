@@ -171,6 +171,8 @@ describe('the OpenAPI document', () => {
         if (method === 'post' && path === '/v1/epochs') continue;
         // The same of a member that was away for long: test/node/beyond.long.test.ts.
         if (operation === 'skip') continue;
+        // These need rules and a second member: test/http/machines.test.ts.
+        if (path.startsWith('/v1/machines/')) continue;
         const real = path.replace(
           /\{([a-z]+)\}/g,
           (_, name: string) => own[operation]?.[name] ?? fill[name] ?? name,

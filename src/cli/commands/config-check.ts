@@ -23,6 +23,7 @@ import type { Cli } from '../cli.ts';
 import { CommandError, describeError } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists } from '../files.ts';
+import { loadMachines, requireOrder } from '../machine-modules.ts';
 import { listenError, requireTwoPorts } from '../ports.ts';
 
 /** Reads the settings and all files that they name; reports all errors together. */
@@ -70,6 +71,8 @@ async function checkFiles(config: Config, attempt: Attempt): Promise<void> {
   }
   await attempt(() => requireDataDir(config, cluster, identity));
   await attempt(() => requireToken(config));
+  if (cluster !== undefined) await attempt(() => requireOrder(cluster, config.machines));
+  await attempt(() => loadMachines(config.machines));
   if (config.listen !== undefined) await requireOwnAddress('listen', config.listen, attempt);
   if (config.http.listen !== false) await requireOwnAddress('http.listen', config.http.listen, attempt);
 }

@@ -11,10 +11,13 @@ import { ClusterWatch } from '../cluster-watch.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom } from '../files.ts';
-import { DEFAULT_URL } from '../http-client.ts';
-import { aborted, interruptSignal } from '../interrupt.ts';
+import { DEFAULT_URL, NodeClient } from '../http-client.ts';
+import { aborted, interruptSignal, unlessAborted } from '../interrupt.ts';
+import { loadMachines, requireOrder } from '../machine-modules.ts';
+import { machineText, reasonLines } from '../machine-text.ts';
 import { holderOf } from '../port-holder.ts';
 import { freeRow, isPortFree } from '../ports.ts';
+import { listMachines } from '../state/client.ts';
 import { inTemporaryFolder } from '../temporary-folder.ts';
 import { count, formatDuration, type Terminal } from '../terminal.ts';
 
@@ -25,6 +28,7 @@ export interface DevOptions {
   readonly port?: number;
   readonly http?: number;
   readonly ordered?: boolean;
+  readonly machine?: readonly string[];
   readonly dir?: string;
   readonly keep?: boolean;
   readonly open?: boolean;
@@ -41,30 +45,36 @@ export async function run(cli: Cli, _args: readonly string[], options: DevOption
   const signal = interruptSignal();
   const began = performance.now();
   const { dir, keep } = options;
+  const machines = (options.machine ?? []).map((file) => pathFrom(cli.cwd, file));
+  // A mistake in the rules is reported once, and before there is a cluster.
+  if ((await unlessAborted(loadMachines(machines), signal)) === undefined) return EXIT.ok;
   if (dir === undefined && keep !== true)
     return inTemporaryFolder('dev', (path) =>
-      live(cli, options, { dir: path, began, signal, temporary: true }),
+      live(cli, options, { dir: path, began, signal, machines, temporary: true }),
     );
   const path = dir === undefined ? await mkdtemp(join(tmpdir(), 'quorumcast-dev-')) : pathFrom(cli.cwd, dir);
-  return live(cli, options, { dir: path, began, signal, temporary: false });
+  return live(cli, options, { dir: path, began, signal, machines, temporary: false });
 }
 
 interface Life {
   readonly dir: string;
   readonly began: number;
   readonly signal: AbortSignal;
+  readonly machines: readonly string[];
   readonly temporary: boolean;
 }
 
 async function live({ terminal }: Cli, options: DevOptions, life: Life): Promise<ExitCode> {
-  const { signal } = life;
+  const { signal, machines } = life;
   const folder = await prepare(life.dir, options);
+  requireOrder(folder.definition, machines);
   const byzantine = await liars(options.byzantine ?? [], folder);
   await requirePorts(folder);
   const processes = await ClusterProcesses.start(folder, {
     byzantine,
     logLevel: options.logLevel,
-    onLost: (member, exit) => tellLost(terminal, member, exit),
+    machines,
+    onLost: (member, exit) => tellLost(terminal, member, exit, machines),
   });
   try {
     introduce(terminal, processes, byzantine, life);
@@ -74,6 +84,7 @@ async function live({ terminal }: Cli, options: DevOptions, life: Life): Promise
     const ended = Promise.all([watching, ...processes.members.map(({ exited }) => exited)]);
     await Promise.race([allReady(terminal, processes), aborted(signal)]);
     if (!signal.aborted) {
+      if (machines.length > 0) await tellMachines(terminal, honest);
       tellReady(terminal, processes, life);
       if (options.open === true) openBrowser(pageOf(processes.members));
     }
@@ -102,7 +113,8 @@ async function prepare(dir: string, options: DevOptions): Promise<ClusterFolder>
     throw usage(`port ${both} would serve members and HTTP`, 'move --port and --http apart');
   await requireFree(ports, '--port');
   await requireFree(httpPorts, '--http');
-  return makeClusterFolder(dir, { members, faulty, ordered: options.ordered === true, ports, httpPorts });
+  const ordered = options.ordered === true || options.machine !== undefined;
+  return makeClusterFolder(dir, { members, faulty, ordered, ports, httpPorts });
 }
 
 /** @throws CommandError ERR_USAGE with the arithmetic */
@@ -227,10 +239,23 @@ function introduce(
     terminal.warn(`${count(byzantine.size, 'member')} lie, but f=${f}: the guarantees no longer hold`);
 }
 
+/** A machine may have stopped before its events were watched. */
+async function tellMachines(terminal: Terminal, [first]: readonly MemberProcess[]): Promise<void> {
+  if (first === undefined) return;
+  for (const machine of await listMachines(new NodeClient(first.http))) {
+    const text = [
+      `state machine ${machine.name}: ${machineText(machine)}`,
+      ...reasonLines(machine, '  '),
+    ].join('\n');
+    if (machine.ready) terminal.talk(text);
+    else terminal.warn(text);
+  }
+}
+
 function tellReady(
   terminal: Terminal,
   { folder: { definition, dir }, members }: ClusterProcesses,
-  { began }: Life,
+  { began, machines }: Life,
 ): void {
   if (terminal.json) {
     const { n, f, quorums: quorum } = definition.committee;
@@ -253,7 +278,7 @@ function tellReady(
   terminal.talk('in a browser:');
   terminal.talk(`  ${pageOf(members)}`);
   terminal.talk('in another terminal:');
-  terminal.talk(`  quorumcast send hello${where}`);
+  terminal.talk(`  quorumcast ${machines.length === 0 ? 'send hello' : 'state'}${where}`);
 }
 
 /** The page of the first member with the addresses of the others, which a node does not know. */
@@ -275,11 +300,17 @@ async function allReady(terminal: Terminal, processes: ClusterProcesses): Promis
   }
 }
 
-function tellLost(terminal: Terminal, member: MemberProcess, { code, signal, error }: ProcessExit): void {
+function tellLost(
+  terminal: Terminal,
+  member: MemberProcess,
+  { code, signal, error }: ProcessExit,
+  machines: readonly string[],
+): void {
   if (terminal.json) terminal.emit({ event: 'exited', member: member.name, code, signal }, '');
   const { logFile, configFile } = member.folder;
   if (error === undefined)
     terminal.warn(`${member.name} ended (${signal ?? `code ${code}`}); its log: ${logFile}`);
   else terminal.error(error);
-  if (code !== EXIT.config) terminal.talk(`  -> again: quorumcast run --config ${configFile}`);
+  const flags = machines.map((file) => ` --machine ${file}`).join('');
+  if (code !== EXIT.config) terminal.talk(`  -> again: quorumcast run --config ${configFile}${flags}`);
 }

@@ -33,10 +33,12 @@ import {
   examineStates,
   missingDataDir,
 } from '../doctor/local.ts';
+import { machineFinding } from '../doctor/machines.ts';
 import { examinePeer, isDown, peerFinding } from '../doctor/peers.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists } from '../files.ts';
 import { NodeClient } from '../http-client.ts';
+import { loadMachines, requireOrder } from '../machine-modules.ts';
 import { count, formatDuration, type Terminal } from '../terminal.ts';
 
 /** Options of `doctor`. */
@@ -73,6 +75,12 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   const coin =
     cluster && self && (await report.attempt('coin', () => openCoin(cluster, self.id, config.coin)));
   if (coin !== undefined) report.add(ok('coin', `${config.coin} holds this member's share`));
+  const rules = await report.attempt('rules', () => {
+    if (cluster !== undefined) requireOrder(cluster, config.machines);
+    return loadMachines(config.machines);
+  });
+  for (const [i, { name }] of (rules ?? []).entries())
+    report.add(ok('rules', `${config.machines[i]} is the state machine "${name}"`));
   report.add(await examineDataDir(config.dataDir));
   if (cluster !== undefined)
     await report.attempt('data', async () => refuseJoiningInMemory(cluster, config.dataDir));
@@ -279,6 +287,7 @@ function examineLive(
   if (isJoining(status)) report.begins();
   if (isJoining(status) || epochs?.left === true) return;
   for (const peer of peers) report.add(peerFinding(peer));
+  for (const machine of status.machines ?? []) report.add(machineFinding(machine));
   if (status.stalled > 0) {
     report.add(
       warn(

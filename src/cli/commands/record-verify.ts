@@ -1,12 +1,8 @@
 import { toHex, visible } from '../../base/index.ts';
-import { loadClusterDefinition, nativeCrypto } from '../../node/index.ts';
+import { nativeCrypto } from '../../node/index.ts';
 import {
-  EpochChain,
-  fetchEpochs,
-  firstDefinition,
   PAYLOAD_BYTES_MAX,
   PROOF_BYTES_MAX,
-  ProofError,
   type Trust,
   type VerifiedReceipt,
   verifyReceiptWith,
@@ -16,13 +12,12 @@ import { usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { signersText } from '../record/passes.ts';
-import { folderSource, readAtMost, readInput } from '../record/sources.ts';
+import { readAtMost, readInput } from '../record/sources.ts';
+import { refuse, type TrustOptions, trustedEpochs } from '../record/trust.ts';
 import { cut } from '../terminal.ts';
 
-interface VerifyOptions {
-  readonly cluster?: string;
+interface VerifyOptions extends TrustOptions {
   readonly payload?: string;
-  readonly epochs?: string;
   readonly policy?: string;
 }
 
@@ -58,28 +53,16 @@ export async function run(
       );
     return EXIT.ok;
   } catch (error) {
-    if (!(error instanceof ProofError)) throw error;
-    terminal.emit(
-      { verified: false, reason: error.reason, complaint: error.message },
-      `refused: ${error.message}`,
-    );
-    if (error.hint !== '') terminal.talk(`  -> ${error.hint}`);
-    return EXIT.failed;
+    return refuse(terminal, error);
   }
 }
 
-async function trustOf({ cwd }: Cli, { cluster, epochs, policy }: VerifyOptions): Promise<Trust> {
-  if (policy !== undefined) {
-    if (cluster !== undefined || epochs !== undefined)
-      throw usage('--policy goes with neither --cluster nor --epochs');
-    return { policy: await readInput(pathFrom(cwd, policy), PROOF_BYTES_MAX) };
-  }
-  const trusted = await loadClusterDefinition(pathFrom(cwd, cluster ?? 'cluster.json'));
-  if (epochs === undefined) return { epochs: new EpochChain(nativeCrypto, trusted) };
-  const source = folderSource(pathFrom(cwd, epochs));
-  // A mistyped folder has no later epochs either, and would leave the old keys without an end.
-  await firstDefinition(nativeCrypto, source);
-  return { epochs: await fetchEpochs(nativeCrypto, source, trusted) };
+async function trustOf(cli: Cli, options: VerifyOptions): Promise<Trust> {
+  const { cluster, epochs, policy } = options;
+  if (policy === undefined) return { epochs: await trustedEpochs(cli, options) };
+  if (cluster !== undefined || epochs !== undefined)
+    throw usage('--policy goes with neither --cluster nor --epochs');
+  return { policy: await readInput(pathFrom(cli.cwd, policy), PROOF_BYTES_MAX) };
 }
 
 function inWords(receipt: VerifiedReceipt, payload: Buffer | undefined): string {

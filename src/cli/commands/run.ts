@@ -5,6 +5,7 @@ import {
   type Config,
   type ConfigSources,
   type HttpServer,
+  hostMachine,
   type LoadedConfig,
   loadClusterDefinition,
   loadConfig,
@@ -23,7 +24,8 @@ import { describeError } from '../command-error.ts';
 import { EXIT, type ExitCode, exitCodeOf } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { giveHeapRoom } from '../heap.ts';
-import { aborted, interruptSignal } from '../interrupt.ts';
+import { aborted, interruptSignal, unlessAborted } from '../interrupt.ts';
+import { loadMachines, requireOrder } from '../machine-modules.ts';
 import { superviseByParent, tellParent } from '../parent.ts';
 import { blameBusyPort, requireHttpPort, requireTwoPorts } from '../ports.ts';
 import { count, formatDuration } from '../terminal.ts';
@@ -39,6 +41,7 @@ export interface RunCommandOptions {
   readonly history?: true | string;
   readonly historyFor?: string;
   readonly archive?: string;
+  readonly machine?: readonly string[];
   readonly retention?: string;
   readonly listen?: string;
   readonly http?: string | false;
@@ -80,6 +83,8 @@ interface RunningMember {
   readonly node: ClusterNode;
   readonly http: HttpServer | undefined;
   readonly logger: ClosableLogger;
+  /** Resolves once each state machine has started or stopped. */
+  readonly machines: Promise<unknown>;
 }
 
 async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal): Promise<RunningMember> {
@@ -92,8 +97,11 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
   const cluster = await loadClusterDefinition(config.cluster);
   const identity = await loadIdentity(identityPath);
   requireTwoPorts(config, cluster, identity);
+  requireOrder(cluster, config.machines);
   await requireHttpPort(loaded, identity);
   const service = await loadNodeService();
+  const rules = await unlessAborted(loadMachines(config.machines), signal);
+  if (rules === undefined) throw new QuorumcastError('ERR_CLOSED', 'interrupted before the start');
   const logger = service.createLogger({
     ...config.log,
     fields: { node: identity.name, epoch: cluster.epoch },
@@ -134,11 +142,13 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
       return blameBusyPort(error, 'listen', loaded);
     });
   try {
+    // A machine may wait for hours, and meanwhile HTTP says for whom.
+    const machines = Promise.all(rules.map((one) => hostMachine(node, one)));
     const http = early.http ?? (await openHttp(loaded, node, parts));
     const { tokenFile } = config.http;
     if (http !== undefined && tokenFile !== undefined && token !== undefined)
       void node.closed.then(watchToken(tokenFile, token, http, logger));
-    return { loaded, node, http, logger };
+    return { loaded, node, http, logger, machines };
   } catch (error) {
     await node.close();
     throw error;
@@ -155,6 +165,7 @@ function flagsOf(options: RunCommandOptions): ConfigSources['flags'] {
     history: options.history === true ? 'true' : options.history,
     historyFor: options.historyFor,
     archive: options.archive,
+    machines: options.machine,
     'retention.bytes': options.retention,
     listen: options.listen,
     'http.listen': options.http,
@@ -216,8 +227,10 @@ async function live(cli: Cli, member: RunningMember, signal: AbortSignal): Promi
   const began = performance.now();
   announce(cli, member, 'listening', describe(member));
   if (!isForPeople(member)) logListening(member);
-  node.whenReady().then(
-    () => announce(cli, member, 'ready', `ready in ${formatDuration(performance.now() - began)}`),
+  Promise.all([node.whenReady(), member.machines]).then(
+    () => {
+      if (!signal.aborted && node.state !== 'closed') announce(cli, member, 'ready', readyText(node, began));
+    },
     // It closed before there was a quorum, which is reported below.
     () => undefined,
   );
@@ -231,6 +244,12 @@ async function live(cli: Cli, member: RunningMember, signal: AbortSignal): Promi
   if (error !== undefined) throw error;
   announce(cli, member, 'closed', clean ? 'closed' : 'closed at the deadline, with work left undone');
   return EXIT.ok;
+}
+
+function readyText(node: ClusterNode, beganMs: number): string {
+  const stopped = (node.status().machines ?? []).filter(({ state }) => state === 'stopped');
+  const but = stopped.map(({ name }) => `, but the state machine "${name}" has stopped`);
+  return `ready in ${formatDuration(performance.now() - beganMs)}${but.join('')}`;
 }
 
 /** Waits a short time for own broadcasts to be delivered. The others continue after the next start. */

@@ -6,6 +6,7 @@ import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom, readText } from '../files.ts';
 import { NodeClient } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
+import { machineText, reasonLines } from '../machine-text.ts';
 import { pause } from '../pause.ts';
 import type { ReachOptions } from '../surface/client.ts';
 import { count, formatBytes, formatDuration, type Terminal } from '../terminal.ts';
@@ -48,7 +49,7 @@ export async function run(cli: Cli, args: readonly string[], options: StatusOpti
 
 function showOne(terminal: Terminal, status: NodeStatus): ExitCode {
   const { cluster, peers, storage, pending } = status;
-  const reasons = status.reasons.map((reason) => `  ${reason}`);
+  const reasons = reasonLines(status, '  ');
   const bySender = status.streams.map(({ name, delivered }) => `${name} ${delivered}`).join(', ');
   const missing = peers.missing.length === 0 ? '' : `, missing ${peers.missing.join(', ')}`;
   const log = storage.durable
@@ -65,6 +66,7 @@ function showOne(terminal: Terminal, status: NodeStatus): ExitCode {
       `  peers ${peers.up}/${peers.total}${missing}`,
       `  delivered ${status.delivered}: ${bySender}`,
       ...orderOf(status),
+      ...machinesOf(status),
       `  stalled ${status.stalled}, evidence ${status.evidence}, pending ${count(pending.messages, 'message')}`,
       ...refused,
       ...slowConsumers(status),
@@ -73,7 +75,19 @@ function showOne(terminal: Terminal, status: NodeStatus): ExitCode {
       `  up ${formatDuration(status.uptimeMs)}, version ${status.version}, protocol memory at most ${formatBytes(status.memoryBoundBytes)}`,
     ].join('\n'),
   );
-  return status.state === 'ready' ? EXIT.ok : EXIT.unknown;
+  return isWell(status) ? EXIT.ok : EXIT.unknown;
+}
+
+function isWell({ state, machines = [] }: NodeStatus): boolean {
+  return state === 'ready' && machines.every(({ ready }) => ready);
+}
+
+/** The reasons of a machine that is not ready are among those of the node. */
+function machinesOf({ machines = [] }: NodeStatus): string[] {
+  return machines.flatMap((machine) => [
+    `  machine ${machine.name} ${machineText(machine)}`,
+    ...(machine.ready ? reasonLines(machine, '    ') : []),
+  ]);
 }
 
 /** The size of earlier epochs, which has no limit. */
@@ -104,8 +118,8 @@ function slowConsumers({ consumers }: NodeStatus): string[] {
   ];
 }
 
-function stateText(terminal: Terminal, { state }: NodeStatus): string {
-  return terminal.style(state === 'ready' ? 'green' : 'yellow', state);
+function stateText(terminal: Terminal, status: NodeStatus): string {
+  return terminal.style(isWell(status) ? 'green' : 'yellow', status.state);
 }
 
 function marginText(margin: number): string {
@@ -212,6 +226,14 @@ function showAll(terminal: Terminal, all: readonly (Answer | NotAsked)[]): ExitC
       status === undefined ? [url, 'no answer'] : rowOf(status),
     );
     terminal.table([head, ...rows], [5, 6, 7, 8]);
+    for (const { name, machines = [] } of statuses)
+      for (const machine of machines.filter(({ ready, reasons }) => !ready || reasons.length > 0))
+        terminal.emit(
+          {},
+          [`${name}: machine ${machine.name} ${machineText(machine)}`, ...reasonLines(machine, '  ')].join(
+            '\n',
+          ),
+        );
     for (const { name, connected, seenBy } of notAsked)
       terminal.emit(
         {},
@@ -228,7 +250,7 @@ function showAll(terminal: Terminal, all: readonly (Answer | NotAsked)[]): ExitC
   const margin = Math.min(...statuses.map((status) => status.margin));
   if (statuses.length > 0) terminal.talk(`margin ${margin}: ${marginText(margin)}`);
   if (statuses.length === 0) return EXIT.failed;
-  const allReady = statuses.length === answers.length && statuses.every(({ state }) => state === 'ready');
+  const allReady = statuses.length === answers.length && statuses.every(isWell);
   return allReady && digests.size === 1 ? EXIT.ok : EXIT.unknown;
 }
 

@@ -4,6 +4,7 @@ import { bytes, duration, integer, since } from '../values.ts';
 import { jsonHelp } from './member.ts';
 import { collect, reach } from './options.ts';
 import { recordCommands } from './record.ts';
+import { stateCommands } from './state.ts';
 
 export type { ReachOptions } from './options.ts';
 
@@ -12,6 +13,7 @@ export function clientCommands(program: Command, lazily: LoadCommand): void {
   program.commandsGroup('Use a running node:');
   messages(program, lazily);
   consumers(program, lazily);
+  stateCommands(program, lazily);
   recordCommands(program, lazily);
   agreeing(program, lazily);
   knowledge(program, lazily);

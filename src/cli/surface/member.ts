@@ -246,6 +246,7 @@ function run(program: Command, lazily: LoadCommand): void {
       'new members that may download earlier epochs here; all or none; default all',
     )
     .option('--archive <dir>', 'a folder of `record export`, from which gaps in the record are filled')
+    .option('--machine <file>', 'run the state machine whose rules this module exports; repeatable', collect)
     .option('--retention <size>', 'size of the log; `all` keeps everything; default 1GiB')
     .option(
       '--listen <host:port>',

@@ -99,6 +99,7 @@ function dev(program: Command, lazily: LoadCommand): void {
       integer(0, 10),
     )
     .option('--ordered', 'give the cluster one order of all messages')
+    .option('--machine <file>', 'run these rules at every member; implies --ordered; repeatable', collect)
     .option('-p, --port <port>', 'first port for members; default 7400', localPort)
     .option('--http <port>', 'first port for HTTP; default 7480', localPort)
     .option('-d, --dir <dir>', 'folder to keep and to reuse')

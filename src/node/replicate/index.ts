@@ -1,6 +1,7 @@
 import { abortError, noOrder, withSignal } from '../../api/index.ts';
 import { checkCall } from '../../base/index.ts';
 import {
+  type CheckedRules,
   type CommandOf,
   checkRules,
   MachineHandle,
@@ -90,6 +91,25 @@ export async function replicate(
   const handle = new MachineHandle(replica, signal);
   HANDLES.set(replica, handle);
   return handle;
+}
+
+/**
+ * Runs a machine for as long as its node, for a process that has no other use for it than HTTP. One that cannot start stays in the
+ * node's status, as one does that stops later. Resolves once it has started, stopped or been closed.
+ */
+export function hostMachine(given: QuorumcastNode, rules: CheckedRules): Promise<void> {
+  const replica = new Replica({
+    node: nodeOf(given),
+    given,
+    rules,
+    platform: PLATFORM,
+    onProgress: undefined,
+  });
+  return replica.whenStarted().then(
+    () => void HANDLES.set(replica, new MachineHandle(replica, undefined)),
+    // The node has logged why.
+    () => undefined,
+  );
 }
 
 /** The state machines of a node for which `replicate` has resolved, by name. `status().machines` also has those that start. */

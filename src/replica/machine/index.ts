@@ -4,7 +4,7 @@ export { MachineMessages, type Packed, type PreparedCommand } from './outgoing.t
 export { describeKey, ownKey } from './own-keys.ts';
 export type { ImportedState } from './plain-object.ts';
 export type { Guard, MachinePlatform } from './platform.ts';
-export { REFUSED, Refusal } from './refusal.ts';
+export { isRefusal, REFUSED, Refusal } from './refusal.ts';
 export {
   type CommandContext,
   type CommandOf,

@@ -26,8 +26,8 @@ export interface ConfigSources {
   /** The folder for relative paths in flags and variables. */
   readonly cwd: string;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** By key of a setting. */
-  readonly flags: Readonly<Record<string, string | false | undefined>>;
+  /** By key of a setting. A flag that may be repeated gives a list. */
+  readonly flags: Readonly<Record<string, string | readonly string[] | false | undefined>>;
   /** The file to read; without it the variable QUORUMCAST_CONFIG, or `quorumcast.json` in `cwd` if it exists. */
   readonly file?: string | undefined;
 }
@@ -42,6 +42,8 @@ export interface Config {
   readonly history: boolean | 'available';
   readonly historyFor: 'all' | 'none' | readonly string[];
   readonly archive: string | undefined;
+  /** The files with the rules of state machines. */
+  readonly machines: readonly string[];
   readonly listen: string | undefined;
   readonly http: {
     readonly listen: string | false;
@@ -129,7 +131,9 @@ function effective(
   problems: string[],
 ): EffectiveSetting {
   const located = (value: SettingValue, base: string): SettingValue => {
-    if (setting.path !== true || typeof value !== 'string') return value;
+    if (setting.path !== true) return value;
+    if (typeof value === 'object') return value.map((one) => resolve(base, expandHome(one, homedir)));
+    if (typeof value !== 'string') return value;
     const path = resolve(base, expandHome(value, homedir));
     const earlier = resolve(base, value);
     // "~" used to be an ordinary folder name. If there is a log in such a folder, starting a new one would lose the member's
@@ -153,6 +157,7 @@ function effective(
   const flag = flags[setting.key];
   const flagName = setting.flag ?? setting.key;
   if (flag === false) return { setting, value: false, origin: flagName.replace('--', '--no-') };
+  if (typeof flag === 'object') return { setting, value: located(flag, cwd), origin: flagName };
   if (flag !== undefined) return said(flag, flagName);
   const variable = env[setting.env];
   if (variable !== undefined && variable !== '') return said(variable, setting.env);
@@ -171,7 +176,10 @@ function assemble(settings: readonly EffectiveSetting[]): Config {
     const value = values.get(key);
     return typeof value === 'string' ? value : undefined;
   };
-  const hosts = values.get('http.allowedHosts');
+  const list = (key: string): readonly string[] => {
+    const value = values.get(key);
+    return typeof value === 'object' ? value : [];
+  };
   const orFalse = (key: string): string | false => text(key) ?? false;
   const group = (prefix: string): unknown =>
     Object.fromEntries(
@@ -187,11 +195,12 @@ function assemble(settings: readonly EffectiveSetting[]): Config {
     history: values.get('history') as Config['history'],
     historyFor: values.get('historyFor') as Config['historyFor'],
     archive: text('archive'),
+    machines: list('machines'),
     listen: text('listen'),
     http: {
       listen: orFalse('http.listen'),
       tokenFile: text('http.tokenFile'),
-      allowedHosts: Array.isArray(hosts) ? hosts : [],
+      allowedHosts: list('http.allowedHosts'),
     },
     limits: group('limits.') as Partial<NodeLimits>,
     retention: group('retention.') as Partial<RetentionLimits>,

@@ -80,6 +80,12 @@ export const configSchema = v.object({
       ),
     ),
   ),
+  machines: v.optional(
+    v.pipe(
+      v.array(pathField),
+      v.description('Modules whose default exports are the rules of state machines to run. Default none.'),
+    ),
+  ),
   listen: v.optional(
     v.pipe(
       listenField('[::]'),

@@ -40,6 +40,7 @@ export const SETTINGS: readonly Setting[] = [
   { key: 'history', env: 'QUORUMCAST_HISTORY', flag: '--history', default: false },
   { key: 'historyFor', env: 'QUORUMCAST_HISTORY_FOR', flag: '--history-for', default: 'all' },
   { key: 'archive', env: 'QUORUMCAST_ARCHIVE', flag: '--archive', path: true },
+  { key: 'machines', env: 'QUORUMCAST_MACHINES', flag: '--machine', path: true },
   { key: 'listen', env: 'QUORUMCAST_LISTEN', flag: '--listen' },
   { key: 'http.listen', env: 'QUORUMCAST_HTTP_LISTEN', flag: '--http', default: '127.0.0.1:7480' },
   { key: 'http.tokenFile', env: 'QUORUMCAST_TOKEN_FILE', flag: '--token-file', path: true },

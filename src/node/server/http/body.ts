@@ -102,11 +102,11 @@ function noRoom(): HttpProblem {
   });
 }
 
-/** Reads a JSON body with `read`. Its bytes count against the budget of all bodies until then. */
+/** Reads a JSON body with `read`. Its bytes count against the budget of all bodies until that has ended. */
 export async function readJson<Value>(
   { api, incoming }: HttpConnection,
   bytesMax: number,
-  read: (bytes: Buffer) => Value,
+  read: (bytes: Buffer) => Value | Promise<Value>,
 ): Promise<Value> {
   const type = (incoming.headers['content-type'] ?? '').split(';')[0]?.trim().toLowerCase();
   if (type !== 'application/json') {
@@ -117,7 +117,7 @@ export async function readJson<Value>(
   }
   const share = api.bodies.open();
   try {
-    return read(await readBody(incoming, bytesMax, share));
+    return await read(await readBody(incoming, bytesMax, share));
   } finally {
     share.release();
   }
@@ -125,19 +125,31 @@ export async function readJson<Value>(
 
 const NESTING_MAX = 32;
 
+/** What a JSON text is expected to be. */
+export interface JsonExpected {
+  readonly nestingMax?: number;
+  /** Its name in errors. */
+  readonly what?: string;
+  readonly hint?: string;
+}
+
 /** Parses a JSON text of limited depth. @throws HttpProblem 400 */
-export function parseJson(bytes: Buffer): unknown {
+export function parseJson(
+  bytes: Buffer,
+  {
+    nestingMax = NESTING_MAX,
+    what = 'the body',
+    hint = 'send {"text":"..."} or {"base64":"..."}',
+  }: JsonExpected = {},
+): unknown {
   const text = requireUtf8(bytes);
-  if (text === undefined) throw new HttpProblem(400, 'the body is not valid UTF-8');
-  const problem = structureProblem(text);
+  if (text === undefined) throw new HttpProblem(400, `${what} is not valid UTF-8`);
+  const problem = structureProblem(text, what, nestingMax);
   if (problem !== undefined) throw new HttpProblem(400, problem);
   try {
     return JSON.parse(text);
   } catch (cause) {
-    throw new HttpProblem(400, 'the body is not valid JSON', {
-      hint: 'send {"text":"..."} or {"base64":"..."}',
-      cause,
-    });
+    throw new HttpProblem(400, `${what} is not valid JSON`, { hint, cause });
   }
 }
 
@@ -151,14 +163,14 @@ export function requireUtf8(bytes: Uint8Array): string | undefined {
 }
 
 /** Finds problems that parsers accept: excessive nesting, and repeated keys. */
-function structureProblem(text: string): string | undefined {
+function structureProblem(text: string, what: string, nestingMax: number): string | undefined {
   /** The keys of each open object; undefined for an array. */
   const open: (Set<string> | undefined)[] = [];
   for (let at = 0; at < text.length; at += 1) {
     const char = text[at];
     if (char === '{' || char === '[') {
       open.push(char === '{' ? new Set() : undefined);
-      if (open.length > NESTING_MAX) return `the JSON of the body is nested more than ${NESTING_MAX} deep`;
+      if (open.length > nestingMax) return `the JSON of ${what} is nested more than ${nestingMax} deep`;
     } else if (char === '}' || char === ']') open.pop();
     else if (char === '"') {
       const end = endOfString(text, at);
@@ -166,7 +178,7 @@ function structureProblem(text: string): string | undefined {
       AFTER_KEY.lastIndex = end + 1;
       if (keys !== undefined && AFTER_KEY.test(text)) {
         const key = unescaped(text.slice(at, end + 1));
-        if (keys.has(key)) return `the body has the key "${key.slice(0, 64)}" more than once`;
+        if (keys.has(key)) return `${what} has the key "${key.slice(0, 64)}" more than once`;
         keys.add(key);
       }
       at = end;

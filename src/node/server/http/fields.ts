@@ -90,6 +90,18 @@ export function choice<const Word extends string>(
   };
 }
 
+/** `true` or `false`. Default: false. */
+export function flag(description: string): Field<boolean> {
+  return {
+    description,
+    json: { type: 'boolean', default: false },
+    schema: v.pipe(
+      v.optional(v.picklist(['true', 'false'], 'must be true or false'), 'false'),
+      v.transform((text) => text === 'true'),
+    ),
+  };
+}
+
 /** Several words, separated by commas. Default: all of them. */
 export function choices<const Word extends string>(
   description: string,

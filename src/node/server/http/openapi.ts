@@ -21,10 +21,11 @@ const PROBLEM_TEXT: Readonly<Record<number, string>> = {
   413: 'The message is too large',
   415: 'The body is of another type, or compressed',
   421: 'The Host header names another server',
+  422: 'The rules have refused it, or their answer is too long or no JSON',
   429: 'Too many messages wait; try again after Retry-After seconds',
   431: 'The headers are too long',
   500: 'An error in this program',
-  503: 'The node is closing, draining or has lost its storage; or too many streams are open',
+  503: 'The node is closing, draining or has lost its storage; too many streams are open; or a state machine is not ready',
   504: 'The time was over before it was accepted: it may still be',
 };
 

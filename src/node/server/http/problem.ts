@@ -23,6 +23,8 @@ export interface ProblemDetails {
   readonly retryable?: boolean;
   /** Additional headers. */
   readonly headers?: Readonly<Record<string, string>>;
+  /** Additional fields of the body. */
+  readonly members?: object;
   readonly cause?: unknown;
 }
 
@@ -35,6 +37,7 @@ export class HttpProblem extends Error {
   readonly definite: boolean;
   readonly retryable: boolean;
   readonly headers: Readonly<Record<string, string>>;
+  readonly #members: object | undefined;
 
   constructor(status: number, detail: string, details: ProblemDetails = {}) {
     super(detail, details.cause === undefined ? undefined : { cause: details.cause });
@@ -44,6 +47,7 @@ export class HttpProblem extends Error {
     this.definite = details.definite ?? true;
     this.retryable = details.retryable ?? false;
     this.headers = details.headers ?? {};
+    this.#members = details.members;
   }
 
   toJSON(): Problem {
@@ -56,6 +60,7 @@ export class HttpProblem extends Error {
       hint: this.hint,
       definite: this.definite,
       retryable: this.retryable,
+      ...this.#members,
     };
   }
 }
@@ -88,9 +93,8 @@ const STATUS_OF: Partial<Record<QuorumcastErrorCode, number>> = {
   ERR_PAYLOAD_TOO_LARGE: 413,
   ERR_RETENTION: 410,
   ERR_GAP: 410,
-  ERR_DIVERGED: 500,
   ERR_NOT_READY: 503,
-  ERR_REFUSED: 409,
+  ERR_REFUSED: 422,
   ERR_BACKLOG_FULL: 429,
   ERR_INTERNAL: 500,
   ERR_TIMEOUT: 504,

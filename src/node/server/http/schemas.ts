@@ -3,6 +3,7 @@ import { PEER_LIMITS } from '../../../api/index.ts';
 import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../codec/index.ts';
 import { FAULT_CODES } from '../../../protocol/index.ts';
 import { ERROR_CODES } from '../../platform/errors.ts';
+import { machineSchemas, machineStatus, refusalFields } from './machine-schemas.ts';
 
 /** Whether a text is canonical base64. A regular expression would fail for long texts. */
 function isBase64(text: string): boolean {
@@ -143,6 +144,7 @@ const status = v.object({
       v.description('the record from which receipts are made; left out where there is none'),
     ),
   ),
+  machines: v.optional(v.pipe(v.array(machineStatus), v.description('left out where no state machine runs'))),
   memoryBoundBytes: count,
 });
 
@@ -289,6 +291,18 @@ const newTopic = v.pipe(
   v.metadata({ minLength: 1, maxLength: TOPIC_BYTES_MAX }),
 );
 
+const problem = v.object({
+  type: v.string(),
+  title: v.string(),
+  status: count,
+  detail: v.string(),
+  code: v.picklist(ERROR_CODES),
+  hint: v.string(),
+  definite: v.boolean(),
+  retryable: v.boolean(),
+  ...refusalFields,
+});
+
 /** All JSON values of the HTTP API, by their names in the OpenAPI document. */
 export const SCHEMAS = {
   Index: v.object({
@@ -304,7 +318,12 @@ export const SCHEMAS = {
     margin: v.pipe(v.number(), v.integer()),
     missing: v.array(v.object({ peer: memberName, reason: v.string(), for_s: count })),
     reasons: v.exactOptional(
-      v.pipe(v.array(v.string()), v.description('while `joining`: what it waits for, one sentence each')),
+      v.pipe(
+        v.array(v.string()),
+        v.description(
+          'while it is `joining` or a state machine is not ready: what it waits for, one sentence each',
+        ),
+      ),
     ),
   }),
   Status: status,
@@ -474,16 +493,8 @@ export const SCHEMAS = {
       v.description('own messages that wait for room in the window'),
     ),
   }),
-  Problem: v.object({
-    type: v.string(),
-    title: v.string(),
-    status: count,
-    detail: v.string(),
-    code: v.picklist(ERROR_CODES),
-    hint: v.string(),
-    definite: v.boolean(),
-    retryable: v.boolean(),
-  }),
+  ...machineSchemas(problem),
+  Problem: problem,
 } as const;
 
 /** The name of one of `SCHEMAS`. */

@@ -1,4 +1,5 @@
 import type { Evidence, NodeStatus, OrderView, PeerView, RecordView } from '../../client/api.ts';
+import { MACHINES } from './machines.ts';
 
 /** The state of a node at one point in time. */
 export interface NodeReading {
@@ -321,4 +322,4 @@ const NODE: readonly MetricDefinition[] = [
 ];
 
 /** All metrics of the node, by name. `docs/metrics.md` explains each. */
-export const CATALOG: readonly MetricDefinition[] = [...CLUSTER, ...PEERS, ...PROTOCOL, ...NODE];
+export const CATALOG: readonly MetricDefinition[] = [...CLUSTER, ...PEERS, ...PROTOCOL, ...NODE, ...MACHINES];

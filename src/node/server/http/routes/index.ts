@@ -6,6 +6,8 @@ import { acknowledge, deliveries, deliveriesStream, ordered, orderedStream } fro
 import { drain, resume } from './drain.ts';
 import { changeEpoch, epochs } from './epochs.ts';
 import { events } from './events.ts';
+import { submit, submitMany } from './machine-commands.ts';
+import { MACHINE_READS } from './machines.ts';
 import { asset, studio } from './pages.ts';
 import { index, livez, metricsText, openApi, readyz } from './process.ts';
 import { checkpoint, contents, epochFile, payloads, policy, receipt, tile } from './record.ts';
@@ -42,6 +44,9 @@ export const ROUTES: readonly Route[] = [
   epochFile,
   tile,
   payloads,
+  submit,
+  submitMany,
+  ...MACHINE_READS,
   agree,
   agreements,
   epochs,

@@ -1,0 +1,38 @@
+import { visible } from '../../base/index.ts';
+import type { StateDifference } from '../../replica/index.ts';
+import type { Cli } from '../cli.ts';
+import { usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { MachineClient, type MachineOptions } from '../state/client.ts';
+import { count } from '../terminal.ts';
+
+interface DiffOptions extends MachineOptions {
+  readonly limit?: number;
+}
+
+/** Prints the keys whose values differ at another member. */
+export async function run(
+  cli: Cli,
+  [member = '']: readonly string[],
+  options: DiffOptions,
+): Promise<ExitCode> {
+  if (!/^[a-z0-9][a-z0-9-]{0,31}$/.test(member))
+    throw usage(`"${member}" is no name of a member`, '`quorumcast peers` shows the names');
+  const machine = await MachineClient.of(cli, options);
+  const limit = options.limit === undefined ? {} : { limit: String(options.limit) };
+  const difference = await machine.ask<StateDifference>(`diff/${member}`, limit);
+  const { index, keys, complete } = difference;
+  const isEqual = keys.length === 0 && complete;
+  const width = Math.max(member.length, 'here'.length);
+  const side = (who: string, value = 'no value'): string => `  ${who.padEnd(width)}  ${visible(value)}`;
+  const lines = keys.flatMap(({ key, ours, theirs }) => [
+    visible(key),
+    side('here', ours),
+    side(member, theirs),
+  ]);
+  const verdict = isEqual
+    ? 'the same state'
+    : `${complete ? '' : 'more than '}${count(keys.length, 'other value')}`;
+  cli.terminal.emit(difference, [...lines, `${member} has ${verdict} at index ${index}`].join('\n'));
+  return isEqual ? EXIT.ok : EXIT.failed;
+}

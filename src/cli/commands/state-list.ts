@@ -1,0 +1,39 @@
+import type { Cli } from '../cli.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { MachineClient, type MachineOptions } from '../state/client.ts';
+import { keyOfWords, shown } from '../state/words.ts';
+import { jsonLine } from '../terminal.ts';
+
+interface ListOptions extends MachineOptions {
+  readonly after?: string;
+  readonly limit?: number;
+}
+
+interface Page {
+  readonly entries: readonly { readonly key: readonly unknown[]; readonly value: unknown }[];
+  readonly more: boolean;
+}
+
+/** The node gives no more at once. */
+const PAGE_ENTRIES = 1_000;
+
+/** Prints keys and their values, a page at a time. */
+export async function run(cli: Cli, words: readonly string[], options: ListOptions): Promise<ExitCode> {
+  const { terminal } = cli;
+  const prefix = keyOfWords(words);
+  let after = options.after === undefined ? undefined : keyOfWords([options.after]);
+  const machine = await MachineClient.of(cli, options);
+  for (let left = options.limit ?? Number.POSITIVE_INFINITY; left > 0; ) {
+    const limit = String(Math.min(left, PAGE_ENTRIES));
+    const { entries, more } = await machine.ask<Page>('entries', { prefix, limit, ...(after && { after }) });
+    const lines = entries.map((entry) =>
+      terminal.json ? `${jsonLine(entry)}\n` : `${shown(entry.key)}  ${shown(entry.value)}\n`,
+    );
+    // A slow reader must not make the whole state pile up here.
+    if (!(await terminal.taken(lines.join(''))) || !more) return EXIT.ok;
+    left -= entries.length;
+    after = JSON.stringify(entries.at(-1)?.key);
+  }
+  terminal.talk(`more follow after ${after}`);
+  return EXIT.ok;
+}

@@ -1,0 +1,22 @@
+import type { Cli } from '../cli.ts';
+import { usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { MachineClient, type MachineOptions } from '../state/client.ts';
+import { shown, valueOfWord } from '../state/words.ts';
+
+/** Calls a query of the rules, and prints what it returns. */
+export async function run(
+  cli: Cli,
+  [name = '', ...words]: readonly string[],
+  options: MachineOptions,
+): Promise<ExitCode> {
+  // In a URL these would name another path.
+  if (/^\.{0,2}$/.test(name)) throw usage(`"${name}" is no name of a query`, '`quorumcast state` shows them');
+  const args = JSON.stringify(words.map(valueOfWord));
+  const machine = await MachineClient.of(cli, options);
+  const answer = await machine.ask<{ result?: unknown }>(`queries/${encodeURIComponent(name)}`, { args });
+  if (cli.terminal.json || answer.result !== undefined)
+    cli.terminal.emit(answer, shown(answer.result ?? null));
+  else cli.terminal.talk('the query has returned nothing');
+  return EXIT.ok;
+}

@@ -1,0 +1,96 @@
+import { randomUUID } from 'node:crypto';
+import { decodeText, visible } from '../../base/index.ts';
+import type { QuorumcastErrorCode } from '../../node/index.ts';
+import type { Cli } from '../cli.ts';
+import { CommandError, usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { MachineClient, type MachineOptions } from '../state/client.ts';
+import { parseExactly, shown } from '../state/words.ts';
+import { jsonLine } from '../terminal.ts';
+
+interface SubmitOptions extends MachineOptions {
+  readonly key?: string;
+  readonly receipt?: boolean;
+}
+
+interface Problem {
+  readonly code: QuorumcastErrorCode;
+  readonly detail: string;
+  readonly hint: string;
+  readonly definite: boolean;
+  readonly retryable: boolean;
+  readonly refused?: string;
+  readonly outcome?: object;
+}
+
+interface Outcome {
+  readonly result?: unknown;
+  readonly problem?: Problem;
+}
+
+/** The node takes no longer body. */
+const INPUT_BYTES_MAX = 1_048_576;
+
+/** Submits one command, and prints its result. */
+export async function run(
+  cli: Cli,
+  [word = '']: readonly string[],
+  options: SubmitOptions,
+): Promise<ExitCode> {
+  const { terminal } = cli;
+  const text = word === '-' ? await readStandardInput() : word;
+  parseExactly(text, 'the command', `write JSON in single quotes, such as '{"to":"p1","amount":5}'`);
+  const machine = await MachineClient.of(cli, options);
+  // With a key, a command whose fate is unknown can be repeated.
+  const key = options.key ?? randomUUID();
+  const { problem, ...outcome } = await submit(machine, text, key, options.receipt === true);
+  if (problem === undefined) {
+    if (options.receipt === true) terminal.emit(outcome, jsonLine(outcome));
+    else if (terminal.json || outcome.result !== undefined)
+      terminal.emit(outcome, shown(outcome.result ?? null));
+    else terminal.talk('accepted');
+    return EXIT.ok;
+  }
+  const { refused, detail, outcome: proven } = problem;
+  if (proven !== undefined) terminal.emit(proven, jsonLine(proven));
+  else if (terminal.json) terminal.emit({ refused, message: detail }, '');
+  if (!terminal.json) terminal.error(new CommandError('ERR_REFUSED', visible(`${refused}: ${detail}`)));
+  return EXIT.failed;
+}
+
+/** Resolves to a result or a refusal. @throws CommandError */
+async function submit(machine: MachineClient, json: string, key: string, receipt: boolean): Promise<Outcome> {
+  // The text goes as it was written, so that the node sees a name that is given twice.
+  const body = Buffer.from(`{"commands":[{"key":${JSON.stringify(key)},"command":${json}}]}`);
+  const request = { method: 'POST', body, headers: { 'content-type': 'application/json' } } as const;
+  try {
+    const answer = await machine.ask<{ outcomes: [Outcome] }>(
+      'commands/list',
+      { receipt: `${receipt}` },
+      request,
+    );
+    const [outcome] = answer.outcomes;
+    const { problem } = outcome;
+    if (problem === undefined || problem.refused !== undefined) return outcome;
+    throw new CommandError(problem.code, visible(problem.detail), problem);
+  } catch (error) {
+    if (!(error instanceof CommandError) || error.definite) throw error;
+    throw new CommandError(error.code, error.message, {
+      hint: `it may have been applied, or be applied later: repeat it with --key ${visible(key)}`,
+      definite: false,
+      retryable: error.retryable,
+      cause: error,
+    });
+  }
+}
+
+async function readStandardInput(): Promise<string> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
+    length += chunk.length;
+    if (length > INPUT_BYTES_MAX) throw usage(`the command is longer than ${INPUT_BYTES_MAX} bytes`);
+    chunks.push(chunk);
+  }
+  return decodeText(Buffer.concat(chunks));
+}

@@ -1,0 +1,40 @@
+import type { Cli } from '../cli.ts';
+import { CommandError } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { NodeClient } from '../http-client.ts';
+import { machineText, reasonLines } from '../machine-text.ts';
+import { type ListedMachine, listMachines, type MachineOptions } from '../state/client.ts';
+import { shown } from '../state/words.ts';
+
+/** Shows the state machines of a node. */
+export async function run(cli: Cli, _args: readonly string[], options: MachineOptions): Promise<ExitCode> {
+  const { terminal } = cli;
+  const all = await listMachines(await NodeClient.of(cli, options));
+  const machines = all.filter(({ name }) => name === (options.machine ?? name));
+  if (options.machine !== undefined && machines.length === 0)
+    throw new CommandError('ERR_NOT_FOUND', `no state machine "${options.machine}" runs at this node`, {
+      hint: '`quorumcast state` shows all',
+    });
+  if (machines.length === 0) terminal.talk('none: `quorumcast run --machine FILE` starts one');
+  for (const machine of machines) {
+    const head = `${machine.name}  ${terminal.style(machine.ready ? 'green' : 'yellow', machineText(machine))}`;
+    terminal.emit(machine, [head, ...reasonLines(machine, '  '), ...details(machine)].join('\n'));
+  }
+  return machines.every(({ ready }) => ready) ? EXIT.ok : EXIT.unknown;
+}
+
+function details({ form, queries, seal, outcomes, members, divergence }: ListedMachine): string[] {
+  const rows = {
+    queries:
+      form === 'object'
+        ? 'none: it is a plain object'
+        : queries.map((name) => shown(name).slice(1, -1)).join(', '),
+    seal: seal && `at index ${seal.index}, root ${seal.root.slice(0, 16)}`,
+    outcomes: outcomes && `${outcomes.size}, of which a quorum has confirmed ${outcomes.certified}`,
+    members: members.map(({ name }) => name).join(', '),
+    diverged:
+      divergence &&
+      `from ${divergence.members.join(', ')}${divergence.index === undefined ? '' : ` at index ${divergence.index}`}`,
+  };
+  return Object.entries(rows).flatMap(([label, text]) => (text ? [`  ${label.padEnd(9)} ${text}`] : []));
+}

@@ -1,0 +1,25 @@
+import { visible } from '../../base/index.ts';
+import type { MachineStatus } from '../../node/index.ts';
+import { machineText } from '../machine-text.ts';
+import { type DoctorFinding, fail, ok, warn } from './finding.ts';
+
+/** Judges a state machine of a running node. */
+export function machineFinding(machine: MachineStatus): DoctorFinding {
+  const { name, state, ready, reasons, waitsFor, repairs } = machine;
+  const message = [`state machine, ${machineText(machine)}`, ...reasons.map(visible)].join('\n');
+  const members = [...new Set(waitsFor.flatMap((wait) => wait.members))];
+  if (state === 'stopped') return fail('machine', message, 'remove the cause, and restart the node', name);
+  if (state === 'diverged')
+    return fail(
+      'machine',
+      message,
+      `\`quorumcast state diff ${members[0] ?? 'MEMBER'}\` shows the keys`,
+      name,
+    );
+  if (members.length > 0) return warn('machine', message, `look at ${members.join(', ')}`, name);
+  if (!ready || waitsFor.length > 0)
+    return warn('machine', message, '`quorumcast state` shows whether it gets on', name);
+  if (repairs > 0)
+    return warn('machine', message, 'it had diverged: compare its rules with those of the others', name);
+  return ok('machine', message, name);
+}

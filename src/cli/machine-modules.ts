@@ -1,0 +1,133 @@
+// Loads the files of `--machine`.
+import { stat } from 'node:fs/promises';
+import Module from 'node:module';
+import { pathToFileURL } from 'node:url';
+import { codeOf, isError, reasonOf } from '../base/index.ts';
+import { type ClusterDefinition, QuorumcastError } from '../node/index.ts';
+import { type CheckedRules, checkRules, defineRules, Refusal } from '../replica/index.ts';
+import { CommandError } from './command-error.ts';
+import { noteForeignCode } from './foreign-code.ts';
+
+const EXAMPLE = 'write `export default { transact(tx, command) { … } }`: docs/state.md shows complete rules';
+
+/** Runs each module, and checks its default export. @throws CommandError ERR_CONFIG */
+export async function loadMachines(paths: readonly string[]): Promise<readonly CheckedRules[]> {
+  const all: CheckedRules[] = [];
+  for (const path of paths) {
+    const rules = rulesIn(path, await importFile(path));
+    const earlier = paths[all.findIndex(({ name }) => name === rules.name)];
+    if (earlier !== undefined)
+      throw wrong(
+        `${earlier} and ${path} are both the state machine "${rules.name}"`,
+        'name each file once, and give each machine a `name` of its own',
+      );
+    all.push(rules);
+  }
+  return all;
+}
+
+/** @throws CommandError ERR_CONFIG if there are machines, and the cluster cannot run them */
+export function requireOrder(cluster: ClusterDefinition, paths: readonly string[]): void {
+  if (paths.length === 0 || cluster.ordered) return;
+  throw wrong(
+    `a state machine needs one order of all messages, and the cluster ${cluster.name} has none`,
+    'make the definition with `quorumcast cluster init --ordered`',
+  );
+}
+
+async function importFile(path: string): Promise<{ readonly default?: unknown }> {
+  const found = await stat(path).catch((cause: unknown) => {
+    throw wrong(`the rules ${path} cannot be read: ${reasonOf(cause)}`, 'check the path', cause);
+  });
+  if (!found.isFile()) throw wrong(`the rules ${path} are no file`, 'name a module, such as rules.mjs');
+  lendPackage();
+  noteForeignCode();
+  const url = pathToFileURL(path).href;
+  const loading = new AbortController();
+  // Node would end without a word if the module awaits what never comes.
+  const stuck = new Promise<never>((_, reject) => {
+    const onIdle = (): void => reject(new Error('it awaits a promise that never settles'));
+    process.once('beforeExit', onIdle);
+    loading.signal.addEventListener('abort', () => process.off('beforeExit', onIdle));
+  });
+  try {
+    return await Promise.race([import(url), stuck]);
+  } catch (cause) {
+    throw loadFailure(path, url, cause);
+  } finally {
+    loading.abort();
+  }
+}
+
+function loadFailure(path: string, url: string, cause: unknown): CommandError {
+  const failed = (why: string, hint: string): CommandError =>
+    wrong(`the rules ${path} cannot be loaded: ${why}`, hint, cause);
+  if (!isError(cause)) return failed(typeof cause === 'string' ? cause : 'it throws', 'mend the module');
+  const place = /^:(\d+)/.exec(cause.stack?.split(url)[1] ?? '')?.[1];
+  const why = `${cause.name}: ${cause.message}${place === undefined ? '' : ` (line ${place})`}`;
+  if (codeOf(cause).endsWith('MODULE_NOT_FOUND'))
+    return failed(why, 'install what it imports in its folder, or in one above');
+  if (codeOf(cause) === 'ERR_UNKNOWN_FILE_EXTENSION')
+    return failed(why, 'name a file of JavaScript: rules.mjs');
+  // Node keeps the place of a syntax error to itself.
+  const isUnplaced = cause.name === 'SyntaxError' && place === undefined;
+  return failed(why, isUnplaced ? `\`node ${path}\` shows the place` : 'mend the module');
+}
+
+function rulesIn(path: string, module: { readonly default?: unknown }): CheckedRules {
+  if (module.default === undefined) throw wrong(`the rules ${path} have no default export`, EXAMPLE);
+  try {
+    return checkRules(module.default);
+  } catch (cause) {
+    const hint = cause instanceof QuorumcastError ? cause.hint : EXAMPLE;
+    throw wrong(`the default export of ${path} does not fit: ${reasonOf(cause)}`, hint, cause);
+  }
+}
+
+function wrong(message: string, hint: string, cause?: unknown): CommandError {
+  return new CommandError('ERR_CONFIG', message, { hint, cause });
+}
+
+const LENT = 'quorumcast.lent-to-rules';
+
+const moduleUrl = (source: string): string => `data:text/javascript,${encodeURIComponent(source)}`;
+
+/** A module that hands on this program's own exports, which may be in no file that could be imported. */
+const LENT_URL = moduleUrl(`export const { Refusal, defineRules } = globalThis[Symbol.for('${LENT}')];`);
+
+/** The hook for versions of Node without `registerHooks`, which run it in a thread of its own. */
+const THREAD_HOOK = `export async function resolve(specifier, context, next) {
+  try {
+    return await next(specifier, context);
+  } catch (error) {
+    if (specifier !== 'quorumcast') throw error;
+    return { url: ${JSON.stringify(LENT_URL)}, shortCircuit: true };
+  }
+}`;
+
+type Resolve = (
+  specifier: string,
+  context: object,
+  next: (specifier: string, context: object) => object,
+) => object;
+
+/** Lets rules import `Refusal` and `defineRules` where the package is not installed beside them: a global one, or an image. */
+function lendPackage(): void {
+  if (Symbol.for(LENT) in globalThis) return;
+  Object.defineProperty(globalThis, Symbol.for(LENT), { value: { Refusal, defineRules } });
+  const { registerHooks } = Module as { registerHooks?: (hooks: { resolve: Resolve }) => unknown };
+  if (registerHooks === undefined) {
+    Module.register(moduleUrl(THREAD_HOOK));
+    return;
+  }
+  registerHooks({
+    resolve(specifier, context, next) {
+      try {
+        return next(specifier, context);
+      } catch (error) {
+        if (specifier !== 'quorumcast' || codeOf(error) !== 'ERR_MODULE_NOT_FOUND') throw error;
+        return { url: LENT_URL, shortCircuit: true };
+      }
+    },
+  });
+}

@@ -1,0 +1,15 @@
+import { visible } from '../base/index.ts';
+import type { MachineStatus } from '../node/index.ts';
+import { count } from './terminal.ts';
+
+/** Says in one line how a state machine is doing, without its name and its reasons. */
+export function machineText({ state, index, lag, version, repairs }: MachineStatus): string {
+  const behind = lag === 0 ? '' : `, ${count(lag, 'message')} behind`;
+  const repaired = repairs === 0 ? '' : `, ${count(repairs, 'repair')} lately`;
+  return `${state} at index ${index}${behind}, rules version ${version}${repaired}`;
+}
+
+/** Its reasons, one line each. They can quote keys and exceptions, which others have chosen. */
+export function reasonLines({ reasons }: Pick<MachineStatus, 'reasons'>, indent: string): string[] {
+  return reasons.map((reason) => indent + visible(reason));
+}

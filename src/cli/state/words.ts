@@ -1,0 +1,35 @@
+// Keys, arguments and values on the command line.
+import { reasonOf, visible } from '../../base/index.ts';
+import { usage } from '../command-error.ts';
+
+/** Parses JSON that the user has written. @throws CommandError ERR_USAGE */
+export function parseExactly(text: string, what: string, hint: string): unknown {
+  try {
+    return JSON.parse(text, (_, value: unknown) => {
+      if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
+        throw new RangeError('a number beyond 2^53 would be rounded, so write it as a text');
+      return value;
+    });
+  } catch (cause) {
+    throw usage(`${what} does not fit: ${reasonOf(cause)}`, hint);
+  }
+}
+
+const LOOKS_LIKE_JSON = /^(?:["[{]|(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?)$)/;
+
+/** A word is JSON if it is a plain number, `true`, `false` or `null`, or begins with a quote or a bracket. Any other is a text. */
+export function valueOfWord(word: string): unknown {
+  if (!LOOKS_LIKE_JSON.test(word)) return word;
+  return parseExactly(word, word, `a text that looks like JSON needs quotes of its own: '"12"'`);
+}
+
+/** The JSON of a key that is given as one word for each part, or as one list. */
+export function keyOfWords(words: readonly string[]): string {
+  const parts = words.map(valueOfWord);
+  return JSON.stringify(parts.length === 1 && Array.isArray(parts[0]) ? parts[0] : parts);
+}
+
+/** A value as one line of JSON that is safe on a terminal. */
+export function shown(value: unknown): string {
+  return visible(JSON.stringify(value));
+}

@@ -1,0 +1,109 @@
+import type { Command } from 'commander';
+import type { LoadCommand } from '../program.ts';
+import { duration, integer } from '../values.ts';
+import { jsonHelp } from './member.ts';
+import { reach } from './options.ts';
+
+const WORDS =
+  'A word is a text, unless it is a number, true, false or null, or begins with a quote or a bracket.';
+
+/** The commands under `quorumcast state`. */
+export function stateCommands(program: Command, lazily: LoadCommand): void {
+  const group = program
+    .command('state')
+    .summary('show state machines; submit, query and prove')
+    .description('Shows the state machines of a node. Exit code 2: one is not ready. See docs/state.md.')
+    .option('-m, --machine <name>', 'only this one')
+    .addHelpText(
+      'after',
+      jsonHelp('{"name","state","ready","reasons":[],"waitsFor":[],"index","lag","version","queries":[],…}'),
+    );
+  reach(group).action(lazily(() => import('../commands/state.ts')));
+
+  const submit = group
+    .command('submit')
+    .summary('submit a command, and print its result')
+    .description('Submits a command. Exit code 1: refused; 2: timeout, after which it may still be applied.')
+    .argument('<command>', 'JSON; - is standard input')
+    .option('-k, --key <key>', 'idempotency key; default: a random one')
+    .option('--receipt', 'print the proof of the outcome, for `state verify`')
+    .addHelpText(
+      'after',
+      jsonHelp(
+        '{"result"} or {"refused","message"}; with --receipt {"machine","index","command","result"|"refused","receipt"}',
+      ),
+    );
+  ofMachine(submit).action(lazily(() => import('../commands/state-submit.ts')));
+
+  const query = group
+    .command('query')
+    .summary('call a query of the rules')
+    .description(`Calls a query, and prints what it returns. ${WORDS}`)
+    .argument('<name>', 'the name of the query')
+    .argument('[args...]', 'its arguments')
+    .addHelpText('after', jsonHelp('{"index","result"}'));
+  reading(query).action(lazily(() => import('../commands/state-query.ts')));
+
+  const get = group
+    .command('get')
+    .summary('print the value of a key, or its proof')
+    .description(`Prints the value of a key. Exit code 1: it has none. ${WORDS}`)
+    .argument('[key...]', 'a word for each part, or one JSON list; none for a plain object')
+    .option('--proof', 'print the proof of the value or of its absence, for `state verify`')
+    .addHelpText(
+      'after',
+      jsonHelp('{"index","key","value"}; with --proof {"machine","key","value","proof","receipt"}'),
+    );
+  reading(get).action(lazily(() => import('../commands/state-get.ts')));
+
+  const list = group
+    .command('list')
+    .summary('print keys and their values')
+    .description(
+      `Prints entries in the order of their keys. The state may change during a long list. ${WORDS}`,
+    )
+    .argument('[prefix...]', 'only keys that begin with these parts')
+    .option('--after <key>', 'only keys after this one, as a JSON list')
+    .option('-n, --limit <count>', 'at most so many; default: all', integer(1, Number.MAX_SAFE_INTEGER))
+    .addHelpText('after', jsonHelp('{"key","value"}'));
+  reading(list).action(lazily(() => import('../commands/state-list.ts')));
+
+  const diff = group
+    .command('diff')
+    .summary('compare the state with that of another member')
+    .description('Prints the keys whose values differ at another member. Exit code 0: equal; 1: different.')
+    .argument('<member>', 'its name')
+    .option('-n, --limit <count>', 'at most so many keys; default 100', integer(1, 1_000))
+    .addHelpText('after', jsonHelp('{"index","keys":[{"key","ours","theirs"}],"complete"}'));
+  ofMachine(diff).action(lazily(() => import('../commands/state-diff.ts')));
+
+  group
+    .command('verify')
+    .summary('check the proof of an outcome or a value')
+    .description(
+      'Checks what `submit --receipt` or `get --proof` has printed, without a node. Exit code 0: verified; 1: refused.',
+    )
+    .argument('<file>', 'the proof; - is standard input')
+    .option('-m, --machine <name>', 'the machine that it must be of; default: the one that it names')
+    .option('--cluster <file>', 'the definition that you trust; default cluster.json')
+    .option('--epochs <dir>', 'an exported record, from which later epochs are followed')
+    .addHelpText(
+      'after',
+      jsonHelp(
+        '{"verified":true,"machine","index","epoch","signers",…} with "command","result"|"refused","from","repeated" or "key","value","version","now"; or {"verified":false,"reason","complaint"}',
+      ),
+    )
+    .action(lazily(() => import('../commands/state-verify.ts')));
+}
+
+function ofMachine(command: Command): Command {
+  return reach(
+    command
+      .option('-m, --machine <name>', 'the state machine; default: the only one')
+      .option('-t, --timeout <duration>', 'how long to wait, up to 1m; default 30s', duration),
+  );
+}
+
+function reading(command: Command): Command {
+  return ofMachine(command.option('--sync', 'first wait for all that is ordered at any member'));
+}
