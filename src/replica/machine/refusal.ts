@@ -5,16 +5,26 @@ import { isError } from '../../base/index.ts';
  * member that submitted the command.
  */
 export class Refusal extends Error {
-  override readonly name = 'Refusal';
+  override readonly name: 'Refusal';
   /** 1 to 64 letters, digits, ".", "_" and "-". */
   readonly code: string;
-  readonly definite = true;
+  /** It had no effect, as with a `QuorumcastError` that says so. */
+  readonly definite: true;
 
   constructor(code: string, message: string = code, options?: { readonly cause?: unknown }) {
     if (!isCode(code))
       throw new TypeError('the code of a Refusal has 1 to 64 letters, digits, ".", "_" and "-"');
-    super(message, options);
+    // A stack costs more than a command, and a faulty member can have thousands refused. The code tells where it came from.
+    const limit: unknown = Reflect.get(Error, 'stackTraceLimit');
+    Reflect.set(Error, 'stackTraceLimit', 0);
+    try {
+      super(message, options);
+    } finally {
+      Reflect.set(Error, 'stackTraceLimit', limit);
+    }
+    this.name = 'Refusal';
     this.code = code;
+    this.definite = true;
   }
 }
 

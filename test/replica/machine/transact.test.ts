@@ -59,6 +59,11 @@ test('a refusal has the code of the rules, also if they imported another copy of
   }
 });
 
+test('a refusal costs no stack, and leaves those of other errors alone', () => {
+  expect(new Refusal('no').stack).not.toContain('transact.test');
+  expect(new Error('other').stack).toContain('transact.test');
+});
+
 test('a schema refuses before the rules see the command, and they get its output', () => {
   const seen = [];
   const command = v.object({ to: v.pipe(v.string(), v.toUpperCase()) });
