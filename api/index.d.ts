@@ -920,7 +920,7 @@ declare function createNode(options: NodeOptions): Promise<QuorumcastNode & Chan
 
 // node/replicate/index
 type AnyMachine = ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>;
-declare function replicate<Command, Result, Named extends Queries = Record<never, never>, Input = Command>(node: QuorumcastNode, rules: TransactRules<Command, Result, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, Result, Named, undefined>>;
+declare function replicate<Command, Result, Named extends Queries = Queries, Input = Command>(node: QuorumcastNode, rules: TransactRules<Command, Result, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, Result, Named, undefined>>;
 declare function replicate<Versions extends Readonly<Record<number, RulesVersion>>>(node: QuorumcastNode, rules: VersionedRules<Versions>, options?: ReplicateOptions): Promise<ReplicatedKeys<CommandOf<VersionedRules<Versions>>, ResultOf<VersionedRules<Versions>>, QueriesOf<VersionedRules<Versions>>>>;
 declare function replicate<State, Command, Result>(node: QuorumcastNode, machine: StateMachine<State, Command, Result>, options?: ReplicateOptions): Promise<ReplicatedMachine<State, Command, Result>>;
 declare function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine>;
@@ -977,9 +977,9 @@ type FaultCode = (typeof FAULT_CODES)[number];
 
 // replica/machine/refusal
 declare class Refusal extends Error {
-    readonly name = "Refusal";
+    readonly name: 'Refusal';
     readonly code: string;
-    readonly definite = true;
+    readonly definite: true;
     constructor(code: string, message?: string, options?: {
         readonly cause?: unknown;
     });
@@ -1068,14 +1068,14 @@ type OutputOf<One> = One extends {
 } ? Result : never;
 type NamedOf<One> = One extends {
     readonly queries?: infer Named extends Queries;
-} ? Named : never;
+} ? string extends keyof Named ? never : Named : never;
 type Intersection<Union> = (Union extends unknown ? (one: Union) => void : never) extends (all: infer All) => void ? All : never;
 type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
 type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
 type QueriesOf<Rules> = Intersection<NamedOf<VersionsOf<Rules>>>;
 type QueryArguments<Query> = Query extends (view: never, ...args: infer Args) => unknown ? Args : never;
 type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
-declare function defineRules<Command, Result, Named extends Queries = Record<never, never>, Input = Command>(rules: TransactRules<Command, Result, Named, Input>): TransactRules<Command, Result, Named, Input>;
+declare function defineRules<Command, Result, Named extends Queries = Queries, Input = Command>(rules: TransactRules<Command, Result, Named, Input>): TransactRules<Command, Result, Named, Input>;
 
 // replica/types
 interface ReplicateOptions {
