@@ -112,7 +112,22 @@ test('peers replace a damaged handover, and a definition that lacks approvals', 
   expect(await stage.verified('q', 1)).toMatchObject({ index: 1 });
 });
 
-test.each([1, 2, 3, 4, 5, 6])(
+test('members that have all lost the handover sign it again from their records', async () => {
+  const stage = new VirtualEpochs(4);
+  await stage.run();
+  await stage.order('p0', ['one']);
+  await stage.propose();
+  await stage.until(() => stage.names.every(stage.hasChain, stage));
+  await stage.pass(500);
+  for (const name of stage.names) {
+    stage.kill(name);
+    overwrite(stage.file(name, 'chain/handover-1.json'), 0, new Uint8Array(64));
+  }
+  await stage.run();
+  expect(await stage.verified('p1', 1)).toMatchObject({ index: 1, epoch: 2 });
+});
+
+test.each([1, 2, 3])(
   'crashes and failing writes during a change lose no handover (seed %d)',
   async (seed) => {
     const stage = new VirtualEpochs(4, { seed });

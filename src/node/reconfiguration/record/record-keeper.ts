@@ -66,6 +66,8 @@ export class RecordKeeper {
   /** By kind of work that is under way or has failed: when it may begin again. */
   readonly #busyUntilMs = new Map<string, number>();
   #isChainLacking = true;
+  /** The last epoch whose beginning this member has looked for in its own record. */
+  #recalled = 0;
   #stopLooking: Cancel | undefined;
   #isStopped = false;
 
@@ -245,6 +247,8 @@ export class RecordKeeper {
     const { record } = node;
     if (this.#isChainLacking)
       this.#chainDownload.poll().catch((cause: unknown) => this.#failed('chain', cause));
+    if (record !== undefined && this.#recalled < node.cluster.epoch)
+      this.#work('end', () => this.#recallEnd(record));
     if (!chain.isSaved) this.#work('handover', () => chain.save());
     if (record?.wantedEdge !== undefined) this.#work('edge', () => this.#fetchEdge(record));
     if (record !== undefined && record.log.missing.length > 0)
@@ -267,6 +271,17 @@ export class RecordKeeper {
 
   #failed(reason: string, cause: unknown): void {
     if (!this.#isStopped) this.#options.logger?.warn('record.trouble', { reason, cause });
+  }
+
+  /** Signs again where the last epoch ended, if the file was lost: the peers alone may be too few to vouch for it. */
+  async #recallEnd(record: Recorder): Promise<void> {
+    const { cluster, identity } = this.#epoch;
+    const isLost = cluster.previous !== undefined && this.start === undefined;
+    const end = isLost ? await record.endOf(cluster.epoch - 1) : undefined;
+    this.#recalled = cluster.epoch;
+    if (end === undefined) return;
+    this.#options.chain.sign(cluster, { ...end, next: cluster.digest }, identity);
+    this.#onProgress();
   }
 
   /** The root is that of the handover, or one that f+1 members have cosigned since: a quorum may need this very member. */
