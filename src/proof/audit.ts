@@ -183,15 +183,18 @@ export async function openRecord(crypto: ProofCrypto, options: AuditOptions): Pr
 
 /** The first definition that a source has, not verified. @throws ProofError */
 export async function firstDefinition(crypto: ProofCrypto, source: FetchPath): Promise<SignedDefinition> {
-  const contents = await source(CONTENTS_PATH);
-  if (contents === undefined)
-    throw new ProofError(
-      'missing',
-      `there is no record: ${CONTENTS_PATH} is missing`,
-      'name a folder that `quorumcast record export` wrote, its URL, or a member',
-    );
-  const path = epochPath(parseContents(contents).firstEpoch, 'cluster.json');
+  const path = epochPath((await contentsOf(source)).firstEpoch, 'cluster.json');
   return parseDefinition(crypto, (await source(path)) ?? missing(path));
+}
+
+async function contentsOf(source: FetchPath): Promise<ReturnType<typeof parseContents>> {
+  const contents = await source(CONTENTS_PATH);
+  if (contents !== undefined) return parseContents(contents);
+  throw new ProofError(
+    'missing',
+    `there is no record: ${CONTENTS_PATH} is missing`,
+    'name a folder that `quorumcast record export` wrote, or the URL of one or of a member, with http:// or https://',
+  );
 }
 
 /** A source could invent epochs without end, so the search for a digest stops somewhere. */
@@ -202,7 +205,11 @@ async function trustedDefinition(
   source: FetchPath,
   { cluster, digest }: AuditOptions,
 ): Promise<SignedDefinition> {
-  if (cluster !== undefined && digest === undefined) return parseDefinition(crypto, cluster);
+  if (cluster !== undefined && digest === undefined) {
+    // A mistyped folder, or a later layout, should be named as such.
+    await contentsOf(source);
+    return parseDefinition(crypto, cluster);
+  }
   if (digest === undefined || cluster !== undefined)
     throw new UsageError('say what you trust with exactly one of the options cluster and digest');
   const wanted = parseDigest(digest);

@@ -22,6 +22,8 @@ import {
   type ProofReason,
   parseCheckpoint,
   parseContents,
+  parsePayloadsPath,
+  parseTilePath,
   payloadsPath,
   TILE_WIDTH,
   type Tile,
@@ -116,10 +118,17 @@ async function copyEpochs({ folder, node, isRepair, signal }: Pass): Promise<Ope
     const bytes = await folder.read(CONTENTS_PATH);
     return bytes && Buffer.from(formatContents(parseContents(bytes).firstEpoch));
   });
+  // An interrupted export has left full files beyond its checkpoint. They are verified like the member's, and need no download.
+  let resumedFrom = Number.POSITIVE_INFINITY;
+  const isResumed = (path: string): boolean => {
+    const tile = parseTilePath(path) ?? parsePayloadsPath(path);
+    return tile?.width === TILE_WIDTH && tile.index * TILE_WIDTH >= resumedFrom;
+  };
   const files = new Map<string, Uint8Array>();
   const fetch: FetchPath = async (path) => {
     if (path === CONTENTS_PATH) return contents ?? node(path);
-    if (!path.startsWith('epochs/')) return node(path);
+    if (!path.startsWith('epochs/'))
+      return (isResumed(path) ? await folder.read(path) : undefined) ?? node(path);
     const bytes = files.get(path) ?? (await preferred(path)) ?? (await other(path));
     if (bytes !== undefined) files.set(path, bytes);
     return bytes;
@@ -128,6 +137,7 @@ async function copyEpochs({ folder, node, isRepair, signal }: Pass): Promise<Ope
   const epochs = await fetchEpochs(nativeCrypto, fetch, first);
   const last = await unlessRepaired(isRepair, () => seenIn(folder, epochs));
   const record = await openRecord(nativeCrypto, { fetch, digest: first.digest, last, signal });
+  if (!isRepair) resumedFrom = record.lastSize;
   await folder.write(CONTENTS_PATH, formatContents(first.epoch));
   for (const [path, bytes] of files) await folder.write(path, bytes);
   for (const { number, policy } of record.report.epochs.epochs)

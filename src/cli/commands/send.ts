@@ -163,7 +163,8 @@ async function sendOne(sending: Sending, payload: Uint8Array): Promise<ExitCode>
     terminal.emit({ event: 'delivered', sender, senderName, seq, digest }, `${name} was delivered long ago`);
     return EXIT.ok;
   }
-  if (options.wait === 'certified') return tellCertified(sending, accepted, began);
+  if (options.wait === 'certified')
+    return tellCertified(sending, accepted, { began, endMs: began + timeoutMs });
   if (options.wait === 'ordered') {
     const { index } = accepted;
     if (index === undefined) return tellUndelivered(sending, name, 'ordered');
@@ -190,21 +191,21 @@ async function sendOne(sending: Sending, payload: Uint8Array): Promise<ExitCode>
 async function tellCertified(
   sending: Sending,
   accepted: Accepted,
-  beganMs: number,
+  { began, endMs }: { readonly began: number; readonly endMs: number },
   messages?: number,
 ): Promise<ExitCode> {
-  const { cli, client, signal, timeoutMs } = sending;
+  const { cli, client, signal } = sending;
   const { sender, senderName, seq, digest, index } = accepted;
   const name = `${senderName}#${seq}`;
   if (index === undefined) return tellUndelivered(sending, name, 'certified');
-  const leftMs = timeoutMs - (performance.now() - beganMs);
+  const leftMs = endMs - performance.now();
   const receipt = await fetchReceipt(client, index, leftMs, signal).catch((error: unknown) => {
     if (!signal.aborted && describeError(error).code !== 'ERR_TIMEOUT') throw error;
     cli.terminal.talk(`${name} has index ${index}: \`quorumcast record receipt ${index}\` asks again`);
     return undefined;
   });
   if (receipt === undefined) return tellUndelivered(sending, name, 'certified');
-  const ms = performance.now() - beganMs;
+  const ms = performance.now() - began;
   const what =
     messages === undefined ? `${name} certified` : `${count(messages, 'message')} certified, up to ${name}`;
   cli.terminal.emit(
@@ -276,18 +277,20 @@ async function sendLines(sending: Sending, lines: TextLines): Promise<ExitCode> 
   if (options.wait === 'accepted') return EXIT.ok;
   // Repeated with its key, the last line is answered with its place.
   const isOrdered = options.wait !== 'delivered';
+  // The timeout begins after the last line, since reading the input may take any time.
+  const endMs = performance.now() + timeoutMs;
   if (last.duplicate || isOrdered) {
-    const waitMs = timeoutMs - (performance.now() - began);
     const { key } = lastLine;
     last = await broadcast(sending, lastLine.line, {
       wait: isOrdered ? options.wait : 'accepted',
-      waitMs,
+      waitMs: timeoutMs,
       key,
     });
   }
   const { sender, senderName, seq, digest } = last;
   // Messages of one member are delivered and ordered in sequence, so the last one is sufficient.
-  if (options.wait === 'certified' && !isForgotten(last)) return tellCertified(sending, last, began, sent);
+  if (options.wait === 'certified' && !isForgotten(last))
+    return tellCertified(sending, last, { began, endMs }, sent);
   if (isOrdered) {
     const { index } = last;
     if (index === undefined && !isForgotten(last))

@@ -105,6 +105,7 @@ describe('record audit', () => {
   test('remembers what it saw, and turns a fork into evidence', async () => {
     const { cwd, json } = desk();
     const audit = (files) => json('record', 'audit', writeFiles(temporaryFolder(), files));
+    expect((await json('record', 'audit', 'mistyped')).complaint).toContain('there is no record');
     expect(await audit(upTo(100))).toMatchObject({ exit: 0, size: 100, payloads: 100, isFirstUse: false });
     expect(await audit(upTo(200))).toMatchObject({ exit: 0, entries: 200, extends: 100 });
     expect(await audit(upTo(150))).toMatchObject({ exit: 1, reason: 'rolled-back' });
@@ -210,6 +211,16 @@ describe('record export', () => {
     expect(await run()).toMatchObject({ exit: 0, entries: 0 });
     node.files = whole;
     expect(await run('--repair')).toMatchObject({ exit: 0, payloads: 300 });
+  });
+
+  test('goes on where it was interrupted', async () => {
+    const only = (isKept) => new Map([...whole].filter(([path]) => isKept(path)));
+    const { dir, node, run, audit } = await exporting(only((path) => path !== 'tile/entries/001.p/44'));
+    expect(await run()).toMatchObject({ exit: 1, reason: 'missing' });
+    expect(readdirSync(dir)).not.toContain('checkpoint');
+    node.files = only((path) => !path.endsWith('/000'));
+    expect(await run()).toMatchObject({ exit: 0, size: 300 });
+    expect(await audit()).toMatchObject({ exit: 0, payloads: 300 });
   });
 
   test('repairs what is damaged', async () => {
