@@ -218,7 +218,7 @@ describe('record export', () => {
     const { dir, node, run, audit } = await exporting(only((path) => path !== 'tile/entries/001.p/44'));
     expect(await run()).toMatchObject({ exit: 1, reason: 'missing' });
     expect(readdirSync(dir)).not.toContain('checkpoint');
-    node.files = only((path) => !path.endsWith('/000'));
+    node.files = only((path) => !/(entries|payloads)\/000$/.test(path));
     expect(await run()).toMatchObject({ exit: 0, size: 300 });
     expect(await audit()).toMatchObject({ exit: 0, payloads: 300 });
   });

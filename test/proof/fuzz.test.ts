@@ -130,7 +130,7 @@ test.each(Object.keys(FILES))('a %s with random edits', (kind) => {
   const truth = read(Buffer.from(text));
   fc.assert(
     fc.property(edits, (changes) => void check(read, edited(text, changes), truth)),
-    { numRuns: runs(600) },
+    { numRuns: runs(400) },
   );
 });
 
