@@ -8,9 +8,9 @@ import { TestCluster } from '../node/kit.ts';
 import { ask, expectProblem, serve, stand, until } from './harness.ts';
 
 /** Four real members, the first with HTTP, and commands that run beside their definition. */
-async function running(dataDir = false) {
+async function running(dataDir = false, options = {}) {
   const members = new TestCluster({ ordered: true });
-  const nodes = await members.startAll((id) => ({ dataDir: id === 0 && dataDir }));
+  const nodes = await members.startAll((id) => ({ ...options, dataDir: id === 0 && dataDir }));
   const cwd = temporaryFolder();
   const cluster = serializeClusterDefinition(nodes[0].current.definition);
   writeFileSync(join(cwd, 'cluster.json'), cluster);
@@ -91,6 +91,16 @@ test('a member gives receipts and its whole record, and says when too few have s
     exit: 2,
     event: 'accepted',
   });
+});
+
+test('payloads that no member holds any more are absent from an export', async () => {
+  const { nodes, cli } = await running(false, { limits: { backlogMessages: 40 } });
+  for (let round = 0; round < 10; round += 1)
+    await nodes[0].broadcastMany(Array(10).fill(`round ${round}`), { waitFor: 'certified' });
+  const asked = await Promise.allSettled(Array.from({ length: 100 }, (_, i) => nodes[0].recorded(i + 1)));
+  const held = asked.filter(({ status }) => status === 'fulfilled').length;
+  expect(held > 0 && held < 100, `${held} are held`).toBe(true);
+  expect(await cli('record', 'export', 'copy')).toMatchObject({ exit: 0, entries: 100, payloads: held });
 });
 
 test('a member that signs a false root is named by evidence that outlasts a restart', async () => {

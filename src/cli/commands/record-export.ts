@@ -77,7 +77,7 @@ export async function run(
     const lacking = options.payloads ? done.entries - done.payloads : 0;
     if (lacking > 0)
       cli.terminal.warn(
-        `this member lacks ${lacking} of these payloads: \`record export --repair\` at another member adds those that it has`,
+        `${lacking} of these payloads were not to be had: \`record export --repair\` asks again, also at another member`,
       );
     return {
       json: { event: 'exported', ...done },

@@ -1,6 +1,5 @@
-import { noRecord } from '../../../../api/index.ts';
+import { noRecord, type RecordedMessage } from '../../../../api/index.ts';
 import { reasonOf } from '../../../../base/index.ts';
-import { messagesOf } from '../../../../codec/index.ts';
 import {
   BUNDLED_BYTES_MAX,
   type BundledPayload,
@@ -18,8 +17,8 @@ import {
 import type { Recorder } from '../../../../record/index.ts';
 import { type ClusterDefinition, serializeClusterDefinition } from '../../../membership/cluster/index.ts';
 import { nativeCrypto } from '../../../membership/identity/index.ts';
-import { QuorumcastError } from '../../../platform/errors.ts';
 import type { ClusterNode } from '../../../reconfiguration/index.ts';
+import { isLack } from '../../../reconfiguration/record/record-download.ts';
 import { sliced } from '../body.ts';
 import { duration, required, whole } from '../fields.ts';
 import { HttpProblem } from '../problem.ts';
@@ -165,39 +164,44 @@ export const payloads = route({
       absent(`the record does not reach ${path}`);
     await call.share.take(call.api.limits.payloadBytes + (leaf === undefined ? RECORD_FILE_BYTES_MAX : 0));
     const bundled = new Array<BundledPayload>(count).fill('absent');
-    for await (const [at, payload] of keptPayloads(node, record.firstIndex + first, count, call.gone)) {
+    const firstIndex = record.firstIndex + first;
+    for await (const { index, payload } of heldMessages(node, firstIndex, count, call.gone)) {
       if (leaf !== undefined) return bytesResponse(call, payload);
-      // A view would keep its whole batch in memory.
-      bundled[at] = payload.length > BUNDLED_BYTES_MAX ? 'long' : new Uint8Array(payload);
+      bundled[index - firstIndex] = payload.length > BUNDLED_BYTES_MAX ? 'long' : payload;
     }
-    if (leaf !== undefined) absent(`this member no longer has the payload of entry ${leaf}`);
+    if (leaf !== undefined) absent(`no member gives the payload of entry ${leaf}`);
     return bytesResponse(call, encodePayloads(bundled));
   },
 });
 
-/** Yields those of `count` messages from this index on that the log still has, each with its distance from the index. */
-async function* keptPayloads(
+/** Yields those of `count` messages from this index on that this member, its archive or a peer still has. */
+async function* heldMessages(
   node: ClusterNode,
   index: number,
   count: number,
-  gone: AbortSignal,
-): AsyncGenerator<[number, Uint8Array]> {
-  const order = node.readers.order?.store;
+  signal: AbortSignal,
+): AsyncGenerator<RecordedMessage> {
   const end = index + count;
-  for (let next = index; order !== undefined && !gone.aborted; ) {
-    // Retention may delete the beginning at any moment.
-    next = Math.max(next, order.firstNumber);
-    if (next >= end) return;
-    const batches = await order.deliveries(next, end - next).catch((error: unknown) => {
+  const read = (from: number, limit: number): Promise<readonly RecordedMessage[]> =>
+    node.recorded(from, { limit, signal }).catch((error: unknown) => {
       if (isLack(error)) return [];
       throw error;
     });
-    if (batches.length === 0) next += 1;
-    for (const { payload: batch, firstNumber } of batches) {
-      const messages = messagesOf(batch, node.current.definition.limits);
-      for (next = Math.max(next, firstNumber); next < Math.min(end, firstNumber + messages.length); next += 1)
-        yield [next - index, messages[next - firstNumber] as Uint8Array];
+  const isHeld = async (at: number): Promise<boolean> => (await read(at, 1)).length > 0;
+  for (let next = index; next < end; ) {
+    const messages = await read(next, end - next);
+    yield* messages;
+    next += messages.length;
+    if (messages.length > 0) continue;
+    // Each miss asks all peers. Retention deletes the oldest first, so halving finds where the held ones begin.
+    let held = end - 1;
+    if (held === next || !(await isHeld(held))) return;
+    while (held - next > 1) {
+      const middle = Math.floor((next + held) / 2);
+      if (await isHeld(middle)) held = middle;
+      else next = middle;
     }
+    next = held;
   }
 }
 
@@ -209,13 +213,6 @@ export function recordOf(api: Pick<Api, 'node'>): { readonly node: ClusterNode; 
   throw new HttpProblem(503, 'this member has not begun its epoch yet', {
     hint: 'try again, or ask another member',
   });
-}
-
-function isLack(error: unknown): boolean {
-  return (
-    error instanceof QuorumcastError &&
-    ['ERR_RETENTION', 'ERR_NOT_FOUND', 'ERR_BACKLOG_FULL'].includes(error.code)
-  );
 }
 
 /** @throws HttpProblem 404 */
