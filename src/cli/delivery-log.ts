@@ -1,5 +1,6 @@
 import { visible } from '../base/index.ts';
 import type { NodeStatus } from '../node/index.ts';
+import { describeMessage } from '../replica/index.ts';
 import type { NodeClient } from './http-client.ts';
 import { formatBytes } from './terminal.ts';
 
@@ -120,7 +121,9 @@ export function numberOf(cursor: string): number {
 }
 
 /** A message in one line: complete in a pipe, shortened on a terminal. */
-export function preview({ text, bytes, base64 }: DeliveryLine, isScreen: boolean): string {
+export function preview(line: DeliveryLine, isScreen: boolean): string {
+  const { bytes, base64 } = line;
+  const text = line.text ?? describeMessage(Buffer.from(base64, 'base64'));
   if (text === undefined) {
     const start = Buffer.from(base64.slice(0, 2 * PREVIEW_BYTES), 'base64').subarray(0, PREVIEW_BYTES);
     const hex = start.toString('hex').replaceAll(/..(?=.)/g, '$& ');

@@ -1,7 +1,9 @@
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
+import { describeMessage } from '../../src/replica/machine/describe.ts';
 import { Icon } from '../common/icon.tsx';
 import { Text } from '../common/text.tsx';
 import { bytes } from '../common/words.ts';
+import { ReceiptButton } from './receipt.tsx';
 import type { Delivery, Gap, Line, Recent } from './recent.ts';
 import { type Accepted, Send } from './send.tsx';
 
@@ -11,12 +13,14 @@ interface MessagesProps {
   readonly name: string;
   /** Whether they come in one order that all members share. */
   readonly ordered: boolean;
+  /** The first index that has a receipt; undefined without a record. */
+  readonly recordedFrom: number | undefined;
   /** Whether the node answers. */
   readonly isLive: boolean;
 }
 
 /** Lists what was delivered here, newest first, below the messages of this page that still wait. */
-export function Messages({ recent: { lines, ownSeq }, name, ordered, isLive }: MessagesProps) {
+export function Messages({ recent: { lines, ownSeq }, name, ordered, recordedFrom, isLive }: MessagesProps) {
   const [held, setHeld] = useState<readonly Line[]>();
   const [accepted, setAccepted] = useState<readonly Accepted[]>([]);
   const waiting = accepted.filter(({ seq }) => seq > ownSeq);
@@ -58,7 +62,11 @@ export function Messages({ recent: { lines, ownSeq }, name, ordered, isLive }: M
         <ol>
           {shown.map((line) => (
             <li key={line.key}>
-              {line.kind === 'gap' ? <Skipped gap={line.gap} /> : <Message delivery={line.delivery} />}
+              {line.kind === 'gap' ? (
+                <Skipped gap={line.gap} />
+              ) : (
+                <Message delivery={line.delivery} recordedFrom={recordedFrom} />
+              )}
             </li>
           ))}
         </ol>
@@ -90,8 +98,12 @@ function Skipped({ gap: { senderName, from, to } }: { readonly gap: Gap }) {
   );
 }
 
-function Message({ delivery }: { readonly delivery: Delivery }) {
-  const { senderName, seq, index, text, bytes: length, deliveredAt, base64 } = delivery;
+function Message({
+  delivery,
+  recordedFrom,
+}: { readonly delivery: Delivery } & Pick<MessagesProps, 'recordedFrom'>) {
+  const { senderName, seq, index, bytes: length, deliveredAt, base64 } = delivery;
+  const text = useMemo(() => delivery.text ?? describeMessage(bytesOf(base64)), [delivery]);
   const [open, setOpen] = useState(false);
   const words = text ?? hexOf(base64);
   const beginning = text === undefined ? words.slice(0, HEX_CHARS) : beginningOf(text);
@@ -107,6 +119,9 @@ function Message({ delivery }: { readonly delivery: Delivery }) {
           </>
         )}
         {deliveredAt === undefined ? '' : timeOf(deliveredAt)}
+        {index !== undefined && recordedFrom !== undefined && index >= recordedFrom && (
+          <ReceiptButton index={index} />
+        )}
       </p>
       <div class={text === undefined ? 'text mono quiet' : 'text'}>
         <Text>{isLong && !open ? `${beginning}…` : words}</Text>
@@ -132,6 +147,10 @@ const HEX_BYTES = 1_024;
 function beginningOf(text: string): string {
   const lines = text.slice(0, TEXT_CHARS).split('\n', TEXT_LINES);
   return lines.join('\n').replace(/\p{Surrogate}$/u, '');
+}
+
+function bytesOf(base64: string): Uint8Array {
+  return Uint8Array.from(atob(base64), (char) => char.charCodeAt(0));
 }
 
 function hexOf(base64: string): string {

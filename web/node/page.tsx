@@ -4,6 +4,7 @@ import { Text } from '../common/text.tsx';
 import { count, duration } from '../common/words.ts';
 import { Chart } from './chart.tsx';
 import { Consumers, Epochs, Misdeeds, Troubles } from './findings.tsx';
+import { Machines } from './machines.tsx';
 import { Members } from './members.tsx';
 import { Messages } from './messages.tsx';
 import { neighboursIn } from './neighbours.ts';
@@ -46,9 +47,16 @@ export function Page() {
         <Traced status={status} />
         <Charts knowledge={knowledge} isLive={isLive} />
         <div class="columns">
-          <Messages recent={recent} name={status.name} ordered={status.order !== undefined} isLive={isLive} />
+          <Messages
+            recent={recent}
+            name={status.name}
+            ordered={status.order !== undefined}
+            recordedFrom={status.record?.firstIndex}
+            isLive={isLive}
+          />
           <div class="side">
             <Members knowledge={knowledge} isLive={isLive} />
+            <Machines machines={status.machines ?? []} isLive={isLive} />
             <Misdeeds evidence={evidence} />
             <Consumers consumers={consumers} />
             <Epochs epochs={epochs} />

@@ -1,5 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { visible } from '../../src/base/index.ts';
+import { save } from '../common/save.ts';
 import theme from '../common/theme.css?raw';
 import diagram from './diagram.css?raw';
 import { mermaidOf } from './engine/mermaid.ts';
@@ -63,13 +64,4 @@ export function SceneExport({ scene, step }: { readonly scene: Scene; readonly s
       mermaid={() => mermaidOf(scene, step)}
     />
   );
-}
-
-function save(name: string, type: string, text: string): void {
-  const address = URL.createObjectURL(new Blob([text], { type }));
-  const link = document.createElement('a');
-  link.href = address;
-  link.download = name;
-  link.click();
-  URL.revokeObjectURL(address);
 }

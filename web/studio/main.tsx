@@ -2,6 +2,7 @@ import { render } from 'preact';
 import '../common/theme.css';
 import './diagram.css';
 import './studio.css';
+import './receipt.css';
 import { Studio } from './studio.tsx';
 import { serveSweeps } from './sweep-worker.ts';
 

@@ -4,11 +4,13 @@ import { openTraces, type Recording, Unreadable } from './engine/recorded.ts';
 import { namesRecording, openFromAddress } from './open.ts';
 import { OneOrder } from './order.tsx';
 import { Play } from './play.tsx';
+import { ReceiptView } from './receipt.tsx';
 import { Replay } from './replay.tsx';
 
 type Shown =
   | { readonly what: 'play' }
   | { readonly what: 'order' }
+  | { readonly what: 'receipt' }
   | { readonly what: 'opening' }
   | { readonly what: 'recording'; readonly recording: Recording }
   | { readonly what: 'failed'; readonly why: string };
@@ -44,9 +46,20 @@ export function Studio() {
   const opener = (
     <>
       {shown.what === 'play' && (
-        <button type="button" onClick={() => setShown({ what: 'order' })}>
-          One order
-        </button>
+        <>
+          <button type="button" onClick={() => setShown({ what: 'order' })}>
+            One order
+          </button>
+          <button
+            type="button"
+            onClick={() => {
+              history.replaceState(undefined, '', '#receipt');
+              setShown({ what: 'receipt' });
+            }}
+          >
+            Check a receipt
+          </button>
+        </>
       )}
       <Opener onFiles={openFiles} />
     </>
@@ -71,6 +84,7 @@ export function Studio() {
         {opener}
       </header>
       {shown.what === 'order' && <OneOrder />}
+      {shown.what === 'receipt' && <ReceiptView />}
       {shown.what === 'opening' && <p role="status">Opening.</p>}
       {shown.what === 'failed' && (
         <p role="alert">
@@ -84,11 +98,13 @@ export function Studio() {
 
 function titleOf(shown: Shown): string {
   if (shown.what === 'recording') return shown.recording.title;
+  if (shown.what === 'receipt') return 'Check a receipt';
   return shown.what === 'order' ? 'One order of all messages' : '';
 }
 
-function whatIn(hash: string): 'play' | 'opening' | 'order' {
+function whatIn(hash: string): 'play' | 'opening' | 'order' | 'receipt' {
   if (namesRecording(hash)) return 'opening';
+  if (hash === '#receipt') return 'receipt';
   return hash.startsWith('#order') ? 'order' : 'play';
 }
 

@@ -64,12 +64,14 @@ const KINDS = { commands: 1, sync: 2, ask: 3, tick: 4, ready: 5, note: 6 } as co
 const OBJECT_BEGINS = 0x7b;
 const SPACE = 0x20;
 
+type TextCodec = Pick<MachinePlatform, 'textOf' | 'bytesOf'>;
+
 /** The messages of `transact` machines: prefix, format, name, kind and body. docs/formats.md has the fields. */
 export class BinaryMessages {
   readonly #head: Uint8Array;
-  readonly #platform: MachinePlatform;
+  readonly #platform: TextCodec;
 
-  constructor(name: string, platform: MachinePlatform) {
+  constructor(name: string, platform: TextCodec) {
     this.#head = concatBytes(RESERVED_PREFIX, Uint8Array.of(FORMAT, name.length), platform.bytesOf(name));
     this.#platform = platform;
   }

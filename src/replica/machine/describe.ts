@@ -1,0 +1,36 @@
+import { RESERVED_PREFIX } from '../../api/index.ts';
+import { decodeUtf8, encodeUtf8 } from '../../base/index.ts';
+import { BinaryMessages, type CommandList, type Control } from './messages.ts';
+
+/** The prefix and the format come before the length of the name. */
+const NAME_AT = RESERVED_PREFIX.length + 2;
+
+/**
+ * Says in words what a message of a `transact` machine contains, for people who read the order. Returns undefined for any other
+ * payload. Its sender chose the text, so show it as such.
+ */
+export function describeMessage(payload: Uint8Array): string | undefined {
+  if (payload[0] !== RESERVED_PREFIX[0]) return undefined;
+  const name = decodeUtf8(payload.subarray(NAME_AT, NAME_AT + (payload[NAME_AT - 1] ?? 0)));
+  const message = new BinaryMessages(name, { textOf: decodeUtf8, bytesOf: encodeUtf8 }).decode(payload);
+  return message && `[${name}] ${wordsOf(message)}`;
+}
+
+function wordsOf(message: Control | CommandList): string {
+  switch (message.kind) {
+    case 'commands':
+      return message.commands.map(({ json }) => json).join(' ');
+    case 'sync':
+      return 'waits until all before is applied';
+    case 'ask':
+      return 'asks for a seal';
+    case 'tick':
+      return `its clock shows ${new Date(message.ms).toISOString()}`;
+    case 'ready':
+      return message.version === 0
+        ? 'is no longer ready'
+        : `is ready for version ${message.version} of the rules`;
+    case 'note':
+      return `notes ${message.text}`;
+  }
+}

@@ -1,0 +1,54 @@
+import { Icon, type IconKind } from '../common/icon.tsx';
+import { Text } from '../common/text.tsx';
+import { count } from '../common/words.ts';
+import type { Knowledge } from './watch.ts';
+
+type Machine = NonNullable<Knowledge['status']['machines']>[number];
+
+/** Lists the state machines of this node, and what each waits for. */
+export function Machines({
+  machines,
+  isLive,
+}: {
+  readonly machines: readonly Machine[];
+  readonly isLive: boolean;
+}) {
+  if (machines.length === 0) return null;
+  return (
+    <section aria-labelledby="machines">
+      <h2 id="machines">State machines</h2>
+      <ul class="members">
+        {machines.map((machine) => (
+          <li key={machine.name}>
+            <Icon kind={isLive ? iconOf(machine) : 'unknown'} />
+            <b>{machine.name}</b> {!isLive && 'was '}
+            {machine.state}{' '}
+            <span class="quiet number">
+              at index {machine.index.toLocaleString('en')}
+              {machine.lag > 0 && `, ${count(machine.lag, 'message')} behind`}
+              {machine.version > 1 && `, rules ${machine.version}`}
+            </span>
+            {machine.progress && (
+              <progress
+                aria-label={`Download of ${machine.name}`}
+                value={machine.progress.pieces}
+                max={machine.progress.of}
+              />
+            )}
+            {machine.reasons.map((reason) => (
+              <span key={reason} class="reason">
+                <Text>{reason}</Text>
+              </span>
+            ))}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function iconOf({ state, reasons }: Machine): IconKind {
+  if (state === 'diverged' || state === 'stopped') return 'bad';
+  if (state === 'starting' || state === 'fetching') return 'unknown';
+  return state === 'running' && reasons.length === 0 ? 'good' : 'warning';
+}

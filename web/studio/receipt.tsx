@@ -1,0 +1,203 @@
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { Icon } from '../common/icon.tsx';
+import { Text } from '../common/text.tsx';
+import { bytes, count, list } from '../common/words.ts';
+import { type Claim, type Examination, examine, kindOf, type ReceiptFiles } from './engine/receipt.ts';
+import { MerklePath } from './merkle-path.tsx';
+
+type Slot = keyof ReceiptFiles;
+
+/** No cluster allows a longer message. */
+const FILE_BYTES_MAX = 67_108_864;
+
+const SLOTS: readonly (readonly [Slot, string, string])[] = [
+  ['receipt', 'Receipt', 'from the page of a node, or the command "record receipt"'],
+  ['trust', 'Cluster file or policy', 'tells whose signatures count: take it from a source that you trust'],
+  ['payload', 'Message', 'optional: is compared with the hash in the receipt'],
+];
+
+/** Checks a receipt in the browser, and shows what it proves. Files can be dropped anywhere, and a receipt can be pasted. */
+export function ReceiptView() {
+  const [files, setFiles] = useState<ReceiptFiles>({});
+  const [names, setNames] = useState<Partial<Record<Slot, string>>>({});
+  const [problem, setProblem] = useState('');
+  const give = (slot: Slot, name: string | undefined, contents: Uint8Array | string | undefined): void => {
+    setFiles((before) => ({ ...before, [slot]: contents }));
+    setNames((before) => ({ ...before, [slot]: name }));
+  };
+  const open = async (chosen: FileList | null | undefined, slot?: Slot): Promise<void> => {
+    setProblem('');
+    for (const file of [...(chosen ?? [])]) {
+      const read = file.size > FILE_BYTES_MAX ? undefined : await file.arrayBuffer().catch(() => undefined);
+      if (read === undefined)
+        setProblem(`${file.name} is no readable file of up to ${bytes(FILE_BYTES_MAX)}.`);
+      else give(slot ?? slotOf(new Uint8Array(read)), file.name, new Uint8Array(read));
+    }
+  };
+  useLayoutEffect(() => {
+    const end = new AbortController();
+    const { signal } = end;
+    const onDrop = (event: DragEvent): void => {
+      event.preventDefault();
+      void open(event.dataTransfer?.files);
+    };
+    const onPaste = ({ clipboardData }: ClipboardEvent): void => {
+      const text = clipboardData?.getData('text') ?? '';
+      if (text !== '') give('receipt', 'pasted text', text);
+    };
+    addEventListener('dragover', (event) => event.preventDefault(), { signal });
+    addEventListener('drop', onDrop, { signal });
+    addEventListener('paste', onPaste, { signal });
+    return () => end.abort();
+  }, []);
+  const found = useMemo(
+    () => (files.receipt === undefined ? undefined : examine(files.receipt, files)),
+    [files],
+  );
+  return (
+    <main class="receipt">
+      <p class="quiet">
+        Drop the files anywhere on this page, or paste a receipt. They do not leave this browser.
+      </p>
+      <ul class="slots">
+        {SLOTS.map(([slot, title, about]) => (
+          <li key={slot}>
+            <label class="opener">
+              {title}
+              <input
+                type="file"
+                onChange={async ({ currentTarget }) => {
+                  await open(currentTarget.files, slot);
+                  // Otherwise the same file could not be chosen again.
+                  currentTarget.value = '';
+                }}
+              />
+            </label>
+            <p>
+              {names[slot] === undefined ? (
+                <small>{about}</small>
+              ) : (
+                <>
+                  <Text>{names[slot]}</Text>
+                  <button
+                    type="button"
+                    class="plain"
+                    aria-label={`Remove ${title}`}
+                    onClick={() => give(slot, undefined, undefined)}
+                  >
+                    remove
+                  </button>
+                </>
+              )}
+            </p>
+          </li>
+        ))}
+      </ul>
+      <p role="alert">
+        <Text>{problem}</Text>
+      </p>
+      <div role="status">{found && <Verdict found={found} hasPayload={files.payload !== undefined} />}</div>
+      {found !== undefined && found.verdict !== 'refused' && (
+        <>
+          <Signers found={found} />
+          <MerklePath claim={found.claim} isVerified={found.verdict === 'verified'} />
+        </>
+      )}
+    </main>
+  );
+}
+
+function slotOf(file: Uint8Array): Slot {
+  const kind = kindOf(file);
+  return kind === 'cluster' || kind === 'policy' ? 'trust' : kind;
+}
+
+function Verdict({ found, hasPayload }: { readonly found: Examination; readonly hasPayload: boolean }) {
+  if (found.verdict === 'refused') {
+    return (
+      <section class="finding refused">
+        <h2>
+          <Icon kind="bad" />
+          Refused
+        </h2>
+        <p>
+          <Text>{sentence(found.why)}</Text> <Text>{sentence(found.hint)}</Text>
+        </p>
+      </section>
+    );
+  }
+  if (found.verdict === 'unchecked') {
+    return (
+      <section class="finding">
+        <h2>
+          <Icon kind="unknown" />
+          Not verified yet
+        </h2>
+        <p>
+          The receipt claims that <Text>{placeOf(found.claim, undefined)}</Text>. Anybody can write such a
+          file: add the cluster file to check its signatures.
+        </p>
+      </section>
+    );
+  }
+  const { claim, verified, digest } = found;
+  return (
+    <section class="finding verified">
+      <h2>
+        <Icon kind="good" />
+        Verified
+      </h2>
+      <p>
+        <Text>{placeOf(claim, verified.index)}</Text>. {list(verified.signers.map(({ name }) => name))} vouch
+        for it; it takes {verified.quorum} of {count(verified.members, 'member')}.
+      </p>
+      <p>
+        {hasPayload
+          ? 'The given message has the SHA-256 '
+          : 'No message was compared. It must have the SHA-256 '}
+        <code class="foreign">{verified.digest}</code>.
+      </p>
+      {digest !== undefined && (
+        <small>
+          This rests on the cluster file of epoch {verified.epoch}, whose digest is{' '}
+          <code class="foreign">{digest}</code>.
+        </small>
+      )}
+    </section>
+  );
+}
+
+function Signers({ found }: { readonly found: Exclude<Examination, { readonly verdict: 'refused' }> }) {
+  const isVerified = found.verdict === 'verified';
+  const timeOf = (member: string): number | undefined =>
+    isVerified ? found.verified.signers.find(({ name }) => name === member)?.time : undefined;
+  return (
+    <ul class="signers" aria-label="Who signed the root">
+      {(isVerified ? found.members : found.claim.names).map((name, at) => {
+        const time = timeOf(name);
+        return (
+          <li key={at} class={time === undefined ? undefined : 'signed'}>
+            <Icon kind={time === undefined ? 'unknown' : 'good'} />
+            <b>
+              <Text>{name}</Text>
+            </b>
+            <small>
+              {time !== undefined && `signed ${new Date(time * 1_000).toLocaleString()}`}
+              {time === undefined && (isVerified ? 'not in this receipt' : 'not checked')}
+            </small>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+function placeOf({ message, entry, origin }: Claim, index: number | undefined): string {
+  const what = message === undefined ? 'something' : `${message.from}#${message.seq}`;
+  const where = index === undefined ? `entry ${entry} of the record` : `message ${index} of the order`;
+  return `${what} is ${where} of ${origin.split('/')[1] ?? origin}`;
+}
+
+function sentence(text: string): string {
+  return text === '' ? '' : `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
+}
