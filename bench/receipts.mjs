@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { nativeSha256 as sha256 } from '../dist/node/platform/sha256.js';
+import { nativeSha256 as sha256, nativeTextHash as textHash } from '../dist/node/platform/sha256.js';
 import { DISK, DiskFolder } from '../dist/node/storage/index.js';
 import { encodeEntry, leafHash, verifyInclusion } from '../dist/proof/index.js';
 import { MerkleLog } from '../dist/record/index.js';
@@ -13,7 +13,7 @@ const STRIDE = 7_368_787;
 
 /** @param {string} dir @param {number} size */
 const open = async (dir, size) =>
-  MerkleLog.open({ folder: new DiskFolder(dir, `record-${size}`, DISK), sha256 });
+  MerkleLog.open({ folder: new DiskFolder(dir, `record-${size}`, DISK), sha256, textHash });
 
 /**
  * Writes a record, and proves entries all over it in a new process.

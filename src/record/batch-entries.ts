@@ -1,6 +1,7 @@
 import { BATCH_FIRST_AT, lengthInBatch, nextInBatch } from '../codec/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
+import { DIGEST_BYTES } from '../crypto/index.ts';
 import { encodeEntry } from '../proof/index.ts';
+import { type TextHash, writeHash } from './text-hash.ts';
 
 /** Entries that may wait for their index: about 20 MiB. */
 const WAITING_MAX = 131_072;
@@ -13,10 +14,11 @@ export interface Batch {
 }
 
 /** Returns the entry of each message in a batch of the member `from`. */
-export function entriesOf(sha256: Sha256, from: string, { payload, firstSeq, count }: Batch): Uint8Array[] {
+export function entriesOf(hash: TextHash, from: string, { payload, firstSeq, count }: Batch): Uint8Array[] {
   const entries: Uint8Array[] = [];
+  const digest = new Uint8Array(DIGEST_BYTES);
   for (let i = 0, at = BATCH_FIRST_AT; i < count; i += 1, at = nextInBatch(payload, at)) {
-    const digest = sha256(payload.subarray(at, at + lengthInBatch(payload, at)));
+    writeHash(hash(payload.subarray(at, at + lengthInBatch(payload, at))), digest);
     entries.push(encodeEntry({ from, seq: firstSeq + i, digest }));
   }
   return entries;

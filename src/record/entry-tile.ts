@@ -1,27 +1,32 @@
-import type { Sha256 } from '../crypto/index.ts';
-import { decodeBundle, encodeBundle, leafHash, nodeHash, TILE_WIDTH } from '../proof/index.ts';
+import { DIGEST_BYTES } from '../crypto/index.ts';
+import { decodeBundle, encodeBundle, TILE_WIDTH } from '../proof/index.ts';
+import { type TextHash, textOfHash, writeHash } from './text-hash.ts';
 
 export const ENTRY_BYTES_MAX = 1_024;
 
 /** Stands for an entry that this member lacks. No real one is empty. */
 const ABSENT = new Uint8Array(0);
 
+/** All tiles hash in these arrays, which begin with the prefixes of RFC 6962: 0 for a leaf, by the length of its entry, and 1 for a node. */
+const LEAF_INPUTS = new Array<Uint8Array | undefined>(ENTRY_BYTES_MAX + 1).fill(undefined);
+const NODE_INPUT = new Uint8Array(1 + 2 * DIGEST_BYTES).fill(1);
+
 /** Up to 256 consecutive entries, some of which may be absent, and the hashes above them as far as they were needed. */
 export class EntryTile {
-  readonly #sha256: Sha256;
+  readonly #hash: TextHash;
   readonly #entries: Uint8Array[];
   /** As in a binary heap: the root at 1, the leaves from 256 on. */
-  readonly #nodes = new Array<Uint8Array | undefined>(2 * TILE_WIDTH).fill(undefined);
+  readonly #nodes = new Array<string | undefined>(2 * TILE_WIDTH).fill(undefined);
 
-  constructor(sha256: Sha256, entries = new Array<Uint8Array>(TILE_WIDTH).fill(ABSENT)) {
-    this.#sha256 = sha256;
+  constructor(hash: TextHash, entries = new Array<Uint8Array>(TILE_WIDTH).fill(ABSENT)) {
+    this.#hash = hash;
     this.#entries = entries;
   }
 
   /** Reads what `encode` gave; undefined for other bytes. */
-  static decode(sha256: Sha256, bundle: Uint8Array): EntryTile | undefined {
+  static decode(hash: TextHash, bundle: Uint8Array): EntryTile | undefined {
     const decoded = decodeBundle(bundle, TILE_WIDTH);
-    return decoded.ok ? new EntryTile(sha256, decoded.value) : undefined;
+    return decoded.ok ? new EntryTile(hash, decoded.value) : undefined;
   }
 
   encode(): Uint8Array {
@@ -30,7 +35,7 @@ export class EntryTile {
 
   /** Copies the first `count` entries. */
   copy(count = TILE_WIDTH): EntryTile {
-    return new EntryTile(this.#sha256, this.#entries.slice().fill(ABSENT, count));
+    return new EntryTile(this.#hash, this.#entries.slice().fill(ABSENT, count));
   }
 
   entry(column: number): Uint8Array | undefined {
@@ -44,26 +49,34 @@ export class EntryTile {
 
   /** Returns the root of a subtree of level 0 to 8, by its index in the whole tree; undefined if an entry below it is absent. */
   node(level: number, index: number): Uint8Array | undefined {
-    return this.#nodeAt(positionOf(level, index));
+    const hash = this.#nodeAt(positionOf(level, index));
+    return hash === undefined ? undefined : writeHash(hash, new Uint8Array(DIGEST_BYTES));
   }
 
   setNode(level: number, index: number, hash: Uint8Array): void {
-    this.#nodes[positionOf(level, index)] = hash;
+    this.#nodes[positionOf(level, index)] = textOfHash(hash);
   }
 
-  #nodeAt(at: number): Uint8Array | undefined {
-    this.#nodes[at] ??= this.#compute(at);
+  #nodeAt(at: number): string | undefined {
+    this.#nodes[at] ??= at < TILE_WIDTH ? this.#parentHash(at) : this.#leafHash(at - TILE_WIDTH);
     return this.#nodes[at];
   }
 
-  #compute(at: number): Uint8Array | undefined {
-    if (at >= TILE_WIDTH) {
-      const entry = this.entry(at - TILE_WIDTH);
-      return entry && leafHash(this.#sha256, entry);
-    }
+  #leafHash(column: number): string | undefined {
+    const entry = this.entry(column);
+    if (entry === undefined) return undefined;
+    const input = LEAF_INPUTS[entry.length] ?? new Uint8Array(1 + entry.length);
+    LEAF_INPUTS[entry.length] = input;
+    input.set(entry, 1);
+    return this.#hash(input);
+  }
+
+  #parentHash(at: number): string | undefined {
     const left = this.#nodeAt(2 * at);
-    const right = left && this.#nodeAt(2 * at + 1);
-    return left && right && nodeHash(this.#sha256, left, right);
+    const right = left === undefined ? undefined : this.#nodeAt(2 * at + 1);
+    if (left === undefined || right === undefined) return undefined;
+    writeHash(left, NODE_INPUT, 1);
+    return this.#hash(writeHash(right, NODE_INPUT, 1 + DIGEST_BYTES));
   }
 }
 

@@ -7,6 +7,7 @@ import { CHECKSUM_BYTES, checked, withChecksum } from './checksum.ts';
 import { EntryTile } from './entry-tile.ts';
 import type { Folder } from './folder.ts';
 import type { LeafRange } from './ranges.ts';
+import type { TextHash } from './text-hash.ts';
 
 /** Both get the same bytes, one after the other: a crash or damage spoils one at most. */
 const NAMES = ['head-a.qct', 'head-b.qct'] as const;
@@ -38,10 +39,12 @@ export interface Head {
 export class HeadFile {
   readonly #folder: Folder;
   readonly #sha256: Sha256;
+  readonly #textHash: TextHash;
   #generation = 0;
   #isWritten = false;
 
-  constructor(folder: Folder, sha256: Sha256) {
+  constructor(folder: Folder, sha256: Sha256, textHash: TextHash) {
+    this.#textHash = textHash;
     this.#folder = folder;
     this.#sha256 = sha256;
   }
@@ -112,7 +115,7 @@ export class HeadFile {
       index: reader.u64(),
       hash: reader.copy(DIGEST_BYTES),
     }));
-    const tail = EntryTile.decode(this.#sha256, reader.view(reader.u32()));
+    const tail = EntryTile.decode(this.#textHash, reader.view(reader.u32()));
     const note = reader.copy(reader.u32());
     if (reader.end() !== undefined || edge === undefined || tail === undefined) return undefined;
     return { edge, tail, first, missing, anchors, note: note.length === 0 ? undefined : note };

@@ -18,3 +18,4 @@ export {
   encodeCosigningMessage,
   type Statement,
 } from './statement.ts';
+export { type TextHash, textHashWith } from './text-hash.ts';

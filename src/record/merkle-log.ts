@@ -8,7 +8,6 @@ import {
   foldSubtrees,
   inclusionPlan,
   isCount,
-  leafHash,
   nodeHash,
   type ProofPlan,
   type Subtree,
@@ -22,16 +21,19 @@ import { ENTRY_BYTES_MAX, EntryTile } from './entry-tile.ts';
 import type { Folder } from './folder.ts';
 import { type Anchor, type Head, HeadFile } from './head-file.ts';
 import { covers, type LeafRange, withoutRange, withRange } from './ranges.ts';
+import { type TextHash, textHashWith } from './text-hash.ts';
 import { TileFiles } from './tile-files.ts';
 
 /** Complete tiles are written in the background once they take this much memory. */
 const UNSAVED_BYTES_MAX = 1_048_576;
-/** Tiles of entries that stay in memory with their hashes: about 150 KiB each. */
+/** Tiles of entries that stay in memory with their hashes: about 100 KiB each. */
 const RECENT_TILES = 8;
 
 export interface MerkleLogOptions {
   readonly folder: Folder;
   readonly sha256: Sha256;
+  /** The same hash, where the platform has a faster way to it. */
+  readonly textHash?: TextHash | undefined;
   /** Stored bytes were wrong. `lost` lists the entries that are missing because of it; all else was derived again. */
   readonly onDamage?: (lost: readonly LeafRange[]) => void;
   /** A write in the background has failed. Nothing is lost: the next `flush` repeats it. */
@@ -55,7 +57,10 @@ export class MerkleLog {
   readonly #sha256: Sha256;
   readonly #files: TileFiles;
   readonly #headFile: HeadFile;
-  #edge: TreeEdge;
+  readonly #textHash: TextHash;
+  #size = 0;
+  /** The edge of the tree whose leaves are the complete tiles. The tail has the rest of the edge. */
+  #upper: TreeEdge;
   #tail: EntryTile;
   #first = 0;
   #missing: readonly LeafRange[] = [];
@@ -64,7 +69,6 @@ export class MerkleLog {
   #note: Uint8Array | undefined;
   /** By number: the tiles that `#files` does not have yet. */
   readonly #closed = new Map<number, ClosedTile>();
-  #completed: Anchor[] = [];
   /** By number, the most recently used last. */
   readonly #recent = new Map<number, EntryTile>();
   #queue: Promise<unknown> = Promise.resolve();
@@ -75,13 +79,14 @@ export class MerkleLog {
   #isSaving = false;
 
   private constructor(options: MerkleLogOptions) {
-    const { folder, sha256 } = options;
+    const { folder, sha256, textHash = textHashWith(sha256) } = options;
+    this.#textHash = textHash;
     this.#options = options;
     this.#sha256 = sha256;
     this.#files = new TileFiles(folder, sha256);
-    this.#headFile = new HeadFile(folder, sha256);
-    this.#edge = new TreeEdge(sha256);
-    this.#tail = new EntryTile(sha256);
+    this.#headFile = new HeadFile(folder, sha256, textHash);
+    this.#upper = new TreeEdge(sha256);
+    this.#tail = new EntryTile(textHash);
   }
 
   /** Opens the log as it was at its last flush. Returns a promise only if the folder does. @throws QuorumcastError */
@@ -101,8 +106,8 @@ export class MerkleLog {
   }
 
   #restore({ edge, tail, first, missing, anchors, note }: Head): void {
-    this.#edge = edge;
     this.#tail = tail;
+    this.#setEdge(edge);
     this.#first = first;
     this.#missing = missing;
     this.#note = note;
@@ -112,20 +117,44 @@ export class MerkleLog {
   /** Continues behind the last complete tile. Without the anchors that is impossible for a log with a gap, which begins anew. */
   async #rebuildHead(): Promise<void> {
     const size = await this.#files.storedSize();
-    this.#edge = new TreeEdge(
-      this.#sha256,
-      size,
-      edgeSubtrees(size).map(() => new Uint8Array(0)),
-    );
+    this.#size = size;
     const hashes = await this.#nodes(edgeSubtrees(size));
-    this.#edge = hashes === undefined ? new TreeEdge(this.#sha256) : new TreeEdge(this.#sha256, size, hashes);
+    this.#setEdge(
+      hashes === undefined ? new TreeEdge(this.#sha256) : new TreeEdge(this.#sha256, size, hashes),
+    );
     this.#missing = withoutRange(this.#missing, { from: this.size, until: Number.POSITIVE_INFINITY });
     await this.#flush();
     this.#options.onDamage?.([]);
   }
 
   get size(): number {
-    return this.#edge.size;
+    return this.#size;
+  }
+
+  /** Computes the right edge of the tree. The tail hashes its entries only now, and each of them once. */
+  get #edge(): TreeEdge {
+    const lower = edgeSubtrees(this.#size)
+      .slice(this.#upper.hashes.length)
+      .map(({ level, index }) => this.#tailNode(level, index));
+    return new TreeEdge(this.#sha256, this.#size, [...this.#upper.hashes, ...lower]);
+  }
+
+  #tailNode(level: number, index: number): Uint8Array {
+    const hash = this.#tail.node(level, index);
+    assert(hash !== undefined, 'the tail has an entry or a hash for each of its leaves');
+    return hash;
+  }
+
+  /** Call it once the tail is the one of this edge. */
+  #setEdge({ size, hashes }: TreeEdge): void {
+    this.#size = size;
+    this.#upper = new TreeEdge(
+      this.#sha256,
+      tileOf(size),
+      hashes.slice(0, edgeSubtrees(tileOf(size)).length),
+    );
+    for (const [i, { level, index }] of edgeSubtrees(size).entries())
+      if (level < TILE_HEIGHT) this.#tail.setNode(level, index, hashes[i] as Uint8Array);
   }
 
   /** The entries below this one were given up by `prune`. */
@@ -153,24 +182,23 @@ export class MerkleLog {
       isEntry(entry) && !this.#isTruncating,
       'an entry has 1 to 1,024 bytes, and waits for a truncation',
     );
-    const leaf = this.#edge.size;
-    const hash = leafHash(this.#sha256, entry);
+    const leaf = this.#size;
     this.#tail.setEntry(leaf % TILE_WIDTH, entry);
-    this.#tail.setNode(0, leaf, hash);
-    this.#edge.append(hash, this.#onCompleted);
+    this.#size += 1;
     this.#isChanged = true;
-    if (leaf % TILE_WIDTH === TILE_WIDTH - 1) this.#closeTail(tileOf(leaf));
+    if (this.#size % TILE_WIDTH === 0) this.#completeTail(tileOf(leaf));
   }
 
-  readonly #onCompleted = (level: number, index: number, hash: Uint8Array): void => {
-    if (level < TILE_HEIGHT) this.#tail.setNode(level, index, hash);
-    else this.#completed.push({ level, index, hash });
-  };
+  #completeTail(number: number): void {
+    const root = this.#tailNode(TILE_HEIGHT, number);
+    const nodes = [{ level: TILE_HEIGHT, index: number, hash: root }];
+    this.#upper.append(root, (level, index, hash) => nodes.push({ level: TILE_HEIGHT + level, index, hash }));
+    this.#closeTail(number, nodes);
+  }
 
-  #closeTail(number: number): void {
-    this.#closed.set(number, { tile: this.#tail, nodes: this.#completed });
-    this.#tail = new EntryTile(this.#sha256);
-    this.#completed = [];
+  #closeTail(number: number, nodes: readonly Anchor[]): void {
+    this.#closed.set(number, { tile: this.#tail, nodes });
+    this.#tail = new EntryTile(this.#textHash);
     if (this.#closed.size === 1 && !this.#isClosed)
       this.#enqueue(async () => this.#saveSoon()).catch((error: unknown) => this.#options.onError?.(error));
   }
@@ -188,9 +216,9 @@ export class MerkleLog {
     if (edge.size === size) return;
     this.anchor(this.#edge);
     this.anchor(edge);
-    if (tileOf(edge.size) > tileOf(size)) this.#closeTail(tileOf(size));
+    if (tileOf(edge.size) > tileOf(size)) this.#closeTail(tileOf(size), []);
     this.#missing = withRange(this.#missing, { from: size, until: edge.size });
-    this.#edge = edge.copy();
+    this.#setEdge(edge);
     this.#isChanged = true;
   }
 
@@ -234,7 +262,7 @@ export class MerkleLog {
     const number = tileOf(from);
     const isOpen = number === tileOf(this.size) || this.#closed.has(number);
     const known = await this.#tile(number);
-    const tile = (isOpen ? known : known?.copy()) ?? new EntryTile(this.#sha256);
+    const tile = (isOpen ? known : known?.copy()) ?? new EntryTile(this.#textHash);
     const absent = [...entries.entries()].filter(([i]) => tile.entry((from + i) % TILE_WIDTH) === undefined);
     for (const [i, entry] of absent) tile.setEntry((from + i) % TILE_WIDTH, entry.slice());
     if (isOpen || absent.length === 0) return;
@@ -269,8 +297,8 @@ export class MerkleLog {
     this.#isTruncating = true;
     return this.#enqueue(async () => {
       const edge = await this.#edgeAt(size);
-      this.#tail = (await this.#tile(tileOf(size)))?.copy(size % TILE_WIDTH) ?? new EntryTile(this.#sha256);
-      this.#edge = edge;
+      this.#tail = (await this.#tile(tileOf(size)))?.copy(size % TILE_WIDTH) ?? new EntryTile(this.#textHash);
+      this.#setEdge(edge);
       this.#first = Math.min(this.#first, size);
       this.#missing = withoutRange(this.#missing, { from: size, until: Number.POSITIVE_INFINITY });
       this.#recent.clear();
@@ -336,7 +364,7 @@ export class MerkleLog {
   }
 
   #writeEmptyHead(): Promise<void> {
-    const [edge, tail] = [new TreeEdge(this.#sha256), new EntryTile(this.#sha256)];
+    const [edge, tail] = [new TreeEdge(this.#sha256), new EntryTile(this.#textHash)];
     return this.#headFile.prepare({ edge, tail, first: 0, missing: [], anchors: [], note: this.#note })();
   }
 
@@ -347,9 +375,7 @@ export class MerkleLog {
   }
 
   edgeAt(size: number): Promise<TreeEdge> {
-    return size === this.size
-      ? Promise.resolve(this.#edge.copy())
-      : this.#read(size, () => this.#edgeAt(size));
+    return size === this.size ? Promise.resolve(this.#edge) : this.#read(size, () => this.#edgeAt(size));
   }
 
   async rootAt(size: number): Promise<Uint8Array> {
@@ -488,7 +514,7 @@ export class MerkleLog {
 
   async #load(number: number): Promise<EntryTile | undefined> {
     const bundle = await this.#files.bundle(number);
-    return bundle && EntryTile.decode(this.#sha256, bundle);
+    return bundle && EntryTile.decode(this.#textHash, bundle);
   }
 
   /** A tile that should be here is not. Damage seldom keeps to one place, so this looks at all tiles of its file. */
@@ -496,7 +522,7 @@ export class MerkleLog {
     // Later tiles of the file are in memory, or not complete yet.
     const end = Math.min(tileOf(this.size), ...this.#closed.keys());
     await this.#files.recover(number, async (found, bundle) => {
-      const tile = EntryTile.decode(this.#sha256, bundle);
+      const tile = EntryTile.decode(this.#textHash, bundle);
       return found < end && tile !== undefined && (await this.#fits(found, tile));
     });
     let lost: readonly LeafRange[] = [];

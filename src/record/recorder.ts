@@ -32,6 +32,7 @@ import type { Folder } from './folder.ts';
 import { MerkleLog } from './merkle-log.ts';
 import type { LeafRange } from './ranges.ts';
 import { decodeNote, encodeNote, type RecordNote } from './record-note.ts';
+import type { TextHash } from './text-hash.ts';
 
 /** A member that orders more cuts than this at once is catching up, and signs only the newest. */
 const SIGNED_AT_ONCE_MAX = 8;
@@ -61,6 +62,7 @@ export interface RecordStart {
 export interface RecorderOptions {
   readonly folder: Folder;
   readonly sha256: Sha256;
+  readonly textHash: TextHash;
   readonly clock: Clock;
   readonly order: OrderedStore;
   /** Returns the number of delivered messages that have no index yet. */
@@ -113,11 +115,11 @@ export class Recorder {
 
   /** Opens the record before the order moves on. It does nothing until `begin`. @throws QuorumcastError ERR_DIVERGED, ERR_DATA_DIR */
   static *open(options: RecorderOptions, start: RecordStart): Coroutine<Recorder> {
-    const { folder, sha256, warn, onFatal } = options;
+    const { folder, sha256, textHash, warn, onFatal } = options;
     const { record } = start.cluster;
     assert(record !== undefined, 'only a cluster with keys has a record');
     const onDamage = (lost: readonly LeafRange[]): void => warn(damageWarning(folder.path, lost));
-    const log = yield* wait(MerkleLog.open({ folder, sha256, onDamage, onError: onFatal }));
+    const log = yield* wait(MerkleLog.open({ folder, sha256, textHash, onDamage, onError: onFatal }));
     const { origin } = record;
     const note =
       log.note === undefined
@@ -207,7 +209,7 @@ export class Recorder {
 
   /** A batch is delivered, with this local number for its first message. */
   delivered(number: number, from: string, batch: Batch): void {
-    if (!this.#isStopped) this.#waiting.add(number, entriesOf(this.#options.sha256, from, batch));
+    if (!this.#isStopped) this.#waiting.add(number, entriesOf(this.#options.textHash, from, batch));
   }
 
   /** Follows the order, which has come to the end of a cut. */
@@ -286,7 +288,7 @@ export class Recorder {
 
   #entriesOf(batch: StoredDelivery): Uint8Array[] {
     const from = batch.senderName ?? this.#start.cluster.member(batch.sender).name;
-    return entriesOf(this.#options.sha256, from, batch);
+    return entriesOf(this.#options.textHash, from, batch);
   }
 
   #endCut(): void {

@@ -41,8 +41,9 @@ export class OutcomeLog {
   /** @throws QuorumcastError */
   static async open(node: Node, machine: string): Promise<OutcomeLog> {
     const { storage, platform } = node.ports;
+    const { sha256, textHash } = platform;
     const folder = storage.openFolder(`${machine}.outcomes`);
-    return new OutcomeLog(node, machine, await MerkleLog.open({ folder, sha256: platform.sha256 }));
+    return new OutcomeLog(node, machine, await MerkleLog.open({ folder, sha256, textHash }));
   }
 
   /** The index after which it begins; undefined while it is not in use. */

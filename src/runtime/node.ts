@@ -265,6 +265,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
       {
         folder: ports.storage.openFolder('record'),
         sha256: ports.platform.sha256,
+        textHash: ports.platform.textHash,
         clock: ports.clock,
         order: order.store,
         unordered: () => this.#current?.orderer?.view().waiting ?? 0,

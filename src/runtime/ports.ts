@@ -3,7 +3,7 @@ import type { QuorumcastError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { PayloadHasher, Sha256 } from '../crypto/index.ts';
 import type { Admission, EpochDefinition, OrderLog, Transport } from '../engine/index.ts';
-import type { CosigningCrypto, Folder } from '../record/index.ts';
+import type { CosigningCrypto, Folder, TextHash } from '../record/index.ts';
 import type { OpenStateOptions, StateStore } from '../state/index.ts';
 import type { LogSummary, Store } from '../store/index.ts';
 import type { NodeClock } from './clock.ts';
@@ -19,6 +19,7 @@ export interface Ports<Definition extends EpochDefinition = EpochDefinition> {
 /** The functions that each JavaScript runtime provides in its own way. */
 export interface NodePlatform extends Platform {
   readonly sha256: Sha256;
+  readonly textHash: TextHash;
   /** Signs and verifies checkpoints. */
   readonly crypto: CosigningCrypto;
   /** Returns random bytes. In virtual time they come from a seed. */

@@ -3,6 +3,7 @@ import type { NodeId } from '../committee/index.ts';
 import { PayloadHasher, portableSha256 } from '../crypto/index.ts';
 import type { EngineObserver } from '../engine/index.ts';
 import type { AgreementParticipant, Agreements } from '../member/index.ts';
+import { textHashWith } from '../record/index.ts';
 import {
   type EpochHooks,
   type EventReporter,
@@ -20,6 +21,7 @@ export function testPlatform(random: NodePlatform['random']): NodePlatform {
     digestOf: (payload) => toHex(portableSha256(payload)),
     textOf: decodeUtf8,
     sha256: portableSha256,
+    textHash: textHashWith(portableSha256),
     crypto: TEST_CRYPTO,
     random,
     // A test fails by it, as by any other unhandled rejection.

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
+import { nativeSha256, nativeTextHash } from '../../src/node/platform/sha256.ts';
 import { MemoryFolder, MerkleLog } from '../../src/record/index.ts';
 
 export const sha256 = nativeSha256;
+export const textHash = nativeTextHash;
 export const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
 /** Entries differ in length, as those of members with different names do. */
@@ -28,6 +29,6 @@ export function plainRoot(entries: readonly Uint8Array[]): string {
 /** Opens a log, and collects what it says about damage. */
 export async function openLog(folder = new MemoryFolder('test')) {
   const damage = [];
-  const log = await MerkleLog.open({ folder, sha256, onDamage: (lost) => damage.push(lost) });
+  const log = await MerkleLog.open({ folder, sha256, textHash, onDamage: (lost) => damage.push(lost) });
   return { log, folder, damage };
 }

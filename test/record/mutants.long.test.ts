@@ -8,7 +8,7 @@ import { Cosignings } from '../../src/runtime/cosignings.ts';
 import { falseRoots } from '../../src/virtual/false-roots.ts';
 import { RecordChecker } from '../../src/virtual/record-checker.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
-import { sha256 } from './kit.ts';
+import { sha256, textHash } from './kit.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -59,7 +59,7 @@ test('it finds signatures that do not wait for the sync', async () => {
       if (node?.current.orderer !== this || delivered.count === 0) return;
       const edge = edges.get(node) ?? new TreeEdge(sha256);
       edges.set(node, edge);
-      for (const entry of entriesOf(sha256, 'p0', delivered)) edge.append(leafHash(sha256, entry));
+      for (const entry of entriesOf(textHash, 'p0', delivered)) edge.append(leafHash(sha256, entry));
       node.record.cosigning.state(edge.size, edge.root());
     });
   });

@@ -27,6 +27,11 @@ export const nativeSha256: Sha256 = (...parts) => {
   return bytesOf(hash('sha256', beginning(length), 'binary'));
 };
 
+/** The same with the digest as a string of bytes. */
+export function nativeTextHash(bytes: Uint8Array): string {
+  return hash('sha256', bytes, 'binary');
+}
+
 /** The same for byte strings. */
 export const nativeHashBytes: HashBytes = (bytes) => {
   if (bytes.length > ONE_SHOT_BYTES_MAX) return createHash('sha256').update(bytes, 'latin1').digest('binary');

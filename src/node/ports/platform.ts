@@ -3,13 +3,14 @@ import { setMaxListeners } from 'node:events';
 import { isError } from '../../base/index.ts';
 import type { NodePlatform } from '../../runtime/index.ts';
 import { nativeCrypto } from '../membership/identity/signature.ts';
-import { nativeSha256, PLATFORM } from '../platform/sha256.ts';
+import { nativeSha256, nativeTextHash, PLATFORM } from '../platform/sha256.ts';
 import { tolerateClosed } from '../platform/wait.ts';
 
 /** What Node.js provides for a node. */
 export const NODE_PLATFORM: NodePlatform = {
   ...PLATFORM,
   sha256: nativeSha256,
+  textHash: nativeTextHash,
   crypto: nativeCrypto,
   random: (length) => new Uint8Array(randomBytes(length)),
   listenerThrew: (message, error) =>
