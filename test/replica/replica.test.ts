@@ -3,6 +3,7 @@ import { QuorumcastError } from '../../src/base/index.ts';
 import { machinesOf, replicate } from '../../src/node/index.ts';
 import { createTestCluster } from '../../src/testing/index.ts';
 import { verifyOutcome, verifyValue } from '../../src/verify.ts';
+import { watchProcess } from '../node/kit.ts';
 import { bank, counter, Scene } from './scene.ts';
 
 test('outcomes, values and absence are proven offline, and an idle cluster falls silent', async () => {
@@ -159,4 +160,15 @@ test('a test cluster moves its time for ticks and proofs, and one refused messag
     scene.machines[0].submit(text).catch(({ code }) => code),
   );
   expect(await scene.done(Promise.all(calls))).toEqual([1, 'ERR_PAYLOAD_TOO_LARGE', 2]);
+});
+
+test('the warning about a command that failed halfway comes before a program can exit on its refusal', async () => {
+  const { warnings } = watchProcess();
+  await using cluster = await createTestCluster({ ordered: true });
+  const machine = await replicate(cluster.node(0), {
+    initial: () => ({}),
+    apply: (accounts, name) => accounts[name].cents,
+  });
+  await expect(machine.submit('nobody')).rejects.toThrow(TypeError);
+  expect(warnings).toMatchObject([{ code: 'QUORUMCAST_RULES' }]);
 });

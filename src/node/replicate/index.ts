@@ -26,7 +26,11 @@ import { MACHINE_PLATFORM } from '../platform/machine.ts';
 const PLATFORM: ReplicaPlatform = {
   ...MACHINE_PLATFORM,
   runtime: process.versions.node,
-  warn: ({ code, message, hint }) => process.emitWarning(message, { code, detail: hint }),
+  // `emitWarning` waits for the next tick, which never comes if a program exits as soon as its command is refused.
+  warn: ({ code, message, hint }) => {
+    const warning = Object.assign(new Error(message), { name: 'Warning', code, detail: hint });
+    queueMicrotask(() => process.emit('warning', warning));
+  },
 };
 
 /** A machine whose rules the caller does not know. */
