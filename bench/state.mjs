@@ -8,6 +8,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { makeClusterFolder } from '../dist/cli/cluster-folder.js';
+import { LABEL } from '../dist/node/state/label.js';
+import { lmdbFiles } from '../dist/node/state/lmdb-files.js';
+import { LmdbTable } from '../dist/node/state/lmdb-table.js';
+import { openDiskState } from '../dist/node/state/open.js';
 import { Helper } from './cluster/calls.mjs';
 import { machine, machineLine } from './machine.mjs';
 import { percentile } from './numbers.mjs';
@@ -98,7 +102,7 @@ class Bank {
     const others = this.members.slice(0, 3);
     const before = await this.loaded(others, () => this.measure(others));
     await this.#kill();
-    await rm(join(this.#cluster.members[3].dataDir, 'bank.state'), { recursive: true });
+    await beginFetch(this.#cluster.members[3].dataDir);
     await this.#spawn(3);
     const fetch = async () => {
       if (!(await this.members[3].ask('replicate'))) throw new Error('the member has not fetched its state');
@@ -119,6 +123,16 @@ class Bank {
   }
 }
 
+/** Leaves the state as a crash at the start of a fetch does. Without any state the member would apply its whole log instead. */
+async function beginFetch(dir) {
+  const table = new LmdbTable(lmdbFiles().library, join(dir, 'bank.state'), 'read-only');
+  const { machine: name, owner } = JSON.parse(table.get(LABEL));
+  await table.close();
+  const store = await openDiskState({ dir, machine: name, owner, discard: true });
+  await store.commit(new Map(), '', { partial: true });
+  await store.close();
+}
+
 async function inFolder(work) {
   const dir = await mkdtemp(join(flags.dir, 'quorumcast-state-'));
   return work(dir).finally(() => rm(dir, { recursive: true, force: true, maxRetries: 5 }));
@@ -128,6 +142,7 @@ async function measureSize(dir, accounts, withFetch) {
   const bank = new Bank();
   try {
     await bank.start(dir, accounts);
+    console.error(`${whole(accounts)} accounts are open: load, restarts${withFetch ? ', a fetch' : ''}`);
     const load = await bank.loaded(bank.members, () => bank.measure(bank.members));
     const heapBytes = Math.max(...(await bank.all('heapBytes')));
     const restarts = [];

@@ -16,6 +16,7 @@ import { buildSync } from 'esbuild-wasm';
 import fc from 'fast-check';
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Prng } from '../../dist/base/index.js';
+import { examineStates } from '../../dist/cli/doctor/local.js';
 import { checkState } from '../../dist/node/state/check.js';
 import { openDiskState } from '../../dist/node/state/open.js';
 import { temporaryFolder } from '../kit/folder.ts';
@@ -109,15 +110,20 @@ describe('the state in lmdb', { timeout: SLOW_MS }, () => {
 
   it('lets its process exit in the middle of a commit', async () => {
     const dir = temporaryFolder();
-    // lmdb writes pages to its file before a long transaction ends.
+    // The third commit takes about as much processor time as the second, nearly all of it inside the transaction.
     const { child } = startWith(
       dir,
-      `const { statSync } = await import('node:fs');
-      store.commit(keys(150_000, () => 'x'.repeat(100)), '');
-      setInterval(() => statSync(${JSON.stringify(dataOf(dir))}).size > 1e6 && process.exit(7), 1);`,
+      `const writes = keys(20_000, String);
+      await store.commit(writes, '');
+      const before = process.cpuUsage();
+      await store.commit(writes, '');
+      const half = process.cpuUsage(before).user / 2;
+      const began = process.cpuUsage();
+      store.commit(writes, '');
+      setInterval(() => process.cpuUsage(began).user > half && process.exit(7), 1);`,
     );
     expect(await once(child, 'exit')).toEqual([7, null]);
-  }, 30_000);
+  });
 
   it.runIf(process.platform === 'linux')('goes on when a file that could not grow can again', async () => {
     const dir = temporaryFolder();
@@ -240,6 +246,15 @@ describe('a damaged state in lmdb', { timeout: SLOW_MS }, () => {
     await expect(store.commit(new Map([['key 123', '1']]), '')).rejects.toEqual(corrupt);
     expect(store.get('key 399')).toBe('value 399');
     await store.close();
+  });
+
+  it('is reported by doctor, beside those that are whole', async () => {
+    const dir = damaged((path) => truncateSync(path, 0));
+    cpSync(join(intact, 'bank.state'), join(dir, 'shop.state'), { recursive: true });
+    expect(await examineStates(dir, { talk: () => undefined })).toMatchObject([
+      { check: 'state', subject: 'bank', level: 'fail' },
+      { check: 'state', subject: 'shop', level: 'ok', message: 'undamaged, 400 keys' },
+    ]);
   });
 
   it('is noticed, or reads as it was written, whichever bit is flipped', async () => {
