@@ -228,11 +228,17 @@ test('the command line: exit codes, text of others, and proofs that are checked 
     return json('state', 'verify', 'proof.json', ...flags);
   };
   expect(await verify(refusal.stdout)).toMatchObject({ exit: 0, refused: 'exception' });
+  expect(await verify(`{"status":422,"refused":"exception","outcome":${refusal.stdout}}`)).toMatchObject({
+    exit: 0,
+  });
   expect(await verify(absence.stdout)).toMatchObject({ exit: 0, key: ['none'] });
   const altered = ({ stdout }, fields) => JSON.stringify({ ...JSON.parse(stdout), ...fields });
   for (const forged of [
     altered(outcome, { result: 1 }),
     altered(outcome, { refused: 'no' }),
+    altered(outcome, { index: 99 }),
+    altered(value, { command: 1, result: 2 }),
+    JSON.stringify({ result: 'paid', outcome: JSON.parse(refusal.stdout) }),
     altered(refusal, { refused: undefined }),
     altered(value, { value: undefined }),
     altered(absence, { value: 1 }),

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { decodeText, UsageError } from '../../base/index.ts';
 import { type MachineTrust, ProofError, type Vouched, verifyOutcome } from '../../proof/index.ts';
 import { type ProvenValue, verifyValue } from '../../state/index.ts';
@@ -33,14 +34,17 @@ export async function run(
   const { terminal, cwd } = cli;
   try {
     const epochs = await trustedEpochs(cli, options);
-    const claim = claimIn(
+    const whole = fieldsIn(
       await (file === '-'
         ? readAtMost(process.stdin, FILE_BYTES_MAX, 'standard input')
         : readInput(pathFrom(cwd, file), FILE_BYTES_MAX)),
     );
+    // Over HTTP, a refused command comes inside a problem.
+    const claim = isObject(whole['outcome']) ? whole['outcome'] : whole;
     const machine = options.machine ?? claim['machine'];
     if (typeof machine !== 'string') throw malformed('it names no "machine"');
     const { facts, lines } = ('proof' in claim ? provenValue : provenOutcome)(claim, { epochs, machine });
+    for (const fields of [whole, claim]) requireProven(fields, { machine, ...facts });
     const signed = `  signed by ${signersText(facts.signers)}, in epoch ${facts.epoch}`;
     terminal.emit({ verified: true, machine, ...facts }, [...lines, signed].join('\n'));
     return EXIT.ok;
@@ -49,17 +53,26 @@ export async function run(
   }
 }
 
-function claimIn(bytes: Buffer): Fields {
+function fieldsIn(bytes: Buffer): Fields {
   let claim: unknown;
   try {
     claim = JSON.parse(decodeText(bytes));
   } catch {
     throw malformed('it is no JSON');
   }
-  if (typeof claim !== 'object' || claim === null) throw malformed('it is no object');
-  // Over HTTP, a refused command comes inside a problem.
-  const { outcome } = claim as Fields;
-  return (typeof outcome === 'object' && outcome !== null ? outcome : claim) as Fields;
+  if (!isObject(claim)) throw malformed('it is no object');
+  return claim;
+}
+
+function isObject(value: unknown): value is Fields {
+  return typeof value === 'object' && value !== null;
+}
+
+/** Who sees exit code 0 believes the file, so it must claim nothing beside what is proven. */
+function requireProven(claim: Fields, proven: Fields): void {
+  for (const name of ['machine', 'index', 'command', 'result', 'refused', 'key', 'value'])
+    if (name in claim && !isDeepStrictEqual(claim[name], proven[name]))
+      throw new ProofError('other-payload', `the file has a "${name}" that its receipt does not prove`);
 }
 
 function provenValue(claim: Fields, trust: MachineTrust): Proven {
