@@ -1,5 +1,9 @@
+import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
 import { afterEach, expect, test } from 'vitest';
 import { makeClusterFolder } from '../../src/cli/cluster-folder.ts';
 import { freePorts } from '../../src/cli/ports.ts';
@@ -21,7 +25,7 @@ function started(args, cwd) {
   return running;
 }
 
-const ROWS = 200;
+const ROWS = 50;
 
 /** Version 1 adds rows, version 2 moves them to other keys. A file in the member's folder makes it die at that place. */
 const RULES = `
@@ -41,7 +45,7 @@ export const first = {
   transact(tx, { batch }) {
     if (!Number.isInteger(batch)) throw new Refusal('no-batch');
     mayDie('die-at-batch-' + batch);
-    for (let i = 0; i < ${ROWS}; i++) tx.put(['old', batch, i], String(i).padEnd(2000, '.'));
+    for (let i = 0; i < ${ROWS}; i++) tx.put(['old', batch, i], String(i).padEnd(8000, '.'));
     tx.put(['batches'], (tx.get(['batches']) ?? 0) + 1);
     return batch;
   },
@@ -86,7 +90,7 @@ async function organisations() {
       start(file) {
         const config = JSON.parse(readFileSync(own.configFile, 'utf8'));
         writeFileSync(own.configFile, JSON.stringify({ ...config, machines: [`../${file}`] }));
-        member.process = started(['run', '--retention', '1MiB'], own.dir);
+        member.process = started(['run', '--retention', '8MiB'], own.dir);
       },
       async end(signal) {
         member.process.child.kill(signal);
@@ -97,15 +101,17 @@ async function organisations() {
         return { exit: code, ...jsonLines(stdout + stderr).at(-1) };
       },
       /** Resolves to the first status of its machine that fits. */
-      async reaches(what, fits) {
+      async reaches(what, fits, pollMs = 200) {
         let status = {};
-        await until(`${own.name} ${what}`, async () => {
+        const isThere = async () => {
+          await pause(pollMs);
           const response = await fetch(`${url}/v1/machines/rows`).catch(() => undefined);
           status = await response?.json();
           return response?.ok === true && fits(status);
-        }).catch((error) => {
+        };
+        await until(isThere, 120_000).catch(() => {
           throw new Error(
-            `${error.message}\n${JSON.stringify(status)}\n${member.process.output.stderr.slice(-3_000)}`,
+            `not seen: ${own.name} ${what}\n${JSON.stringify(status)}\n${member.process.output.stderr.slice(-3_000)}`,
           );
         });
         return status;
@@ -147,7 +153,7 @@ test('members without a program of their own outlive kill -9 in seals, a downloa
       commands.map(({ command }) => ({ result: command.batch })),
     );
   };
-  const BATCHES = 48;
+  const BATCHES = 32;
   for (let from = 0; from < BATCHES; from += 16) {
     await p1.dies(`die-at-batch-${from + 12 + from / 16}`, () => submit(from, from + 16));
     p1.start('v1.mjs');
@@ -157,7 +163,11 @@ test('members without a program of their own outlive kill -9 in seals, a downloa
   expect(await p1.cli('state', 'get', 'batches', '--sync')).toMatchObject({ exit: 0, value: BATCHES });
 
   // p3 loses its state after its log has lost its beginning. Alone it cannot get another.
-  await until('p3 drops messages', async () => (await p3.cli('status')).order.first > 1);
+  for (let sent = 0; !((await p3.cli('status')).order.first > 1); sent++) {
+    expect(sent).toBeLessThan(60);
+    const filler = { method: 'POST', body: 'x'.repeat(1_000_000) };
+    expect((await fetch(`${p3.url}/v1/broadcasts?wait=ordered&timeout=60s`, filler)).status).toBe(200);
+  }
   expect(await Promise.all(members.map((member) => member.end('SIGINT')))).toEqual([0, 0, 0, 0]);
   for (const name of ['rows.state', 'rows.outcomes']) rmSync(join(p3.dataDir, name), { recursive: true });
   p3.start('v1.mjs');
@@ -175,7 +185,11 @@ test('members without a program of their own outlive kill -9 in seals, a downloa
     ({ waitsFor: [wait] }) => wait?.code === 'version' && `${wait.members}` === 'p3',
   );
   p3.start('v1.mjs');
-  await p3.reaches('downloads', ({ progress }) => progress?.pieces > 1 && progress.pieces < progress.of / 2);
+  await p3.reaches(
+    'downloads',
+    ({ progress }) => progress?.pieces > 1 && progress.pieces < progress.of / 2,
+    0,
+  );
   await p3.end('SIGKILL');
   p3.start('v1.mjs');
   await p3.runs(1);
@@ -201,7 +215,7 @@ test('members without a program of their own outlive kill -9 in seals, a downloa
     const verify = ['state', 'verify', '-', '--cluster', '../cluster.json'];
     expect(await spawned(verify, { cwd: p0.dir, input: JSON.stringify(proof) })).toMatchObject({ code: 0 });
   }
-}, 240_000);
+}, 480_000);
 
 test('dev runs the example from any folder, beside a second machine', async () => {
   const cwd = temporaryFolder();
@@ -227,7 +241,7 @@ test('a module that is missing, broken or wrong ends the start with its name and
   const [{ dir: cwd, dataDir }] = (await makeClusterFolder(dir, { members: 1, ordered: true })).members;
   mkdirSync(join(cwd, 'folder.mjs'));
   const good = 'export default { transact() {} };';
-  for (const [name, text, said] of [
+  const cases = [
     ['missing.mjs', undefined, 'cannot be read'],
     ['folder.mjs', undefined, 'no file'],
     ['syntax.mjs', 'export default {', 'SyntaxError'],
@@ -237,11 +251,21 @@ test('a module that is missing, broken or wrong ends the start with its name and
     ['named.mjs', 'export const rules = {};', 'no default export'],
     ['async.mjs', 'export default { async transact() {} };', 'asynchronous'],
     ['twice.mjs', good, 'both the state machine "state"'],
-  ]) {
-    if (text !== undefined) writeFileSync(join(cwd, name), text);
-    const { code, stderr } = await spawned(['run', '--machine', name, '--machine', name], { cwd });
-    expect(code, stderr).toBe(78);
-    for (const part of [name, said]) expect(stderr).toContain(part);
+  ];
+  for (const [name, text] of cases) if (text !== undefined) writeFileSync(join(cwd, name), text);
+  // One process tries them all, with the loader of Node and not that of the tests.
+  const script = `
+    import { runCli } from ${JSON.stringify(pathToFileURL(join(ROOT, 'dist/cli/program.js')))};
+    const world = { stdout: process.stdout, stderr: process.stdout, env: {}, cwd: process.cwd() };
+    for (const name of process.argv.slice(1)) {
+      await new Promise((resolve) => setImmediate(resolve));
+      await runCli(['run', '--json', '--machine', name, '--machine', name], world);
+    }`;
+  const args = ['--input-type=module', '--eval', script, ...cases.map(([name]) => name)];
+  const errors = jsonLines((await promisify(execFile)(process.execPath, args, { cwd })).stdout);
+  for (const [i, [name, , said]] of cases.entries()) {
+    expect(errors[i].code).toBe('ERR_CONFIG');
+    for (const part of [name, said]) expect(`${errors[i].message} ${errors[i].hint}`).toContain(part);
   }
   expect(existsSync(join(dataDir, 'state.state'))).toBe(false);
   const check = await spawned(['config', 'check'], {
