@@ -4,6 +4,7 @@ import { transform } from 'esbuild-wasm';
 import fc from 'fast-check';
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
+import bank from '../../examples/bank.mjs';
 import { ledgerOf } from '../../src/cli/demo/ledger/rules.ts';
 import { decodeOutcomeEntry } from '../../src/proof/index.ts';
 import { defineRules, Refusal } from '../../src/replica/index.ts';
@@ -136,6 +137,10 @@ describe('hostile commands', () => {
     const machines = await machinesIn(path);
     expect(machines).toHaveLength(promises.length);
     for (const [at, rules] of machines.entries()) expectToWithstandAll(rules, promises[at]);
+  });
+
+  test('the rules for --machine withstand them', () => {
+    expectToWithstandAll(bank, keepsTheSum('balance'));
   });
 
   test('the ledger of the demo withstands them', () => {
