@@ -29,7 +29,7 @@ const PLATFORM: ReplicaPlatform = {
   // `emitWarning` waits for the next tick, which never comes if a program exits as soon as its command is refused.
   warn: ({ code, message, hint }) => {
     const warning = Object.assign(new Error(message), { name: 'Warning', code, detail: hint });
-    queueMicrotask(() => process.emit('warning', warning));
+    void Promise.resolve().then(() => process.emit('warning', warning));
   },
 };
 
