@@ -28,6 +28,7 @@ const COMMANDS = [
   ...ODD.map((odd) => ({ choice: odd, seat: odd })),
   { to: 'p1', euros: 30 },
   ...ODD.map((euros) => ({ to: 'p1', euros })),
+  ...ODD.map((amount) => ({ to: 'p1', amount })),
 ]
   .filter((command) => command !== undefined)
   .map((command) => JSON.stringify(command));
