@@ -94,6 +94,7 @@ export {
   decodeOutcomeEntry,
   encodeSealEntry,
   entrySays,
+  jsonInOrder,
   OUTCOME_KIND,
   OUTCOME_STATUS,
   type OutcomeEntry,

@@ -102,15 +102,21 @@ export function entrySays(sha256: Sha256, entry: OutcomeEntry, claim: ClaimedOut
 
 /** Writes parsed JSON as entries hash it: without spaces, and with names sorted by UTF-16 code units. [RFC 8785] */
 export function sortedJson(value: unknown): string {
+  return jsonInOrder(value, (object) => Object.keys(object).sort());
+}
+
+/** Writes parsed JSON with the names in this order. It only joins texts: cutting one would copy it once for each level above it. */
+export function jsonInOrder(value: unknown, namesOf: (object: object) => readonly string[]): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   let text = '';
   if (Array.isArray(value)) {
-    for (const item of value) text += `,${sortedJson(item)}`;
-    return `[${text.slice(1)}]`;
+    for (const item of value) text += `${text === '' ? '' : ','}${jsonInOrder(item, namesOf)}`;
+    return `[${text}]`;
   }
-  for (const name of Object.keys(value).sort()) {
+  for (const name of namesOf(value)) {
     const item = (value as Record<string, unknown>)[name];
-    if (item !== undefined) text += `,${JSON.stringify(name)}:${sortedJson(item)}`;
+    if (item !== undefined)
+      text += `${text === '' ? '' : ','}${JSON.stringify(name)}:${jsonInOrder(item, namesOf)}`;
   }
-  return `{${text.slice(1)}}`;
+  return `{${text}}`;
 }

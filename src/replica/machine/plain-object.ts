@@ -1,5 +1,5 @@
 import { isError, type QuorumcastError } from '../../base/index.ts';
-import { sortedJson } from '../../proof/index.ts';
+import { jsonInOrder, sortedJson } from '../../proof/index.ts';
 import { type Applied, COMMAND_WORK, type Parts, repetitionOf, silence } from './applied.ts';
 import { type PlainRules, SYNCHRONOUS_HINT } from './check-rules.ts';
 import { isFlat, readText } from './flat-json.ts';
@@ -173,9 +173,7 @@ function sortedText(text: string): string {
 /** The text whose digest released replicas keep. It differs from `sorted` where names are numbers, which it puts first. */
 function releasedJson(command: unknown, sorted: string): string {
   if (!/"\d+":/.test(sorted)) return sorted;
-  return JSON.stringify(command, (_, part: unknown) =>
-    typeof part === 'object' && part !== null && !Array.isArray(part)
-      ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1)))
-      : part,
+  return jsonInOrder(command, (object) =>
+    Object.keys(Object.fromEntries(Object.entries(object).sort(([a], [b]) => (a < b ? -1 : 1)))),
   );
 }

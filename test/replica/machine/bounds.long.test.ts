@@ -79,3 +79,17 @@ test('a flood of the shortest commands pays more than a mebibyte for each seal',
   for (let bytes = 0; bytes < 1 << 20; bytes += payload.length) order.send('p3', payload);
   expect([member.of('leaf').length, member.of('seal').length]).toEqual([32_768, 0]);
 });
+
+test('the depth of a command does not multiply the cost of its length', () => {
+  const { order } = alone({ initial: () => 0, apply: (_, command) => command });
+  const processorMs = (levels) => {
+    const command = `${'[{"1":'.repeat(levels)}"€${'x'.repeat(MIB)}"${'}]'.repeat(levels)}`;
+    const before = process.cpuUsage();
+    const steps = order.send('p3', `{"machine":"state","key":"${levels}","command":${command}}`);
+    expect(steps[0].kind).toBe('leaf');
+    const { user, system } = process.cpuUsage(before);
+    return (user + system) / 1_000;
+  };
+  const shallowMs = processorMs(1);
+  expect(processorMs(500)).toBeLessThan(10 * shallowMs);
+});
