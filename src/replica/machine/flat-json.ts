@@ -1,8 +1,8 @@
-import { classOf } from './json-losses.ts';
+import { classOf, isHeir, partsOfHeir } from './json-losses.ts';
 
-// Holds what JSON would destroy: Map, Set, Date, BigInt, NaN, Infinity, undefined in a list, and any depth. It is a list of
-// rows, one for each list or object, so nothing recurses. In all else it does as JSON does: whether a member's object is
-// shared or has an undefined field depends on when it was last loaded, and must not show in the root.
+// Holds what JSON would destroy: Map, Set, Date, BigInt, NaN, Infinity, undefined in a list, data as a prototype, and any depth.
+// It is a list of rows, one for each list or object, so nothing recurses. In all else it does as JSON does: whether a member's
+// object is shared or has an undefined field depends on when it was last loaded, and must not show in the root.
 
 /** A JSON value that stands for itself, the number of a row in a list, or a kind and a text. */
 type Cell = string | number | boolean | null | [row: number] | [kind: string, text: string];
@@ -25,6 +25,10 @@ export function writeFlat(value: unknown): string {
   };
   const rows: Row[] = [];
   for (const container of containers) {
+    if (isHeir(container)) {
+      rows.push(['Heir', ...partsOfHeir(container).map(cellOf)]);
+      continue;
+    }
     const found = classOf(container);
     const kind = found === undefined || found === 'other' ? 'Object' : found;
     const parts =
@@ -55,6 +59,7 @@ export function readText(text: string): unknown {
     const [kind, ...cells] = rows[i] as Row;
     const parts = cells.map(partOf);
     if (kind === 'Array') built[i] = parts;
+    else if (kind === 'Heir') built[i] = Object.setPrototypeOf(parts[1], parts[0] as object);
     else if (kind === 'Set') built[i] = new Set(parts);
     else built[i] = kind === 'Map' ? new Map(pairsOf(parts)) : Object.fromEntries(pairsOf(parts));
   }

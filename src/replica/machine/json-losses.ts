@@ -10,6 +10,7 @@ export type LossKind =
   | 'bigint'
   | 'date'
   | 'collection'
+  | 'heir'
   | 'deep'
   | 'instance'
   | 'opaque'
@@ -45,6 +46,7 @@ const WAYS_OUT: Readonly<Record<LossKind, string>> = {
   bigint: 'JSON has none: use String(value)',
   date: 'JSON makes it a text: use date.getTime()',
   collection: 'JSON makes it {}: use an object or a list',
+  heir: 'JSON drops that: do not assign to a name that a command chooses unless you have checked it',
   deep: 'JSON may run out of stack: flatten it',
   instance: 'JSON drops its class: use a plain object',
   opaque: 'JSON drops its content: use objects, lists, texts and numbers',
@@ -148,7 +150,10 @@ class Inspector implements Inspection {
       this.#note('collection', `is a ${kind}`);
       return [...(value as Iterable<unknown>)];
     } else if (kind === 'Date') this.#note('date', 'is a Date');
-    else if (isOfDataClass(value)) this.#note('data-class', `is an instance of ${value.constructor.name}`);
+    else if (isHeir(value)) {
+      this.#note('heir', 'has data as its prototype, as after an assignment to "__proto__"');
+      return partsOfHeir(value);
+    } else if (isOfDataClass(value)) this.#note('data-class', `is an instance of ${value.constructor.name}`);
     else {
       const hasJson = 'toJSON' in value;
       const showsContent = hasJson || ArrayBuffer.isView(value) || ['Object', 'Array'].includes(tagOf(value));
@@ -199,7 +204,7 @@ export function classOf(value: object): 'Object' | 'Array' | 'Map' | 'Set' | 'Da
   const above: object | null = Object.getPrototypeOf(prototype);
   if (above === null) return 'Object';
   if (Object.getPrototypeOf(above) !== null) return 'other';
-  if (Array.isArray(value)) return 'Array';
+  if (Array.isArray(value)) return Array.isArray(prototype) ? 'Array' : 'other';
   const tag = tagOf(value);
   return tag === 'Map' || tag === 'Set' || tag === 'Date' ? tag : 'other';
 }
@@ -222,6 +227,24 @@ export function isAlike(first: unknown, second: unknown): boolean {
     for (const [i, part] of ours.entries()) open.push([part, theirs[i]]);
   }
   return true;
+}
+
+/** Whether its prototype is a list or an object of data. `object[name] = value` makes one if a command can choose both. */
+export function isHeir(value: object): boolean {
+  if (classOf(value) !== 'other' || !['Object', 'Array'].includes(tagOf(value))) return false;
+  const prototype: object = Object.getPrototypeOf(value);
+  return (
+    ['Object', 'Array'].includes(classOf(prototype) ?? '') &&
+    Object.values(Object.getOwnPropertyDescriptors(prototype)).every(
+      (field) => 'value' in field && typeof field.value !== 'function',
+    )
+  );
+}
+
+/** Its prototype, and a copy of it without that. */
+export function partsOfHeir(value: object): [prototype: object, own: object] {
+  const own = Array.isArray(value) ? [...Array.prototype.values.call(value)] : { ...value };
+  return [Object.getPrototypeOf(value), own];
 }
 
 /** Whether its class has no methods and no parent, so that its fields are all there is. */

@@ -29,6 +29,7 @@ const UNWRITABLE: readonly LossKind[] = ['cycle', 'instance', 'opaque', 'functio
 /** `writeFlat` holds these. */
 const NEEDS_FLAT: readonly LossKind[] = [
   'collection',
+  'heir',
   'bigint',
   'date',
   'non-finite',
@@ -137,7 +138,7 @@ export function commandText(name: string, command: unknown, warn: Warn): string 
     !isJsonWithin(JSON.parse(json), PLAIN_DEPTH_MAX)
   )
     throw refuse(`it is nested more than ${PLAIN_DEPTH_MAX} levels deep`, 'flatten it, or send it as a text');
-  const changed = lossOf(found, ['date', 'instance', 'function', 'undefined-item']);
+  const changed = lossOf(found, ['date', 'heir', 'instance', 'function', 'undefined-item']);
   if (changed !== undefined) warn('command', lossWarning(name, changed, changed.wayOut));
   return json;
 }

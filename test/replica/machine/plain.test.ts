@@ -174,3 +174,25 @@ test('an accident in `apply` is told, since its changes stay', () => {
   expect(order.submit(0, 'k').error.code).toBe('ERR_REFUSED');
   expect(member.warnings).toEqual([expect.stringContaining('stays changed')]);
 });
+
+test.each([{ a: 1 }, [1], { constructor: 1 }, { toJSON: 1 }])(
+  'a command that assigns %j to `__proto__` ends no saving, and makes no restarted member differ',
+  async (value) => {
+    const rules = {
+      initial: () => ({ byName: { own: 1 }, byNumber: [1] }),
+      apply(state, [part, name, assigned]) {
+        if (assigned !== undefined) state[part][name] = assigned;
+        return state[part][name];
+      },
+    };
+    const order = new Order(new Member(rules), new Member(rules));
+    const parts = ['byName', 'byNumber'];
+    for (const part of parts) order.submit([part, '__proto__', value], undefined, 'p3');
+    await order.members[0].restart(rules);
+    expect(order.members[0].warnings).toEqual([expect.stringContaining('state.byName has data as its')]);
+    const [name] = Object.keys(value);
+    expect(parts.map((part) => order.submit([part, name]).result)).toEqual([1, 1]);
+    const [log, other] = await order.seal();
+    expect([other, order.members[0].of('seal').length]).toEqual([log, 1]);
+  },
+);
