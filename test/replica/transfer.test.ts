@@ -227,6 +227,26 @@ describe('a lying giver', () => {
     await world.finish(taker.transfer.fetch(stateOf(honest, ['liar', 'honest'])), 10_000);
     expect([version, taker.store.root]).toEqual([1, honest.store.root]);
   });
+
+  it('that keeps the taker waiting until the others have dropped a seal is not the first for the next', async () => {
+    const world = new TransferWorld();
+    const honest = await world.add('honest', accounts(10));
+    await world.add('liar', accounts(10), ({ id }, send) =>
+      world.clock.after(2_900, () => send({ kind: 'gone', id })),
+    );
+    let seals = 0;
+    const seal = () => {
+      void honest.seal(new Map([[account(0), String(++seals)]]));
+      world.clock.after(150, seal);
+    };
+    seal();
+    const taker = await world.add('taker');
+    await world.finish(taker.transfer.fetch(stateOf(honest, ['liar', 'honest'])), 10_000);
+    expect([
+      taker.store.size,
+      world.sent.some(({ from, kind }) => from === 'honest' && kind === 'gone'),
+    ]).toEqual([10, true]);
+  });
 });
 
 describe('a giver', () => {

@@ -21,7 +21,10 @@ export class Taker {
   readonly #options: TakerOptions;
   readonly #liars = new Set<string>();
   readonly #slow = new Set<string>();
-  /** The peers that have sent pieces, the latest last. One that keeps dropping its view thus leaves the next seal to another. */
+  /**
+   * The peers that were asked first or have sent pieces, the latest last. One that keeps dropping its view, or stalls until the
+   * others have dropped theirs, thus leaves the next seal to another.
+   */
   readonly #served = new Set<string>();
   #leniency = 0;
   #source: Source | undefined;
@@ -43,6 +46,7 @@ export class Taker {
       this.throwIfStopped();
       const peer = this.#choose(peers.filter((name) => !tried.has(name)));
       if (peer === undefined) return;
+      if (tried.size === 0) this.#moveBack(peer);
       tried.add(peer);
       const source = new Source({ peer, root: walk.root, leniency: this.#leniency, channel, clock, hash });
       this.#source = source;
@@ -50,8 +54,7 @@ export class Taker {
         const pieces = walk.differences(source);
         let step = await pieces.next();
         for (; !step.done; step = await pieces.next()) {
-          this.#served.delete(peer);
-          this.#served.add(peer);
+          this.#moveBack(peer);
           yield [step.value, peer];
           await new Promise<void>((resolve) => clock.soon(resolve));
           this.throwIfStopped();
@@ -114,6 +117,11 @@ export class Taker {
 
   throwIfStopped(): void {
     if (this.#stopped !== undefined) throw this.#stopped;
+  }
+
+  #moveBack(peer: string): void {
+    this.#served.delete(peer);
+    this.#served.add(peer);
   }
 
   #choose(peers: readonly string[]): string | undefined {
