@@ -40,7 +40,10 @@ export class Announcer {
     const ready = speaker.isFree('ready', index) ? machine.readyMessage(epoch) : undefined;
     if (ready !== undefined) speaker.say('ready', ready);
     if (base === undefined) this.#vote(epoch);
-    else this.#ask(isSealAwaited);
+    else {
+      this.#withdraw();
+      this.#ask(isSealAwaited);
+    }
   }
 
   close(): void {
@@ -54,6 +57,12 @@ export class Announcer {
     const note = this.#voter.next(follower.tally.memory, number, node.ports.clock.nowMs());
     if (note !== undefined)
       speaker.say('note', messages.noteMessage(JSON.stringify(note)), () => this.#voter.repeat());
+  }
+
+  #withdraw(): void {
+    const { follower, speaker, messages } = this.#options;
+    if (follower.hasOpenVote && speaker.isFree('note', follower.index))
+      speaker.say('note', messages.noteMessage(JSON.stringify({ withdraw: true })));
   }
 
   #ask(isSealAwaited: boolean): void {

@@ -105,7 +105,13 @@ export class Arrival {
         if (this.#target === undefined) return undefined;
         const { offer, peers } = this.#target;
         const { base, size, edge, index, version, now } = offer;
-        const saved = { index, log: { base, size, edge }, seal: { version, now }, isUsed: true };
+        const saved: Saved = {
+          index,
+          log: { base, size, edge },
+          seal: { version, now },
+          isUsed: true,
+          mayHaveVoted: true,
+        };
         return { root: rootOf(offer), peers, meta: encodeSaved(saved, node.current.definition) };
       },
       onProgress: ({ keys, keysTotal, bytes }) => {

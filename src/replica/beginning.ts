@@ -9,13 +9,15 @@ export type BeginningKind = 'carry' | 'anew';
 export type BeginningNote =
   | { readonly propose: BeginningKind }
   | { readonly support: readonly number[] }
-  | { readonly vote: number };
+  | { readonly vote: number }
+  /** Its sender has an outcome log now, and takes back all that it has said. */
+  | { readonly withdraw: true };
 
 interface Proposal {
   readonly index: number;
   readonly from: string;
   readonly kind: BeginningKind;
-  readonly supporters: string[];
+  supporters: string[];
 }
 
 /** All that a tally remembers, as JSON. */
@@ -24,14 +26,15 @@ export interface TallyMemory {
   /** The newest of each member, in the order of their indexes. */
   proposals: Proposal[];
   /** The one proposal to begin anew that can still win. */
-  opened?: { readonly index: number; readonly voters: string[] } | undefined;
+  opened?: { readonly index: number; voters: string[] } | undefined;
 }
 
 /** Decodes the text of a note; undefined if it is none. */
 export function beginningNoteIn(text: string): BeginningNote | undefined {
   if (text === '') return undefined;
   try {
-    const { propose, support, vote } = JSON.parse(text);
+    const { propose, support, vote, withdraw } = JSON.parse(text);
+    if (withdraw === true) return { withdraw };
     if (propose === 'carry' || propose === 'anew') return { propose };
     if (Array.isArray(support) && support.every(isCount)) return { support };
     return isCount(vote) ? { vote } : undefined;
@@ -61,11 +64,25 @@ export class BeginningTally {
     this.#memory = { epoch: 0, proposals: [] };
   }
 
+  /** Whether something that this member has said can still contribute to a beginning. */
+  counts(member: string): boolean {
+    const { proposals, opened } = this.#memory;
+    return (
+      opened?.voters.includes(member) === true || proposals.some((one) => one.supporters.includes(member))
+    );
+  }
+
   /** Returns what begins right after this note, if anything does. */
   take(note: BeginningNote, from: string, index: number, epoch: EpochMembers): BeginningKind | undefined {
     // Each epoch can have f liars of its own.
     if (epoch.number !== this.#memory.epoch) this.#memory = { epoch: epoch.number, proposals: [] };
     const memory = this.#memory;
+    if ('withdraw' in note) {
+      const isOther = (name: string): boolean => name !== from;
+      for (const proposal of memory.proposals) proposal.supporters = proposal.supporters.filter(isOther);
+      if (memory.opened !== undefined) memory.opened.voters = memory.opened.voters.filter(isOther);
+      return undefined;
+    }
     if ('vote' in note) {
       const { opened } = memory;
       if (opened?.index !== note.vote || opened.voters.includes(from)) return undefined;

@@ -76,6 +76,7 @@ export class Follower {
   #base: number | undefined;
   #nextLeaf: number;
   #isUsed: boolean;
+  #mayHaveVoted: true | undefined;
   #diverged: Diverged | undefined;
   #isNoteDue = false;
   #isCrashed = false;
@@ -95,6 +96,7 @@ export class Follower {
     this.#base = log.base;
     this.#nextLeaf = log.size;
     this.#isUsed = saved.isUsed;
+    this.#mayHaveVoted = saved.mayHaveVoted;
     this.#diverged = saved.diverged;
     this.#committer = new Committer({
       node,
@@ -134,6 +136,11 @@ export class Follower {
 
   get isUsed(): boolean {
     return this.#isUsed;
+  }
+
+  /** Whether a note of this member may still count. A liar could complete that vote at any later time. */
+  get hasOpenVote(): boolean {
+    return this.#mayHaveVoted === true || this.tally.counts(this.#options.node.name);
   }
 
   /** Whether the member must wait for it. A migration can take long, and is no reason to stop all other traffic. */
@@ -319,6 +326,8 @@ export class Follower {
     const note = beginningNoteIn(text);
     const index = this.#index;
     const begins = note && this.tally.take(note, from, index, epoch);
+    if (note !== undefined && from === this.#options.node.name && 'withdraw' in note)
+      this.#mayHaveVoted = undefined;
     if (begins === 'anew') this.end({ kind: 'anew', index });
     if (begins !== 'carry') return;
     const steps = this.machine.rebase(index);
@@ -360,7 +369,14 @@ export class Follower {
     this.#markSaving(index);
     this.#committer.commit({
       batch,
-      saved: { index, seal, tally, isUsed: this.#isUsed, diverged: this.#diverged },
+      saved: {
+        index,
+        seal,
+        tally,
+        mayHaveVoted: this.#mayHaveVoted,
+        isUsed: this.#isUsed,
+        diverged: this.#diverged,
+      },
     });
   }
 

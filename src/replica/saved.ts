@@ -22,6 +22,8 @@ export interface Saved {
   /** Present if the commit is a seal. */
   readonly seal?: Pick<SealOffer, 'version' | 'now'> | undefined;
   readonly tally?: TallyMemory | undefined;
+  /** The state was fetched, so the tally may lack what this member has said before. It has yet to withdraw that. */
+  readonly mayHaveVoted?: true | undefined;
   /** Whether correct members have used this state: then it is never dropped for an empty one. */
   readonly isUsed: boolean;
   readonly diverged?: Diverged | undefined;

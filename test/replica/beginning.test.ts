@@ -19,7 +19,7 @@ test.each(SIZES)('n = %i, f = %i: a late reader decides nothing that an early on
     for (let index = 1; index < 400; index += 1) {
       const { proposals, opened } = first.tally.memory;
       const note = prng.chance(1, 12)
-        ? { propose: prng.pick(['carry', 'anew']) }
+        ? prng.pick([{ propose: 'carry' }, { propose: 'anew' }, { withdraw: true }])
         : opened && prng.chance(4, 5)
           ? { vote: opened.index }
           : { support: proposals.filter(() => prng.chance(1, 2)).map((one) => one.index) };

@@ -161,8 +161,7 @@ export class Machine {
   /** Applies the next message of the order. The machine must be running. */
   take(message: OrderedMessage): readonly Step[] {
     assert(this.condition === RUNNING, 'a machine takes messages only while it runs');
-    const { binary, json } = this.#messages;
-    const decoded = (this.#plain === undefined ? binary : json)?.decode(message.payload);
+    const decoded = this.#decode(message.payload);
     if (decoded === undefined) {
       if (this.#plain === undefined && message.from === this.#options.self) this.#answerLate(message);
     } else if (decoded.kind === 'commands') this.#transact(decoded, message);
@@ -302,6 +301,13 @@ export class Machine {
     const isKnown =
       said.version === own.version && said.fingerprint === own.fingerprint && said.force === own.force;
     return isKnown ? undefined : this.#encode({ kind: 'ready', ...own });
+  }
+
+  /** A program that has a later version too writes its notes in binary, also while the plain object applies. */
+  #decode(payload: Uint8Array): Control | CommandList | PlainCommand | undefined {
+    const { binary, json } = this.#messages;
+    const message = binary.decode(payload);
+    return this.#plain === undefined || message?.kind === 'note' ? message : json?.decode(payload);
   }
 
   #encode(control: Control): Uint8Array {

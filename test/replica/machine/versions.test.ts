@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { MACHINE_PLATFORM } from '../../../src/node/platform/machine.ts';
+import { checkRules, MachineMessages } from '../../../src/replica/machine/index.ts';
 import { alone, epochOf, ID, Member, Order, thrownBy } from './kit.ts';
 
 const FIRST = { transact: (tx, name) => tx.put(['euros', name], 1) };
@@ -148,4 +150,11 @@ test('rules of the other form are refused for a stored state', async () => {
     [FIRST, PLAIN],
   ])
     await expect(new Member(before).restart(after)).rejects.toMatchObject({ code: 'ERR_USAGE' });
+});
+
+test('a plain object hears the notes of a program that has a later version too', () => {
+  const plain = { initial: () => 0, apply() {} };
+  const later = checkRules({ versions: { 1: plain, 2: { transact() {} } } });
+  const note = new MachineMessages(later, MACHINE_PLATFORM).noteMessage('text');
+  expect(new Order(new Member(plain)).send('p1', note)).toEqual([{ kind: 'note', from: 'p1', text: 'text' }]);
 });
