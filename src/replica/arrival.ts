@@ -3,6 +3,7 @@ import type { Signal } from '../base/index.ts';
 import type { Node } from '../runtime/index.ts';
 import { aborter } from './abort.ts';
 import { BeginningTally, BeginningVoter, beginningNoteIn } from './beginning.ts';
+import { pinnedBytesMax } from './brake.ts';
 import type { PatientDisk } from './committer.ts';
 import type { MachineMessages } from './machine/index.ts';
 import { isLostPlace, type OrderAccess } from './order-access.ts';
@@ -16,6 +17,8 @@ import type { Speaker } from './speaker.ts';
 const LOOK_BACK = 4_096;
 /** It waits so long for members that have the machine, before it proposes to begin it. */
 const LISTEN_MS = 500;
+/** It keeps the order of at least this time for a seal that is yet to be offered. That is longer than its pauses between questions. */
+const RECENT_MS = 3_000;
 /** The bytes that count as one piece in the report of progress. */
 const PIECE_BYTES = 65_536;
 
@@ -44,18 +47,30 @@ export class Arrival {
   readonly #sinceMs: number;
   /** It has read the notes up to here. */
   #read: number | undefined;
+  /** What was ordered at two moments, the earlier first, and the time of the later one. */
+  #recent: { readonly ordered: readonly [number, number]; readonly atMs: number };
   #target: Vouched | undefined;
+  /** What the member had delivered when it chose its target. */
+  #chosenAtBytes = 0;
   #progress: FetchProgress | undefined;
 
   constructor(options: ArrivalOptions) {
     this.#options = options;
     this.#voter = new BeginningVoter(options.node.name, 'anew');
     this.#sinceMs = options.node.ports.clock.nowMs();
+    this.#recent = { ordered: [options.order.length, options.order.length], atMs: this.#sinceMs };
   }
 
-  /** The log must keep what comes after this index. */
-  get pinned(): number | undefined {
-    return this.#target?.offer.index ?? this.#read;
+  /**
+   * The log must keep what comes after this index. A fetch that a flood outruns gives up its place rather than fill the disk: the
+   * next one takes only what has changed.
+   */
+  get pinned(): number {
+    const { machines, ports } = this.#options.node;
+    const isKept =
+      machines.deliveredBytes - this.#chosenAtBytes <= pinnedBytesMax(ports.storage.files !== undefined);
+    const needed = this.#target === undefined ? this.#read : isKept ? this.#target.offer.index : undefined;
+    return Math.min(this.#recent.ordered[0], needed ?? Number.POSITIVE_INFINITY);
   }
 
   /** Undefined before the first piece. */
@@ -101,7 +116,9 @@ export class Arrival {
     await shelf.transfer.fetch({
       signal,
       target: () => {
+        const before = this.#target?.offer.index;
         this.#target = this.#best();
+        if (this.#target?.offer.index !== before) this.#chosenAtBytes = node.machines.deliveredBytes;
         if (this.#target === undefined) return undefined;
         const { offer, peers } = this.#target;
         const { base, size, edge, index, version, now } = offer;
@@ -163,6 +180,8 @@ export class Arrival {
 
   tick(nowMs: number): void {
     const { order, search } = this.#options;
+    if (nowMs - this.#recent.atMs >= RECENT_MS)
+      this.#recent = { ordered: [this.#recent.ordered[1], order.length], atMs: nowMs };
     search.ask(order.epoch.number, nowMs, this.#best() !== undefined);
     this.#vote();
   }

@@ -1,9 +1,9 @@
 import { onAbort, type Signal } from '../base/index.ts';
-import type { Node } from '../runtime/index.ts';
+import { MESSAGE_BYTES, type Node } from '../runtime/index.ts';
 import type { StateStore } from '../state/index.ts';
 import { type Aborter, aborter } from './abort.ts';
 import { BeginningTally, beginningNoteIn } from './beginning.ts';
-import { Brake } from './brake.ts';
+import { Brake, type Pace, pinnedBytesMax } from './brake.ts';
 import type { Calls } from './calls.ts';
 import { type Commit, Committer, type PatientDisk } from './committer.ts';
 import type { Batch, EpochMembers, Machine, RulesWarning, Step } from './machine/index.ts';
@@ -18,8 +18,6 @@ const SLICE_MS = 8;
 /** Without a seal, the state is saved after this time, or once so much of the order was read. */
 const SAVE_MS = 10_000;
 const SAVE_BYTES = 4_194_304;
-/** What a message takes in the log besides its payload, roughly. */
-const MESSAGE_BYTES = 16;
 /** A save that has to look at so many bytes waits a millisecond longer. */
 const COST_BYTES_PER_MS = 1_000;
 
@@ -72,6 +70,9 @@ export class Follower {
   /** The last commit that was begun. */
   #saving: { readonly index: number; readonly atMs: number };
   #unsavedBytes = 0;
+  #appliedBytes = 0;
+  /** What the member had delivered when the migration that runs began. */
+  #migratesSinceBytes: number | undefined;
   /** The base of the outcome log and the number of its next entry, with all that the committer has yet to write. */
   #base: number | undefined;
   #nextLeaf: number;
@@ -143,10 +144,20 @@ export class Follower {
     return this.#mayHaveVoted === true || this.tally.counts(this.#options.node.name);
   }
 
-  /** Whether the member must wait for it. A migration can take long, and is no reason to stop all other traffic. */
+  /** Whether the member must wait for it. A migration can take long, and stops all other traffic only when that fills the log. */
   get isBraking(): boolean {
-    const isHeld = this.brake.holds(this.#index, this.#options.order.length);
-    return isHeld && this.#ending === undefined && this.machine.condition.kind === 'running';
+    if (this.#ending !== undefined) return false;
+    const { kind } = this.machine.condition;
+    if (kind !== 'migrating') return kind === 'running' && this.brake.holds(this.#standing);
+    const { machines, ports } = this.#options.node;
+    const grownBytes = machines.deliveredBytes - (this.#migratesSinceBytes ?? machines.deliveredBytes);
+    return grownBytes > pinnedBytesMax(ports.storage.files !== undefined);
+  }
+
+  get #standing(): Pace {
+    const { node, order } = this.#options;
+    const { deliveredBytes } = node.machines;
+    return { index: this.#index, ordered: order.length, appliedBytes: this.#appliedBytes, deliveredBytes };
   }
 
   get isEnded(): boolean {
@@ -232,6 +243,7 @@ export class Follower {
       const steps = this.machine.take({ payload, from, index, epoch });
       this.#index = index;
       this.#unsavedBytes += payload.length + MESSAGE_BYTES;
+      this.#appliedBytes += payload.length + MESSAGE_BYTES;
       if (steps.length > 0) this.#take(steps, from, epoch);
       at += 1;
     } while (at < payloads.length && !this.#mustPause());
@@ -279,11 +291,15 @@ export class Follower {
   }
 
   #pace(): void {
-    const { node, order } = this.#options;
-    const wasBehind = this.brake.behindSinceMs !== undefined;
+    const { node } = this.#options;
+    const wasBehind = this.brake.behindSinceMs !== undefined || this.#migratesSinceBytes !== undefined;
+    const isMigrating = this.machine.condition.kind === 'migrating';
+    this.#migratesSinceBytes = isMigrating
+      ? (this.#migratesSinceBytes ?? node.machines.deliveredBytes)
+      : undefined;
     // The backlog of a migration is worked off like that of a start.
-    if (this.machine.condition.kind === 'migrating') this.brake.release();
-    else this.brake.look(this.#index, order.length, node.ports.clock.nowMs());
+    if (isMigrating) this.brake.release();
+    else this.brake.look(this.#standing, node.ports.clock.nowMs());
     if (wasBehind && !this.isBraking) node.machines.release();
   }
 

@@ -1,6 +1,9 @@
 import type { MachineStatus } from '../api/index.ts';
 import { QuorumcastError } from '../base/index.ts';
 
+/** What a message takes in the log besides its payload, roughly. */
+export const MESSAGE_BYTES = 16;
+
 /** A state machine, as the node that runs it knows it. */
 export interface HostedMachine {
   readonly name: string;
@@ -22,9 +25,20 @@ export class Machines {
   readonly #byName = new Map<string, HostedMachine>();
   /** Lets the member take messages again. */
   readonly release: () => void;
+  #deliveredBytes = 0;
 
   constructor(release: () => void) {
     this.release = release;
+  }
+
+  /** By how much messages have made the log grow since the node started. */
+  get deliveredBytes(): number {
+    return this.#deliveredBytes;
+  }
+
+  /** A batch of this length, with so many messages, is in the log. */
+  delivered(bytes: number, messages: number): void {
+    this.#deliveredBytes += bytes + messages * MESSAGE_BYTES;
   }
 
   /** @throws QuorumcastError ERR_CONSUMER_BUSY if one with its name runs */

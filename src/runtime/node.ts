@@ -182,7 +182,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
           cosignings: this.cosignings,
           record,
           epochs: this.#epochs,
-          isBraking: () => this.machines.isBraking,
+          machines: this.machines,
           onFatal: (cause) => this.#onFatal(cause),
         },
         store,

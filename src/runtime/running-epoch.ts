@@ -64,6 +64,7 @@ import type { CosigningHook, Cosignings } from './cosignings.ts';
 import type { AnswerLinks, Epochs, StatusSource } from './epochs.ts';
 import type { EventReporter } from './event-reporter.ts';
 import { LagMonitor } from './lag-monitor.ts';
+import type { Machines } from './machines.ts';
 import type { LinkEvents, LinkRefusal, NodeLinks, Ports } from './ports.ts';
 import type { Readers } from './readers.ts';
 
@@ -115,8 +116,7 @@ export interface EpochContext<Definition extends EpochDefinition> {
   /** Undefined if the cluster has no record in this epoch. */
   readonly record: Recorder | undefined;
   readonly epochs: Epochs<Definition> | undefined;
-  /** Whether a state machine is so far behind that the member must take no messages. */
-  readonly isBraking: () => boolean;
+  readonly machines: Machines;
   /** The node must stop. */
   readonly onFatal: (cause: unknown) => void;
 }
@@ -234,6 +234,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       delivered: (effect) => {
         const { sender, firstSeq, count } = effect;
         if (count > 0) record?.delivered(store.find(sender, firstSeq)?.number ?? 0, nameOf(sender), effect);
+        if (count > 0) context.machines.delivered(effect.payload.length, count);
         readers.deliveries.onDelivered(effect);
       },
       ordered: (sender, fromSeq, nextSeq) => {
@@ -266,7 +267,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       reading: readers.store,
       order: readers.order?.store.log,
       keep: record && ((state) => record.keep(state)),
-      isBraking: context.isBraking,
+      isBraking: () => context.machines.isBraking,
       keyRecords: (firstSeq, count) => epoch.publisher.keyRecords(firstSeq, count),
       onFile: (peer, body) => epochs?.onFile(peer, body),
       onHistory: (peer, body) => epochs?.onHistory(peer, body, links),

@@ -69,13 +69,31 @@ test('what is no note is ignored', () => {
     expect(beginningNoteIn(text)).toBeUndefined();
 });
 
+const pace = (index, ordered, appliedBytes = 0, deliveredBytes = 0) => ({
+  index,
+  ordered,
+  appliedBytes,
+  deliveredBytes,
+});
+
 test('the brake lets one message in for two that are applied, and only while the replica is behind', () => {
   const brake = new Brake();
-  brake.look(0, 1_000, 0);
-  expect(brake.holds(0, 9_000)).toBe(false);
-  brake.look(100, 2_000, 500);
-  expect([2_000, 2_050, 2_051].map((ordered) => brake.holds(200, ordered))).toEqual([false, false, true]);
-  expect(brake.holds(9_000, 9_000)).toBe(false);
-  brake.look(9_000, 9_000, 900);
-  expect(brake.holds(9_000, 99_000)).toBe(false);
+  brake.look(pace(0, 1_000), 0);
+  expect(brake.holds(pace(0, 9_000))).toBe(false);
+  brake.look(pace(100, 2_000), 500);
+  expect([2_000, 2_050, 2_051].map((ordered) => brake.holds(pace(200, ordered)))).toEqual([
+    false,
+    false,
+    true,
+  ]);
+  expect(brake.holds(pace(9_000, 9_000))).toBe(false);
+  brake.look(pace(9_000, 9_000), 900);
+  expect(brake.holds(pace(9_000, 99_000))).toBe(false);
+});
+
+test('short messages that are applied do not pay for long ones', () => {
+  const brake = new Brake();
+  for (const nowMs of [0, 500]) brake.look(pace(0, 100_000), nowMs);
+  const holds = (deliveredBytes) => brake.holds(pace(90_000, 100_001, 1_000_000, deliveredBytes));
+  expect([500_000, 500_001].map(holds)).toEqual([false, true]);
 });

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { replicate } from '../../src/node/index.ts';
+import { VirtualEpochs } from '../epochs/virtual-kit.ts';
 import { counter, Scene } from './scene.ts';
 
 /** The notes in the order after this index, with their senders and indexes. */
@@ -59,4 +61,75 @@ test('a liar cannot end an outcome log by supporting the proposal of a member th
   await scene.run(3_000);
   expect(scene.correct.map((id) => scene.status(id).outcomes.base)).toEqual([base, base, base]);
   await scene.certified(scene.correct);
+});
+
+test('a member without a data directory gets the state while a flood turns its log over', async () => {
+  const world = new VirtualEpochs(4);
+  await world.run(world.names, { dataDir: false, limits: { backlogMessages: 64 } });
+  const [machine] = await world.settle(
+    Promise.all(['p0', 'p1'].map((name) => replicate(world.node(name), counter()))),
+  );
+  await world.settle(machine.submit(5));
+  const empty = Array.from({ length: 100 }, () => new Uint8Array(0));
+  world.onStep = () => {
+    if (world.nowMs % 50 === 0) void world.node('p3').broadcastMany(empty);
+  };
+  await world.until(() => world.node('p2').status().order.first > 1);
+  const late = await world.settle(replicate(world.node('p2'), counter()), 8_000);
+  expect(late.state).toEqual({ total: 5 });
+});
+
+const GIB = 2 ** 30;
+
+test('a flood during a migration holds the member back before it fills the disk', async () => {
+  const scene = await Scene.open({ n: 1 });
+  const node = scene.node(0);
+  let isOver = false;
+  const transact = () => 0;
+  // Each step fills a seal, whose commit takes virtual time.
+  const migrate = (tx, step = 0) => {
+    for (let i = 0; i < 70; i += 1) tx.put(['same'], 'x'.repeat(60_000));
+    return isOver ? undefined : step + 1;
+  };
+  const { storage, clock } = node.ports;
+  const open = storage.openState;
+  storage.openState = async (...what) => {
+    const store = await open(...what);
+    const commit = store.commit.bind(store);
+    store.commit = (...writes) =>
+      new Promise((resolve) => clock.after(1_000, resolve)).then(() => commit(...writes));
+    return store;
+  };
+  await scene.replicate([0], { versions: { 1: { transact }, 2: { transact, migrate } } });
+  await scene.until(() => scene.status(0).state === 'waiting');
+  await scene.done(node.broadcast('other traffic', { waitFor: 'ordered' }));
+  const ordered = scene.ordered();
+  expect(node.machines.deliveredBytes).toBeGreaterThan('other traffic'.length);
+  node.machines.delivered(GIB, 1);
+  const held = node.broadcast('more', { waitFor: 'ordered' });
+  await scene.run(2_000);
+  expect(scene.ordered()).toBe(ordered);
+  isOver = true;
+  await scene.done(held);
+});
+
+test('a fetch that a flood outruns lets go of the log, and ends all the same', async () => {
+  const scene = await Scene.open();
+  await scene.replicate([0, 1], counter());
+  await scene.submit(0, 5);
+  await scene.trim(scene.ids);
+  const { channels, machines } = scene.node(2);
+  const take = channels.take.bind(channels);
+  channels.take = (from, frame) => Buffer.from(frame).includes('pieces/state') || take(from, frame);
+  const begun = scene.begin(2, counter());
+  await scene.until(() => scene.status(2)?.waitsFor[0]?.code === 'pieces');
+  await scene.done(scene.node(3).broadcast('flood', { waitFor: 'ordered' }));
+  await scene.run(7_000);
+  expect(machines.pinned).toBe(scene.status(0).seal.index);
+  machines.delivered(GIB, 1);
+  expect(machines.pinned).toBe(scene.ordered());
+  await scene.trim([2]);
+  delete channels.take;
+  await scene.done(begun);
+  expect(scene.machines[2].state).toEqual({ total: 5 });
 });
