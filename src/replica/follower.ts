@@ -223,7 +223,9 @@ export class Follower {
         const run = order.runOf(read);
         for (let at = 0; at < run.payloads.length; ) {
           at = this.#apply(run, at);
-          if (this.#mustPause() && !(await this.#prepare())) return;
+          if (!this.#mustPause() || (await this.#prepare())) continue;
+          // A state can be saved only at the end of a message.
+          if (!this.machine.isMidway || this.#ending?.kind === 'failed' || this.#isCrashed) return;
         }
         if (this.#index >= order.length) this.#committer.state();
         this.#progressed();
@@ -240,7 +242,8 @@ export class Follower {
     do {
       const payload = payloads[at] as Uint8Array;
       const index = firstIndex + at;
-      const steps = this.machine.take({ payload, from, index, epoch });
+      const steps = this.machine.take({ payload, from, index, epoch }, this.#mustYield);
+      if (this.machine.isMidway) break;
       this.#index = index;
       this.#unsavedBytes += payload.length + MESSAGE_BYTES;
       this.#appliedBytes += payload.length + MESSAGE_BYTES;
@@ -250,9 +253,12 @@ export class Follower {
     return at;
   }
 
+  readonly #mustYield = (): boolean =>
+    !this.#reading.signal.aborted && this.#options.node.ports.clock.nowMs() > this.#sliceEndMs;
+
   #mustPause(): boolean {
     return (
-      this.#ending !== undefined ||
+      this.#reading.signal.aborted ||
       this.#committer.isFull ||
       this.machine.condition.kind !== 'running' ||
       this.#options.node.ports.clock.nowMs() > this.#sliceEndMs
@@ -372,7 +378,7 @@ export class Follower {
   /** Commits between two seals. That changes no later seal, so each member does it when it needs to. */
   #save(): void {
     if (this.#index === this.#saving.index && !this.#isNoteDue) return;
-    if (this.machine.condition.kind === 'migrating') return;
+    if (this.machine.condition.kind === 'migrating' || this.machine.isMidway) return;
     const { batch, steps } = this.machine.save();
     this.#take(steps, undefined, undefined);
     if (batch !== undefined) this.#commit(batch, undefined);

@@ -40,6 +40,30 @@ test('slow rules leave the event loop free', async () => {
   expect(mostInOneTurn).toBeLessThanOrEqual(10);
 });
 
+test('one message of slow commands leaves it free too, and a replica that closes meanwhile applies it once', async () => {
+  const cluster = new TestCluster({ members: 1, ordered: true });
+  const node = await cluster.start(0, { dataDir: `${cluster.folder}/p0` });
+  let [inThisTurn, mostInOneTurn] = [0, 0];
+  const rules = {
+    transact(tx) {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
+      if (inThisTurn++ === 0) setImmediate(() => (inThisTurn = 0));
+      mostInOneTurn = Math.max(mostInOneTurn, inThisTurn);
+      tx.put(['count'], (tx.get(['count']) ?? 0) + 1);
+      return tx.get(['count']);
+    },
+  };
+  const machine = await replicate(node, rules);
+  const submit = () => Array.from({ length: 100 }, () => machine.submit(null));
+  expect(await Promise.all(submit())).toEqual(Array.from({ length: 100 }, (_, i) => i + 1));
+  expect(mostInOneTurn).toBeLessThanOrEqual(10);
+  const second = Promise.allSettled(submit());
+  while (machine.get(['count']) === 100) await new Promise(setImmediate);
+  expect(machine.get(['count'])).toBeLessThan(200);
+  await Promise.all([machine.close(), second]);
+  expect((await replicate(node, rules)).get(['count'])).toBe(200);
+});
+
 test('a replica whose commits hang keeps its log whatever the retention, holds back its member, and says so', async () => {
   const scene = await Scene.open({ n: 1 });
   const node = scene.node(0);

@@ -4,7 +4,13 @@ import type { CheckedRules } from './check-rules.ts';
 import { readText } from './flat-json.ts';
 import { KeyMemory } from './key-memory.ts';
 import { type Call, LeafWriter } from './leaves.ts';
-import { type CommandList, type Control, ID_DIGITS, type PlainCommand } from './messages.ts';
+import {
+  type CommandList,
+  type Control,
+  ID_DIGITS,
+  type ListedCommand,
+  type PlainCommand,
+} from './messages.ts';
 import { MachineMessages, type Packed, type PreparedCommand } from './outgoing.ts';
 import { ownKey } from './own-keys.ts';
 import { PendingState, type StoreReader } from './pending.ts';
@@ -74,6 +80,8 @@ export class Machine {
   #steps: Step[] = [];
   #plain: PlainObject | undefined;
   #transactor: Transactor | undefined;
+  /** The list that `take` has left unfinished, and the position of its next command. */
+  #unfinished: { readonly list: CommandList; readonly position: number } | undefined;
   /** Neither the store nor the rules gave a state. */
   readonly #isVoid: boolean;
 
@@ -158,15 +166,24 @@ export class Machine {
     return [...this.#statements.asked];
   }
 
-  /** Applies the next message of the order. The machine must be running. */
-  take(message: OrderedMessage): readonly Step[] {
+  /** Whether a message is applied in part. The machine must be given it again before anything else, and cannot be saved. */
+  get isMidway(): boolean {
+    return this.#unfinished !== undefined;
+  }
+
+  /**
+   * Applies the next message of the order. The machine must be running. It stops between two commands if `mustPause` says so; all
+   * steps of a message come at its end.
+   */
+  take(message: OrderedMessage, mustPause?: () => boolean): readonly Step[] {
     assert(this.condition === RUNNING, 'a machine takes messages only while it runs');
-    const decoded = this.#decode(message.payload);
+    const decoded = this.#unfinished?.list ?? this.#decode(message.payload);
     if (decoded === undefined) {
       if (this.#plain === undefined && message.from === this.#options.self) this.#answerLate(message);
-    } else if (decoded.kind === 'commands') this.#transact(decoded, message);
+    } else if (decoded.kind === 'commands') this.#transact(decoded, message, mustPause);
     else if (decoded.kind === 'command') this.#apply(decoded, message);
     else this.#control(decoded, message);
+    if (this.isMidway) return NO_STEPS;
     this.#sealIfDue(message.index);
     return this.#drain();
   }
@@ -209,6 +226,7 @@ export class Machine {
 
   /** Freezes the pending writes without a seal. There is no batch if the state cannot be saved. */
   save(): { readonly batch: Batch | undefined; readonly steps: readonly Step[] } {
+    assert(!this.isMidway, 'a state is saved between two messages');
     const canSave = !this.#isVoid && (this.#plain?.save() ?? true);
     return { batch: canSave ? this.#freeze() : undefined, steps: this.#drain() };
   }
@@ -315,13 +333,26 @@ export class Machine {
     return ((this.version === 1 && json) || binary).encode(control);
   }
 
-  #transact({ id, version, commands }: CommandList, { from, index }: OrderedMessage): void {
+  #transact(list: CommandList, { from, index }: OrderedMessage, mustPause?: () => boolean): void {
+    const { id, version, commands } = list;
+    const { guard } = this.#options.platform;
+    const first = this.#unfinished?.position ?? 0;
+    this.#unfinished = undefined;
     const transactor = this.#transactor;
     assert(transactor !== undefined, 'a machine that runs has its rules');
     const { now } = this.#head;
     const isOwn = from === this.#options.self;
-    this.#options.platform.guard.during(() => {
-      for (const [position, command] of commands.entries()) {
+    guard.during(() => {
+      for (let position = first; position < commands.length; position += 1) {
+        // The caller reads its clock, which the rules may not.
+        guard.lifted = true;
+        const pauses = position > first && mustPause?.() === true;
+        guard.lifted = false;
+        if (pauses) {
+          this.#unfinished = { list, position };
+          return;
+        }
+        const command = commands[position] as ListedCommand;
         const call: Call = { kind: 'command', index, position, from };
         this.#report(call, id, transactor.apply(command, call, now, version === this.version, isOwn));
       }

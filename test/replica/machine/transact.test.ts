@@ -213,3 +213,17 @@ test('a leaf binds sender, command and outcome, and differs if only the writes d
   expect(seal).toEqual({ kind: 'seal', index: 5, root: order.members[0].store.root, version: 1, now: 0 });
   expect(log.map((leaf, i) => leaf === other[i])).toEqual([false, true, true, false]);
 });
+
+test('a message that is applied with pauses gives the steps of one that is not', () => {
+  const rules = { transact: (tx, n, { id }) => tx.put([n], [tx.get([n - 1]) ?? 0, id()]) };
+  const { order } = alone(rules);
+  const commands = [1, 2, 3].map((n) => order.machine.prepare(n, undefined));
+  const whole = order.send('p0', order.machine.pack(commands, 'ab'.repeat(16), 1_000).payload);
+  const { machine } = alone(rules).order;
+  const takes = commands.map(() => [machine.take(order.messages[0], () => Date.now() > 0), machine.isMidway]);
+  expect(takes).toEqual([
+    [[], true],
+    [[], true],
+    [whole, false],
+  ]);
+});
