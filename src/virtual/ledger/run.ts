@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { nextTick } from 'node:process';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Prng, QuorumcastError, reasonOf } from '../base/index.ts';
-import { PayloadHasher } from '../crypto/index.ts';
+import { Prng, QuorumcastError, reasonOf } from '../../base/index.ts';
+import { PayloadHasher } from '../../crypto/index.ts';
 import {
   approveCluster,
   type ClusterDefinition,
@@ -17,14 +17,14 @@ import {
   replicate,
   type StateMachine,
   signCluster,
-} from '../node/index.ts';
-import { Node, pause } from '../runtime/index.ts';
-import { ADVERSARIES, type AdversaryName } from '../simulator/index.ts';
-import { CRASH_WAYS } from './disk.ts';
-import { falseRoots } from './false-roots.ts';
-import { VirtualNetwork } from './network.ts';
-import { type CheckedNode, RecordChecker } from './record-checker.ts';
-import { type ServerProcess, VirtualServer } from './server.ts';
+} from '../../node/index.ts';
+import { Node, pause } from '../../runtime/index.ts';
+import { ADVERSARIES, type AdversaryName } from '../../simulator/index.ts';
+import { CRASH_WAYS } from '../disk.ts';
+import { falseRoots } from '../false-roots.ts';
+import { VirtualNetwork } from '../network.ts';
+import { type CheckedNode, RecordChecker } from '../record-checker.ts';
+import { type ServerProcess, VirtualServer } from '../server.ts';
 
 const STEP_MS = 5;
 /** Members dial this often, and operators look at their servers. */
