@@ -206,10 +206,27 @@ export class Orderer {
         orderer.#ownBacklog?.bytes.add(instance, message.payload.length);
       }
     yield* orderer.#catchUp();
+    orderer.#hearAgain();
+    yield* orderer.#catchUp();
     orderer.#placeAll();
     if (orderer.#resuming.isPaused || orderer.#over) yield* orderer.#recallLastMark();
     orderer.#bound();
     return orderer;
+  }
+
+  /**
+   * A round can be decided by marks that are not delivered yet. The log has those that this member has echoed, and without them a
+   * restart would take back indexes that it has given out.
+   */
+  #hearAgain(): void {
+    if (this.#over || this.#resuming.isPaused) return;
+    const { cluster, memory } = this.#options;
+    for (const { sender, instance, said } of memory.open)
+      for (const message of said) {
+        const mark = 'payload' in message ? markFor(cluster, message.payload) : undefined;
+        if (mark !== undefined) this.#decided(this.#order.hear(sender, instance, mark, false));
+      }
+    this.#feed();
   }
 
   /** Reads this member's last mark from the log. An order that stands still does not come to it, and must report its round. */
