@@ -9,7 +9,7 @@ import { RECORDED_EVERY } from '../dist/cli/sim/worker.js';
 import { table } from '../dist/cli/terminal.js';
 import { nativeSha256 } from '../dist/node/index.js';
 import * as simulator from '../dist/simulator/index.js';
-import { runLedger, runNodes } from '../dist/virtual/index.js';
+import { LEDGER_PATHS, runLedger, runNodes } from '../dist/virtual/index.js';
 import { findKill } from './kill-search.mjs';
 
 const { CAMPAIGNS, countedExplorations, EXPLORATIONS, KILLS, MUTANTS, RARE_PATHS, runScenario, scenario } =
@@ -234,21 +234,38 @@ function attacks(runs, each) {
   });
 }
 
+/** So many runs of the ledger must take each of its rare paths. */
+const LEDGERS_FOR_PATHS = 500;
+
 /** A replicated ledger on whole nodes, through a change of epoch. @param {number} runs */
 function ledgers(runs) {
-  const SIZES = [4, 4, 5, 6, 7];
   return part({
     name: 'ledger',
-    title: 'A replicated ledger with liars, torn writes, short retention, a change of epoch and joiners',
+    title: 'A replicated ledger with liars, failing disks, short retention, joiners, an upgrade and a repair',
     units: Array.from({ length: runs }, (_, unit) => {
-      const options = { seed: unit + 1, n: SIZES[unit % SIZES.length] };
-      const name = `seed ${options.seed}, n=${options.n}`;
-      const run = async () => (await runLedger(options)).violations.map((one) => `${name}: ${one}`);
+      const seed = unit + 1;
+      const name = `seed ${seed}`;
+      const run = async () => {
+        const { violations, seen } = await runLedger({ seed });
+        const bad = violations.map((one) => `${name}: ${one} (node scripts/lab-ledger.mjs ${seed})`);
+        return { bad, paths: LEDGER_PATHS.filter((path) => path in seen) };
+      };
       return { name, runs: 1, run };
     }),
     report: (results) => {
-      const wrong = results.filter(({ length }) => length > 0).length;
-      return { bad: results.flat(), text: `${count(results.length)} runs, ${count(wrong)} of them wrong` };
+      const wrong = results.filter(({ bad }) => bad.length > 0).length;
+      const taken = LEDGER_PATHS.map((path) => ({
+        path,
+        runs: results.filter(({ paths }) => paths.includes(path)).length,
+      }));
+      const missed = taken.filter(({ runs }) => runs === 0 && results.length >= LEDGERS_FOR_PATHS);
+      return {
+        bad: [...results.flatMap(({ bad }) => bad), ...missed.map(({ path }) => `no run had: ${path}`)],
+        text: [
+          `${count(results.length)} runs, ${count(wrong)} of them wrong`,
+          `Runs by rare path: ${taken.map(({ path, runs }) => `${path} ${count(runs)}`).join(', ')}`,
+        ].join('\n\n'),
+      };
     },
   });
 }

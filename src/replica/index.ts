@@ -29,7 +29,9 @@ export {
   type TransactRules,
   type VersionedRules,
 } from './machine/index.ts';
+export { decodePeerMessage, encodePeerMessage, type PeerMessage, type SealOffer } from './peer-messages.ts';
 export { Replica, type ReplicaPlatform } from './replica.ts';
+export { decodeTransferMessage, encodeTransferMessage } from './transfer/index.ts';
 export type {
   OutcomeReceipt,
   Replicated,

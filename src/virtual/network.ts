@@ -22,14 +22,24 @@ interface Wire {
   isDropped: boolean;
 }
 
+/** Returns what goes over the link in the place of these bytes. */
+export type Bend = (bytes: Uint8Array, from: string, to: string) => readonly Uint8Array[];
+
 /** A network in virtual time on which members find each other by name. As over TLS, only members of the same epoch connect. */
 export class VirtualNetwork {
   readonly #prng: Prng;
   readonly #nowMs: () => number;
   readonly #onSend: (bytes: Uint8Array) => void;
+  readonly #bend: Bend;
   readonly #listeners = new Map<string, Listener>();
 
-  constructor(prng: Prng, nowMs: () => number, onSend: (bytes: Uint8Array) => void) {
+  constructor(
+    prng: Prng,
+    nowMs: () => number,
+    onSend: (bytes: Uint8Array) => void,
+    bend: Bend = (bytes) => [bytes],
+  ) {
+    this.#bend = bend;
     this.#prng = prng;
     this.#nowMs = nowMs;
     this.#onSend = onSend;
@@ -45,10 +55,9 @@ export class VirtualNetwork {
         const endpoint = new VirtualEndpoint(cluster, self, events, {
           nowMs: this.#nowMs,
           send: (peer, bytes) => {
-            const packets = wires.get(peer)?.packets;
-            if (packets === undefined || !endpoint.isOpen) return false;
-            this.#onSend(bytes);
-            packets.push({ bytes: bytes.slice(), atMs: this.#nowMs() + this.#prng.below(DELAY_MS_MAX) });
+            const wire = wires.get(peer);
+            if (wire === undefined || !endpoint.isOpen) return false;
+            for (const bent of this.#bend(bytes, name, cluster.member(peer).name)) this.#put(wire, bent);
             return true;
           },
           queuedBytes: (peer) =>
@@ -65,6 +74,19 @@ export class VirtualNetwork {
         return endpoint;
       },
     };
+  }
+
+  /** Sends bytes over a member's link behind the back of its node. They are lost if the link is down. */
+  inject(bytes: Uint8Array, from: string, to: string): void {
+    const listener = this.#listeners.get(from);
+    const peer = listener?.cluster.memberNamed(to)?.id;
+    const wire = peer === undefined ? undefined : listener?.wires.get(peer);
+    if (wire !== undefined) this.#put(wire, bytes);
+  }
+
+  #put({ packets }: Wire, bytes: Uint8Array): void {
+    this.#onSend(bytes);
+    packets.push({ bytes: bytes.slice(), atMs: this.#nowMs() + this.#prng.below(DELAY_MS_MAX) });
   }
 
   /** The process of this member has ended. */

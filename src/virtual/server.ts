@@ -31,6 +31,7 @@ export class VirtualServer {
   readonly #network: VirtualNetwork;
   readonly #nowMs: () => number;
   #running: Running | undefined;
+  #fullUntilMs = 0;
 
   constructor(name: string, prng: Prng, network: VirtualNetwork, nowMs: () => number) {
     this.name = name;
@@ -94,7 +95,13 @@ export class VirtualServer {
     running.timers.fire();
     for (const run of running.due.splice(0)) run();
     for (let calls = this.#prng.below(DISK_CALLS_MAX + 1); calls > 0 && this.isWriting; calls -= 1)
-      running.calls.step();
+      if (running.calls.grows && this.#nowMs() < this.#fullUntilMs) running.calls.fail('ENOSPC');
+      else running.calls.step();
+  }
+
+  /** The disk has no room for so long, also for later processes. */
+  fill(ms: number): void {
+    this.#fullUntilMs = this.#nowMs() + ms;
   }
 
   /** The present call to the disk fails. */

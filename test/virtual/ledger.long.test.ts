@@ -1,25 +1,24 @@
 import { expect, test } from 'vitest';
 import { runLedger } from '../../src/virtual/index.ts';
 
+const USUAL = { seed: 1, faultsMs: 4_000, attacksBroadcast: false, upgrade: 'none', startsLate: false };
+const FORCED = { glitch: 'none', lyingJoiners: 1, force: true };
+
 test.each([
-  [4, 12],
-  [5, 2],
-  [6, 2],
-  [7, 2],
-  [10, 1],
-])('n = %i: all correct members end with one ledger, and each payment is in it once', async (n, runs) => {
-  const seen = new Set();
-  for (let seed = 1; seed <= runs; seed += 1) {
-    const result = await runLedger({ seed, n });
-    expect(result.violations, `seed ${seed}`).toEqual([]);
-    for (const event of Object.keys(result.seen)) seen.add(event);
-  }
-  expect([...seen]).toEqual(expect.arrayContaining(['epoch.begun', 'state fetched']));
-  if (runs > 10)
-    expect([...seen]).toEqual(expect.arrayContaining(['lie', 'torn', 'node.failed', 'storage.dropped']));
+  [{ n: 4, form: 'keys', recordFrom: 1, upgrade: 'long', ...FORCED }, ['migrated', 'proof verified']],
+  [{ n: 4, form: 'object', recordFrom: 2, glitch: 'state', attacksBroadcast: true }, ['repaired']],
+  [{ n: 4, form: 'keys', recordFrom: 'never', startsLate: true, writesPerFault: 100 }, ['begun late']],
+  [{ n: 5, form: 'object', recordFrom: 'never', upgrade: 'short', ...FORCED }, ['migrated']],
+  [{ n: 6, form: 'keys', recordFrom: 'never', glitch: 'result', joiners: 1 }, ['repaired']],
+  [{ n: 7, form: 'object', recordFrom: 1, glitch: 'none', lyingJoiners: 0, joiners: 2 }, ['joiner fetched']],
+])('all correct members end with one ledger, and each payment is in it once: %j', async (plan, paths) => {
+  const { violations, seen } = await runLedger({ ...USUAL, ...plan });
+  expect(violations).toEqual([]);
+  expect(Object.keys(seen)).toEqual(expect.arrayContaining(['epoch.begun', ...paths]));
 });
 
 test('another seed gives other bytes', async () => {
-  const [one, other] = [await runLedger({ seed: 1 }), await runLedger({ seed: 2 })];
+  const plan = { ...USUAL, n: 4, faultsMs: 2_000, recordFrom: 'never' };
+  const [one, other] = [await runLedger(plan), await runLedger({ ...plan, seed: 2 })];
   expect(one.fingerprint).not.toBe(other.fingerprint);
 });

@@ -1,9 +1,21 @@
 import { expect, test } from 'vitest';
-import { runLedger } from '../../src/virtual/index.ts';
+import { ledgerPlan, runLedger } from '../../src/virtual/index.ts';
 
 test('a ledger with a liar, failing disks, a change of epoch and a joiner repeats byte for byte', async () => {
-  const first = await runLedger({ seed: 1 });
+  const options = { seed: 1, n: 4, faultsMs: 2_000, glitch: 'none', lyingJoiners: 0, joiners: 1 };
+  const small = { ...options, upgrade: 'none', startsLate: false, isLarge: false, recordFrom: 'never' };
+  const first = await runLedger(small);
   expect(first.violations).toEqual([]);
-  expect(Object.keys(first.seen)).toEqual(expect.arrayContaining(['epoch.begun', 'state fetched']));
-  expect(await runLedger({ seed: 1 })).toEqual(first);
+  expect(Object.keys(first.seen)).toEqual(expect.arrayContaining(['epoch.begun', 'joiner fetched']));
+  expect(await runLedger(small)).toEqual(first);
+});
+
+test('seeds choose among all sizes and both forms, and never among more than f faulty members', () => {
+  const plans = Array.from({ length: 500 }, (_, seed) => ledgerPlan(seed));
+  expect(new Set(plans.map(({ n, form }) => `${n} ${form}`)).size).toBe(12);
+  for (const { n, glitch, joiners, lyingJoiners } of plans) {
+    const f = Math.floor((n - 1) / 3);
+    const faulty = lyingJoiners + (glitch === 'none' ? 0 : 1);
+    expect(n - f + joiners + lyingJoiners).toBeGreaterThan(3 * faulty);
+  }
 });

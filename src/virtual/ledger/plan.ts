@@ -1,0 +1,100 @@
+import { Prng } from '../../base/index.ts';
+
+/** What a liar does to its answers on the channels of a machine. */
+const BENDS = [
+  'false piece',
+  'no piece',
+  'false seal',
+  'false edge',
+  'false base',
+  'false outcomes',
+] as const;
+/** What it sends there unasked. */
+const CHANNEL_FLOODS = ['flood of questions', 'flood of requests for pieces', 'garbage'] as const;
+/** What it broadcasts. */
+const BROADCASTS = [
+  'false clock',
+  'false ready',
+  'vote to begin anew',
+  'flood of commands',
+  'flood of asks',
+  'malformed command',
+] as const;
+
+export const LIES = [...BENDS, ...CHANNEL_FLOODS, ...BROADCASTS] as const;
+export type Lie = (typeof LIES)[number];
+
+/** All that is decided before a run of the ledger. */
+export interface LedgerPlan {
+  /** The members of the first epoch. As many of them lie as it tolerates. */
+  readonly n: number;
+  /** The form of the first version of the rules. */
+  readonly form: 'object' | 'keys';
+  /** The epoch from which on the cluster has a record. */
+  readonly recordFrom: 1 | 2 | 'never';
+  /** The correct members and the liars that replace the liars of the first epoch. */
+  readonly joiners: number;
+  readonly lyingJoiners: number;
+  /** The lies of this run. All liars tell the same ones, as if they colluded. */
+  readonly lies: readonly Lie[];
+  /** Whether the liars attack the broadcast, too. Then few of their own messages get through. */
+  readonly attacksBroadcast: boolean;
+  /** A `long` migration has a seal among its steps. */
+  readonly upgrade: 'none' | 'short' | 'long';
+  /** Whether the rules change without the members that are not ready. */
+  readonly force: boolean;
+  /** What one member gets wrong, once, in the second epoch. It counts as one of that epoch's faulty members. */
+  readonly glitch: 'none' | 'state' | 'result';
+  /** Whether the machine starts only after the logs have lost their beginning. */
+  readonly startsLate: boolean;
+  /** Whether the state takes several pieces. */
+  readonly isLarge: boolean;
+  /** Processes and disks fail until then, and liars flood. They bend their answers for ever. */
+  readonly faultsMs: number;
+  /** Operators hand over the next definition after this time. */
+  readonly changeMs: number;
+  /** Correct joiners start so much later, when those that lie may have the state to lie about. */
+  readonly joinDelayMs: number;
+  /** One correct member is down for this long from then on. */
+  readonly absence: { readonly fromMs: number; readonly ms: number };
+  /** One step of so many in which a correct member writes ends in a fault. */
+  readonly writesPerFault: number;
+}
+
+/** Draws the plan of a seed. What is `fixed` changes none of the independent draws. */
+export function ledgerPlan(seed: number, fixed: Partial<LedgerPlan> = {}): LedgerPlan {
+  const prng = new Prng(seed);
+  const draw = <Name extends keyof LedgerPlan>(
+    name: Name,
+    choices: readonly LedgerPlan[Name][],
+  ): LedgerPlan[Name] => {
+    const drawn = prng.pick(choices);
+    return fixed[name] ?? drawn;
+  };
+  const n = draw('n', [4, 4, 4, 4, 4, 4, 5, 5, 6, 7, 8, 9]);
+  const f = Math.floor((n - 1) / 3);
+  const glitch = draw('glitch', ['none', 'none', 'state', 'result']);
+  const lyingJoiners = draw('lyingJoiners', glitch === 'none' ? [0, f, f] : [f - 1]);
+  const faultsMs = draw('faultsMs', [8_000, 16_000]);
+  const eighths = (...counts: number[]): number[] => counts.map((count) => (count * faultsMs) / 8);
+  return {
+    n,
+    faultsMs,
+    glitch,
+    lyingJoiners,
+    joiners: draw('joiners', [f - lyingJoiners, f - lyingJoiners + 1]),
+    form: draw('form', ['object', 'keys']),
+    recordFrom: draw('recordFrom', [1, 1, 2, 'never']),
+    lies: draw('lies', [LIES.filter(() => prng.chance(1, 2)), [prng.pick(LIES), prng.pick(LIES)]]),
+    attacksBroadcast: draw('attacksBroadcast', [false, false, false, true]),
+    upgrade: draw('upgrade', ['none', 'none', 'short', 'long']),
+    // A liar that stays can refuse to be ready for ever.
+    force: draw('force', lyingJoiners > 0 ? [true] : [false, false, true]),
+    startsLate: draw('startsLate', [false, false, false, true]),
+    isLarge: draw('isLarge', [false, true]),
+    changeMs: draw('changeMs', eighths(1, 2, 4, 6)),
+    absence: draw('absence', [{ fromMs: prng.below(faultsMs / 2), ms: prng.pick(eighths(0, 2, 4)) }]),
+    joinDelayMs: draw('joinDelayMs', [0, 3_000, 3_000]),
+    writesPerFault: draw('writesPerFault', [100, 400, 1_600]),
+  };
+}

@@ -1,0 +1,95 @@
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { expect, onTestFinished, test } from 'vitest';
+
+const ROOT = fileURLToPath(new URL('../../', import.meta.url));
+/** Most runs of these plans expose their bug, so one of so many seeds does. */
+const SEEDS = 12;
+const QUIET = {
+  n: 4,
+  faultsMs: 2_000,
+  form: 'keys',
+  recordFrom: 'never',
+  glitch: 'none',
+  lyingJoiners: 0,
+  joiners: 1,
+  lies: [],
+  attacksBroadcast: false,
+  upgrade: 'none',
+  force: false,
+  startsLate: false,
+  isLarge: false,
+  joinDelayMs: 0,
+  writesPerFault: 1_000_000,
+  absence: { fromMs: 0, ms: 0 },
+};
+/** A correct member joins after a liar, which has the state by then. */
+const FETCHING = { changeMs: 400, lyingJoiners: 1, joinDelayMs: 4_000 };
+
+const MUTANTS = [
+  {
+    name: 'pieces are not checked',
+    file: 'state/piece.js',
+    find: 'subtreeHash(hash, entries) === wanted',
+    replace: 'true',
+    plan: { ...FETCHING, lies: ['false piece'] },
+    checker: /^errors: .* ERR_INTERNAL/,
+  },
+  {
+    name: 'f offers are believed',
+    file: 'replica/arrival.js',
+    find: 'Math.max(peersMin, epoch.f + 1)',
+    replace: 'Math.max(peersMin, epoch.f)',
+    plan: { ...FETCHING, lies: ['false seal', 'false edge'] },
+    checker: /^(divergence|outcomes|confirmed):/,
+  },
+  {
+    name: 'the time is that of the highest clock',
+    file: 'replica/machine/statements.js',
+    find: '.sort((a, b) => b - a)[f]',
+    replace: '.sort((a, b) => b - a)[0]',
+    plan: { lies: ['false clock'] },
+    checker: /^time:/,
+  },
+  {
+    name: 'the rules change once f+1 members are ready',
+    file: 'replica/machine/statements.js',
+    find: 'alike.length === n',
+    replace: 'alike.length > epoch.f',
+    plan: { faultsMs: 8_000, changeMs: 6_000, upgrade: 'short', lies: ['false ready'] },
+    checker: /^(version|errors):/,
+  },
+  {
+    name: 'the order is acknowledged before the commit',
+    file: 'replica/follower.js',
+    find: 'this.#markSaving(index);',
+    replace: 'this.#markSaving(index); void this.#options.order.acknowledge(index);',
+    plan: {},
+    checker: /^commit:/,
+  },
+];
+
+/** Loads the laboratory from a copy of the built code that has this bug. */
+function laboratoryWith({ file, find, replace }) {
+  const folder = mkdtempSync(join(tmpdir(), 'quorumcast-ledger-'));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const filter = (path) => !/\.(map|ts)$/.test(path);
+  cpSync(join(ROOT, 'dist'), join(folder, 'dist'), { recursive: true, filter });
+  cpSync(join(ROOT, 'package.json'), join(folder, 'package.json'));
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
+  const path = join(folder, 'dist', file);
+  const parts = readFileSync(path, 'utf8').split(find);
+  expect(parts, `the place of the bug in ${file}`).toHaveLength(2);
+  writeFileSync(path, parts.join(replace));
+  return import(pathToFileURL(join(folder, 'dist/virtual/index.js')).href);
+}
+
+test.each(MUTANTS)('the ledger finds out that $name', async (mutant) => {
+  const { runLedger } = await laboratoryWith(mutant);
+  let violations = [];
+  for (let seed = 1; seed <= SEEDS && violations.length === 0; seed += 1)
+    ({ violations } = await runLedger({ ...QUIET, ...mutant.plan, seed }));
+  expect(violations[0]).toMatch(mutant.checker);
+});
