@@ -28,8 +28,8 @@ export interface CustomerOptions {
   readonly name: string;
   readonly accounts: readonly string[];
   readonly prng: Prng;
-  /** It pays until then. */
-  readonly untilMs: number;
+  /** Whether faults have ended. */
+  readonly isOver: () => boolean;
   readonly auditor: Auditor;
   /** The cluster files of the epochs with a record. */
   readonly trusted: readonly string[];
@@ -76,8 +76,7 @@ export class Customer {
       if (prng.chance(1, 12)) void this.prove(session);
       const isAnswered = await this.#pay(session);
       if (isAnswered) this.#answered += 1;
-      this.#isDone =
-        isAnswered && this.#answered >= PAYMENTS_MIN && process.clock.nowMs() >= this.#options.untilMs;
+      this.#isDone = isAnswered && this.#answered >= PAYMENTS_MIN && this.#options.isOver();
       await pause(process.clock, isAnswered ? prng.below(PAUSE_MS_MAX) : RETRY_MS);
     }
   }

@@ -54,6 +54,8 @@ export interface Stage {
   readonly prng: Prng;
   readonly network: VirtualNetwork;
   readonly nowMs: () => number;
+  /** The time that the plan speaks of. It is negative until members may start the machine. */
+  readonly planMs: () => number;
   readonly auditor: Auditor;
   readonly record: RecordChecker;
   readonly log: ((line: string) => void) | undefined;
@@ -81,11 +83,16 @@ abstract class Member {
     return node instanceof Node && node.hasBegun ? node : undefined;
   }
 
+  protected get isStormy(): boolean {
+    const { plan, planMs } = this.stage;
+    return planMs() >= 0 && planMs() < plan.faultsMs;
+  }
+
   protected get isStartDue(): boolean {
-    const { plan, prng, nowMs } = this.stage;
+    const { plan, prng, planMs } = this.stage;
     const { joins, lies } = this.role;
-    const dueMs = joins ? plan.changeMs + (lies ? 0 : plan.joinDelayMs) : 0;
-    return !this.server.isRunning && nowMs() >= dueMs && prng.chance(1, 2);
+    const dueMs = joins ? plan.changeMs + (lies ? 0 : plan.joinDelayMs) : -ALL;
+    return !this.server.isRunning && planMs() >= dueMs && prng.chance(1, 2);
   }
 
   protected createNode(
@@ -123,9 +130,8 @@ export class LyingMember extends Member {
     // What becomes of a liar's own program is not judged.
     if (this.isStartDue) this.#run(this.server.start()).catch(() => undefined);
     const { node } = this.server;
-    const nowMs = this.stage.nowMs();
-    if (node !== undefined && this.node !== undefined && nowMs < this.stage.plan.faultsMs)
-      this.liar.act(node, nowMs);
+    if (node !== undefined && this.node !== undefined && this.isStormy)
+      this.liar.act(node, this.stage.nowMs());
   }
 
   step(): void {
@@ -153,7 +159,7 @@ export class LyingMember extends Member {
       cosigning,
       ...(plan.attacksBroadcast && this.#adversary()),
     });
-    while (!mayBegin(this.stage)) await pause(process.clock, WAIT_MS);
+    while (this.stage.planMs() < 0) await pause(process.clock, WAIT_MS);
     replicate(node, this.#rules(plan.upgrade !== 'none'), { signal }).catch(() => undefined);
     for await (const { payload, index } of node.ordered({ from: 'now', signal }))
       this.liar.hear(payload, index);
@@ -209,7 +215,7 @@ export class CorrectMember extends Member {
       prng,
       auditor,
       trusted,
-      untilMs: plan.faultsMs,
+      isOver: () => stage.planMs() >= plan.faultsMs,
     });
     this.#upgradeMs = plan.upgrade === 'none' ? ALL : role.joins ? 0 : prng.below((3 * plan.faultsMs) / 4);
     this.isTrimmed = role.joins;
@@ -243,16 +249,16 @@ export class CorrectMember extends Member {
   /** Starts it if it does not run, and hands it the next definition and the next program when they are due. */
   look(): void {
     const { plan, prng, cast, auditor } = this.stage;
-    const nowMs = this.stage.nowMs();
+    const planMs = this.stage.planMs();
     const { fromMs, ms } = plan.absence;
-    if (this.name === 'p1' && nowMs >= fromMs && nowMs < fromMs + ms) this.server.kill('before', false);
-    else if (this.isStartDue) this.#start(nowMs);
+    if (this.name === 'p1' && planMs >= fromMs && planMs < fromMs + ms) this.server.kill('before', false);
+    else if (this.isStartDue) this.#start(planMs);
     const [{ node }, life] = [this.server, this.#life];
     if (node === undefined || life === undefined || this.node === undefined) return;
     this.isTrimmed ||= (this.node.readers.order?.store.log.first ?? 1) > 1;
-    if (nowMs >= plan.changeMs && node.cluster.epoch === 1 && prng.chance(1, 5))
+    if (planMs >= plan.changeMs && node.cluster.epoch === 1 && prng.chance(1, 5))
       node.changeEpoch(cast.next).catch(() => auditor.note('change refused'));
-    if (nowMs >= this.#upgradeMs && !life.isUpgraded && !life.isClosing) void this.#close(life, node);
+    if (planMs >= this.#upgradeMs && !life.isUpgraded && !life.isClosing) void this.#close(life, node);
     this.#checkAccusations(node);
     const failed = life.session?.ledger.failed;
     if (failed !== undefined && life.session?.ledger.status().state === 'stopped') this.#ended(life, failed);
@@ -261,7 +267,7 @@ export class CorrectMember extends Member {
   step(): void {
     if (this.server.isWriting) {
       this.#checkAcknowledged();
-      if (this.stage.nowMs() < this.stage.plan.faultsMs) this.#strike();
+      if (this.isStormy) this.#strike();
     }
     this.server.step();
   }
@@ -327,9 +333,14 @@ export class CorrectMember extends Member {
     return `${this.name} ${JSON.stringify(facts)} ${[...status.reasons, ...reasons].join('; ')}`;
   }
 
-  #start(nowMs: number): void {
-    const isUpgraded = nowMs >= this.#upgradeMs;
-    const life = { process: this.server.start(), sinceMs: nowMs, isUpgraded, sentBytes: new Map() };
+  #start(planMs: number): void {
+    const isUpgraded = planMs >= this.#upgradeMs;
+    const life = {
+      process: this.server.start(),
+      sinceMs: this.stage.nowMs(),
+      isUpgraded,
+      sentBytes: new Map(),
+    };
     this.#life = life;
     this.hasUpgraded ||= isUpgraded;
     this.#run(life).catch((error: unknown) => this.#ended(life, error));
@@ -341,10 +352,10 @@ export class CorrectMember extends Member {
     const cosigning = record.watch(this.name, () => (process.isAlive() ? this.node : undefined));
     const node = await this.createNode(process, { cosigning }, this.#logger(life));
     void node.closed.then(({ error }) => life.isClosing || this.#ended(life, error));
-    while (!mayBegin(this.stage)) {
+    while (this.stage.planMs() < 0) {
       // A member that has skipped its own message cannot learn the index.
-      await node.broadcast(MEMO, { waitFor: 'ordered' }).catch(() => undefined);
-      await pause(process.clock, WAIT_MS / 4);
+      await node.broadcastMany([MEMO, MEMO, MEMO, MEMO], { waitFor: 'ordered' }).catch(() => undefined);
+      await pause(process.clock, 4 * WAIT_MS);
     }
     if (this.#isMachineOver) return;
     node.addEventListener('machine:state', ({ detail }) => process.isAlive() && this.#changed(detail));
@@ -428,7 +439,7 @@ export class CorrectMember extends Member {
     if (isFetching) auditor.note('fault in a fetch');
     this.stage.log?.(`${this.stage.nowMs()} ${this.name} fault: ${how}`);
     if (how === 'full disk')
-      this.server.fill(Math.min(prng.below(2_000), this.stage.plan.faultsMs - this.stage.nowMs()));
+      this.server.fill(Math.min(prng.below(2_000), this.stage.plan.faultsMs - this.stage.planMs()));
     else if (how === 'EIO' || how === 'ENOSPC') this.server.failWrite(how);
     else this.server.kill(how, prng.chance(1, 2));
   }
@@ -482,8 +493,4 @@ export class CorrectMember extends Member {
     this.stage.log?.(`${this.stage.nowMs()} ${this.name} ends: ${reasonOf(error)}`);
     this.server.kill('before', false);
   }
-}
-
-function mayBegin({ plan, correct }: Stage): boolean {
-  return !plan.startsLate || correct().every(({ isTrimmed }) => isTrimmed);
 }

@@ -13,6 +13,8 @@ import type { LedgerPlan } from './plan.ts';
 
 export const BALANCE = 100;
 export const TICK_MS = 1_000;
+/** Ticks write only until this time, so that the state comes to rest. */
+const TICKS_WRITE_MS = 6_000;
 export const FINGERPRINT = 'cents';
 /** A large state has so many entries of this text besides its accounts. */
 const BALLAST = { entries: 160, text: 'b'.repeat(1_000) };
@@ -89,7 +91,7 @@ export function ledgerRules(
     },
     onTick: (tx, now) => {
       observer.time(now);
-      if (now < plan.faultsMs) tx.put(['last', 'tick'], now);
+      if (now < TICKS_WRITE_MS) tx.put(['last', 'tick'], now);
     },
   });
   const first: RulesVersion = plan.form === 'object' ? plain : { ...keyed('balance'), initial: open };

@@ -74,6 +74,8 @@ class LedgerRun {
   readonly #members: ReadonlyMap<string, CorrectMember | LyingMember>;
   readonly #hash = createHash('sha256');
   #nowMs = 0;
+  /** When members were allowed to start the machine. */
+  #beganMs: number | undefined;
 
   constructor({ seed, log, ...fixed }: LedgerOptions) {
     const prng = new Prng(seed);
@@ -88,7 +90,19 @@ class LedgerRun {
       (bytes, from, to) => this.#bend(bytes, from, to),
     );
     const record = new RecordChecker((member, violation) => auditor.report(`${violation}, at ${member}`));
-    const stage = { plan, cast, prng, network, nowMs, auditor, record, log, correct: () => this.#correct };
+    const planMs = (): number => (this.#beganMs === undefined ? -1 : this.#nowMs - this.#beganMs);
+    const stage = {
+      plan,
+      cast,
+      prng,
+      network,
+      nowMs,
+      planMs,
+      auditor,
+      record,
+      log,
+      correct: () => this.#correct,
+    };
     const members = cast.roles.map((role) =>
       role.lies ? new LyingMember(stage, role) : new CorrectMember(stage, role),
     );
@@ -100,10 +114,7 @@ class LedgerRun {
   async run(): Promise<LedgerResult> {
     const { auditor } = this.#stage;
     const correct = this.#correct;
-    await this.#runUntil(
-      'the payments',
-      () => this.#nowMs >= this.#stage.plan.faultsMs && correct.every(({ isDone }) => isDone),
-    );
+    await this.#runUntil('the payments', () => correct.every(({ isDone }) => isDone));
     await this.#await('the last calls', (member) => member.lastCalls());
     await this.#runUntil('one certified state', () => this.#isOneState());
     if (auditor.violations.size === 0) for (const member of correct) member.judge(this.#liarBytes());
@@ -122,10 +133,12 @@ class LedgerRun {
   }
 
   async #runUntil(what: string, isDone: () => boolean): Promise<void> {
-    const { auditor, network } = this.#stage;
+    const { plan, auditor, network } = this.#stage;
     while (auditor.violations.size === 0) {
       if (this.#nowMs % LOOK_MS === 0) {
         if (isDone()) return;
+        if (!plan.startsLate || this.#correct.every(({ isTrimmed }) => isTrimmed))
+          this.#beganMs ??= this.#nowMs;
         if (this.#nowMs >= PATIENCE_MS)
           auditor.report(
             `progress: in vain for ${what}: ${this.#correct.map((member) => member.describe()).join(' | ')}`,
