@@ -1,4 +1,5 @@
 import { QuorumcastError } from '../../base/index.ts';
+import { jsonInOrder } from '../../proof/index.ts';
 import { readText } from './flat-json.ts';
 import type { KeyMemory, Remembered } from './key-memory.ts';
 import type { Verdict } from './leaves.ts';
@@ -43,6 +44,14 @@ export function repetitionOf(known: Remembered, digest: string, input: string, i
   if (!accepted) return { ...refused(input, output, isOwn && refusedBefore), repeated: true };
   const outcome = isOwn ? { accepted, result: readText(output) } : undefined;
   return { input, accepted, output, writes: '', repeated: true, work: COMMAND_WORK + input.length, outcome };
+}
+
+/** The text whose digest released replicas keep. It differs from `sorted` where names are numbers, which it puts first. */
+export function releasedJson(command: unknown, sorted: string): string {
+  if (!/"\d+":/.test(sorted)) return sorted;
+  return jsonInOrder(command, (object) =>
+    Object.keys(Object.fromEntries(Object.entries(object).sort(([a], [b]) => (a < b ? -1 : 1)))),
+  );
 }
 
 function conflict(): QuorumcastError {

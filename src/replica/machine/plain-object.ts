@@ -1,6 +1,6 @@
 import { isError, type QuorumcastError } from '../../base/index.ts';
-import { jsonInOrder, sortedJson } from '../../proof/index.ts';
-import { type Applied, COMMAND_WORK, type Parts, repetitionOf, silence } from './applied.ts';
+import { sortedJson } from '../../proof/index.ts';
+import { type Applied, COMMAND_WORK, type Parts, releasedJson, repetitionOf, silence } from './applied.ts';
 import { type PlainRules, SYNCHRONOUS_HINT } from './check-rules.ts';
 import { isFlat, readText } from './flat-json.ts';
 import { type KeyMemory, keyDigest, type Remembered } from './key-memory.ts';
@@ -168,12 +168,4 @@ function rememberedOf(key: string, command: string, accepted: boolean, output: s
 
 function sortedText(text: string): string {
   return text.includes('{') && !isFlat(text) ? sortedJson(JSON.parse(text)) : text;
-}
-
-/** The text whose digest released replicas keep. It differs from `sorted` where names are numbers, which it puts first. */
-function releasedJson(command: unknown, sorted: string): string {
-  if (!/"\d+":/.test(sorted)) return sorted;
-  return jsonInOrder(command, (object) =>
-    Object.keys(Object.fromEntries(Object.entries(object).sort(([a], [b]) => (a < b ? -1 : 1)))),
-  );
 }

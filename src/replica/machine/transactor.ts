@@ -1,6 +1,14 @@
 import { isError, QuorumcastError, reasonOf } from '../../base/index.ts';
 import { encodeValue } from '../../state/index.ts';
-import { type Applied, COMMAND_WORK, type Parts, refused, repetitionOf, silence } from './applied.ts';
+import {
+  type Applied,
+  COMMAND_WORK,
+  type Parts,
+  refused,
+  releasedJson,
+  repetitionOf,
+  silence,
+} from './applied.ts';
 import { SYNCHRONOUS_HINT } from './check-rules.ts';
 import { readText } from './flat-json.ts';
 import type { Call, Verdict } from './leaves.ts';
@@ -74,7 +82,14 @@ export class Transactor {
     const slot = key === undefined ? undefined : keys.slotOf(key);
     const digest = key === undefined ? '' : platform.hexDigest(json).slice(0, ID_DIGITS);
     const known = slot === undefined ? undefined : keys.get(call.from, slot);
-    if (known !== undefined) return this.#repeat(repetitionOf(known, digest, json, isOwn));
+    if (known !== undefined) {
+      // The key may stem from a plain object, which digests some commands in another order of their fields.
+      const compared =
+        known.command === digest
+          ? digest
+          : platform.hexDigest(releasedJson(command, json)).slice(0, ID_DIGITS);
+      return this.#repeat(repetitionOf(known, compared, json, isOwn));
+    }
     if (!isCurrent) return refused(json, REFUSED.version, isOwn && otherVersion);
     if (this.tickMs !== undefined && now === 0) return refused(json, REFUSED.noTime, isOwn && noTime);
     const { value, issues } = this.#validate(command);

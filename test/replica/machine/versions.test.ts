@@ -144,6 +144,18 @@ test('a plain object moves over to `transact` with its idempotency keys, and lea
   expect(member.store.range({ limit: 99 }).filter(([key]) => key.includes('object'))).toEqual([]);
 });
 
+test('a command whose fields have numbers as names is still repeated after the move to `transact`', async () => {
+  const first = { initial: () => ({}), apply: () => 'plain' };
+  const rules = { versions: { 1: first, 2: { transact: () => 'keys' } } };
+  const { order } = alone(rules);
+  const seats = { 9: 'ann', 10: 'bob' };
+  order.submit(seats, 'booking');
+  sayReady(order, rules);
+  expect(order.submit(seats, 'another booking').result).toBe('keys');
+  expect(order.submit(seats, 'booking').result).toBe('plain');
+  expect(order.submit({ ...seats, 10: 'eve' }, 'booking').code).toBe('key-conflict');
+});
+
 test('rules of the other form are refused for a stored state', async () => {
   for (const [before, after] of [
     [PLAIN, FIRST],
