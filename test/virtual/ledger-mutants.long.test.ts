@@ -35,7 +35,7 @@ const MUTANTS = [
     find: 'subtreeHash(hash, entries) === wanted',
     replace: 'true',
     plan: { ...FETCHING, lies: ['false piece'] },
-    checker: /^errors: .* ERR_INTERNAL/,
+    checker: /^errors: .* a complete walk leaves the certified state/,
   },
   {
     name: 'f offers are believed',

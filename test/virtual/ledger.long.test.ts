@@ -2,14 +2,19 @@ import { expect, test } from 'vitest';
 import { runLedger } from '../../src/virtual/index.ts';
 
 const USUAL = { seed: 1, faultsMs: 4_000, attacksBroadcast: false, upgrade: 'none', startsLate: false };
+/** The member errs early in the run, and no crash takes that back. */
+const ERRING = { changeMs: 400, writesPerFault: 1_000_000, absence: { fromMs: 0, ms: 0 } };
 const FORCED = { glitch: 'none', lyingJoiners: 1, force: true };
 
 test.each([
   [{ n: 4, form: 'keys', recordFrom: 1, upgrade: 'long', ...FORCED }, ['migrated', 'proof verified']],
-  [{ n: 4, form: 'object', recordFrom: 2, glitch: 'state', attacksBroadcast: true }, ['repaired']],
+  [{ n: 4, form: 'object', recordFrom: 2, glitch: 'state', ...ERRING }, ['repaired']],
   [{ n: 4, form: 'keys', recordFrom: 'never', startsLate: true, writesPerFault: 100 }, ['begun late']],
-  [{ n: 5, form: 'object', recordFrom: 'never', upgrade: 'short', ...FORCED }, ['migrated']],
-  [{ n: 6, form: 'keys', recordFrom: 'never', glitch: 'result', joiners: 1 }, ['repaired']],
+  [
+    { n: 5, form: 'object', recordFrom: 'never', upgrade: 'short', attacksBroadcast: true, ...FORCED },
+    ['migrated'],
+  ],
+  [{ n: 6, form: 'keys', recordFrom: 'never', glitch: 'result', ...ERRING }, ['repaired']],
   [{ n: 7, form: 'object', recordFrom: 1, glitch: 'none', lyingJoiners: 0, joiners: 2 }, ['joiner fetched']],
 ])('all correct members end with one ledger, and each payment is in it once: %j', async (plan, paths) => {
   const { violations, seen } = await runLedger({ ...USUAL, ...plan });
