@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { replicate } from '../../src/node/index.ts';
+import { MACHINE_PLATFORM } from '../../src/node/platform/machine.ts';
+import { BinaryMessages } from '../../src/replica/machine/messages.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
 import { counter, Scene } from './scene.ts';
 
@@ -132,4 +134,29 @@ test('a fetch that a flood outruns lets go of the log, and ends all the same', a
   delete channels.take;
   await scene.done(begun);
   expect(scene.machines[2].state).toEqual({ total: 5 });
+});
+
+test('the clocks of one liar in each of two epochs do not add up, also at a member that applies them late', async () => {
+  const world = new VirtualEpochs(4);
+  await world.run();
+  const rules = { tickMs: 500, transact: (tx, _, { now }) => tx.put(['now'], now) };
+  const start = (names) => world.settle(Promise.all(names.map((name) => replicate(world.node(name), rules))));
+  const [first, second, away] = await start(['p0', 'p1', 'p2']);
+  const lie = new BinaryMessages('state', MACHINE_PLATFORM).encode({ kind: 'tick', ms: 8e15 });
+  await world.settle(first.submit(null));
+  await world.settle(away.close());
+  await world.order('p3', [lie]);
+  await world.replace('p3', 'p4');
+  await world.order('p4', [lie]);
+  await world.settle(first.submit(null));
+  world.kill('p2');
+  await world.run(['p2']);
+  const machines = [first, second, ...(await start(['p2', 'p4']))];
+  await world.settle(Promise.all(machines.map((machine) => machine.sync())));
+  await world.pass(3_000);
+  const now = first.get(['now']);
+  expect(now).toBeLessThan(8e15);
+  expect(machines.map((machine) => [machine.get(['now']), machine.status()])).toMatchObject(
+    machines.map(() => [now, { state: 'running', repairs: 0, waitsFor: [] }]),
+  );
 });
