@@ -33,14 +33,23 @@ export interface Entry extends Leaf {
 /** A piece that has been checked. */
 export type Piece = { readonly children: readonly Located[] } | { readonly entries: readonly Entry[] };
 
-/** Makes the piece for the keys under `path`. `readBytes` also counts what was read and then left out. */
-export function makePiece(
-  trie: Trie,
-  path: Path,
-): { readonly bytes: ByteString; readonly readBytes: number } {
+/** A piece that a giver has made. */
+export interface MadePiece {
+  readonly bytes: ByteString;
+  /** This also counts what was read and then left out. */
+  readonly readBytes: number;
+  /** The path of a child that is most likely too long for one piece, as its parent was. */
+  readonly longChild?: Path | undefined;
+}
+
+/**
+ * Makes the piece for the keys under `path`. `isLong`: it was the `longChild` of another piece, and is not read again. Chosen keys
+ * could otherwise have the same values read at each of a thousand levels.
+ */
+export function makePiece(trie: Trie, path: Path, isLong = false): MadePiece {
   const node = trie.locate(path);
   const isLarge = node !== undefined && node.count > BUCKET_KEYS_MAX;
-  if (isLarge && node.count > PIECE_KEYS_MAX) return branchPiece(trie, node, 0);
+  if (isLarge && (isLong || node.count > PIECE_KEYS_MAX)) return branchPiece(trie, node, 0);
   let bytes = ENTRIES;
   for (const leaf of trie.leaves(path)) {
     const value = trie.value(leaf);
@@ -50,9 +59,12 @@ export function makePiece(
   return { bytes, readBytes: bytes.length };
 }
 
-function branchPiece(trie: Trie, node: Located, readBefore: number): ReturnType<typeof makePiece> {
-  const bytes = encodeBranch(trie.branch(node));
-  return { bytes, readBytes: readBefore + bytes.length };
+function branchPiece(trie: Trie, node: Located, readBefore: number): MadePiece {
+  const branch = trie.branch(node);
+  const bytes = encodeBranch(branch);
+  const holdsMost = ({ count }: Located): boolean =>
+    node.count <= PIECE_KEYS_MAX && 4 * count > 3 * node.count;
+  return { bytes, readBytes: readBefore + bytes.length, longChild: childrenOf(branch).find(holdsMost)?.path };
 }
 
 /** Decodes untrusted bytes; undefined unless they are a piece of the subtree with the hash `wanted`. */

@@ -257,6 +257,17 @@ describe('a giver', () => {
     world.clock.after(everyMs, () => pester(world, asker, root, count, everyMs));
   }
 
+  it('does not read long values again at each level that chosen keys put above them', async () => {
+    const world = new TransferWorld();
+    const key = (length, end) => encodeKey(['a'.repeat(length) + end]);
+    const levels = Array.from({ length: 200 }, (_, i) => [key(i >> 1, 'bq'[i % 2]), '1']);
+    const long = [0, 1, 2].map((end) => [key(100, end), JSON.stringify('x'.repeat(60_000))]);
+    const giver = await world.add('giver', new Map([...levels, ...long]));
+    const taker = await world.add('taker');
+    await world.finish(taker.transfer.fetch(stateOf(giver)), 2_000);
+    expect(taker.store.root).toEqual(giver.store.root);
+  });
+
   it('gives a greedy asker its allowance and then little, and serves another meanwhile', async () => {
     const world = new TransferWorld();
     const giver = await world.add('giver', large(20));

@@ -1,5 +1,5 @@
 import type { Cancel, Channel, NodeClock } from '../../runtime/index.ts';
-import { type HashBytes, makePiece } from '../../state/index.ts';
+import { type HashBytes, makePiece, type Path } from '../../state/index.ts';
 import { type Ask, type Done, encodeMessage, partsOf, QUESTIONS_MAX, questionId } from './messages.ts';
 import type { OfferedViews } from './offered.ts';
 
@@ -18,9 +18,13 @@ const CATCH_UP_MS = 20;
 /** Answers wait while the link holds more than this, so that votes do not wait behind them. */
 const QUEUED_BYTES_MAX = 256 * 1_024;
 const BUSY_LINK_MS = 10;
+/** So many subtrees are remembered as long for each asker. A taker asks for them soon. */
+const LONG_PATHS_MAX = 256;
 
 interface Asker {
   readonly questions: Ask[];
+  /** The subtrees that it is to get as branches, the oldest first. */
+  readonly longPaths: Set<Path>;
   /** When all that it has had is paid off at the sustained rate. */
   paidMs: number;
 }
@@ -51,7 +55,7 @@ export class Giver {
   }
 
   receive(from: string, message: Ask | Done): void {
-    const asker = this.#askers.get(from) ?? { questions: [], paidMs: -Infinity };
+    const asker: Asker = this.#askers.get(from) ?? { questions: [], longPaths: new Set(), paidMs: -Infinity };
     this.#askers.set(from, asker);
     const { questions } = asker;
     if (message.kind === 'done') {
@@ -84,7 +88,7 @@ export class Giver {
         return;
       }
       const [peer, asker] = next;
-      const readBytes = this.#answer(peer, asker.questions.shift() as Ask);
+      const readBytes = this.#answer(peer, asker);
       // A short piece can be dear: deep in the trie, or not in memory.
       const bytes = QUESTION_BYTES + Math.max(readBytes, (clock.nowMs() - nowMs) * WORK_BYTES_PER_MS);
       this.#paidMs = Math.max(this.#paidMs, nowMs - CATCH_UP_MS) + bytes / PEAK_BYTES_PER_MS;
@@ -104,14 +108,17 @@ export class Giver {
     );
   }
 
-  /** Returns the number of bytes that it has read. */
-  #answer(peer: string, ask: Ask): number {
+  /** Answers the oldest question, and returns the number of bytes that it has read. */
+  #answer(peer: string, { questions, longPaths }: Asker): number {
+    const ask = questions.shift() as Ask;
     const { hash, views, channel, onError } = this.#options;
     const id = questionId(hash, ask);
     try {
       const view = views.find(ask.root);
       if (view !== undefined) {
-        const { bytes, readBytes } = makePiece(view.trie, ask.path);
+        const { bytes, readBytes, longChild } = makePiece(view.trie, ask.path, longPaths.delete(ask.path));
+        if (longChild !== undefined && longPaths.add(longChild).size > LONG_PATHS_MAX)
+          longPaths.delete(longPaths.values().next().value as Path);
         for (const part of partsOf(id, bytes, channel.bodyBytesMax)) channel.send(peer, encodeMessage(part));
         return readBytes;
       }
