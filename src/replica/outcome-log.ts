@@ -102,7 +102,9 @@ export class OutcomeLog {
     this.#cosigning?.close();
     if (this.#base === undefined) return;
     this.#isMuted = false;
-    this.#cosigning = this.#node.cosignings.open(`outcomes/${this.#machine}/${this.#base}`, {
+    // Members notice a new record at different times. What one signs for the old origin meanwhile would pass for a forgery.
+    const kind = this.#node.current.definition.record === undefined ? 'keyless' : 'outcomes';
+    this.#cosigning = this.#node.cosignings.open(`${kind}/${this.#machine}/${this.#base}`, {
       origin: this.#origin(this.#base),
       onDiverged: () => {
         this.#isMuted = true;
@@ -170,6 +172,8 @@ export class OutcomeLog {
 
   /** Waits for a quorum, and proves one entry of the log at `base`. @throws QuorumcastError */
   async receipt(base: number, leaf: number, signal: Signal | undefined): Promise<string> {
+    // The cluster may have got its record just now.
+    this.review(false);
     for (;;) {
       const cosigning = this.#cosigning;
       if (cosigning === undefined || base !== this.#base) throw notKept();
