@@ -42,6 +42,18 @@ export class OrderAccess {
     return log?.begun === true ? log.first : undefined;
   }
 
+  /** The number of this member's last message that is delivered here. */
+  get lastOwn(): number {
+    const { store, id } = this.#node.current;
+    return store.messageCount(id);
+  }
+
+  /** Whether this member's message with this number has its index. */
+  hasOrderedOwn(seq: number): boolean {
+    const { orderer, id } = this.#node.current;
+    return seq === 0 || orderer?.isOrdered(id, seq) !== false;
+  }
+
   /** The members of the present epoch. */
   get epoch(): EpochMembers {
     return this.#epochAt(Number.POSITIVE_INFINITY);

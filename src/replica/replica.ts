@@ -36,6 +36,8 @@ import { Speaker } from './speaker.ts';
 import { DivergenceWatch, majorityOf, Repairs } from './watch.ts';
 
 const TICK_MS = 100;
+/** A start waits this long for peers to order this member's last messages. */
+const REORDER_MS = 10_000;
 
 /** What a replica needs of its JavaScript runtime besides the ports of its node. */
 export interface ReplicaPlatform extends MachinePlatform {
@@ -111,6 +113,8 @@ export class Replica implements HostedMachine {
   /** Why the state could not be saved at the end. */
   #unsaved: QuorumcastError | undefined;
   #isClosed = false;
+  /** Whether its start waits for the member's own messages. */
+  #isReordering = false;
 
   /** Starts it. @throws QuorumcastError ERR_CONSUMER_BUSY */
   constructor(options: ReplicaOptions) {
@@ -191,7 +195,8 @@ export class Replica implements HostedMachine {
 
   get isBusy(): boolean {
     if (this.#ending.signal.aborted) return false;
-    const isAwaited = this.#sealWaiters > 0 || this.calls.isHolding || this.#pacer.isUrgent;
+    const isAwaited =
+      this.#isReordering || this.#sealWaiters > 0 || this.calls.isHolding || this.#pacer.isUrgent;
     return isAwaited || this.#arrival !== undefined || this.#watch?.isInvestigating === true;
   }
 
@@ -291,6 +296,7 @@ export class Replica implements HostedMachine {
   async #first({ store }: Shelf): Promise<Start | Need> {
     const order = this.#order;
     while (order.first === undefined && !this.#ending.signal.aborted) await this.changed.wait();
+    await this.#awaitOwnMessages();
     const saved = store.partial ? undefined : this.#saved();
     if (saved !== undefined) return { saved };
     const file = store.partial ? undefined : await readStateFile(this.node, this.name);
@@ -305,6 +311,20 @@ export class Replica implements HostedMachine {
     }
     if (order.first === 1 && !store.partial) return { saved: savedAnew(0) };
     return { isNewcomer: !store.partial, indexMin: 0, peersMin: 0 };
+  }
+
+  /**
+   * A crash can take back the last round here, if a faulty member's mark helped to decide it. A command that this member has
+   * confirmed is then delivered and not ordered. The wait ends, since programs may start their members one after another.
+   */
+  async #awaitOwnMessages(): Promise<void> {
+    const { clock } = this.node.ports;
+    const seq = this.#order.lastOwn;
+    const untilMs = clock.nowMs() + REORDER_MS;
+    this.#isReordering = true;
+    while (!this.#order.hasOrderedOwn(seq) && clock.nowMs() < untilMs && !this.#ending.signal.aborted)
+      await this.changed.wait();
+    this.#isReordering = false;
   }
 
   #saved(): Saved | undefined {
