@@ -36,6 +36,7 @@ class LedgerDemo {
   readonly #interrupted: AbortSignal;
   readonly #members: MemberHandle[] = [];
   readonly #counts = { submitted: 0, paid: 0, refused: 0, lies: 0 };
+  #isConcluded = false;
 
   constructor(cli: Cli, cluster: ClusterFolder, interrupted: AbortSignal) {
     this.#cli = cli;
@@ -79,7 +80,8 @@ class LedgerDemo {
   }
 
   #hear(reply: Seen): void {
-    if (reply.kind !== 'lie') return;
+    // The liar goes on until it is stopped, and scripts take the last line for the verdict.
+    if (reply.kind !== 'lie' || this.#isConcluded) return;
     this.#counts.lies += 1;
     const { terminal } = this.#cli;
     if (terminal.json) terminal.emit({ event: 'lie', text: reply.text }, '');
@@ -122,6 +124,7 @@ class LedgerDemo {
   }
 
   #conclude(books: readonly Books[], receipt: PaymentReceipt): ExitCode {
+    this.#isConcluded = true;
     const { terminal } = this.#cli;
     const names = this.#cluster.members.map(({ name }) => name);
     const rowsOf = (which: 'ordered' | 'delivered'): readonly string[][] =>
