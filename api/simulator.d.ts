@@ -1644,6 +1644,7 @@ interface Mutant {
     readonly nodes?: boolean;
     readonly sameWhere?: string;
     readonly equivalent?: string;
+    readonly scripted?: string;
 }
 
 // simulator/network

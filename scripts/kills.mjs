@@ -28,7 +28,11 @@ async function findAnywhere(mutant) {
 
 const lines = [];
 for (const mutant of MUTANTS) {
-  if (mutant.equivalent !== undefined || (only.length > 0 && !only.includes(mutant.name))) continue;
+  if (
+    (mutant.equivalent ?? mutant.scripted) !== undefined ||
+    (only.length > 0 && !only.includes(mutant.name))
+  )
+    continue;
   const kill = await findAnywhere(mutant);
   console.log(mutant.name, kill ?? 'SURVIVED');
   if (kill === undefined) process.exitCode = 1;

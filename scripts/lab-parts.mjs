@@ -396,13 +396,17 @@ function mutants() {
     const lost = [];
     for (const mutant of MUTANTS) {
       if (signal.aborted) break;
-      const { name, equivalent } = mutant;
+      const { name, equivalent, scripted } = mutant;
       if (name in KILLS) {
         if ((await findKill(mutant, { signal })) === undefined) lost.push(`${name}: survives`);
-      } else if (equivalent === undefined) lost.push(`${name}: neither killed nor argued to be equivalent`);
+      } else if ((equivalent ?? scripted) === undefined)
+        lost.push(`${name}: neither killed nor argued to be equivalent`);
     }
     const killed = Object.keys(KILLS).length;
-    return { lost, text: `${killed} killed, ${MUTANTS.length - killed} argued to be equivalent` };
+    return {
+      lost,
+      text: `${killed} killed, ${MUTANTS.length - killed} equivalent or left to a scripted test`,
+    };
   };
   return part({
     name: 'mutants',

@@ -34,8 +34,8 @@ test('the simulator has at least sixty mutants', () => {
   expect(MUTANTS.length).toBeGreaterThanOrEqual(60);
 });
 
-test('every mutant is either killed or explained as equivalent', () => {
-  const killable = MUTANTS.filter(({ equivalent }) => equivalent === undefined);
+test('every mutant is killed by a run, left to a scripted test or explained as equivalent', () => {
+  const killable = MUTANTS.filter(({ equivalent, scripted }) => (equivalent ?? scripted) === undefined);
   expect(Object.keys(KILLS).sort()).toEqual(killable.map(({ name }) => name).sort());
   for (const { name, equivalent, campaign } of AGREEMENT_MUTANTS)
     expect(equivalent === undefined, name).toBe(campaign !== undefined);

@@ -16,4 +16,6 @@ export interface Mutant {
   readonly sameWhere?: string;
   /** Why no run can tell it from the correct code by a property: a reason that holds for every run. */
   readonly equivalent?: string;
+  /** The test file whose scripted scene kills it, if random runs show it too seldom. */
+  readonly scripted?: string;
 }

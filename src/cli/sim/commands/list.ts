@@ -21,10 +21,12 @@ const LISTS: Readonly<Record<string, () => readonly Item[]>> = {
   strategies: () => named(STRATEGIES),
   schedules: () => SCHEDULES.map((name) => ({ name, summary: SCHEDULE_SUMMARIES[name] })),
   mutants: () =>
-    MUTANTS.map(({ name, wrong, equivalent }) => {
+    MUTANTS.map(({ name, wrong, equivalent, scripted }) => {
       const kill = KILLS[name];
       const ordered = kill?.ordered === true ? ' --ordered' : '';
-      const how = kill && `${kill.property}, --scenario ${kill.campaign} --seed ${kill.seed}${ordered}`;
+      const how = kill
+        ? `${kill.property}, --scenario ${kill.campaign} --seed ${kill.seed}${ordered}`
+        : scripted && `killed by ${scripted}`;
       return {
         name,
         summary: `${wrong} (${how ?? (equivalent === undefined ? 'not killed' : `harmless: ${equivalent}`)})`,
