@@ -38,7 +38,7 @@ const LAST = [
   'test/conformance.long.test.ts',
 ];
 /** Agreements of members, which are no streams. */
-const NOT = ['test/member/agreements.test.ts'];
+const NOT = ['test/member/agreements.long.test.ts'];
 
 /** Built code has no mutants in it. @param {string} folder @param {string} name */
 function runsSources(folder, name) {
