@@ -96,7 +96,7 @@ function claimOf(parts: ReceiptParts): Claim {
     const sibling = toHex(proof[at] ?? new Uint8Array(0));
     return { side: last <= leaf ? 'left' : 'right', sibling, first, last, parent: parents[at] ?? '' };
   });
-  if (origin.includes('/state/'))
+  if (/\/[0-9a-f]{32}\/state\//.test(origin))
     throw new ProofError(
       'other-record',
       'this receipt is for the outcome of a command, not for a message',
