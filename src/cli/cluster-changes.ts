@@ -1,6 +1,19 @@
 import { bytesEqual } from '../base/index.ts';
 import type { ClusterDefinition } from '../node/index.ts';
 
+const LIMITS = [
+  ['payloadBytes', 'the longest message'],
+  ['window', 'the number of open instances of a sender'],
+  ['bytesPerSender', 'what is held for a sender'],
+  ['messagesPerInstance', 'the number of messages in a batch'],
+] as const;
+
+/** Exact, since members sign it: two different sizes never read the same. */
+function size(bytes: number): string {
+  if (bytes % 1_048_576 === 0) return `${bytes / 1_048_576} MiB`;
+  return bytes % 1024 === 0 ? `${bytes / 1024} KiB` : `${bytes} bytes`;
+}
+
 /** What the next epoch changes, one sentence each. */
 export function describeChanges(now: ClusterDefinition, next: ClusterDefinition): readonly string[] {
   const changes: string[] = [];
@@ -24,7 +37,16 @@ export function describeChanges(now: ClusterDefinition, next: ClusterDefinition)
     changes.push(
       `the number of members that may be faulty goes from ${now.committee.f} to ${next.committee.f}`,
     );
-  if (now.orderVersion !== next.orderVersion)
+  for (const [key, what] of LIMITS) {
+    const [from, to] = [now.limits[key], next.limits[key]];
+    const show = key === 'payloadBytes' || key === 'bytesPerSender' ? size : String;
+    if (from !== to)
+      changes.push(`${what} (${key}) ${to > from ? 'rises' : 'falls'} from ${show(from)} to ${show(to)}`);
+  }
+  if (now.form !== next.form) changes.push(`the form of broadcast goes from ${now.form} to ${next.form}`);
+  if (!now.ordered && next.ordered)
+    changes.push('the one order of all messages begins: the first message of this epoch has index 1');
+  else if (now.orderVersion !== next.orderVersion)
     changes.push(`the rules of the order go from version ${now.orderVersion} to ${next.orderVersion}`);
   if (now.record === undefined && next.record !== undefined)
     changes.push('the record begins: messages of this epoch and later ones have receipts');

@@ -9,20 +9,16 @@ import { remarkOnMembers } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject, describeCluster, loadCards, remarkOnRecord } from '../cluster-text.ts';
 import { CommandError, usage } from '../command-error.ts';
+import { type LimitOptions, readLimits } from '../definition-options.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
 
 /** Options of `cluster init`. */
-export interface ClusterInitOptions {
+export interface ClusterInitOptions extends LimitOptions {
   readonly name: string;
   readonly faulty?: number;
   readonly epoch?: number;
-  readonly broadcast?: 'early' | 'classic';
   readonly ordered?: boolean;
-  readonly payloadBytes?: number;
-  readonly window?: number;
-  readonly bytesPerSender?: number;
-  readonly messagesPerInstance?: number;
   readonly out?: string;
 }
 
@@ -52,20 +48,13 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterIni
 }
 
 function init(cards: readonly Card[], options: ClusterInitOptions): ClusterDefinition {
-  const { payloadBytes, window, bytesPerSender, messagesPerInstance } = options;
   try {
     return initCluster(cards, {
       name: options.name,
       ...(options.faulty === undefined ? {} : { faulty: options.faulty }),
       ...(options.epoch === undefined ? {} : { epoch: options.epoch }),
-      ...(options.broadcast === undefined ? {} : { broadcast: options.broadcast }),
       ordered: options.ordered === true,
-      limits: {
-        ...(payloadBytes === undefined ? {} : { payloadBytes }),
-        ...(window === undefined ? {} : { window }),
-        ...(bytesPerSender === undefined ? {} : { bytesPerSender }),
-        ...(messagesPerInstance === undefined ? {} : { messagesPerInstance }),
-      },
+      ...readLimits(options),
     });
   } catch (error) {
     if (!(error instanceof QuorumcastError) || error.code !== 'ERR_CLUSTER_INVALID') throw error;

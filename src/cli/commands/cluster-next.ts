@@ -1,7 +1,6 @@
 import {
   type ClusterDefinition,
   type EpochsOnDisk,
-  loadCard,
   loadClusterDefinition,
   loadConfig,
   missingRecordKeys,
@@ -11,24 +10,19 @@ import {
   readRecordKeys,
   serializeClusterDefinition,
 } from '../../node/index.ts';
-import { remarkOnMembers, requireAddress } from '../addresses.ts';
+import { remarkOnMembers } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
 import { describeChanges } from '../cluster-changes.ts';
 import { clusterObject, describeCluster } from '../cluster-text.ts';
 import { CommandError, usage } from '../command-error.ts';
+import { type ChangeOptions, readChange } from '../definition-options.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
 
 /** Options of `cluster next`. */
-export interface ClusterNextOptions {
+export interface ClusterNextOptions extends ChangeOptions {
   readonly cluster: string;
   readonly dataDir?: string;
-  readonly without?: readonly string[];
-  readonly giveUp?: readonly string[];
-  readonly address?: readonly string[];
-  readonly faulty?: number;
-  readonly ordered?: boolean;
-  readonly record?: boolean;
   readonly out?: string;
 }
 
@@ -38,16 +32,9 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
   const current = await loadClusterDefinition(pathFrom(cwd, options.cluster));
   const node = await nodeOf(cli, current, options);
   refuseStale(current, node?.present, options);
-  const cards = await Promise.all(args.map((path) => loadCard(pathFrom(cwd, path))));
   const wanted: NextClusterOptions = {
-    cards,
+    ...(await readChange(cwd, args, options)),
     recordKeys: node === undefined ? [] : await readRecordKeys(node.dataDir, current),
-    ...(options.record === undefined ? {} : { record: options.record }),
-    without: options.without ?? [],
-    givenUp: options.giveUp ?? [],
-    addresses: addressesOf(options.address ?? []),
-    ...(options.faulty === undefined ? {} : { faulty: options.faulty }),
-    ...(options.ordered === undefined ? {} : { ordered: options.ordered }),
   };
   const next = nextCluster(current, wanted);
   const keyless = next.ordered && options.record !== false ? missingRecordKeys(current, wanted) : [];
@@ -137,18 +124,4 @@ function refuseStale(
       hint: 'replace it with the file of the last `quorumcast cluster switch`, or name that one with --cluster',
     },
   );
-}
-
-/** Parses "p3=HOST:PORT", repeated for each address. */
-function addressesOf(given: readonly string[]): ReadonlyMap<string, readonly string[]> {
-  const addresses = new Map<string, string[]>();
-  for (const text of given) {
-    const at = text.indexOf('=');
-    if (at < 1) throw usage(`"${text}" is no change of address`, 'write --address NAME=HOST:PORT');
-    const name = text.slice(0, at);
-    const address = text.slice(at + 1).toLowerCase();
-    requireAddress(address);
-    addresses.set(name, [...(addresses.get(name) ?? []), address]);
-  }
-  return addresses;
 }

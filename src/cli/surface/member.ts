@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { LoadCommand } from '../program.ts';
-import { bytes, duration, integer } from '../values.ts';
+import { duration, integer } from '../values.ts';
+import { changeOptions, limitOptions } from './definition.ts';
 import { collect, needed, reach } from './options.ts';
 
 /** Commands to create a member and to run it. */
@@ -114,17 +115,8 @@ function clusterInit(group: Command, lazily: LoadCommand): void {
       integer(0, 255),
     )
     .option('--epoch <number>', 'default 1', integer(1, 0xffff_ffff))
-    .addOption(
-      new Option('--broadcast <form>', 'early: two message delays; classic: three').choices([
-        'early',
-        'classic',
-      ]),
-    )
-    .option('--ordered', 'one order of all messages')
-    .option('--payload-bytes <size>', 'longest message; default 1MiB', bytes)
-    .option('--window <instances>', 'open instances of a sender; default 256', integer(4, 65_536))
-    .option('--bytes-per-sender <size>', 'payload bytes held for a sender; default 16MiB', bytes)
-    .option('--messages-per-instance <number>', 'default 4096', integer(1, 65_535))
+    .option('--ordered', 'one order of all messages');
+  limitOptions(command, true)
     .option('-o, --out <file>', 'default: stdout')
     .addHelpText(
       'after',
@@ -148,30 +140,19 @@ function clusterDeal(group: Command, lazily: LoadCommand): void {
 }
 
 function clusterNext(group: Command, lazily: LoadCommand): void {
-  group
+  const command = group
     .command('next')
     .summary('propose the definition of the next epoch')
     .description(
       'Proposes the next definition, for a change while the cluster runs. Members of both epochs then use ' +
         '`cluster sign`.',
     )
-    .argument('[cards...]', 'cards of members that join or change their key or address')
     .option('--cluster <file>', 'the present definition', 'cluster.json')
     .option(
       '--data-dir <dir>',
       'of your node, which knows the definition in force and the record keys; default: as for `run`',
-    )
-    .option('--without <name>', 'a member that leaves; repeatable', collect)
-    .option('--give-up <name>', 'a member that is gone or lost its log; repeatable, at most f', collect)
-    .option('--address <name=host:port>', 'new address of a member; repeatable, also for one name', collect)
-    .option(
-      '-f, --faulty <f>',
-      'how many may be Byzantine; default: the most that n >= 3f+1 allows',
-      integer(0, 255),
-    )
-    .option('--ordered', 'the newest rules for the one order of all messages')
-    .option('--record', 'fail unless the next epoch has a record; default: it gets one if all keys are known')
-    .option('--no-record', 'an ordered cluster stays without a record')
+    );
+  changeOptions(command)
     .option('-o, --out <file>', 'default: stdout')
     .addHelpText(
       'after',

@@ -1,10 +1,11 @@
 import { bytesEqual, toHex } from '../../../base/index.ts';
 import { batchBytesMax, endBytesMax } from '../../../codec/index.ts';
-import { faultyMax } from '../../../committee/index.ts';
+import { faultyMax, type Limits } from '../../../committee/index.ts';
 import { ORDER_VERSION } from '../../../order/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { type Card, type SignedRecordKey, verifyRecordKey } from '../identity/index.ts';
 import {
+  type BroadcastForm,
   type ClusterDefinition,
   type ClusterMember,
   parseClusterDefinition,
@@ -24,6 +25,10 @@ export interface NextClusterOptions {
   readonly addresses?: ReadonlyMap<string, readonly string[]>;
   /** Default: the maximum for the new number of members. */
   readonly faulty?: number;
+  /** The limits that change, up or down. The others stay. */
+  readonly limits?: Partial<Omit<Limits, 'ordered'>>;
+  /** Default: the present form. */
+  readonly broadcast?: BroadcastForm;
   /** `true` takes the newest rules of the order. A cluster cannot gain or lose its order while it runs. */
   readonly ordered?: boolean;
   /** For an ordered cluster without a record: the record keys of remaining members, as `node.recordKeys()` returns them. */
@@ -91,12 +96,23 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     ...(isOrdered && rules !== undefined ? { orderVersion: rules } : {}),
     record: record && { origin: record.origin, since: record.since, midway: record.midway || undefined },
     faulty: options.faulty ?? faultyMax(members.length),
+    broadcast: options.broadcast ?? current.form,
+    limits: nextLimits(current.limits, options.limits),
     members,
   };
   const next = parseClusterDefinition(JSON.stringify(file, undefined, 2), 'cluster');
   const wrong = whyNotWithout(current, next);
   if (wrong !== undefined) throw new QuorumcastError('ERR_USAGE', wrong.why, { hint: wrong.hint });
   return next;
+}
+
+function nextLimits(now: Limits, changed: NextClusterOptions['limits'] = {}): Limits {
+  return {
+    payloadBytes: changed.payloadBytes ?? now.payloadBytes,
+    window: changed.window ?? now.window,
+    bytesPerSender: changed.bytesPerSender ?? now.bytesPerSender,
+    messagesPerInstance: changed.messagesPerInstance ?? now.messagesPerInstance,
+  };
 }
 
 /** The members after a change, each with its record key if that is known. */
