@@ -864,6 +864,8 @@ interface NextClusterOptions {
     readonly givenUp?: readonly string[];
     readonly addresses?: ReadonlyMap<string, readonly string[]>;
     readonly faulty?: number;
+    readonly limits?: Partial<Omit<Limits, 'ordered'>>;
+    readonly broadcast?: BroadcastForm;
     readonly ordered?: boolean;
     readonly recordKeys?: readonly SignedRecordKey[];
     readonly record?: boolean;
