@@ -19,9 +19,11 @@ export {
   type VerifiedEpochs,
   type VerifiedOutcome,
   type VerifiedReceipt,
+  type VerifiedSeal,
   type VerifyOutcomeOptions,
   type VerifyReceiptOptions,
   verifyOutcome,
   verifyReceipt,
+  verifySeal,
 } from './proof/index.ts';
 export { type ProvenValue, type VerifiedValue, verifyValue } from './state/index.ts';

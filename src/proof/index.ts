@@ -91,6 +91,7 @@ export { PROOF_BYTES_MAX, parseObject, type TextInput } from './lines.ts';
 export {
   type CallEntry,
   type ClaimedOutcome,
+  type CommandSigner,
   decodeOutcomeEntry,
   encodeSealEntry,
   entrySays,
@@ -98,13 +99,24 @@ export {
   OUTCOME_KIND,
   OUTCOME_STATUS,
   type OutcomeEntry,
+  readSigner,
   type SealEntry,
+  SIGNER_BYTES,
   sortedJson,
 } from './outcome.ts';
 export { formatPolicy, parsePolicy } from './policy.ts';
-export { audit, followEpochs, verifyOutcome, verifyReceipt } from './portable.ts';
+export { audit, followEpochs, verifyOutcome, verifyReceipt, verifySeal } from './portable.ts';
 export { type FetchPath, RecordReader } from './reader.ts';
 export { formatReceipt, parseReceipt, type ReceiptParts, requireIncluded } from './receipt.ts';
+export {
+  COMMAND_GRACE_MS,
+  COMMAND_LIFE_MS_MAX,
+  commandBytes,
+  commandPrefix,
+  hexField,
+  type SignedCommand,
+  type UnsignedCommand,
+} from './signed-command.ts';
 export {
   decodeBundle,
   encodeBundle,
@@ -141,6 +153,7 @@ export {
 export {
   type MachineTrust,
   type VerifiedOutcome,
+  type VerifiedSeal,
   type VerifyOutcomeOptions,
   type Vouched,
   verifyOutcomeEntry,

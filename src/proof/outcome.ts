@@ -1,9 +1,9 @@
-import { bytesEqual, encodeUtf8 } from '../base/index.ts';
+import { bytesEqual, encodeUtf8, toHex } from '../base/index.ts';
 import { ByteReader } from '../codec/index.ts';
 import type { Sha256 } from '../crypto/index.ts';
 
 /** The first byte of an entry of an outcome log. The record's entries begin with 1. */
-export const OUTCOME_KIND = { command: 2, seal: 3, tick: 4, migration: 5 } as const;
+export const OUTCOME_KIND = { command: 2, seal: 3, tick: 4, migration: 5, signed: 6 } as const;
 
 /** The bits of an entry's status. */
 export const OUTCOME_STATUS = { accepted: 1, repeated: 2 } as const;
@@ -22,8 +22,19 @@ export interface CallEntry {
   /** SHA-256 of the JSON of the result, which is empty for undefined, or of the code of the refusal. */
   readonly output: Uint8Array;
   readonly writes: Uint8Array;
-  /** The member that submitted the command; empty for the other kinds. */
+  /** The member that submitted or relayed the command; empty for the other kinds. */
   readonly from: string;
+  /** Present if a client has signed the command. */
+  readonly signed?: CommandSigner;
+}
+
+/** What the entry of a signed command binds besides the command: all other fields that its client has signed. */
+export interface CommandSigner {
+  /** The client's key, in hexadecimal. */
+  readonly client: string;
+  readonly id: string;
+  readonly expires: number;
+  readonly version: number;
 }
 
 /** The state after the message at `index`. */
@@ -61,8 +72,24 @@ export function decodeOutcomeEntry(bytes: Uint8Array): OutcomeEntry | undefined 
   const entry: OutcomeEntry | undefined =
     tag === OUTCOME_KIND.seal
       ? { kind: 'seal', index, root: reader.copy(HASH_BYTES), version: reader.u32(), now: reader.u64() }
-      : callEntry(tag, index, reader);
+      : tag === OUTCOME_KIND.signed
+        ? signedEntry(index, reader)
+        : callEntry(tag, index, reader);
   return reader.end() === undefined ? entry : undefined;
+}
+
+function signedEntry(index: number, reader: ByteReader): CallEntry | undefined {
+  const call = callEntry(OUTCOME_KIND.command, index, reader);
+  return call && { ...call, signed: readSigner(reader) };
+}
+
+/** The length of what `readSigner` reads. */
+export const SIGNER_BYTES = 32 + 16 + 8 + 2;
+
+/** Reads these fields, which have one layout in signed bytes, in messages and in entries. */
+export function readSigner(reader: ByteReader): CommandSigner {
+  const [client, id] = [toHex(reader.view(32)), toHex(reader.view(16))];
+  return { client, id, expires: reader.u64(), version: reader.u16() };
 }
 
 function callEntry(tag: number, index: number, reader: ByteReader): CallEntry | undefined {

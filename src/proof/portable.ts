@@ -3,7 +3,14 @@ import { portableCrypto } from '../crypto/index.ts';
 import { type AuditOptions, type AuditReport, auditWith } from './audit.ts';
 import { type FollowOptions, followEpochsWith, type VerifiedEpochs } from './epochs.ts';
 import type { TextInput } from './lines.ts';
-import { type VerifiedOutcome, type VerifyOutcomeOptions, verifyOutcomeWith } from './verify-outcome.ts';
+import {
+  type MachineTrust,
+  type VerifiedOutcome,
+  type VerifiedSeal,
+  type VerifyOutcomeOptions,
+  verifyOutcomeWith,
+  verifySealWith,
+} from './verify-outcome.ts';
 import { type VerifiedReceipt, type VerifyReceiptOptions, verifyReceiptWith } from './verify-receipt.ts';
 
 /**
@@ -37,4 +44,12 @@ export function audit(options: AuditOptions): Promise<AuditReport> {
  */
 export function verifyOutcome(receipt: TextInput, options: VerifyOutcomeOptions): VerifiedOutcome {
   return verifyOutcomeWith(portableCrypto, receipt, options);
+}
+
+/**
+ * Verifies the receipt of a seal, which tells a machine's outcome log, the version of its rules and its agreed time.
+ * @throws ProofError if the receipt does not prove that.
+ */
+export function verifySeal(receipt: TextInput, trust: MachineTrust): VerifiedSeal {
+  return verifySealWith(portableCrypto, receipt, trust);
 }

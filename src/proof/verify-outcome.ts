@@ -4,7 +4,13 @@ import { type Signer, verifyCheckpoint } from './checkpoint.ts';
 import { firstSigning, newestEpoch, type RecordEpoch, type VerifiedEpochs } from './epochs.ts';
 import { ProofError, unknownEntry } from './error.ts';
 import { excerpt, type TextInput } from './lines.ts';
-import { type ClaimedOutcome, decodeOutcomeEntry, entrySays, type OutcomeEntry } from './outcome.ts';
+import {
+  type ClaimedOutcome,
+  type CommandSigner,
+  decodeOutcomeEntry,
+  entrySays,
+  type OutcomeEntry,
+} from './outcome.ts';
 import { parseReceipt, requireIncluded } from './receipt.ts';
 import { readTrust, type Trust } from './verify-receipt.ts';
 
@@ -13,8 +19,14 @@ export interface MachineTrust extends Omit<Trust, 'policy'> {
   readonly machine: string;
 }
 
-/** Options of `verifyOutcome`: the command, and its result or the code of its refusal. */
-export interface VerifyOutcomeOptions extends MachineTrust, ClaimedOutcome {}
+/**
+ * Options of `verifyOutcome`: the command, and its result or the code of its refusal. A client adds the other fields that it has
+ * signed. Without them the receipt may be for somebody else's equal command.
+ */
+export interface VerifyOutcomeOptions extends MachineTrust, ClaimedOutcome, Partial<CommandSigner> {
+  /** The origin of the outcome log. */
+  readonly log?: string;
+}
 
 /** Who vouches for an entry of an outcome log. */
 export interface Vouched {
@@ -26,8 +38,10 @@ export interface Vouched {
 
 /** What the receipt of a command proves besides its outcome. */
 export interface VerifiedOutcome extends Vouched {
-  /** The member that submitted the command. */
+  /** The member that submitted the command, or the key of the client that signed it. */
   readonly from: string;
+  /** Present if a client signed it. `via` is the member that relayed this copy. */
+  readonly signed?: CommandSigner & { readonly via: string };
   /** Among the commands of its message, from 0. */
   readonly position: number;
   /** An earlier command had the same idempotency key: the outcome is that one's, and this one changed nothing. */
@@ -43,10 +57,36 @@ export function verifyOutcomeWith(
   if (options?.command === undefined) throw new UsageError('name the command that the receipt should be for');
   if (options.refused !== undefined && options.result !== undefined)
     throw new UsageError('a command has a result or was refused, not both');
-  const { entry, ...vouched } = verifyOutcomeEntry(crypto, receipt, options);
+  const { entry, log, ...vouched } = verifyOutcomeEntry(crypto, receipt, options);
   if (entry.kind === 'seal' || !entrySays(crypto.sha256, entry, options))
     throw new ProofError('other-payload', 'the receipt is for another command, or another outcome of it');
-  return { ...vouched, from: entry.from, position: entry.position, repeated: entry.repeated };
+  const { from, position, repeated, signed } = entry;
+  const proven: Partial<VerifyOutcomeOptions> = { log, ...signed };
+  const other = SIGNED_FIELDS.find((name) => options[name] !== undefined && options[name] !== proven[name]);
+  if (other !== undefined)
+    throw new ProofError('other-payload', `the receipt is for a command with another "${other}"`);
+  if (signed === undefined) return { ...vouched, from, position, repeated };
+  return { ...vouched, from: signed.client, signed: { ...signed, via: from }, position, repeated };
+}
+
+const SIGNED_FIELDS = ['log', 'client', 'id', 'expires', 'version'] as const;
+
+/** What the receipt of a seal proves: all that a client must know to sign a command. */
+export interface VerifiedSeal extends Vouched {
+  /** The origin of the outcome log. */
+  readonly log: string;
+  /** The version of the rules. */
+  readonly version: number;
+  /** The machine's agreed time in milliseconds; 0 if it has none. */
+  readonly now: number;
+}
+
+/** Verifies the receipt of a seal. @throws ProofError */
+export function verifySealWith(crypto: ProofCrypto, receipt: TextInput, trust: MachineTrust): VerifiedSeal {
+  const { entry, ...vouched } = verifyOutcomeEntry(crypto, receipt, trust);
+  if (entry.kind !== 'seal')
+    throw new ProofError('malformed', 'the receipt is for a command, not for a state');
+  return { ...vouched, version: entry.version, now: entry.now };
 }
 
 /** Verifies the receipt of an entry of a machine's outcome log. @throws ProofError */
@@ -54,7 +94,7 @@ export function verifyOutcomeEntry(
   crypto: ProofCrypto,
   receipt: TextInput,
   trust: MachineTrust,
-): Vouched & { readonly entry: OutcomeEntry } {
+): Vouched & { readonly entry: OutcomeEntry; readonly log: string } {
   const known = readTrust(crypto, trust);
   if ('quorum' in known || typeof trust.machine !== 'string')
     throw new UsageError('name the machine, and give one of the options cluster and epochs');
@@ -75,7 +115,7 @@ export function verifyOutcomeEntry(
   const entry = decodeOutcomeEntry(parts.entry);
   if (entry === undefined) throw unknownEntry();
   requireBeforeEnd(entry.index, epoch, known);
-  return { entry, index: entry.index, epoch: epoch.number, signers };
+  return { entry, log: origin, index: entry.index, epoch: epoch.number, signers };
 }
 
 /** A replica may lag, so an epoch signs outcomes of earlier ones too, but none of later ones. */

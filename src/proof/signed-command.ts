@@ -1,0 +1,68 @@
+// What a client signs to submit a command to a state machine. docs/protocols/signed-commands.md gives the reasons.
+import { encodeUtf8, fromHex, UsageError } from '../base/index.ts';
+import { ByteWriter } from '../codec/index.ts';
+import type { Sha256 } from '../crypto/index.ts';
+import { sortedJson } from './outcome.ts';
+
+/** A command expires at most this long after the agreed time at which it is applied. */
+export const COMMAND_LIFE_MS_MAX = 600_000;
+/** For this long after a command has expired, members still prove what came of it. */
+export const COMMAND_GRACE_MS = 120_000;
+
+/** All that a client signs. */
+export interface UnsignedCommand<Command = unknown> {
+  /** The origin of the machine's outcome log, which names the cluster and the machine. */
+  readonly log: string;
+  /** The client's Ed25519 key: 64 hexadecimal digits, in lower case. */
+  readonly client: string;
+  /** 32 random hexadecimal digits, in lower case. */
+  readonly id: string;
+  /** The last agreed time at which the command may take effect, in milliseconds since 1970. */
+  readonly expires: number;
+  /** The version of the rules that it is meant for. */
+  readonly version: number;
+  readonly command: Command;
+}
+
+/** A command that any member may relay. All of it is JSON. */
+export interface SignedCommand<Command = unknown> extends UnsignedCommand<Command> {
+  /** Ed25519 over `commandBytes`: 128 hexadecimal digits. */
+  readonly signature: string;
+}
+
+const DOMAIN = encodeUtf8('quorumcast/command/1\0');
+
+/** Returns the bytes that a client signs. @throws UsageError if a field is malformed */
+export function commandBytes(sha256: Sha256, unsigned: UnsignedCommand): Uint8Array {
+  const { log, client, id, expires, version, command } = unsigned;
+  if (typeof log !== 'string') throw new UsageError('"log" is the origin of the outcome log, as text');
+  if (!Number.isSafeInteger(expires) || expires < 0)
+    throw new UsageError('"expires" is a whole number of milliseconds since 1970');
+  if (!Number.isInteger(version) || version < 1 || version > 0xffff)
+    throw new UsageError('"version" is the number of a version of the rules, from 1');
+  if (command === undefined) throw new UsageError('"command" is missing');
+  return new ByteWriter()
+    .raw(commandPrefix(sha256, log))
+    .raw(hexField('client', client, 32))
+    .raw(hexField('id', id, 16))
+    .u64(expires)
+    .u16(version)
+    .raw(encodeUtf8(sortedJson(command)))
+    .take();
+}
+
+/** Returns the bytes with which all signed commands of one outcome log begin. They do not travel with a command. */
+export function commandPrefix(sha256: Sha256, log: string): Uint8Array {
+  return new ByteWriter()
+    .raw(DOMAIN)
+    .raw(sha256(encodeUtf8(log)))
+    .take();
+}
+
+/** Decodes a field of a signed command. @throws UsageError */
+export function hexField(name: string, text: unknown, length: number): Uint8Array {
+  const isHex = typeof text === 'string' && text.length === 2 * length && /^[0-9a-f]*$/.test(text);
+  const bytes = isHex ? fromHex(text) : undefined;
+  if (bytes !== undefined) return bytes;
+  throw new UsageError(`"${name}" has ${2 * length} hexadecimal digits, in lower case`);
+}
