@@ -21,6 +21,7 @@ export {
   VerifiedEpochs,
   VerifiedOutcome,
   VerifiedReceipt,
+  VerifiedSeal,
   VerifiedValue,
   VerifyOutcomeOptions,
   VerifyReceiptOptions,
@@ -28,6 +29,7 @@ export {
   followEpochs,
   verifyOutcome,
   verifyReceipt,
+  verifySeal,
   verifyValue,
 };
 
@@ -155,6 +157,12 @@ declare class ForkError extends ProofError {
 type TextInput = string | Uint8Array;
 
 // proof/outcome
+interface CommandSigner {
+    readonly client: string;
+    readonly id: string;
+    readonly expires: number;
+    readonly version: number;
+}
 interface ClaimedOutcome {
     readonly command: unknown;
     readonly result?: unknown;
@@ -166,6 +174,7 @@ declare function verifyReceipt(receipt: TextInput, options: VerifyReceiptOptions
 declare function followEpochs(options: FollowOptions): VerifiedEpochs;
 declare function audit(options: AuditOptions): Promise<AuditReport>;
 declare function verifyOutcome(receipt: TextInput, options: VerifyOutcomeOptions): VerifiedOutcome;
+declare function verifySeal(receipt: TextInput, trust: MachineTrust): VerifiedSeal;
 
 // proof/reader
 type FetchPath = (path: string) => Promise<Uint8Array | undefined>;
@@ -180,7 +189,8 @@ interface TreeHead {
 interface MachineTrust extends Omit<Trust, 'policy'> {
     readonly machine: string;
 }
-interface VerifyOutcomeOptions extends MachineTrust, ClaimedOutcome {
+interface VerifyOutcomeOptions extends MachineTrust, ClaimedOutcome, Partial<CommandSigner> {
+    readonly log?: string;
 }
 interface Vouched {
     readonly index: number;
@@ -189,8 +199,16 @@ interface Vouched {
 }
 interface VerifiedOutcome extends Vouched {
     readonly from: string;
+    readonly signed?: CommandSigner & {
+        readonly via: string;
+    };
     readonly position: number;
     readonly repeated: boolean;
+}
+interface VerifiedSeal extends Vouched {
+    readonly log: string;
+    readonly version: number;
+    readonly now: number;
 }
 
 // proof/verify-receipt
@@ -230,6 +248,7 @@ interface ProvenValue {
     readonly receipt: string;
 }
 interface VerifiedValue extends Vouched {
+    readonly log: string;
     readonly version: number;
     readonly now: number;
 }
