@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks';
 import { save } from '../common/save.ts';
 import { Text } from '../common/text.tsx';
-import { ask } from './server.ts';
+import { node } from './server.ts';
 
 /** Saves the receipt of the message with this index as a file. */
 export function ReceiptButton({ index }: { readonly index: number }) {
@@ -12,8 +12,8 @@ export function ReceiptButton({ index }: { readonly index: number }) {
     setWaiting(true);
     try {
       // A plain link could not carry the token.
-      const response = await ask(`/v1/record/receipts/${index}`);
-      save(`${index}.tlog-proof`, 'application/octet-stream', await response.text());
+      const receipt = await node().text(`/v1/record/receipts/${index}`);
+      save(`${index}.tlog-proof`, 'application/octet-stream', receipt);
     } catch (error) {
       setProblem(`No receipt: ${error instanceof Error ? error.message : String(error)}.`);
     }

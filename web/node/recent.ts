@@ -1,5 +1,5 @@
 import type { JsonOf } from '../../src/node/server/http/schemas.ts';
-import { ask, Refusal } from './server.ts';
+import { node, statusOf } from './server.ts';
 
 type Status = JsonOf<'Status'>;
 
@@ -64,11 +64,11 @@ function ownDelivered({ streams, id }: Status): number {
 
 async function linesAt(path: string, signal: AbortSignal): Promise<readonly Line[]> {
   try {
-    const text = await (await ask(path, { signal })).text();
+    const text = await node().text(path, { signal });
     return text.split('\n').flatMap((line) => (line === '' ? [] : lineOf(line)));
   } catch (error) {
     // The node has dropped them meanwhile. Its next status says where it begins now.
-    if (error instanceof Refusal && error.status === 410) return [];
+    if (statusOf(error) === 410) return [];
     throw error;
   }
 }

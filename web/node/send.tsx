@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { Text } from '../common/text.tsx';
-import { ask, Refusal } from './server.ts';
+import { node, statusOf } from './server.ts';
 
 /** A message of this page that the node has accepted. */
 export interface Accepted {
@@ -31,15 +31,18 @@ export function Send({ name, isLive, onAccepted }: SendProps) {
     setProblem('');
     try {
       const headers = { 'Content-Type': 'text/plain' };
-      const response = await ask('/v1/broadcasts', { method: 'POST', headers, body: text });
-      const { seq } = (await response.json()) as { seq: number };
+      const { seq } = await node().json<{ seq: number }>('/v1/broadcasts', {
+        method: 'POST',
+        headers,
+        body: text,
+      });
       onAccepted({ seq, text });
       setNotice(`${name}#${seq} is accepted.`);
       setText('');
     } catch (error) {
       setProblem(
-        error instanceof Refusal
-          ? error.message
+        statusOf(error) !== undefined
+          ? (error as Error).message
           : 'The node did not answer. It may have accepted the message: look before you send it again.',
       );
     }

@@ -1,3 +1,4 @@
+import { Endpoint, HttpError } from '../../src/http/index.ts';
 import type { JsonOf, SchemaName } from '../../src/node/server/http/schemas.ts';
 
 /** The paths that this page reads, and what each gives. */
@@ -12,16 +13,6 @@ const PATHS = {
 
 type Path = keyof typeof PATHS;
 
-/** An answer that is no success, in the server's words. */
-export class Refusal extends Error {
-  readonly status: number;
-
-  constructor(status: number, message: string) {
-    super(message);
-    this.status = status;
-  }
-}
-
 const TOKEN = 'quorumcast-token';
 
 /** The token of this tab; it is gone when the tab is. */
@@ -30,37 +21,17 @@ export const token = {
   set: (value: string): void => sessionStorage.setItem(TOKEN, value),
 };
 
-/** Asks the node that gave this page. @throws Refusal; TypeError where the node does not answer at all */
-export async function ask(path: string, init: RequestInit = {}): Promise<Response> {
-  const headers = new Headers(init.headers);
-  const known = token.get();
-  if (known !== null) headers.set('Authorization', `Bearer ${known}`);
-  // Beside the page, wherever a proxy has put it.
-  const response = await fetch(`.${path}`, { ...init, headers });
-  if (response.ok) return response;
-  const problem = (await response.json().catch(() => ({}))) as { detail?: string };
-  throw new Refusal(response.status, problem.detail ?? response.statusText);
+/** The node that gave this page. Its routes lie beside the page, wherever a proxy has put that. */
+export function node(): Endpoint {
+  return new Endpoint('.', { token: token.get() ?? undefined });
 }
 
-/** One of the answers as JSON. */
-export async function read<Of extends Path>(
-  path: Of,
-  signal: AbortSignal,
-): Promise<JsonOf<(typeof PATHS)[Of]>> {
-  const response = await ask(path, { signal });
-  return (await response.json()) as JsonOf<(typeof PATHS)[Of]>;
+/** The status with which the node has refused a request; undefined if it has not answered. */
+export function statusOf(error: unknown): number | undefined {
+  return error instanceof HttpError ? error.response?.status : undefined;
 }
 
-/** Waits so long, or until the signal. */
-export function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve();
-    const end = (): void => {
-      clearTimeout(timer);
-      signal.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = setTimeout(end, ms);
-    signal.addEventListener('abort', end);
-  });
+/** One of the answers as JSON. @throws HttpError */
+export function read<Of extends Path>(path: Of, signal: AbortSignal): Promise<JsonOf<(typeof PATHS)[Of]>> {
+  return node().json(path, { signal });
 }

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { JsonOf } from '../../src/node/server/http/schemas.ts';
 import { Text } from '../common/text.tsx';
 import { list } from '../common/words.ts';
-import { ask } from './server.ts';
+import { node } from './server.ts';
 import type { Knowledge } from './watch.ts';
 
 type Status = Knowledge['status'];
@@ -22,8 +22,9 @@ export function Traced({ status }: { readonly status: Status }) {
   useEffect(() => {
     if (message === undefined || trace?.phase === 'delivered') return;
     const end = new AbortController();
-    ask(`/v1/trace/${message}`, { signal: end.signal })
-      .then(async (response) => setTrace((await response.json()) as Trace))
+    node()
+      .json<Trace>(`/v1/trace/${message}`, { signal: end.signal })
+      .then(setTrace)
       .then(() => setProblem(''))
       .catch((error: Error) => {
         if (!end.signal.aborted) setProblem(error.message);

@@ -1,6 +1,7 @@
+import { pause } from '../../src/http/index.ts';
 import type { JsonOf } from '../../src/node/server/http/schemas.ts';
 import { NO_MESSAGES, type Recent, readOn } from './recent.ts';
-import { pause, Refusal, read } from './server.ts';
+import { read, statusOf } from './server.ts';
 
 /** What the node says of itself. */
 export interface Knowledge {
@@ -56,7 +57,7 @@ export async function watch(show: (shown: Shown) => void, signal: AbortSignal): 
         update({ link: 'live', knowledge });
         if (!isReading) void readMessages(knowledge.status);
       } catch (error) {
-        update({ link: error instanceof Refusal && error.status === 401 ? 'locked' : 'lost' });
+        update({ link: statusOf(error) === 401 ? 'locked' : 'lost' });
       }
     }
     await pause(EVERY_MS, signal);

@@ -1,7 +1,8 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { codeOf, isError, reasonOf } from '../../base/index.ts';
+import { codeOf, reasonOf } from '../../base/index.ts';
+import { Endpoint, HttpError } from '../../http/index.ts';
 import { CONTENTS_PATH, type FetchPath, fileBytesMax, ProofError } from '../../proof/index.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { interrupted, type NodeClient } from '../http-client.ts';
@@ -22,14 +23,17 @@ export async function readAtMost(
   let length = 0;
   for await (const chunk of chunks) {
     length += chunk.length;
-    if (length > bytesMax)
-      throw new ProofError(
-        'too-large',
-        `${name} is longer than ${bytesMax} bytes, which no file of its kind is`,
-      );
+    if (length > bytesMax) throw tooLarge(name, bytesMax);
     parts.push(chunk);
   }
   return Buffer.concat(parts);
+}
+
+function tooLarge(name: string, bytesMax: number): ProofError {
+  return new ProofError(
+    'too-large',
+    `${name} is longer than ${bytesMax} bytes, which no file of its kind is`,
+  );
 }
 
 /** Reads a file that the command line names. @throws CommandError, ProofError */
@@ -80,39 +84,29 @@ async function download(
   url: URL,
   bytesMax: number,
   token: string | undefined,
-  interrupt: AbortSignal,
+  signal: AbortSignal,
 ): Promise<Uint8Array | undefined> {
-  const request = new AbortController();
-  const stop = (): void => request.abort(new Error(`it took longer than ${FILE_MS / 1_000} s`));
-  const timer = setTimeout(stop, FILE_MS);
-  interrupt.addEventListener('abort', stop);
   try {
-    const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
-    // The source is not trusted, so it does not get to choose which other addresses are asked.
-    const response = await fetch(url, { headers, signal: request.signal, redirect: 'manual' });
-    const body = await readAtMost(response.body ?? nothing(), bytesMax, url.href);
-    if (response.status === 200) return body;
-    if (response.status === 404 || response.status === 410) return undefined;
-    throw refusal(url, response);
-  } catch (cause) {
-    if (interrupt.aborted) throw interrupted();
-    if (cause instanceof ProofError || cause instanceof CommandError) throw cause;
-    const why = reasonOf(isError(cause) && cause.cause !== undefined ? cause.cause : cause);
-    throw new CommandError('ERR_UNREACHABLE', `${url.href} cannot be fetched: ${why}`, {
+    const request = { signal, bytesMax, deadlineMs: FILE_MS, accept: [404, 410] };
+    const { status, bytes } = await new Endpoint(url.href, { token }).bytes('', request);
+    if (status === 200) return bytes;
+    if (status === 404 || status === 410) return undefined;
+    throw refusal(url, status, null);
+  } catch (error) {
+    if (!(error instanceof HttpError)) throw error;
+    const { failure, response, cause } = error;
+    if (failure === 'aborted') throw interrupted();
+    if (failure === 'too-long') throw tooLarge(url.href, bytesMax);
+    if (response !== undefined) throw refusal(url, response.status, response.headers.get('location'));
+    throw new CommandError('ERR_UNREACHABLE', `${url.href} cannot be fetched: ${reasonOf(cause ?? error)}`, {
       hint: 'check the URL',
       retryable: true,
-      cause,
+      cause: error,
     });
-  } finally {
-    clearTimeout(timer);
-    interrupt.removeEventListener('abort', stop);
   }
 }
 
-async function* nothing(): AsyncGenerator<Uint8Array> {}
-
-function refusal(url: URL, { status, headers }: Response): CommandError {
-  const location = headers.get('location');
+function refusal(url: URL, status: number, location: string | null): CommandError {
   const hints: Partial<Record<number, string>> = {
     400: 'a member answers so if its cluster has no record',
     401: 'name the token with --token-file',

@@ -4,7 +4,7 @@ import { type Finding, lineOf, type Source } from './source.ts';
 /** Left to right: a folder may import from those further left, never from a neighbour in its own group. */
 export const LAYERS: readonly (readonly string[])[] = [
   ['base'],
-  ['committee', 'crypto'],
+  ['committee', 'crypto', 'http'],
   ['codec', 'order'],
   ['proof'],
   ['state'],
@@ -40,8 +40,11 @@ export const ROOMS: readonly string[] = [
   'server',
 ];
 
+/** The folders that need `fetch` and timers and nothing of Node, so that they run in browsers too. */
+const WEB = new Set(['http', 'client']);
+
 /** The folders that touch the world. All others are the core, which runs anywhere and is deterministic. */
-const SHELL = new Set(['node', 'virtual', 'cli']);
+const SHELL = new Set([...WEB, 'node', 'virtual', 'cli']);
 
 /** The folders of the core that stand on a package: portable hashing, a curve with pairings, and the distance of two names. */
 const MAY_USE_PACKAGES = new Set(['crypto', 'bls', 'api']);
@@ -76,6 +79,7 @@ export function layerFindings(source: Source): Finding[] {
 }
 
 function packageComplaint(path: string, specifier: string): string | undefined {
+  if (WEB.has(path.split('/')[1] ?? '')) return `what runs in browsers does not import ${specifier}`;
   if (!isCore(path)) return undefined;
   if (specifier.startsWith('node:')) return `the core does not import ${specifier}`;
   const folder = path.split('/')[1] ?? '';

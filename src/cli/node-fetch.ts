@@ -1,0 +1,31 @@
+import { request as httpRequest } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import type { Fetch } from '../http/index.ts';
+
+/**
+ * As much of `fetch` as an `Endpoint` needs, on `node:http`. The `fetch` of Node refuses ports such as 6000 and 10080, on which a
+ * node may listen, gives up on a stream after five quiet minutes, and makes every command start later.
+ */
+export const nodeFetch: Fetch = (url, { method, headers, body, signal }) =>
+  new Promise((resolve, reject) => {
+    const outgoing = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, {
+      method,
+      signal,
+      headers: {
+        // By this a node tells this command line from earlier ones, which cannot read a cursor with a name.
+        'user-agent': 'quorumcast',
+        ...headers,
+        ...(body === undefined ? {} : { 'content-length': String(Buffer.byteLength(body)) }),
+      },
+    });
+    outgoing.on('response', (response) => {
+      const chunks: AsyncIterator<Uint8Array> = response[Symbol.asyncIterator]();
+      resolve({
+        status: response.statusCode ?? 0,
+        headers: { get: (name) => response.headers[name]?.toString() ?? null },
+        body: { getReader: () => ({ read: () => chunks.next() }) },
+      });
+    });
+    outgoing.on('error', reject);
+    outgoing.end(body);
+  });
