@@ -1,5 +1,6 @@
 import {
   type ClusterDefinition,
+  describeChanges,
   type EpochsOnDisk,
   loadClusterDefinition,
   loadConfig,
@@ -12,7 +13,6 @@ import {
 } from '../../node/index.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
-import { describeChanges } from '../cluster-changes.ts';
 import { clusterObject, describeCluster } from '../cluster-text.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { type ChangeOptions, readChange } from '../definition-options.ts';

@@ -7,13 +7,13 @@ import {
   loadCard,
   loadClusterDefinition,
   loadIdentity,
+  noteApproval,
   requireMember,
   serializeClusterDefinition,
   signCluster,
   verifyApprovals,
   verifySignatures,
 } from '../../node/index.ts';
-import { noteApproval } from '../approved.ts';
 import type { Cli } from '../cli.ts';
 import { approvalLine, clusterObject, describeCluster, signatureLine } from '../cluster-text.ts';
 import { CommandError } from '../command-error.ts';

@@ -9,6 +9,8 @@ export {
   requireSuccessor,
   verifyApprovals,
 } from './approvals.ts';
+export { noteApproval } from './approved.ts';
+export { describeChanges } from './changes.ts';
 export {
   type BroadcastForm,
   ClusterDefinition,

@@ -1,7 +1,10 @@
-import { readFile } from 'node:fs/promises';
-import { type ClusterDefinition, shortDigest } from '../node/index.ts';
-import { CommandError } from './command-error.ts';
-import { replaceFile } from './files.ts';
+import { randomBytes } from 'node:crypto';
+import { open, readFile, rename, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { reasonOf } from '../../../base/index.ts';
+import { syncFile, syncFolder } from '../../platform/durable-file.ts';
+import { QuorumcastError } from '../../platform/errors.ts';
+import { type ClusterDefinition, shortDigest } from './definition.ts';
 
 /**
  * Suffix of the file next to a key that stores the last approved successor. A member approves one successor of an epoch, and
@@ -12,7 +15,7 @@ const SUFFIX = '.approved';
 
 /**
  * Records durably that the owner of this key approves `next`. `instead`: even if it has approved another one.
- * @throws CommandError ERR_CLUSTER_MISMATCH
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH
  */
 export async function noteApproval(
   keyPath: string,
@@ -29,7 +32,7 @@ export async function noteApproval(
   const more = gone.every((name) => next.givenUp.includes(name)) && next.givenUp.length > gone.length;
   if (earlier !== undefined && !instead && !more) {
     const short = shortDigest(Buffer.from(earlier, 'hex'));
-    throw new CommandError(
+    throw new QuorumcastError(
       'ERR_CLUSTER_MISMATCH',
       `this key has approved another successor of epoch ${before.epoch}: ${short}, not ${next.shortDigest}`,
       {
@@ -40,7 +43,28 @@ export async function noteApproval(
     );
   }
   approved.set(epoch, [digest, ...next.givenUp].join(' '));
-  await replaceFile(path, `${JSON.stringify(Object.fromEntries(approved))}\n`, 0o600);
+  await writeApproved(path, approved);
+}
+
+async function writeApproved(path: string, approved: ReadonlyMap<string, string>): Promise<void> {
+  const draft = `${path}.${randomBytes(6).toString('hex')}.tmp`;
+  try {
+    const file = await open(draft, 'wx', 0o600);
+    try {
+      await file.writeFile(`${JSON.stringify(Object.fromEntries(approved))}\n`);
+      await syncFile(file.fd);
+    } finally {
+      await file.close();
+    }
+    await rename(draft, path);
+    await syncFolder(dirname(path));
+  } catch (cause) {
+    await rm(draft, { force: true });
+    throw new QuorumcastError('ERR_CONFIG', `${path} cannot be written: ${reasonOf(cause)}`, {
+      hint: 'the folder of the key must be writable: it keeps the key from approving two successors of one epoch',
+      cause,
+    });
+  }
 }
 
 async function readApproved(path: string): Promise<Map<string, string>> {
@@ -61,11 +85,15 @@ async function readApproved(path: string): Promise<Map<string, string>> {
   return approved;
 }
 
-function unreadable(path: string, cause: unknown): CommandError {
-  return new CommandError('ERR_CONFIG', `${path} does not list the definitions that this key has approved`, {
-    hint: 'put the right file back: without it the key could approve two successors of one epoch',
-    cause,
-  });
+function unreadable(path: string, cause: unknown): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_CONFIG',
+    `${path} does not list the definitions that this key has approved`,
+    {
+      hint: 'put the right file back: without it the key could approve two successors of one epoch',
+      cause,
+    },
+  );
 }
 
 function hex(digest: Uint8Array): string {

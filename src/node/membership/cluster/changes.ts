@@ -1,5 +1,5 @@
-import { bytesEqual } from '../base/index.ts';
-import type { ClusterDefinition } from '../node/index.ts';
+import { bytesEqual } from '../../../base/index.ts';
+import type { ClusterDefinition } from './definition.ts';
 
 const LIMITS = [
   ['payloadBytes', 'the longest message'],
