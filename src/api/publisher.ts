@@ -98,7 +98,7 @@ export class Publisher {
     checkBroadcast(options);
     const { signal, idempotencyKey: key, waitFor } = options;
     if (signal?.aborted === true) throw definite(abortError(signal, 'the broadcast'));
-    this.#check(payload, options);
+    this.#check(payload, key, options);
     const message = messageBytes(payload);
     if (key !== undefined || signal !== undefined || (waitFor ?? 'accepted') !== 'accepted') {
       return ignoreUnhandledClose(this.#follow(message, message === payload, options));
@@ -150,7 +150,7 @@ export class Publisher {
     checkBroadcastMany(payloads, options);
     const { signal, idempotencyKeys: keys } = options;
     if (signal?.aborted === true) throw definite(abortError(signal, 'the broadcast'));
-    for (const payload of payloads) this.#check(payload, options);
+    for (const [at, payload] of payloads.entries()) this.#check(payload, keys?.[at], options);
     const messages = payloads.map(messageBytes);
     const { self } = this.#options;
     const { last, firstSeq, seqs, accepted } =
@@ -276,14 +276,17 @@ export class Publisher {
   }
 
   /** Refuses payloads that are too long before it copies them. */
-  #check(payload: Uint8Array | string, { waitFor }: BroadcastOptions): void {
+  #check(payload: Uint8Array | string, key: string | undefined, { waitFor }: BroadcastOptions): void {
     const { limits } = this.#options;
     const bytes = lengthOf(payload, limits.payloadBytes);
-    if (bytes > limits.payloadBytes) {
+    // A repeated message may have been accepted under the higher limit of an earlier epoch.
+    if (bytes > limits.payloadBytes && (key === undefined || this.used(key) === undefined)) {
       throw new QuorumcastError(
         'ERR_PAYLOAD_TOO_LARGE',
         `${typeof payload === 'string' ? `a text of ${payload.length} characters` : `a message of ${bytes} bytes`} is over this cluster's limit of ${limits.payloadBytes} bytes`,
-        { hint: 'split it, or agree on a larger limits.payloadBytes in a new cluster definition' },
+        {
+          hint: 'split it, or raise limits.payloadBytes in the next epoch: `quorumcast cluster next --payload-bytes SIZE`',
+        },
       );
     }
     if (waitFor === 'ordered' && this.#options.ordered === undefined) throw noOrder();
@@ -419,7 +422,7 @@ interface Awaiting {
 /** The error for calls that need the total order in a cluster that has none. */
 export function noOrder(): QuorumcastError {
   return new QuorumcastError('ERR_USAGE', 'this cluster has no order of all messages', {
-    hint: 'messages are ordered by sender; a definition made with `cluster init --ordered` has one order for all',
+    hint: 'messages are ordered by sender; `cluster init --ordered`, or `cluster next --ordered` while it runs, gives a cluster one order for all',
   });
 }
 

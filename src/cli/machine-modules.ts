@@ -31,7 +31,7 @@ export function requireOrder(cluster: ClusterDefinition, paths: readonly string[
   if (paths.length === 0 || cluster.ordered) return;
   throw wrong(
     `a state machine needs one order of all messages, and the cluster ${cluster.name} has none`,
-    'make the definition with `quorumcast cluster init --ordered`',
+    'make the definition with `quorumcast cluster init --ordered`; a running cluster takes the order up with `cluster next --ordered`',
   );
 }
 

@@ -33,7 +33,7 @@ export interface Epochs<Definition extends EpochDefinition> {
   /** Adds what a change waits for to the reasons of a status. */
   explain(reasons: NodeStatus['reasons']): NodeStatus['reasons'];
   /** The link to a peer is up. */
-  onUp(peer: NodeId): void;
+  onUp(peer: NodeId, name: string, wireVersion: number): void;
   /** A peer sent the file of a cluster definition. */
   onFile(peer: NodeId, body: Uint8Array): void;
   /** A peer requested data of a past epoch. The answer goes over `links`. */

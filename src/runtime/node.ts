@@ -167,7 +167,8 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     let record = this.#record;
     let epoch: RunningEpoch<Definition>;
     try {
-      readers ??= yield* this.#openReaders(start, store);
+      if (readers === undefined || (cluster.ordered && readers.order === undefined))
+        readers = yield* this.#openReaders(start, store);
       record ??= yield* this.#openRecord(start, readers);
       epoch = yield* RunningEpoch.open(
         start,
@@ -190,7 +191,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
       );
     } catch (error) {
       if (record !== this.#record) yield* wait(record?.halt());
-      if (before === undefined) yield* wait(readers?.order?.store.log.close());
+      if (readers !== this.#readers) yield* wait(readers?.order?.store.log.close());
       yield* wait(store.close());
       before?.review();
       throw error;
@@ -218,7 +219,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   ): Coroutine<Readers> {
     const { ports, limits } = this.#setup;
     const isDurable = ports.storage.files !== undefined;
-    const store = this.#epochs?.reading(log, cluster) ?? log;
+    const store = this.#readers?.store ?? this.#epochs?.reading(log, cluster) ?? log;
     const order = cluster.ordered
       ? yield* wait(ports.storage.openOrder(cluster, joined, { self, log }))
       : undefined;
@@ -228,16 +229,19 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
       order.begin(handover.ordered);
     // The order may still name messages that were dropped before the last stop, or deleted with their epoch since.
     order?.dropBelow(store.firstNumber);
-    return new Readers({
-      cluster,
-      member: cluster.member(self).name,
-      store,
-      order,
-      isOrdered: (sender, seq) => this.#current?.orderer?.isOrdered(sender, seq) ?? false,
-      backlogMessages: isDurable ? undefined : limits.backlogMessages,
-      ports,
-      reporter: this.#reporter,
-    });
+    return new Readers(
+      {
+        cluster,
+        member: cluster.member(self).name,
+        store,
+        order,
+        isOrdered: (sender, seq) => this.#current?.orderer?.isOrdered(sender, seq) ?? false,
+        backlogMessages: isDurable ? undefined : limits.backlogMessages,
+        ports,
+        reporter: this.#reporter,
+      },
+      this.#readers,
+    );
   }
 
   /** The lowest delivery number that a state machine still needs. */

@@ -29,16 +29,9 @@ export class Readers {
   /** The total order and its readers; undefined if the cluster has none. */
   readonly order: { readonly store: OrderedStore; readonly consumers: Consumers } | undefined;
 
-  constructor({
-    cluster,
-    member,
-    store,
-    order,
-    isOrdered,
-    backlogMessages,
-    ports,
-    reporter,
-  }: ReadersOptions) {
+  /** `earlier`: the readers that a cluster had before it took up the order. Those of deliveries go on. */
+  constructor(options: ReadersOptions, earlier?: Readers) {
+    const { cluster, member, store, order, isOrdered, backlogMessages, ports, reporter } = options;
     const { clock, platform } = ports;
     const consumersOf = (log: DeliveryLog, backlog?: number): Consumers =>
       new Consumers({
@@ -51,7 +44,7 @@ export class Readers {
         wait: clock.driven?.read,
       });
     this.store = store;
-    this.deliveries = consumersOf(store, backlogMessages);
+    this.deliveries = earlier?.deliveries ?? consumersOf(store, backlogMessages);
     const ordered = order && new OrderedStore(order, store, isOrdered);
     this.order = ordered && { store: ordered, consumers: consumersOf(ordered) };
   }

@@ -297,7 +297,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       onUp: (peer, wireVersion) => {
         driver.linkUp(peer, wireVersion);
         reporter.connected(named(peer));
-        epochs?.onUp(peer);
+        epochs?.onUp(peer, this.#nameOf(peer), wireVersion);
         if (wireVersion >= WIRE_VERSION_CHANNELS)
           channels.linkUp(this.#nameOf(peer), {
             send: (frame) => this.#links?.send(peer, frame) ?? false,

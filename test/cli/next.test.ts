@@ -61,21 +61,28 @@ describe('cluster next', () => {
     }
   });
 
-  test('refuses an order of all messages, which needs a pause', async () => {
-    const { code, stderr } = await run('cluster', 'next', '--ordered');
-    expect(code).toBe(64);
-    expect(stderr).toContain('gets one only in a pause\n  -> ');
+  test('changes limits and the order, and says so in words', async () => {
+    const changes = ['--ordered', '--payload-bytes', '32MiB', '--window', '64', '--broadcast', 'classic'];
+    const { code, stdout, stderr } = await run('cluster', 'next', ...changes);
+    expect(code).toBe(0);
+    expect(JSON.parse(stdout)).toMatchObject({
+      ordered: true,
+      broadcast: 'classic',
+      limits: { payloadBytes: 33_554_432, window: 64, bytesPerSender: 33_554_432, messagesPerInstance: 4096 },
+    });
+    expect(stderr).toContain('  the longest message (payloadBytes) rises from 1 MiB to 32 MiB\n');
+    expect(stderr).toContain('(window) falls from 256 to 64\n');
+    expect(stderr).toContain('  the one order of all messages begins');
+    expect(stderr).toContain('gets NO RECORD');
   });
 
-  test('the library refuses to add or remove the order too, and an edited file is refused for that cause', async () => {
-    const unordered = await loadClusterDefinition(join(dir, 'cluster.json'));
-    const withOrder = (file: object) =>
-      parseClusterDefinition(JSON.stringify({ ...file, ordered: true }), 'edited');
-    expect(() => nextCluster(unordered, { ordered: true })).toThrow(/only in a pause/);
-    expect(() => nextCluster(withOrder(unordered.toJSON()), { ordered: false })).toThrow(/only in a pause/);
-    const edited = withOrder(nextCluster(unordered, { ordered: false }).toJSON());
+  test('the library refuses to remove the order, and an edited file is refused for that cause', async () => {
+    const ordered = nextCluster(await loadClusterDefinition(join(dir, 'cluster.json')), { ordered: true });
+    expect(() => nextCluster(ordered, { ordered: false })).toThrow(/only in a pause/);
+    const file = { ...nextCluster(ordered, {}).toJSON(), ordered: undefined, orderVersion: undefined };
+    const edited = parseClusterDefinition(JSON.stringify(file), 'edited');
     const identity = await loadIdentity(join(dir, 'p1.key'));
-    expect(() => approveCluster(unordered, edited, identity)).toThrow(/adds the order of all messages/);
+    expect(() => approveCluster(ordered, edited, identity)).toThrow(/removes the order of all messages/);
   });
 
   test('refuses unknown names, a member that both leaves and joins, and too many faulty members', async () => {

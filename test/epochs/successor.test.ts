@@ -64,8 +64,6 @@ describe('what may follow', () => {
   test.each([
     ['another epoch', { epoch: 3 }, 'skips epochs'],
     ['another name', { name: 'other' }, 'has another name'],
-    ['other limits', { limits: { payloadBytes: 7 } }, 'changes limits'],
-    ['another form', { broadcast: 'classic' }, 'changes limits or broadcast'],
     ['another predecessor', { previous: '00'.repeat(32) }, 'does not follow'],
     ['no predecessor', { previous: undefined }, 'follows no other'],
   ])('%s is refused', async (_, changes, words) => {

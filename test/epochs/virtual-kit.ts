@@ -28,6 +28,8 @@ export class VirtualEpochs {
   readonly logged = [];
   /** By member: changes or drops the bytes that it sends, `(bytes, peerName, send) => bytes | undefined`. */
   readonly tamper = new Map();
+  /** By member: the version of the wire that its peers see, if it is not the newest. */
+  readonly wireVersions = new Map();
   /** Runs before every step of the servers. */
   onStep = () => undefined;
   readonly #prng: Prng;
@@ -38,7 +40,7 @@ export class VirtualEpochs {
   readonly #onFrame = new Map();
 
   /** With `record: false` the cards are those of an earlier release. */
-  constructor(n: number, { seed = 1, record = true, limits = {} } = {}) {
+  constructor(n: number, { seed = 1, record = true, limits = {}, ordered = true } = {}) {
     this.#prng = new Prng(seed);
     this.#network = new VirtualNetwork(
       this.#prng,
@@ -47,7 +49,7 @@ export class VirtualEpochs {
     );
     const names = Array.from({ length: n }, (_, at) => `p${at}`);
     const cards = names.map((name) => this.card(name, record));
-    const first = initCluster(cards, { name: 'stage', ordered: true, limits });
+    const first = initCluster(cards, { name: 'stage', ordered, limits });
     this.definitions.push(names.reduce((all, name) => signCluster(all, this.key(name)), first));
   }
 
@@ -75,7 +77,9 @@ export class VirtualEpochs {
           if (kind === FRAME_KIND.channel) this.#onFrame.get(name)?.(cluster.member(from).name, body);
           events.receiver.frame(from, body, kind);
         };
-        const links = this.#network.portOf(name).open(cluster, { ...events, receiver: { frame } });
+        const onUp = (peer, version) =>
+          events.onUp(peer, this.wireVersions.get(cluster.member(peer).name) ?? version);
+        const links = this.#network.portOf(name).open(cluster, { ...events, onUp, receiver: { frame } });
         const send = links.send.bind(links);
         links.send = (peer, bytes) => {
           const tamper = this.tamper.get(name);

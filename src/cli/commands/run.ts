@@ -107,7 +107,7 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
     fields: { node: identity.name, epoch: cluster.epoch },
   });
   const internals = await internalsOf(cli, options, cluster, logger);
-  const parts = { service, cluster, token, logger };
+  const parts = { service, token, logger };
   const early: { http?: HttpServer | undefined } = {};
   const waiting = new AbortController();
   const node = await startNode(
@@ -197,7 +197,6 @@ async function openHttp(
   node: ClusterNode,
   parts: {
     readonly service: NodeService;
-    readonly cluster: ClusterDefinition;
     readonly token: string | undefined;
     readonly logger: ClosableLogger;
   },
@@ -205,7 +204,6 @@ async function openHttp(
   const { listen, allowedHosts } = loaded.config.http;
   if (listen === false) return undefined;
   const { startHttp, createMetrics } = parts.service;
-  const { payloadBytes } = parts.cluster.limits;
   return startHttp({
     node,
     listen,
@@ -213,7 +211,6 @@ async function openHttp(
     logger: parts.logger,
     metrics: createMetrics(node),
     allowedHosts,
-    limits: { payloadBytes },
   }).catch((error: unknown) => blameBusyPort(error, 'http.listen', loaded));
 }
 

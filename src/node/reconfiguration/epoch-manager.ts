@@ -1,5 +1,6 @@
 import { type EpochLink, noRecord, type RecordedMessage } from '../../api/index.ts';
 import { bytesEqual, isError, toHex } from '../../base/index.ts';
+import { WIRE_VERSION_LIMITS } from '../../codec/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import { PayloadHasher } from '../../crypto/index.ts';
 import { CODED_MEMBERS_MIN } from '../../member/index.ts';
@@ -10,6 +11,7 @@ import { loggerOf, pathOf } from '../client/options.ts';
 import { EvidenceBook, ProofFolder } from '../evidence/index.ts';
 import {
   type ClusterDefinition,
+  changesLimits,
   follows,
   requireMember,
   requireSignatures,
@@ -33,7 +35,7 @@ import { type ClosedEpoch, MultiEpochStore } from './multi-epoch-store.ts';
 import { chainIn, RecordKeeper } from './record/record-keeper.ts';
 import { RecordKeyExchange } from './record/record-keys.ts';
 import { RecordServer } from './record/record-server.ts';
-import { givenUpError, goingElsewhere } from './refusals.ts';
+import { givenUpError, goingElsewhere, notUpgraded } from './refusals.ts';
 import { type ClusterNode, HOST, type NodeInternals } from './surroundings.ts';
 
 /** Interval of checks during a change. */
@@ -64,8 +66,11 @@ export interface EpochManagerOptions {
 export class EpochManager implements Epochs<ClusterDefinition> {
   /** Represents the node while it waits for its first epoch to begin. */
   joining: JoiningNode | undefined;
-  /** Undefined in a cluster without an order. */
-  readonly keeper: RecordKeeper | undefined;
+  /** Undefined until the cluster has an order. */
+  keeper: RecordKeeper | undefined;
+  readonly #makeKeeper: () => RecordKeeper;
+  /** The members whose last link showed a release that refuses a change of limits. */
+  readonly #outdated = new Set<string>();
   readonly #node: ClusterNode;
   readonly #pastEvidence: Evidence[] = [];
   /** The evidence of the present epoch. */
@@ -126,15 +131,16 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       placeOf: (number) => node.readers.order?.store.log.indexOf(number),
       onError: (cause) => this.#logger?.warn('history.unreadable', { cause }),
     });
-    if (!cluster.ordered) return;
     const { disk = HOST.disk } = options.internals;
-    this.keeper = new RecordKeeper({
-      node,
-      chain,
-      server: this.#history,
-      archive: archive === undefined ? undefined : { dir: pathOf(archive), disk },
-      logger: this.#logger,
-    });
+    this.#makeKeeper = () =>
+      new RecordKeeper({
+        node,
+        chain,
+        server: this.#history,
+        archive: archive === undefined ? undefined : { dir: pathOf(archive), disk },
+        logger: this.#logger,
+      });
+    if (cluster.ordered) this.keeper = this.#makeKeeper();
   }
 
   reading(store: Store, cluster: ClusterDefinition): Store {
@@ -147,7 +153,9 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     this.#cluster = cluster;
   }
 
-  onUp(peer: NodeId): void {
+  onUp(peer: NodeId, name: string, wireVersion: number): void {
+    if (wireVersion < WIRE_VERSION_LIMITS) this.#outdated.add(name);
+    else this.#outdated.delete(name);
     this.#sendDefinition(peer);
   }
 
@@ -253,7 +261,10 @@ export class EpochManager implements Epochs<ClusterDefinition> {
 
   view(): EpochsView {
     const { epoch, shortDigest: digest } = this.#cluster;
-    const trouble = this.#trouble === undefined ? [] : [this.#trouble];
+    const refusing = this.#transition && this.#refusalOf(this.#transition.next.cluster);
+    const trouble = [this.#trouble, refusing && `${refusing.message}: ${refusing.hint}`].filter(
+      (one) => one !== undefined,
+    );
     const left = this.left?.over === true && { left: true };
     return {
       epoch,
@@ -263,12 +274,21 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     };
   }
 
+  /** Names the members that the change needs, and whose release refuses it. */
+  #refusalOf(next: ClusterDefinition): QuorumcastError | undefined {
+    const names = this.#cluster.members
+      .map(({ name }) => name)
+      .filter((name) => this.#outdated.has(name) && !next.givenUp.includes(name));
+    return names.length > 0 && changesLimits(this.#cluster, next) ? notUpgraded(names) : undefined;
+  }
+
   recordKeys(): readonly SignedRecordKey[] {
     return this.#recordKeys.keys;
   }
 
   chain(): readonly EpochLink<ClusterDefinition>[] {
-    return this.keeper?.links ?? [{ definition: this.#cluster, handover: undefined }];
+    const links = this.keeper?.links ?? [];
+    return links.length > 0 ? links : [{ definition: this.#cluster, handover: undefined }];
   }
 
   recorded(index: number, limit: number): Promise<readonly RecordedMessage[]> {
@@ -360,6 +380,9 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     if (next.givenUp.includes(name)) throw givenUpError(next, name, directory.dir);
     const leaves = next.memberNamed(name) === undefined;
     if (!leaves && !hasKey) throw keys.missing(next);
+    // Broadcasts would wait until these members are upgraded. A change that a peer has begun goes on regardless.
+    const refusal = handed && before === undefined ? this.#refusalOf(next) : undefined;
+    if (refusal !== undefined) throw refusal;
     if (isEarlier) {
       this.#addReplaced(await directory.add(next));
       return;
@@ -548,6 +571,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     await this.#bootstrap?.links.close();
     this.#bootstrap = undefined;
     await node.retire();
+    if (cluster.ordered && !this.#closing) this.keeper ??= this.#makeKeeper();
     await this.keeper?.signEnd(cluster, key);
     if (this.#closing) return;
     const atMs = this.#node.ports.clock.wallMs();

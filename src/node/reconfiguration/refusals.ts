@@ -14,6 +14,16 @@ export function goingElsewhere(before: ClusterDefinition, next: ClusterDefinitio
   );
 }
 
+/** The error for a change that these members would refuse. */
+export function notUpgraded(names: readonly string[]): QuorumcastError {
+  const [verb, whom] = names.length === 1 ? ['runs', 'it'] : ['run', 'them'];
+  return new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `${names.join(', ')} ${verb} an earlier release, which cannot change limits or take up the order while it runs`,
+    { hint: `upgrade ${whom}; the same definition then works`, retryable: true },
+  );
+}
+
 /** The error for a member that took part in the epoch and now starts with an empty data directory. */
 export function alreadyJoined(
   cluster: ClusterDefinition,

@@ -28,7 +28,6 @@ export async function serveHttp(node: QuorumcastNode, options: ServeHttpOptions 
     import('./http/index.ts'),
     import('./metrics/index.ts'),
   ]);
-  const limits = { payloadBytes: node.cluster.payloadBytes };
   const server = await startHttp({
     node,
     listen,
@@ -36,7 +35,6 @@ export async function serveHttp(node: QuorumcastNode, options: ServeHttpOptions 
     allowedHosts,
     logger,
     metrics: createMetrics(node),
-    limits,
   });
   const forgetNode = onSettled(node.closed, () => void server.close());
   return {

@@ -33,7 +33,7 @@ export function verifyApprovals(before: ClusterDefinition, next: ClusterDefiniti
 }
 
 /**
- * Checks that a node may switch from one epoch to the next: the definition follows its own, has the same sizes and form, is
+ * Checks that a node may switch from one epoch to the next: the definition follows its own, is
  * signed by all its members and approved by a quorum of the present ones.
  * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CLUSTER_UNSIGNED, with the reason and the missing members.
  */
@@ -67,10 +67,8 @@ function whyNot(before: ClusterDefinition, next: ClusterDefinition): string | un
   }
   const without = whyNotWithout(before, next);
   if (without !== undefined) return `${about} cannot be: ${without.why}`;
-  if (next.ordered !== before.ordered)
-    return `${about} ${next.ordered ? 'adds' : 'removes'} the order of all messages, which needs a pause: docs/operations.md`;
+  if (before.ordered && !next.ordered)
+    return `${about} removes the order of all messages, which needs a pause: docs/operations.md`;
   const broken = whyNotNext(before, next);
-  if (broken !== undefined) return `${about} ${broken}`;
-  const same = next.form === before.form && JSON.stringify(next.limits) === JSON.stringify(before.limits);
-  return same ? undefined : `${about} changes limits or broadcast, which needs a pause: docs/operations.md`;
+  return broken && `${about} ${broken}`;
 }

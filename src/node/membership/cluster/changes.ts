@@ -1,5 +1,6 @@
 import { bytesEqual } from '../../../base/index.ts';
 import type { ClusterDefinition } from './definition.ts';
+import { canGiveUp } from './next.ts';
 
 const LIMITS = [
   ['payloadBytes', 'the longest message'],
@@ -43,6 +44,10 @@ export function describeChanges(now: ClusterDefinition, next: ClusterDefinition)
     if (from !== to)
       changes.push(`${what} (${key}) ${to > from ? 'rises' : 'falls'} from ${show(from)} to ${show(to)}`);
   }
+  if (canGiveUp(now) && !canGiveUp(next))
+    changes.push(
+      'WARNING: messages become too short to give up f lost members: raise payloadBytes, or lower window',
+    );
   if (now.form !== next.form) changes.push(`the form of broadcast goes from ${now.form} to ${next.form}`);
   if (!now.ordered && next.ordered)
     changes.push('the one order of all messages begins: the first message of this epoch has index 1');

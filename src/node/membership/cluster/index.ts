@@ -23,6 +23,7 @@ export {
 } from './definition.ts';
 export { type InitClusterOptions, initCluster } from './init.ts';
 export {
+  changesLimits,
   diffClusters,
   joinCluster,
   missingRecordKeys,

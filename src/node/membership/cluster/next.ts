@@ -2,6 +2,7 @@ import { bytesEqual, toHex } from '../../../base/index.ts';
 import { batchBytesMax, endBytesMax } from '../../../codec/index.ts';
 import { faultyMax, type Limits } from '../../../committee/index.ts';
 import { ORDER_VERSION } from '../../../order/index.ts';
+import { canonicalDocument } from '../../../proof/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { type Card, type SignedRecordKey, verifyRecordKey } from '../identity/index.ts';
 import {
@@ -25,13 +26,13 @@ export interface NextClusterOptions {
   readonly addresses?: ReadonlyMap<string, readonly string[]>;
   /** Default: the maximum for the new number of members. */
   readonly faulty?: number;
-  /** The limits that change, up or down. The others stay. */
+  /** The limits that change, up or down. The others stay, except that `bytesPerSender` rises to a higher `payloadBytes`. */
   readonly limits?: Partial<Omit<Limits, 'ordered'>>;
   /** Default: the present form. */
   readonly broadcast?: BroadcastForm;
-  /** `true` takes the newest rules of the order. A cluster cannot gain or lose its order while it runs. */
+  /** `true` takes up the one order, or its newest rules. A cluster cannot lose its order while it runs. */
   readonly ordered?: boolean;
-  /** For an ordered cluster without a record: the record keys of remaining members, as `node.recordKeys()` returns them. */
+  /** For a cluster without a record: the record keys of remaining members, as `node.recordKeys()` returns them. */
   readonly recordKeys?: readonly SignedRecordKey[];
   /**
    * Whether the next epoch has a record. Default: an ordered cluster gets one if the record keys of all members are known.
@@ -44,18 +45,16 @@ export interface NextClusterOptions {
  * Makes an unsigned definition of the epoch after `current`. Everything that is not named stays the same. Members are in the
  * order of their names, so the same files and options give the same digest.
  * @throws QuorumcastError ERR_IDENTITY for a card whose signature is bad or that is repeated, ERR_CLUSTER_INVALID for an
- * impossible cluster, ERR_USAGE for an unknown name, for members that cannot be given up, for adding or removing the order, and
+ * impossible cluster, ERR_USAGE for an unknown name, for members that cannot be given up, for removing the order, and
  * for a record that lacks keys.
  */
 export function nextCluster(current: ClusterDefinition, options: NextClusterOptions): ClusterDefinition {
   const { cards = [], without = [], givenUp = [], addresses = new Map() } = options;
   refuseBadCards(cards);
-  if (options.ordered !== undefined && options.ordered !== current.ordered) {
-    const change = current.ordered
-      ? 'a cluster loses its order of all messages only in a pause'
-      : 'a cluster without an order of all messages gets one only in a pause';
-    throw new QuorumcastError('ERR_USAGE', change, {
-      hint: 'docs/operations.md tells how under "A change with a pause"; its definition is made with `cluster init`, with or without --ordered',
+  const isOrdered = options.ordered ?? current.ordered;
+  if (current.ordered && !isOrdered) {
+    throw new QuorumcastError('ERR_USAGE', 'a cluster loses its order of all messages only in a pause', {
+      hint: 'docs/operations.md tells how under "A change with a pause"; its definition is made with `cluster init`',
     });
   }
   const leaving = new Set(without);
@@ -71,7 +70,7 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
       hint: 'to replace a key give the new card alone; a member that leaves has none',
     });
   }
-  const members = listMembers(nextMembers(current, options), current.ordered && options.record !== false);
+  const members = listMembers(nextMembers(current, options), isOrdered && options.record !== false);
   requireRecord(current, options);
   // A coin is dealt to the members of one epoch. The next epoch needs a new one.
   const {
@@ -79,12 +78,11 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     approvals: _2,
     coin: _3,
     givenUp: _4,
-    ordered,
+    ordered: _5,
     orderVersion,
     ...kept
   } = current.toJSON();
   const { record } = current;
-  const isOrdered = options.ordered ?? ordered === true;
   // Asked for anew, it gets the newest rules.
   const rules = options.ordered === true ? ORDER_VERSION : orderVersion;
   const file = {
@@ -107,10 +105,11 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
 }
 
 function nextLimits(now: Limits, changed: NextClusterOptions['limits'] = {}): Limits {
+  const payloadBytes = changed.payloadBytes ?? now.payloadBytes;
   return {
-    payloadBytes: changed.payloadBytes ?? now.payloadBytes,
+    payloadBytes,
     window: changed.window ?? now.window,
-    bytesPerSender: changed.bytesPerSender ?? now.bytesPerSender,
+    bytesPerSender: changed.bytesPerSender ?? Math.max(now.bytesPerSender, payloadBytes),
     messagesPerInstance: changed.messagesPerInstance ?? now.messagesPerInstance,
   };
 }
@@ -153,9 +152,9 @@ function requireRecord(current: ClusterDefinition, options: NextClusterOptions):
       hint: 'leave the option out',
     });
   }
-  if (!current.ordered) {
+  if (!(options.ordered ?? current.ordered)) {
     throw new QuorumcastError('ERR_USAGE', 'only a cluster with an order of all messages has a record', {
-      hint: 'docs/operations.md tells under "A change with a pause" how it gets one',
+      hint: 'add --ordered: the cluster then takes up the order and the record together',
     });
   }
   const missing = missingRecordKeys(current, options);
@@ -200,8 +199,19 @@ export function whyNotWithout(
   if (givenUp.length === 0 || bytes <= batchBytesMax(before.limits)) return undefined;
   return {
     why: `to give up ${givenUp.length} members takes payloads of ${bytes} bytes with a window of ${before.limits.window}; limits.payloadBytes is ${before.limits.payloadBytes}`,
-    hint: 'limits can only be changed with a pause: docs/operations.md',
+    hint: 'bring the member back and raise payloadBytes first; else only a change with a pause helps: docs/operations.md',
   };
+}
+
+/** Whether the members work with other limits, another form of broadcast or a new order. Earlier releases refuse such a change. */
+export function changesLimits(before: ClusterDefinition, next: ClusterDefinition): boolean {
+  const rulesOf = ({ form, limits }: ClusterDefinition): string => canonicalDocument({ form, limits });
+  return rulesOf(before) !== rulesOf(next);
+}
+
+/** Whether the limits leave room to give up as many members as may be faulty. */
+export function canGiveUp({ committee, limits }: ClusterDefinition): boolean {
+  return committee.f === 0 || endBytesMax(committee.f, limits) <= batchBytesMax(limits);
 }
 
 /** Whether `later` may replace `earlier` as the successor of the same epoch: it gives up the same members, and more. */

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type EpochLink, noRecord, type RecordedMessage } from '../../../api/index.ts';
 import { assert, copyBytes, QuorumcastError, toHex } from '../../../base/index.ts';
-import { decodeEntry, formatHandover, TreeEdge } from '../../../proof/index.ts';
+import { decodeEntry, formatHandover, PAYLOAD_BYTES_MAX, TreeEdge } from '../../../proof/index.ts';
 import type { Recorder, RecordStart } from '../../../record/index.ts';
 import type { Cancel } from '../../../runtime/index.ts';
 import type { Logger } from '../../client/api.ts';
@@ -154,8 +154,9 @@ export class RecordKeeper {
   async signEnd(next: ClusterDefinition, identity: Identity): Promise<void> {
     const { chain, node } = this.#options;
     const order = node.readers.order?.store.log;
-    if (order?.begun !== true) return;
-    const empty = { ...new TreeEdge(nativeSha256).head(), ordered: order.length };
+    if (order?.begun === false) return;
+    // A cluster that takes up the order has ordered nothing so far.
+    const empty = { ...new TreeEdge(nativeSha256).head(), ordered: order?.length ?? 0 };
     const end = node.record === undefined ? empty : await node.record.endOf(next.epoch - 1);
     if (end === undefined) return;
     chain.sign(next, { ...end, next: next.digest }, identity);
@@ -208,16 +209,29 @@ export class RecordKeeper {
       if (isLack(error)) return [];
       throw error;
     });
-    const bytesMax =
-      4 * PAYLOADS_MAX + 1 + Math.max(ANSWER_BYTES_MAX, this.#epoch.cluster.limits.payloadBytes);
     const payloads =
-      kept.length > 0 ? kept.map(copyBytes) : await this.#download.messages(from, entries, bytesMax);
+      kept.length > 0
+        ? kept.map(copyBytes)
+        : await this.#download.messages(from, entries, this.#answerBytesMax(index));
     if (payloads === undefined) throw notHeld(index);
     return payloads.map((payload, at) => {
       const entry = decodeEntry(entries[at] as Uint8Array);
       assert(entry.ok, 'the record has entries of messages');
       return { index: index + at, senderName: entry.value.from, seq: entry.value.seq, payload };
     });
+  }
+
+  /** The longest answer with messages from this index on: a long one comes alone, and fits the limit of its own epoch. */
+  #answerBytesMax(index: number): number {
+    const { chain } = this.#options;
+    const epoch = chain.definitions.find(
+      ({ digest, previous }) =>
+        previous === undefined || (chain.handoverTo(digest)?.ordered ?? index) < index,
+    );
+    const later = chain.definitions.filter((one) => one.epoch >= (epoch?.epoch ?? 0));
+    const longest =
+      epoch === undefined ? [PAYLOAD_BYTES_MAX] : later.map(({ limits }) => limits.payloadBytes);
+    return 4 * PAYLOADS_MAX + 1 + Math.max(ANSWER_BYTES_MAX, ...longest);
   }
 
   /** Asks no more. */

@@ -36,7 +36,7 @@ export interface RecordKeyExchangeOptions {
 }
 
 /**
- * Collects the record keys of an ordered cluster that has no record yet. Its cards lack them, so each member tells its peers its
+ * Collects the record keys of a cluster that has no record yet. Its definition lacks them, so each member tells its peers its
  * own, and `cluster next` finds them in the data directory.
  */
 export class RecordKeyExchange {
@@ -60,7 +60,7 @@ export class RecordKeyExchange {
     const { channels, files } = this.#options;
     await this.close();
     this.#keys = new Map();
-    if (!cluster.ordered || cluster.record !== undefined) return;
+    if (cluster.record !== undefined) return;
     const stored = files === undefined ? [] : await keysIn(files, cluster);
     const own = signRecordKey(identity);
     this.#keys = new Map([...stored, own].map((key) => [key.name, key]));
@@ -108,8 +108,8 @@ export class RecordKeyExchange {
       );
   }
 
-  #tellIfComplete({ members }: ClusterDefinition): void {
-    if (this.#keys.size < members.length) return;
+  #tellIfComplete({ members, ordered }: ClusterDefinition): void {
+    if (!ordered || this.#keys.size < members.length) return;
     this.#options.logger?.info('record.available', {
       hint: 'all members have told their record keys: `quorumcast cluster next` gives this cluster a record',
     });

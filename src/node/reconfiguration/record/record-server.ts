@@ -1,12 +1,16 @@
 import { encodeUtf8 } from '../../../base/index.ts';
 import { messagesOf } from '../../../codec/index.ts';
-import { formatHandover } from '../../../proof/index.ts';
+import { LIMITS_DEFAULT } from '../../../committee/index.ts';
+import { formatHandover, PAYLOAD_BYTES_MAX } from '../../../proof/index.ts';
 import { serializeClusterDefinition } from '../../membership/cluster/index.ts';
 import { ANSWER_BYTES_MAX, type HistoryQuestion, PAYLOADS_MAX } from '../history/index.ts';
 import type { ClusterNode } from '../surroundings.ts';
 import type { ChainStore } from './chain-store.ts';
 import { encodeEdge, encodeMessages, makePiece } from './pieces.ts';
 import { isLack } from './record-download.ts';
+
+/** A delivered batch was checked under the limits of its own epoch, which may have been higher than the present ones. */
+const ANY_EPOCH = { ...LIMITS_DEFAULT, payloadBytes: PAYLOAD_BYTES_MAX, messagesPerInstance: 0xffff };
 
 /** Answers the questions of peers about the record and the chain of epochs. `HistoryServer` queues and paces them. */
 export class RecordServer {
@@ -81,9 +85,8 @@ export async function keptPayloads(node: ClusterNode, index: number, count: numb
   const payloads: Uint8Array[] = [];
   let bytes = 0;
   for (const { payload: batch, firstNumber } of await order.deliveries(index, most, ANSWER_BYTES_MAX)) {
-    for (const payload of messagesOf(batch, node.current.definition.limits).slice(
-      Math.max(0, index - firstNumber),
-    )) {
+    const messages = messagesOf(batch, ANY_EPOCH);
+    for (const payload of messages.slice(Math.max(0, index - firstNumber))) {
       bytes += payload.length;
       if (payloads.length >= most || (payloads.length > 0 && bytes > ANSWER_BYTES_MAX)) return payloads;
       payloads.push(payload);

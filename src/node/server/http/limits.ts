@@ -1,6 +1,6 @@
 /** Limits and timeouts of one HTTP server, as documented in `docs/http.md`. */
 export interface HttpLimits {
-  /** Longest message, bytes: the cluster's own limit. */
+  /** Longest message, bytes: the cluster's own limit in the present epoch. */
   readonly payloadBytes: number;
   /** Bytes of request bodies in memory, over all connections. One body is always accepted. */
   readonly bodiesBytes: number;

@@ -65,7 +65,7 @@ export interface HttpServer {
 export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   const listen = parseListen(options.listen);
   requireToken(options.token, listen);
-  const limits = limitsOf(options.limits ?? {});
+  const limits = limitsOf(options);
   const closing = new AbortController();
   // Every response in progress has a listener, which may exceed the default limit.
   setMaxListeners(0, closing.signal);
@@ -220,8 +220,15 @@ function guardOf(listen: Address, allowedHosts: readonly string[]): GuardOptions
   };
 }
 
-function limitsOf(given: Partial<HttpLimits>): HttpLimits {
-  return { ...HTTP_LIMITS_DEFAULT, ...given };
+function limitsOf({ node, limits: given = {} }: HttpOptions): HttpLimits {
+  return {
+    ...HTTP_LIMITS_DEFAULT,
+    ...given,
+    // The server outlives epochs, each of which has its own limit.
+    get payloadBytes() {
+      return given.payloadBytes ?? node.cluster.payloadBytes;
+    },
+  };
 }
 
 function bind(server: Server, { host, port }: Address): Promise<Address> {
