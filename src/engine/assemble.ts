@@ -11,7 +11,7 @@ import {
   type Participant,
   storedOf,
 } from '../member/index.ts';
-import type { RecordDefinition } from '../proof/index.ts';
+import type { RecordDefinition, Recovery } from '../proof/index.ts';
 import type { Store, StoreMemory } from '../store/index.ts';
 import { AgreementRunner, type AgreementRunnerOptions } from './agreement-runner.ts';
 import { BacklogLimiter } from './backlog/backlog-limiter.ts';
@@ -33,6 +33,8 @@ export interface EpochDefinition extends Members, Pick<OrderedCluster, 'orderVer
   readonly previous?: Uint8Array | undefined;
   /** The origin and the keys of the record; undefined if the cluster has none. */
   readonly record?: RecordDefinition | undefined;
+  /** Present if this epoch begins after the loss of the one before. */
+  readonly recovered?: Recovery | undefined;
 }
 
 /** The application's checks of messages and values, as in the options of a node. */

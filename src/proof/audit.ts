@@ -7,13 +7,16 @@ import {
   type SignedCheckpoint,
   type Signer,
 } from './checkpoint.ts';
-import type { SignedDefinition } from './definition.ts';
+import { isPrevious, type SignedDefinition } from './definition.ts';
 import { decodeEntry } from './entry.ts';
 import {
+  breaksIn,
+  type EarlierEpoch,
   EpochChain,
   newestEpoch,
   parseDefinition,
   parseDigest,
+  type RecordEpoch,
   type VerifiedEpochs,
   verifyInEpochs,
 } from './epochs.ts';
@@ -23,6 +26,7 @@ import { parseHandover } from './handover.ts';
 import { type BundledPayload, CHECKPOINT_PATH, CONTENTS_PATH, epochPath, parseContents } from './layout.ts';
 import type { TextInput } from './lines.ts';
 import { type FetchPath, missing, RecordReader } from './reader.ts';
+import type { ChainBreak } from './recovery.ts';
 import { TILE_WIDTH, type Tile, tilesAdded } from './tile.ts';
 
 /** What an auditor keeps from one audit to the next. It is plain JSON. */
@@ -63,6 +67,8 @@ export interface AuditReport {
   /** The number of entries that this audit read, and of their payloads that the source had. */
   readonly entries: number;
   readonly payloads: number;
+  /** Present if the cluster was recovered. */
+  readonly breaks?: readonly ChainBreak[];
   /** For `verifyReceipt`. */
   readonly epochs: VerifiedEpochs;
   /** For `last` of the next audit. */
@@ -155,6 +161,7 @@ export async function openRecord(crypto: ProofCrypto, options: AuditOptions): Pr
   const before = last && parseCheckpoint(last.checkpoint);
   if (last !== undefined && before !== undefined) {
     requireOrigin(checkpoint, before.origin);
+    requireKept(last, before, epochs);
     await requireExtends(crypto, reader, [before, checkpoint], epochs);
     requireEpochSeen(last, epochs);
   }
@@ -177,7 +184,7 @@ export async function openRecord(crypto: ProofCrypto, options: AuditOptions): Pr
     checkpoint,
     reader,
     lastSize: before?.size ?? 0,
-    report: { origin, size, epoch: epoch.number, signers, epochs, seen },
+    report: { origin, size, epoch: epoch.number, signers, ...breaksIn(epochs), epochs, seen },
   };
 }
 
@@ -185,6 +192,18 @@ export async function openRecord(crypto: ProofCrypto, options: AuditOptions): Pr
 export async function firstDefinition(crypto: ProofCrypto, source: FetchPath): Promise<SignedDefinition> {
   const path = epochPath((await contentsOf(source)).firstEpoch, 'cluster.json');
   return parseDefinition(crypto, (await source(path)) ?? missing(path));
+}
+
+/** The definition to trust in the record of one's own member: the newest recovered one, or else the first. @throws ProofError */
+export async function ownDefinition(crypto: ProofCrypto, source: FetchPath): Promise<SignedDefinition> {
+  let trusted = await firstDefinition(crypto, source);
+  for (let last = trusted; ; ) {
+    const text = await source(epochPath(last.epoch + 1, 'cluster.json'));
+    const next = text && parseDefinition(crypto, text);
+    if (next === undefined || next.epoch !== last.epoch + 1 || !isPrevious(last, next)) return trusted;
+    if (next.recovered !== undefined) trusted = next;
+    last = next;
+  }
 }
 
 async function contentsOf(source: FetchPath): Promise<ReturnType<typeof parseContents>> {
@@ -234,7 +253,7 @@ export async function fetchEpochs(
   source: FetchPath,
   trusted: SignedDefinition,
 ): Promise<VerifiedEpochs> {
-  const chain = new EpochChain(crypto, trusted);
+  const chain = EpochChain.through(crypto, trusted, await fetchEarlier(crypto, source, trusted));
   for (let epoch = trusted.epoch; ; epoch += 1) {
     const handover = await source(epochPath(epoch, 'handover.json'));
     const path = epochPath(epoch + 1, 'cluster.json');
@@ -243,6 +262,45 @@ export async function fetchEpochs(
     else if (handover !== undefined) missing(path);
     else return { cluster: chain.cluster, epochs: chain.epochs, firstIndex: chain.firstIndex };
   }
+}
+
+/** The epochs before the trusted one, the newest first. They matter only if one was recovered. */
+async function fetchEarlier(
+  crypto: ProofCrypto,
+  source: FetchPath,
+  trusted: SignedDefinition,
+): Promise<EarlierEpoch[]> {
+  const definitions: SignedDefinition[] = [];
+  for (let next = trusted; next.previous !== undefined; ) {
+    const text = await source(epochPath(next.epoch - 1, 'cluster.json'));
+    const definition = text && parseDefinition(crypto, text);
+    if (definition === undefined || !isPrevious(definition, next)) break;
+    definitions.push(definition);
+    next = definition;
+  }
+  if ([trusted, ...definitions].every(({ recovered }) => recovered === undefined)) return [];
+  const earlier: EarlierEpoch[] = [];
+  for (const definition of definitions) {
+    const handover = await source(epochPath(definition.epoch, 'handover.json'));
+    earlier.push({ definition, handover: handover && parseHandover(handover) });
+  }
+  return earlier;
+}
+
+/** An auditor that has seen more than a recovery kept must hear that. It is no fork: nobody has signed both. */
+function requireKept(last: AuditMemory, { size }: SignedCheckpoint, { epochs }: VerifiedEpochs): void {
+  const isSeen = ({ digest }: RecordEpoch): boolean => digest === last.digest;
+  // An epoch that is not in the chain began after the source of the recovery was made.
+  const isVoid = !epochs.some(isSeen) && last.epoch >= (epochs[0]?.number ?? 0);
+  const cut = isVoid
+    ? epochs.findLast(({ number, recovered }) => recovered !== undefined && number <= last.epoch)
+    : epochs.find(({ number, recovered }) => number > last.epoch && size > (recovered?.size ?? size));
+  if (cut?.recovered === undefined) return;
+  throw new ProofError(
+    'recovered',
+    `the recovery in epoch ${cut.number} kept ${cut.recovered.size} entries, and ${size} were seen in the former epoch ${last.epoch}: the rest is void`,
+    'keep what was seen as evidence of the loss, and begin a new audit without it',
+  );
 }
 
 async function requireExtends(

@@ -1,6 +1,7 @@
 import { bytesEqual, concatBytes, encodeUtf8, fromHex, QuorumcastError, toHex } from '../base/index.ts';
 import { Committee, LIMITS_DEFAULT } from '../committee/index.ts';
 import type { Sha256 } from '../crypto/index.ts';
+import { type RecoveredRecord, recoveredRecordOf } from './recovery.ts';
 
 /** What a definition says about the record of its cluster. */
 export interface RecordDefinition {
@@ -32,6 +33,8 @@ export interface SignedDefinition {
     readonly addresses: readonly string[];
   }[];
   readonly record: RecordDefinition | undefined;
+  /** Present if the members of the previous epoch are lost, and have not approved this one. Anybody can write that. */
+  readonly recovered?: RecoveredRecord | undefined;
   /** By member name. Not verified. */
   readonly signatures: ReadonlyMap<string, Uint8Array>;
   /** By name of a member of the previous epoch. Not verified. */
@@ -181,8 +184,13 @@ function tally(
   return { signed, missing, invalid };
 }
 
-/** Whether `next` names `before` as its predecessor. */
+/** Whether members and verifiers of `before` may go on to `next`, if it is approved. They never go on to a recovered definition. */
 export function follows(before: SignedDefinition, next: SignedDefinition): boolean {
+  return next.recovered === undefined && isPrevious(before, next);
+}
+
+/** Whether `next` names `before` as its predecessor. */
+export function isPrevious(before: SignedDefinition, next: SignedDefinition): boolean {
   return next.previous !== undefined && bytesEqual(next.previous, before.digest);
 }
 
@@ -191,7 +199,7 @@ export function follows(before: SignedDefinition, next: SignedDefinition): boole
  * undefined if it does. Checks no signatures.
  */
 export function whyNotNext(before: SignedDefinition, next: SignedDefinition): string | undefined {
-  if (!follows(before, next)) return `does not follow the one of epoch ${before.epoch}`;
+  if (!isPrevious(before, next)) return `does not follow the one of epoch ${before.epoch}`;
   if (next.epoch !== before.epoch + 1) return `skips epochs: it follows epoch ${before.epoch}`;
   if (next.name !== before.name) return `has another name, "${next.name}": "${before.name}" stays`;
   if (before.record === undefined) {
@@ -229,7 +237,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 function definitionOf(file: Fields, sha256: Sha256): SignedDefinition {
   const { quorumcast, version, name: called, epoch, faulty, previous, record, limits = {} } = file;
-  const { members: listed, givenUp: gone, signatures = {}, approvals = {} } = file;
+  const { recovered, members: listed, givenUp: gone, signatures = {}, approvals = {} } = file;
   check(quorumcast === 'cluster', 'it is another kind of file');
   check(version === 1, 'its version needs a newer quorumcast');
   const name = nameOf(called, 'name');
@@ -247,6 +255,12 @@ function definitionOf(file: Fields, sha256: Sha256): SignedDefinition {
   check(isUnique(names) && isUnique(keys), 'two members share a name or a key');
   const givenUp =
     gone === undefined ? undefined : listOf(gone, 'givenUp').map((one) => nameOf(one, 'givenUp'));
+  const kept =
+    recovered === undefined ? undefined : recoveredRecordOf(sha256, fieldsOf(recovered, '"recovered"'));
+  check(
+    recovered === undefined || (kept !== undefined && continued !== undefined && previous !== undefined),
+    '"recovered" names no part of an earlier record',
+  );
   const digest = definitionDigest({ ...file, limits: fieldsOf(limits, '"limits"'), givenUp }, sha256);
   return {
     name,
@@ -257,6 +271,7 @@ function definitionOf(file: Fields, sha256: Sha256): SignedDefinition {
     committee,
     members,
     record: recordOf({ name, epoch, previous, record: continued, members }, digest),
+    ...(kept && { recovered: kept }),
     signatures: signaturesOf(signatures, 'signatures'),
     approvals: signaturesOf(approvals, 'approvals'),
   };

@@ -1,4 +1,4 @@
-import { bytesEqual, fromHex, isBytes, toHex, UsageError } from '../base/index.ts';
+import { assert, bytesEqual, fromHex, isBytes, toHex, UsageError } from '../base/index.ts';
 import { DIGEST_BYTES, type ProofCrypto } from '../crypto/index.ts';
 import {
   type Policy,
@@ -12,13 +12,15 @@ import {
   checkApprovals,
   checkSignatures,
   follows,
+  isPrevious,
   readDefinition,
   type SignedDefinition,
   whyNotNext,
 } from './definition.ts';
 import { ProofError } from './error.ts';
-import { type Handover, handoverCounts, parseHandover } from './handover.ts';
+import { type EpochEnd, type Handover, handoverCounts, parseHandover } from './handover.ts';
 import { type TextInput, textOf } from './lines.ts';
+import type { ChainBreak, RecoveredRecord } from './recovery.ts';
 import { sameHead, type TreeHead } from './tree.ts';
 
 /** An epoch with a record: whose signatures count, and for which part of it. */
@@ -31,6 +33,8 @@ export interface RecordEpoch {
   readonly start: TreeHead | undefined;
   /** The record where it ended; undefined for the newest. */
   readonly end: TreeHead | undefined;
+  /** Present if it was recovered: the part of the record that it kept. */
+  readonly recovered?: RecoveredRecord;
 }
 
 /** What a verifier has learnt by following a cluster from a definition that it trusts. */
@@ -47,10 +51,16 @@ export interface VerifiedEpochs {
 export interface FollowOptions {
   /** The digest of the definition that the verifier trusts, as bytes or 64 hexadecimal digits. */
   readonly digest: string | Uint8Array;
-  /** The contents of that cluster file, and of all later ones. */
+  /** The contents of that cluster file, and of all later ones; after a recovery also of the earlier ones. */
   readonly definitions: readonly TextInput[];
   /** The contents of the handovers between them. */
   readonly handovers?: readonly TextInput[];
+}
+
+/** A definition before the trusted one, and the handover that ends its epoch. Neither is verified. */
+export interface EarlierEpoch {
+  readonly definition: SignedDefinition;
+  readonly handover: Handover | undefined;
 }
 
 /** The policy of a definition's record; undefined if it has none. */
@@ -88,9 +98,37 @@ export class EpochChain implements VerifiedEpochs {
     this.#crypto = crypto;
     this.#newest = trusted;
     this.cluster = trusted.name;
-    this.firstIndex = trusted.record?.midway === false ? 1 : undefined;
+    const { record, recovered } = trusted;
+    this.firstIndex = record?.midway === false ? 1 : recovered && recovered.ordered - recovered.size + 1;
     this.#requireSigned(trusted);
-    this.#enter(trusted, undefined);
+    this.#enter(trusted, recovered && headOf(recovered));
+  }
+
+  /**
+   * Begins before the trusted definition, if the cluster was recovered there or earlier: its digest covers all that leads to it.
+   * `earlier`: the definitions before it, the newest first, each with the handover that ends it. @throws ProofError
+   */
+  static through(
+    crypto: ProofCrypto,
+    trusted: SignedDefinition,
+    earlier: readonly EarlierEpoch[],
+  ): EpochChain {
+    const steps: { readonly next: SignedDefinition; readonly handover: Handover | undefined }[] = [];
+    let first = trusted;
+    for (const { definition, handover } of earlier) {
+      const isEnded = first.recovered ?? handover ?? definition.record === undefined;
+      if (!isPrevious(definition, first) || isEnded === false) break;
+      steps.unshift({ next: first, handover });
+      first = definition;
+    }
+    const isBroken = first.recovered !== undefined || steps.some(({ next }) => next.recovered !== undefined);
+    if (!isBroken) return new EpochChain(crypto, trusted);
+    const chain = new EpochChain(crypto, first);
+    for (const { next, handover } of steps) {
+      if (next.recovered === undefined) chain.add(next, handover);
+      else chain.recover(next);
+    }
+    return chain;
   }
 
   get newest(): SignedDefinition {
@@ -101,40 +139,64 @@ export class EpochChain implements VerifiedEpochs {
   add(next: SignedDefinition, handover: Handover | undefined): void {
     const before = this.#newest;
     const about = `the definition of epoch ${next.epoch}`;
-    const why = whyNotNext(before, next);
-    if (why !== undefined) throw new ProofError('broken-chain', `${about} ${why}`);
-    this.#requireSigned(next);
+    if (next.recovered !== undefined) throw untrustedRecovery(next.epoch, next.recovered);
+    this.#requireNext(next);
     const { approved, need } = checkApprovals(before, next, this.#crypto.verify);
     if (approved.length < need)
       throw new ProofError(
         'broken-chain',
         `${about} is approved by ${approved.length} of the ${need} members it takes`,
       );
-    if (handover !== undefined) this.#end(next, handover);
+    if (handover !== undefined && !handoverCounts(this.#crypto.verify, handover, before, next))
+      throw new ProofError(
+        'broken-chain',
+        `the handover of epoch ${before.epoch} is not signed for ${about} by a quorum of either`,
+      );
+    if (handover !== undefined) this.#end(next, handover, `the handover of epoch ${before.epoch}`);
     else if (before.record !== undefined)
       throw new ProofError(
         'missing',
         `epoch ${next.epoch} is defined, and no handover says where epoch ${before.epoch} ended`,
         `members sign it just after the switch: try again, or begin with the definition of epoch ${next.epoch}`,
       );
-    this.#enter(next, handover && { size: handover.size, root: handover.root });
+    this.#enter(next, handover && headOf(handover));
   }
 
-  #end(next: SignedDefinition, handover: Handover): void {
-    const { epoch, record } = this.#newest;
-    const wrong = (why: string): ProofError =>
-      new ProofError('broken-chain', `the handover of epoch ${epoch} ${why}`);
-    if (!handoverCounts(this.#crypto.verify, handover, this.#newest, next))
-      throw wrong(`is not signed for the definition of epoch ${next.epoch} by a quorum of either`);
+  /** Moves on to a recovered definition. The caller must trust its digest, or that of a later one. @throws ProofError */
+  recover(next: SignedDefinition): void {
+    const { recovered, record, epoch } = next;
+    assert(recovered !== undefined, 'only a recovered definition needs no approvals');
+    this.#requireNext(next);
+    // A cosignature does not name its epoch, so an old key would lend the new epoch all that it has signed.
+    const old = new Set(
+      this.epochs.flatMap(({ policy }) => policy.members.map(({ publicKey }) => toHex(publicKey))),
+    );
+    if (record?.keys.some((key) => old.has(toHex(key))))
+      throw new ProofError(
+        'broken-chain',
+        `the recovered definition of epoch ${epoch} has a key of an earlier one`,
+      );
+    this.#end(next, recovered, `the recovery after epoch ${epoch - 1}`);
+    this.#enter(next, headOf(recovered));
+  }
+
+  #requireNext(next: SignedDefinition): void {
+    const why = whyNotNext(this.#newest, next);
+    if (why !== undefined)
+      throw new ProofError('broken-chain', `the definition of epoch ${next.epoch} ${why}`);
+    this.#requireSigned(next);
+  }
+
+  #end(next: SignedDefinition, handover: Omit<EpochEnd, 'next'>, about: string): void {
+    const { record } = this.#newest;
     const firstIndex = handover.ordered - handover.size + 1;
     const ending = this.epochs.at(-1);
     const isPossible =
       record === undefined ? handover.size === 0 : isWithin(handover, ending?.start, undefined);
     if (!isPossible || firstIndex !== (this.firstIndex ?? firstIndex))
-      throw wrong('contradicts where that epoch began');
+      throw new ProofError('broken-chain', `${about} contradicts where that epoch began`);
     if (next.record !== undefined) this.firstIndex = firstIndex;
-    if (ending !== undefined)
-      this.epochs[this.epochs.length - 1] = { ...ending, end: { size: handover.size, root: handover.root } };
+    if (ending !== undefined) this.epochs[this.epochs.length - 1] = { ...ending, end: headOf(handover) };
   }
 
   #enter(definition: SignedDefinition, start: TreeHead | undefined): void {
@@ -147,6 +209,7 @@ export class EpochChain implements VerifiedEpochs {
       policy,
       start,
       end: undefined,
+      ...(definition.recovered && { recovered: definition.recovered }),
     });
   }
 
@@ -162,6 +225,26 @@ export class EpochChain implements VerifiedEpochs {
   }
 }
 
+function headOf({ size, root }: TreeHead): TreeHead {
+  return { size, root };
+}
+
+function untrustedRecovery(epoch: number, { ordered }: RecoveredRecord): ProofError {
+  return new ProofError(
+    'recovered',
+    `the chain of signatures is broken at epoch ${epoch}: its definition says that the cluster was recovered at index ${ordered}, and no earlier member has approved it`,
+    'anybody can write such a definition: ask the members whether it is true, and trust only the new digest or file that they give you',
+  );
+}
+
+/** The places where the chain of signatures is broken, to be spread into a result. It is empty if there are none. */
+export function breaksIn({ epochs }: VerifiedEpochs): { readonly breaks?: readonly ChainBreak[] } {
+  const breaks = epochs.flatMap(({ number, recovered }) =>
+    recovered ? [{ epoch: number, index: recovered.ordered }] : [],
+  );
+  return breaks.length === 0 ? {} : { breaks };
+}
+
 /** Follows definitions, approvals and handovers from the trusted digest to the newest definition. @throws ProofError */
 export function followEpochsWith(crypto: ProofCrypto, options: FollowOptions): VerifiedEpochs {
   const digest = parseDigest(options.digest);
@@ -174,7 +257,15 @@ export function followEpochsWith(crypto: ProofCrypto, options: FollowOptions): V
   // Without the definition that a handover leads to, an epoch that has ended would pass for the newest.
   if (handovers.some(({ next }) => !definitions.some((definition) => bytesEqual(definition.digest, next))))
     throw new ProofError('missing', 'a handover leads to a definition that is not among those given');
-  const chain = new EpochChain(crypto, trusted);
+  const byDigest = new Map(definitions.map((definition) => [toHex(definition.digest), definition]));
+  const earlier: EarlierEpoch[] = [];
+  for (let next = trusted; next.previous !== undefined; ) {
+    const definition = byDigest.get(toHex(next.previous));
+    if (definition === undefined) break;
+    earlier.push({ definition, handover: handoverTo(next) });
+    next = definition;
+  }
+  const chain = EpochChain.through(crypto, trusted, earlier);
   for (;;) {
     const later = definitions.filter(({ epoch }) => epoch > chain.newest.epoch);
     const successors = later.filter((definition) => follows(chain.newest, definition));
@@ -211,7 +302,7 @@ export function verifyInEpochs(
     ({ policy }) => verifyCheckpoint(crypto, checkpoint, policy),
   );
   if (counts(signed.epoch)) return signed;
-  throw outside(checkpoint, signed.epoch);
+  throw outside(checkpoint, signed.epoch, known);
 }
 
 /** The first of these epochs for which `verify` does not throw. @throws the error of the first, if it throws for all. */
@@ -227,7 +318,14 @@ export function firstSigning(
       refusal ??= error;
     }
   }
-  throw refusal;
+  const recovered = epochs.find((epoch) => epoch.recovered !== undefined);
+  if (recovered === undefined || !(refusal instanceof ProofError) || refusal.reason !== 'too-few-signatures')
+    throw refusal;
+  throw new ProofError(
+    refusal.reason,
+    refusal.message,
+    `the cluster was recovered with new keys in epoch ${recovered.number}, at index ${recovered.recovered?.ordered}. What the old keys signed up to there needs their definitions (--epochs DIR); what they signed beyond it is void`,
+  );
 }
 
 /** At the very size of a bound the roots must be equal too. */
@@ -236,11 +334,23 @@ function isWithin(tree: TreeHead, start: TreeHead | undefined, end: TreeHead | u
   return isAfterStart && (end === undefined || tree.size < end.size || sameHead(tree, end));
 }
 
-function outside({ size }: TreeHead, { number, start, end }: RecordEpoch): ProofError {
+/** Whether a recovery has ended this epoch, so that its members may have signed more in good faith. */
+export function isCutOff({ number }: RecordEpoch, { epochs }: VerifiedEpochs): boolean {
+  return epochs.some((next) => next.number === number + 1 && next.recovered !== undefined);
+}
+
+/** What to tell the holder of a proof that a recovery has made void. */
+export const CUT_OFF_HINT =
+  'the cluster was recovered from an earlier checkpoint: what the lost members signed after it is void';
+
+function outside({ size }: TreeHead, epoch: RecordEpoch, known: VerifiedEpochs): ProofError {
+  const { number, start, end } = epoch;
   const [verb, bound] = end !== undefined && size >= end.size ? ['ended', end.size] : ['began', start?.size];
   return new ProofError(
     'beyond-epoch',
     `the keys of epoch ${number} signed a record of ${size} entries, and that epoch ${verb} with ${size === bound ? 'other ones' : bound}`,
-    'no correct member signs that: the keys were stolen, or their owners lie',
+    verb === 'ended' && isCutOff(epoch, known)
+      ? CUT_OFF_HINT
+      : 'no correct member signs that: the keys were stolen, or their owners lie',
   );
 }

@@ -17,6 +17,7 @@ export const PROOF_REASONS = [
   'damaged',
   'rolled-back',
   'fork',
+  'recovered',
 ] as const;
 
 /** One of `PROOF_REASONS`. */

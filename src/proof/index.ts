@@ -9,6 +9,7 @@ export {
   firstDefinition,
   type OpenRecord,
   openRecord,
+  ownDefinition,
 } from './audit.ts';
 export {
   type Checkpoint,
@@ -108,6 +109,14 @@ export { formatPolicy, parsePolicy } from './policy.ts';
 export { audit, followEpochs, verifyOutcome, verifyReceipt, verifySeal } from './portable.ts';
 export { type FetchPath, RecordReader } from './reader.ts';
 export { formatReceipt, parseReceipt, type ReceiptParts, requireIncluded } from './receipt.ts';
+export {
+  breakText,
+  type ChainBreak,
+  type RecoveredRecord,
+  type RecoveredState,
+  type Recovery,
+  recoveredRecordOf,
+} from './recovery.ts';
 export {
   COMMAND_GRACE_MS,
   COMMAND_LIFE_MS_MAX,

@@ -1,7 +1,15 @@
 import { UsageError } from '../base/index.ts';
 import type { ProofCrypto } from '../crypto/index.ts';
 import { type Signer, verifyCheckpoint } from './checkpoint.ts';
-import { firstSigning, newestEpoch, type RecordEpoch, type VerifiedEpochs } from './epochs.ts';
+import {
+  breaksIn,
+  CUT_OFF_HINT,
+  firstSigning,
+  isCutOff,
+  newestEpoch,
+  type RecordEpoch,
+  type VerifiedEpochs,
+} from './epochs.ts';
 import { ProofError, unknownEntry } from './error.ts';
 import { excerpt, type TextInput } from './lines.ts';
 import {
@@ -12,6 +20,7 @@ import {
   type OutcomeEntry,
 } from './outcome.ts';
 import { parseReceipt, requireIncluded } from './receipt.ts';
+import type { ChainBreak } from './recovery.ts';
 import { readTrust, type Trust } from './verify-receipt.ts';
 
 /** What the verifier trusts, and the name of the state machine that it asks about. */
@@ -34,6 +43,8 @@ export interface Vouched {
   readonly index: number;
   readonly epoch: number;
   readonly signers: readonly Signer[];
+  /** Present if the cluster was recovered. */
+  readonly breaks?: readonly ChainBreak[];
 }
 
 /** What the receipt of a command proves besides its outcome. */
@@ -115,18 +126,17 @@ export function verifyOutcomeEntry(
   const entry = decodeOutcomeEntry(parts.entry);
   if (entry === undefined) throw unknownEntry();
   requireBeforeEnd(entry.index, epoch, known);
-  return { entry, log: origin, index: entry.index, epoch: epoch.number, signers };
+  return { entry, log: origin, index: entry.index, epoch: epoch.number, signers, ...breaksIn(known) };
 }
 
 /** A replica may lag, so an epoch signs outcomes of earlier ones too, but none of later ones. */
-function requireBeforeEnd(
-  index: number,
-  { number, end }: RecordEpoch,
-  { firstIndex = 1 }: VerifiedEpochs,
-): void {
+function requireBeforeEnd(index: number, epoch: RecordEpoch, known: VerifiedEpochs): void {
+  const { number, end } = epoch;
+  const { firstIndex = 1 } = known;
   if (end === undefined || index < firstIndex + end.size) return;
   throw new ProofError(
     'beyond-epoch',
     `the keys of epoch ${number} signed an outcome at index ${index}, and that epoch ended at ${firstIndex + end.size - 1}`,
+    isCutOff(epoch, known) ? CUT_OFF_HINT : '',
   );
 }

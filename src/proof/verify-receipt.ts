@@ -1,12 +1,13 @@
 import { bytesEqual, encodeUtf8, isBytes, toHex, UsageError } from '../base/index.ts';
 import type { ProofCrypto } from '../crypto/index.ts';
-import { type Policy, type SignedCheckpoint, type Signer, verifyCheckpoint } from './checkpoint.ts';
+import { type Policy, type Signer, verifyCheckpoint } from './checkpoint.ts';
 import { decodeEntry } from './entry.ts';
-import { EpochChain, parseDefinition, type VerifiedEpochs, verifyInEpochs } from './epochs.ts';
+import { breaksIn, EpochChain, parseDefinition, type VerifiedEpochs, verifyInEpochs } from './epochs.ts';
 import { ProofError, unknownEntry } from './error.ts';
 import type { TextInput } from './lines.ts';
 import { parsePolicy } from './policy.ts';
-import { formatReceipt, parseReceipt, requireIncluded } from './receipt.ts';
+import { formatReceipt, parseReceipt, type ReceiptParts, requireIncluded } from './receipt.ts';
+import { type ChainBreak, pathToEdge } from './recovery.ts';
 
 /** What the verifier trusts: exactly one of these. */
 export interface Trust {
@@ -44,6 +45,10 @@ export interface VerifiedReceipt {
   /** The hashes from the entry's leaf up to the signed root. */
   readonly path: readonly string[];
   readonly signers: readonly Signer[];
+  /** Present if the cluster was recovered. */
+  readonly breaks?: readonly ChainBreak[];
+  /** Present if the signatures of the receipt do not count, and the recovered definition of `epoch` holds its entry. `signers` is then empty, and `path` ends at the edge in that definition. */
+  readonly isByRecovery?: true;
   /** The number of signers that it takes, and the number of members. */
   readonly quorum: number;
   readonly members: number;
@@ -60,8 +65,9 @@ export function verifyReceiptWith(
   const trusted = readTrust(crypto, options);
   const parts = parseReceipt(receipt);
   const { checkpoint, leaf } = parts;
-  const { policy, signers, epoch, firstIndex } = whoSigned(crypto, checkpoint, trusted);
-  const path = requireIncluded(crypto.sha256, parts);
+  const { policy, epoch, path, ...vouched } = whoVouches(crypto, parts, trusted);
+  const known = 'quorum' in trusted ? undefined : trusted;
+  const firstIndex = known?.firstIndex;
   const entry = decodeEntry(parts.entry);
   if (!entry.ok) throw unknownEntry();
   const { from, seq, digest } = entry.value;
@@ -75,9 +81,9 @@ export function verifyReceiptWith(
     from,
     seq,
     digest: toHex(digest),
-    size: checkpoint.size,
     path: path.map(toHex),
-    signers,
+    ...vouched,
+    ...(known && breaksIn(known)),
     quorum: policy.quorum,
     members: policy.members.length,
     text: formatReceipt(parts),
@@ -93,14 +99,38 @@ export function readTrust(crypto: ProofCrypto, trust: Trust | undefined): Verifi
   return epochs ?? parsePolicy(crypto, policy as TextInput);
 }
 
-function whoSigned(
-  crypto: ProofCrypto,
-  checkpoint: SignedCheckpoint,
-  trusted: VerifiedEpochs | Policy,
-): { policy: Policy; signers: Signer[]; epoch?: number; firstIndex?: number | undefined } {
-  if ('quorum' in trusted) return { policy: trusted, signers: verifyCheckpoint(crypto, checkpoint, trusted) };
-  const { epoch, signers } = verifyInEpochs(crypto, checkpoint, trusted);
-  return { policy: epoch.policy, signers, epoch: epoch.number, firstIndex: trusted.firstIndex };
+interface Vouching extends Pick<VerifiedReceipt, 'signers' | 'size' | 'isByRecovery'> {
+  readonly policy: Policy;
+  readonly epoch?: number;
+  readonly path: readonly Uint8Array[];
+}
+
+function whoVouches(crypto: ProofCrypto, parts: ReceiptParts, trusted: VerifiedEpochs | Policy): Vouching {
+  const { checkpoint } = parts;
+  const { size } = checkpoint;
+  if ('quorum' in trusted) {
+    const signers = verifyCheckpoint(crypto, checkpoint, trusted);
+    return { policy: trusted, signers, size, path: requireIncluded(crypto.sha256, parts) };
+  }
+  try {
+    const { epoch, signers } = verifyInEpochs(crypto, checkpoint, trusted);
+    return {
+      policy: epoch.policy,
+      epoch: epoch.number,
+      signers,
+      size,
+      path: requireIncluded(crypto.sha256, parts),
+    };
+  } catch (error) {
+    const isOfOtherKeys =
+      error instanceof ProofError && ['too-few-signatures', 'beyond-epoch'].includes(error.reason);
+    for (const { recovered, policy, number } of isOfOtherKeys ? trusted.epochs : []) {
+      const path = recovered && pathToEdge(crypto.sha256, recovered, parts);
+      if (recovered !== undefined && path !== undefined)
+        return { policy, epoch: number, signers: [], size: recovered.size, path, isByRecovery: true };
+    }
+    throw error;
+  }
 }
 
 function requirePayload({ sha256 }: ProofCrypto, payload: unknown, digest: Uint8Array): void {

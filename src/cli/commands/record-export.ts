@@ -18,6 +18,7 @@ import {
   longPayloadPath,
   type OpenRecord,
   openRecord,
+  ownDefinition,
   ProofError,
   type ProofReason,
   parseCheckpoint,
@@ -134,9 +135,10 @@ async function copyEpochs({ folder, node, isRepair, signal }: Pass): Promise<Ope
     return bytes;
   };
   const first = await firstDefinition(nativeCrypto, fetch);
-  const epochs = await fetchEpochs(nativeCrypto, fetch, first);
+  const trusted = await ownDefinition(nativeCrypto, fetch);
+  const epochs = await fetchEpochs(nativeCrypto, fetch, trusted);
   const last = await unlessRepaired(isRepair, () => seenIn(folder, epochs));
-  const record = await openRecord(nativeCrypto, { fetch, digest: first.digest, last, signal });
+  const record = await openRecord(nativeCrypto, { fetch, digest: trusted.digest, last, signal });
   if (!isRepair) resumedFrom = record.lastSize;
   await folder.write(CONTENTS_PATH, formatContents(first.epoch));
   for (const [path, bytes] of files) await folder.write(path, bytes);

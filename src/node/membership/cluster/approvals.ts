@@ -62,6 +62,8 @@ function requireFollows(before: ClusterDefinition, next: ClusterDefinition): voi
 function whyNot(before: ClusterDefinition, next: ClusterDefinition): string | undefined {
   const about = `the definition of epoch ${next.epoch} (${next.shortDigest})`;
   if (next.previous === undefined) return `${about} follows no other: running members cannot switch to it`;
+  if (next.recovered !== undefined)
+    return `${about} is a recovered one: no member approves it or switches to it, since anybody can write one`;
   if (!follows(before, next)) {
     return `${about} does not follow the one of epoch ${before.epoch} (${before.shortDigest})`;
   }

@@ -1,6 +1,6 @@
 import { closestMatch } from 'leven';
 import * as v from 'valibot';
-import { fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
+import { fromBase64, fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
 import { markBytes } from '../../../codec/index.ts';
 import {
   Committee,
@@ -16,7 +16,10 @@ import {
   definitionDigest,
   isOriginOf,
   type RecordDefinition,
+  type Recovery,
   recordOf,
+  recoveredRecordOf,
+  TreeEdge,
 } from '../../../proof/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { readTextFile } from '../../platform/file-kind.ts';
@@ -65,6 +68,8 @@ export class ClusterDefinition {
   readonly coinKeys: readonly Uint8Array[] | undefined;
   /** The origin and the keys of the record that anybody can verify; undefined if the cluster has none. */
   readonly record: RecordDefinition | undefined;
+  /** Present if the members of the previous epoch are lost: what this one keeps of their work. Nobody follows it by itself. */
+  readonly recovered: Recovery | undefined;
   readonly committee: Committee;
   /** By NodeId: the order in the file. */
   readonly members: readonly ClusterMember[];
@@ -103,6 +108,7 @@ export class ClusterDefinition {
     this.#idsByKey = new Map(this.members.map(({ publicKey, id }) => [toHex(publicKey), id]));
     this.digest = new Uint8Array(definitionDigest(file, nativeSha256));
     this.record = recordOf(file, this.digest);
+    this.recovered = recoveryOf(file);
     this.shortDigest = shortDigest(this.digest);
     const names = this.members.map(({ name }) => name).filter((name) => Object.hasOwn(file.signatures, name));
     this.signatures = new Map(names.map((name) => [name, fromHex(file.signatures[name] ?? '') ?? NOTHING]));
@@ -169,6 +175,13 @@ export class ClusterDefinition {
 
 const NOTHING = new Uint8Array(0);
 
+function recoveryOf({ recovered }: ClusterFile): Recovery | undefined {
+  const record = recovered && recoveredRecordOf(nativeSha256, recovered);
+  if (recovered === undefined || record === undefined) return undefined;
+  const streams = new Map(recovered.streams.map(({ name, last }) => [name, last]));
+  return { ...record, streams, machines: recovered.machines };
+}
+
 /** Crockford's base32, without I, L, O and U, so that a digest can be read out over the telephone. */
 const ALPHABET = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 const GROUPS = 3;
@@ -212,6 +225,26 @@ const coinSchema = v.object({
   keys: v.pipe(v.array(coinKeyField), v.maxLength(MEMBERS_MAX, `must hold at most ${MEMBERS_MAX} keys`)),
 });
 
+const countField = integer(0, Number.MAX_SAFE_INTEGER);
+const edgeField = v.pipe(v.string(), v.regex(/^[A-Za-z0-9+/]{0,2300}={0,2}$/, 'must be hashes in base64'));
+
+/** What a recovered definition keeps: `docs/protocols/epochs.md`. */
+const recoveredSchema = v.object({
+  size: countField,
+  ordered: countField,
+  edge: edgeField,
+  streams: v.array(v.object({ name: nameField, last: countField })),
+  machines: v.array(
+    v.object({
+      name: nameField,
+      index: countField,
+      root: v.optional(v.pipe(v.string(), v.regex(/^[A-Za-z0-9+/]{43}=$/, 'must be a hash in base64'))),
+      log: v.optional(v.object({ base: countField, size: countField, edge: edgeField })),
+      seal: v.optional(v.object({ version: countField, now: countField })),
+    }),
+  ),
+});
+
 /** The form of `cluster.json`; `docs/cluster.md` describes it. */
 const clusterSchema = v.object({
   ...fileKind('cluster'),
@@ -242,6 +275,8 @@ const clusterSchema = v.object({
       midway: v.optional(v.literal(true, 'must be true, or be left out')),
     }),
   ),
+  /** If the members of the previous epoch are lost. */
+  recovered: v.optional(recoveredSchema),
   /** If there is a common coin: the public key of each member's share, in their order. */
   coin: v.optional(coinSchema),
   members: v.pipe(
@@ -325,6 +360,7 @@ type Report = (path: JsonPath, message: string) => void;
 function checkCluster(file: ClusterFile, report: Report): void {
   checkUnique(file, report);
   checkRecord(file, report);
+  checkRecovered(file, report);
   try {
     quorums(file.members.length, file.faulty);
   } catch (error) {
@@ -374,6 +410,21 @@ function checkRecord({ name, epoch, members, record, ordered, previous }: Cluste
   if (record.since >= epoch) report(['record', 'since'], 'must be an earlier epoch');
   if (!isOriginOf(name, record.origin))
     report(['record', 'origin'], `must be "quorumcast/${name}/" and 32 digits of lower-case hex`);
+}
+
+function checkRecovered({ recovered, record, givenUp }: ClusterFile, report: Report): void {
+  if (recovered === undefined) return;
+  if (record === undefined || givenUp !== undefined)
+    report(['recovered'], 'is only for a definition that continues a record, and gives up nobody');
+  const { size, ordered } = recovered;
+  if (recoveredRecordOf(nativeSha256, recovered) === undefined || (size !== ordered && !record?.midway))
+    report(['recovered'], '"size", "ordered" and "edge" do not fit together');
+  for (const [at, { index, root, log }] of recovered.machines.entries()) {
+    const edge = log && fromBase64(log.edge);
+    const isWhole = log && edge && TreeEdge.fromBytes(nativeSha256, log.size, edge) && root !== undefined;
+    if (index > ordered || index < ordered - size || (index > 0 && !isWhole))
+      report(['recovered', 'machines', at], 'is no state within the record that is kept');
+  }
 }
 
 function checkUnique(file: ClusterFile, report: Report): void {

@@ -79,6 +79,7 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     coin: _3,
     givenUp: _4,
     ordered: _5,
+    recovered: _6,
     orderVersion,
     ...kept
   } = current.toJSON();
@@ -281,6 +282,14 @@ export function diffClusters(a: ClusterDefinition, b: ClusterDefinition): readon
   compare('previous', previous(a), previous(b));
   const givenUp = (of: ClusterDefinition): string => of.givenUp.join(', ') || 'nobody';
   compare('givenUp', givenUp(a), givenUp(b));
+  const kept = ({ recovered }: ClusterDefinition): string =>
+    recovered ? `at index ${recovered.ordered}` : 'no';
+  compare('recovered', kept(a), kept(b));
+  if (
+    kept(a) === kept(b) &&
+    canonicalDocument(a.toJSON().recovered) !== canonicalDocument(b.toJSON().recovered)
+  )
+    found.push('recovered differs: each has another record or other states');
   compare('faulty', a.committee.f, b.committee.f);
   compare('broadcast', a.form, b.form);
   const coin = (of: ClusterDefinition): string => (of.coinKeys === undefined ? 'none' : 'dealt');

@@ -81,7 +81,7 @@ export function requireSignatures(definition: ClusterDefinition): void {
     hint:
       invalid.length > 0
         ? 'the file was changed after it was signed, or signed with another key: sign it again'
-        : definition.previous === undefined
+        : definition.previous === undefined || definition.recovered !== undefined
           ? 'each of them runs `quorumcast cluster sign cluster.json --key NAME.key` on the same file'
           : 'each of them runs `quorumcast cluster sign FILE --key NAME.key --previous cluster.json` on this file',
   });

@@ -1,0 +1,79 @@
+// Where a cluster goes on after it has lost more than f members: docs/protocols/epochs.md, "Recovery".
+import { bytesEqual, fromBase64 } from '../base/index.ts';
+import type { Sha256 } from '../crypto/index.ts';
+import type { ReceiptParts } from './receipt.ts';
+import { edgeSubtrees, isCount, leafHash, pathToRoot, TreeEdge, type TreeHead } from './tree.ts';
+
+/** The part of the record that a recovered definition keeps. */
+export interface RecoveredRecord extends TreeHead {
+  /** The index of its last message in the order. */
+  readonly ordered: number;
+  /** The roots of its complete subtrees, the largest first. */
+  readonly edge: readonly Uint8Array[];
+}
+
+/** The state with which a machine goes on. The messages after `index` are applied to it again. */
+export interface RecoveredState {
+  readonly name: string;
+  /** 0 stands for the initial state. */
+  readonly index: number;
+  /** In base64; absent for the initial state. */
+  readonly root?: string | undefined;
+  /** The outcome log at that index, without the entry of `seal`. */
+  readonly log?: { readonly base: number; readonly size: number; readonly edge: string } | undefined;
+  /** Present if the state is that of a seal. */
+  readonly seal?: { readonly version: number; readonly now: number } | undefined;
+}
+
+/** All that a recovered definition says about the past. */
+export interface Recovery extends RecoveredRecord {
+  /** By the name of a member: the number of its last message that is kept. */
+  readonly streams: ReadonlyMap<string, number>;
+  readonly machines: readonly RecoveredState[];
+}
+
+/** A place where the chain of signatures is broken: no earlier member vouches for this epoch. */
+export interface ChainBreak {
+  /** The epoch that was recovered. */
+  readonly epoch: number;
+  /** The last index that it kept. Messages that had later ones before are void. */
+  readonly index: number;
+}
+
+/** Reads these keys of `recovered` in a cluster file; undefined if they do not fit together. */
+export function recoveredRecordOf(
+  sha256: Sha256,
+  { size, ordered, edge }: { readonly size?: unknown; readonly ordered?: unknown; readonly edge?: unknown },
+): RecoveredRecord | undefined {
+  const bytes = typeof edge === 'string' ? fromBase64(edge) : undefined;
+  if (!isCount(size) || !isCount(ordered) || size > ordered || bytes === undefined) return undefined;
+  const tree = TreeEdge.fromBytes(sha256, size, bytes);
+  return tree && { ...tree.head(), ordered, edge: tree.hashes };
+}
+
+/**
+ * Returns the hashes from the entry of a receipt up to the edge of the kept record; undefined if they lead elsewhere. A complete
+ * subtree is the same in every tree that contains it, so this holds whichever checkpoint the receipt has, and needs none of its keys.
+ */
+export function pathToEdge(
+  sha256: Sha256,
+  { size, edge }: RecoveredRecord,
+  { entry, leaf, proof, checkpoint }: ReceiptParts,
+): Uint8Array[] | undefined {
+  const subtrees = edgeSubtrees(size);
+  const at = subtrees.findIndex(({ level, index }) => leaf < (index + 1) * 2 ** level);
+  const subtree = subtrees[at];
+  if (subtree === undefined) return undefined;
+  const whole = pathToRoot(sha256, leaf, checkpoint.size, leafHash(sha256, entry), proof);
+  const { level, index } = subtree;
+  const top = whole?.[level];
+  const isInside = checkpoint.size >= (index + 1) * 2 ** level;
+  return isInside && top !== undefined && bytesEqual(top, edge[at] as Uint8Array)
+    ? whole?.slice(0, level + 1)
+    : undefined;
+}
+
+/** Says in one sentence what a break means to whoever verifies. */
+export function breakText({ epoch, index }: ChainBreak): string {
+  return `the chain of signatures is broken at epoch ${epoch}: the cluster was recovered at index ${index}, and only the digest that you trust vouches for that`;
+}
