@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { toBase64 } from '../base/index.ts';
 import { Committee } from '../committee/index.ts';
 import {
   type Card,
@@ -30,6 +31,7 @@ export function describeCluster(definition: ClusterDefinition): string {
     `cluster ${definition.name}  epoch ${definition.epoch}  digest ${definition.shortDigest}`,
     `${count(n, 'member')}, ${tolerance(f)}, ${definition.form} delivery, payloads up to ${formatBytes(definition.limits.payloadBytes)}`,
     ...(definition.ordered ? ['one order of all messages', recordLine(definition)] : []),
+    ...recoveryLines(definition),
     ...(definition.givenUp.length === 0
       ? []
       : [
@@ -43,6 +45,16 @@ export function describeCluster(definition: ClusterDefinition): string {
     '',
     signatureLine(definition),
   ].join('\n');
+}
+
+function recoveryLines({ epoch, recovered }: ClusterDefinition): string[] {
+  if (recovered === undefined) return [];
+  const states = recovered.machines.map(({ name, index }) => `${name} of index ${index}`);
+  return [
+    `RECOVERED at index ${recovered.ordered}, root ${toBase64(recovered.root)}: all that was ordered later is void`,
+    `no member of epoch ${epoch - 1} has approved it, and anybody can write such a file: trust it only by its digest`,
+    ...(states.length === 0 ? [] : [`goes on with the state ${states.join(', ')}`]),
+  ];
 }
 
 function recordLine({ record }: ClusterDefinition): string {
@@ -146,6 +158,7 @@ export function clusterObject(
     ...(definition.previous === undefined
       ? {}
       : { previous: Buffer.from(definition.previous).toString('hex') }),
+    ...(definition.recovered && { recovered: definition.toJSON().recovered }),
     ...(definition.givenUp.length === 0 ? {} : { givenUp: definition.givenUp }),
     ...(before === undefined ? {} : { approvals: verifyApprovals(before, definition) }),
   };

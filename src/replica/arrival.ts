@@ -8,10 +8,12 @@ import type { PatientDisk } from './committer.ts';
 import type { MachineMessages } from './machine/index.ts';
 import { isLostPlace, type OrderAccess } from './order-access.ts';
 import type { Peers } from './peers.ts';
+import type { Resumption } from './resumption.ts';
 import { encodeSaved, type Saved } from './saved.ts';
 import type { SealSearch, Vouched } from './seal-search.ts';
 import { rootOf, type Shelf } from './shelf.ts';
 import type { Speaker } from './speaker.ts';
+import type { FetchTarget } from './transfer/index.ts';
 
 /** A newcomer looks back so many messages, in case it has voted before a restart. */
 const LOOK_BACK = 4_096;
@@ -35,6 +37,8 @@ export interface ArrivalOptions {
   /** The seal must be at or after this index, and offered by so many peers or by f+1. */
   readonly indexMin: number;
   readonly peersMin: number;
+  /** Present if it may take the state that a recovered definition names, from any one member. */
+  readonly resumption?: Resumption | undefined;
   readonly signal: Signal;
   readonly onProgress: (progress: FetchProgress) => void;
 }
@@ -69,8 +73,19 @@ export class Arrival {
     const { machines, ports } = this.#options.node;
     const isKept =
       machines.deliveredBytes - this.#chosenAtBytes <= pinnedBytesMax(ports.storage.files !== undefined);
-    const needed = this.#target === undefined ? this.#read : isKept ? this.#target.offer.index : undefined;
+    const wanted = this.#target?.offer.index ?? this.#recovered?.ordered;
+    const needed = wanted === undefined ? this.#read : isKept ? wanted : undefined;
     return Math.min(this.#recent.ordered[0], needed ?? Number.POSITIVE_INFINITY);
+  }
+
+  get #recovered(): Resumption | undefined {
+    const { resumption } = this.#options;
+    return resumption?.isInReach === true ? resumption : undefined;
+  }
+
+  /** Whether one member with the state of a recovery would be enough. */
+  get takesRecovered(): boolean {
+    return this.#recovered !== undefined;
   }
 
   /** Undefined before the first piece. */
@@ -119,7 +134,7 @@ export class Arrival {
         const before = this.#target?.offer.index;
         this.#target = this.#best();
         if (this.#target?.offer.index !== before) this.#chosenAtBytes = node.machines.deliveredBytes;
-        if (this.#target === undefined) return undefined;
+        if (this.#target === undefined) return this.#recoveredTarget();
         const { offer, peers } = this.#target;
         const { base, size, edge, index, version, now } = offer;
         const saved: Saved = {
@@ -138,6 +153,14 @@ export class Arrival {
     });
     const pieces = this.#progress?.pieces ?? 1;
     if (this.#progress?.of !== pieces) report({ pieces, of: pieces });
+  }
+
+  #recoveredTarget(): FetchTarget | undefined {
+    const { node, peers } = this.#options;
+    const recovered = this.#recovered;
+    if (recovered?.root === undefined) return undefined;
+    const meta = encodeSaved(recovered.saved, node.current.definition);
+    return { root: recovered.root, peers: peers.withLog(() => true), meta };
   }
 
   #best(): Vouched | undefined {

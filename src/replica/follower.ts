@@ -1,3 +1,4 @@
+import type { MachineWait } from '../api/index.ts';
 import { onAbort, type Signal } from '../base/index.ts';
 import { MESSAGE_BYTES, type Node } from '../runtime/index.ts';
 import type { StateStore } from '../state/index.ts';
@@ -10,6 +11,7 @@ import type { Batch, EpochMembers, Machine, RulesWarning, Step } from './machine
 import { isLostPlace, type OrderAccess, type OrderedRun } from './order-access.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
+import type { Resumption } from './resumption.ts';
 import type { Diverged, Saved } from './saved.ts';
 import type { SealPacer } from './seal-pacer.ts';
 
@@ -43,6 +45,8 @@ export interface FollowerOptions {
   readonly pacer: SealPacer;
   readonly machine: Machine;
   readonly saved: Saved;
+  /** Present if the state is from before a recovery. */
+  readonly resumption?: Resumption | undefined;
   readonly signal: Signal;
   /** It has applied a part of the order. */
   readonly onProgress: () => void;
@@ -148,7 +152,7 @@ export class Follower {
   get isBraking(): boolean {
     if (this.#ending !== undefined) return false;
     const { kind } = this.machine.condition;
-    if (kind !== 'migrating') return kind === 'running' && this.brake.holds(this.#standing);
+    if (!this.#isOccupied) return kind === 'running' && this.brake.holds(this.#standing);
     const { machines, ports } = this.#options.node;
     const grownBytes = machines.deliveredBytes - (this.#migratesSinceBytes ?? machines.deliveredBytes);
     return grownBytes > pinnedBytesMax(ports.storage.files !== undefined);
@@ -214,12 +218,13 @@ export class Follower {
   }
 
   async #read(): Promise<void> {
-    const { order, onProgress } = this.#options;
+    const { order, resumption, onProgress } = this.#options;
     const { signal } = this.#reading;
     if (!(await this.#prepare())) return;
     onProgress();
     try {
-      for await (const read of order.read(this.#index, signal)) {
+      const reads = resumption ? this.#resume(resumption, signal) : order.read(this.#index, signal);
+      for await (const read of reads) {
         const run = order.runOf(read);
         for (let at = 0; at < run.payloads.length; ) {
           at = this.#apply(run, at);
@@ -234,6 +239,28 @@ export class Follower {
       if (!isLostPlace(error)) throw error;
       this.end({ kind: 'lost' });
     }
+  }
+
+  async *#resume(
+    resumption: Resumption,
+    signal: Signal,
+  ): AsyncGenerator<Parameters<OrderAccess['runOf']>[0]> {
+    yield* resumption.runsAfter(this.#index, signal);
+    if (signal.aborted || this.#options.node.state === 'closed') return;
+    yield* this.#options.order.read(this.#index, signal);
+  }
+
+  /** What keeps it from applying the messages from before a recovery. */
+  get recoveryWait(): MachineWait | undefined {
+    return this.#options.resumption?.wait;
+  }
+
+  /** Whether it works off something else than the present order: that may take long, and must not hold back the member. */
+  get #isOccupied(): boolean {
+    const { resumption } = this.#options;
+    const isResuming =
+      resumption !== undefined && (this.#index < resumption.ordered || resumption.wait !== undefined);
+    return isResuming || this.machine.condition.kind === 'migrating';
   }
 
   /** Applies messages from `at` on until it must pause, and returns where to go on. */
@@ -299,7 +326,7 @@ export class Follower {
   #pace(): void {
     const { node } = this.#options;
     const wasBehind = this.brake.behindSinceMs !== undefined || this.#migratesSinceBytes !== undefined;
-    const isMigrating = this.machine.condition.kind === 'migrating';
+    const isMigrating = this.#isOccupied;
     this.#migratesSinceBytes = isMigrating
       ? (this.#migratesSinceBytes ?? node.machines.deliveredBytes)
       : undefined;

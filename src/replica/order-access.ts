@@ -1,4 +1,4 @@
-import type { Delivery, DeliveryBatch, QuorumcastNode } from '../api/index.ts';
+import type { Delivery, DeliveryBatch, Members, QuorumcastNode } from '../api/index.ts';
 import { QuorumcastError, type Signal } from '../base/index.ts';
 import type { Node } from '../runtime/index.ts';
 import type { EpochMembers, MachinePlatform } from './machine/index.ts';
@@ -12,6 +12,12 @@ export interface OrderedRun {
   readonly firstIndex: number;
   readonly payloads: readonly Uint8Array[];
   readonly epoch: EpochMembers;
+}
+
+/** The members of an epoch, as a machine knows them. */
+export function membersOf(cluster: Members): EpochMembers {
+  const { ids, f } = cluster.committee;
+  return { number: cluster.epoch, names: ids.map((id) => cluster.member(id).name), f };
 }
 
 const OBJECT_BEGINS = 0x7b;
@@ -93,7 +99,8 @@ export class OrderAccess {
   }
 
   /** Describes what `read` gave. */
-  runOf(read: Delivery | DeliveryBatch): OrderedRun {
+  runOf(read: Delivery | DeliveryBatch | OrderedRun): OrderedRun {
+    if (!('cursor' in read)) return read;
     const payloads = 'payloads' in read ? read.payloads : [read.payload];
     const last = Number(read.cursor.slice(1));
     return {
@@ -106,10 +113,7 @@ export class OrderAccess {
 
   #epochAt(index: number): EpochMembers {
     const cluster = this.#node.epochAt(index);
-    if (this.#epoch?.number !== cluster.epoch) {
-      const { ids, f } = cluster.committee;
-      this.#epoch = { number: cluster.epoch, names: ids.map((id) => cluster.member(id).name), f };
-    }
+    if (this.#epoch?.number !== cluster.epoch) this.#epoch = membersOf(cluster);
     return this.#epoch;
   }
 

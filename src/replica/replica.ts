@@ -28,6 +28,7 @@ import { OutcomeLog } from './outcome-log.ts';
 import type { PeerMessage } from './peer-messages.ts';
 import { Peers } from './peers.ts';
 import { type Observed, stateOf, waitsOf } from './report.ts';
+import { Resumption } from './resumption.ts';
 import { decodeSaved, encodeSaved, foreign, readStateFile, type Saved } from './saved.ts';
 import { SealPacer } from './seal-pacer.ts';
 import { SealSearch } from './seal-search.ts';
@@ -93,6 +94,8 @@ export class Replica implements HostedMachine {
   readonly #running: Promise<void>;
   #shelf: Shelf | undefined;
   #log: OutcomeLog | undefined;
+  /** Present if the cluster was recovered with this machine. */
+  #resumption: Resumption | undefined;
   #arrival: Arrival | undefined;
   #follower: Follower | undefined;
   #watch: DivergenceWatch | undefined;
@@ -298,7 +301,14 @@ export class Replica implements HostedMachine {
     while (order.first === undefined && !this.#ending.signal.aborted) await this.changed.wait();
     await this.#awaitOwnMessages();
     const saved = store.partial ? undefined : this.#saved();
+    const resumption = Resumption.of(this.node, this.name, this.#peers);
+    this.#resumption = resumption;
+    if (saved !== undefined && resumption?.isSince(store.meta) === false)
+      throw foreign(`the state "${this.name}"`);
     if (saved !== undefined) return { saved };
+    if (resumption?.index === 0 && resumption.isInReach && !store.partial) return { saved: savedAnew(0) };
+    // The machine exists, so this member never votes to begin it anew.
+    if (resumption !== undefined) return { isNewcomer: false, indexMin: 0, peersMin: 0 };
     const file = store.partial ? undefined : await readStateFile(this.node, this.name);
     if (file !== undefined) {
       if (
@@ -344,6 +354,7 @@ export class Replica implements HostedMachine {
       newcomer: isNewcomer ? this.#messages : undefined,
       indexMin,
       peersMin,
+      resumption: indexMin === 0 && peersMin === 0 ? this.#resumption : undefined,
       signal: this.#ending.signal,
       onProgress: (progress) => this.#options.onProgress?.(progress),
     });
@@ -362,6 +373,10 @@ export class Replica implements HostedMachine {
     if (position !== undefined) await this.#disk.write(() => log.continueAt(position));
     const offer = appendSeal(log, saved, store.root);
     if (offer !== undefined) shelf.add(offer);
+    const recovered = this.#resumption;
+    const resumption =
+      recovered?.isInReach === true && saved.index <= recovered.ordered ? recovered : undefined;
+    if (offer === undefined && saved.index === resumption?.index) shelf.transfer.offer(store.view());
     // Nothing else names the cluster through all its epochs.
     const origin = `${node.cluster.name}/${this.name}`;
     const follower = new Follower({
@@ -374,6 +389,7 @@ export class Replica implements HostedMachine {
       pacer: this.#pacer,
       machine: new Machine({ rules, store, platform, self: node.name, origin, imported }),
       saved,
+      resumption,
       signal: this.#ending.signal,
       onProgress: () => this.#progressed(follower),
       onCommitted: (sealed) => {
@@ -515,6 +531,12 @@ export class Replica implements HostedMachine {
     const { base = -1, index } = follower;
     const isOutdated =
       follower.hasReplayed && this.#peers.withLog((other) => other > base && other <= index).length > epoch.f;
+    // Others may have come through the messages from before a recovery, which nobody gives any more.
+    if (follower.recoveryWait !== undefined) {
+      search.ask(epoch.number, nowMs, true);
+      const isPassed = search.best(Math.max(first - 1, index + 1), epoch.f + 1) !== undefined;
+      return isPassed ? { isNewcomer: false, indexMin: index + 1, peersMin: 0 } : undefined;
+    }
     this.#outdatedAt = isOutdated ? (this.#outdatedAt ?? index) : undefined;
     const indexMin = this.#outdatedAt ?? watch?.wantsSealsFrom;
     if (indexMin === undefined) {

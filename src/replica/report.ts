@@ -37,6 +37,7 @@ export function stateOf({
   if (follower?.diverged !== undefined) return 'diverged';
   if (diskFailure !== undefined) return 'waiting';
   if (arrival !== undefined) return 'fetching';
+  if (follower?.recoveryWait !== undefined) return 'waiting';
   if (follower === undefined || !isCurrent) return 'starting';
   if (follower.machine.condition.kind === 'migrating') return 'waiting';
   return nowMs - (follower.brake.behindSinceMs ?? nowMs) >= LAGGING_MS ? 'lagging' : 'running';
@@ -81,12 +82,23 @@ function divergenceWaits({ follower, watch, epoch }: Observed): MachineWait[] {
   ];
 }
 
-function arrivalWait({ givers, progress, isNewcomer }: Arrival, { peers, epoch }: Observed): MachineWait {
+function arrivalWait(
+  { givers, progress, isNewcomer, takesRecovered }: Arrival,
+  { peers, epoch }: Observed,
+): MachineWait {
   if (givers !== undefined) {
     const done = progress === undefined ? '' : `: ${progress.pieces} of about ${progress.of} pieces`;
     return wait('pieces', givers, `it fetches the state from ${givers.join(', ')}${done}`);
   }
   const holders = peers.withLog(() => true);
+  if (takesRecovered)
+    return holders.length === 0
+      ? wait(
+          'state',
+          peers.all,
+          'it needs the recovered state: start a member with the backup, and run the machine there',
+        )
+      : wait('pieces', holders, `it fetches the recovered state from ${holders.join(', ')}`);
   const others = peers.all.filter((name) => !holders.includes(name));
   const anew = isNewcomer ? `, or ${epoch.names.length - epoch.f} that agree that it is new` : '';
   const awaited = holders.length > epoch.f ? holders : others;
@@ -103,7 +115,7 @@ function followerWaits(follower: Follower, observed: Observed): MachineWait[] {
   const { condition, unsavable } = machine;
   const running = peers.runtimes.map(({ name }) => name);
   const absent = peers.all.filter((name) => !running.includes(name));
-  const waits: MachineWait[] = [];
+  const waits: MachineWait[] = follower.recoveryWait ? [follower.recoveryWait] : [];
   if (condition.kind === 'migrating')
     waits.push(
       wait('migration', [], `it migrates to version ${condition.version}: ${condition.steps} steps are done`),

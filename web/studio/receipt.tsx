@@ -1,4 +1,5 @@
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { breakText } from '../../src/proof/index.ts';
 import { Icon } from '../common/icon.tsx';
 import { Text } from '../common/text.tsx';
 import { bytes, count, list } from '../common/words.ts';
@@ -99,7 +100,7 @@ export function ReceiptView() {
       <div role="status">{found && <Verdict found={found} hasPayload={files.payload !== undefined} />}</div>
       {found !== undefined && found.verdict !== 'refused' && (
         <>
-          <Signers found={found} />
+          {!(found.verdict === 'verified' && found.verified.isByRecovery) && <Signers found={found} />}
           <MerklePath claim={found.claim} isVerified={found.verdict === 'verified'} />
         </>
       )}
@@ -148,9 +149,16 @@ function Verdict({ found, hasPayload }: { readonly found: Examination; readonly 
         Verified
       </h2>
       <p>
-        <Text>{placeOf(claim, verified.index)}</Text>. {list(verified.signers.map(({ name }) => name))} vouch
-        for it; it takes {verified.quorum} of {count(verified.members, 'member')}.
+        <Text>{placeOf(claim, verified.index)}</Text>.{' '}
+        {verified.isByRecovery
+          ? "The recovered cluster file keeps this entry. The receipt's own signatures do not count."
+          : `${list(verified.signers.map(({ name }) => name))} vouch for it; it takes ${verified.quorum} of ${count(verified.members, 'member')}.`}
       </p>
+      {verified.breaks?.map((one) => (
+        <p key={one.epoch}>
+          <b>{sentence(breakText(one))}</b>
+        </p>
+      ))}
       <p>
         {hasPayload
           ? 'The given message has the SHA-256 '

@@ -122,6 +122,8 @@ function whatNext(signed: ClusterDefinition, before: ClusterDefinition | undefin
   if (approved.length < need) {
     return `next: send this file back\n${MERGE}`;
   }
+  if (signed.recovered !== undefined)
+    return 'next: every member needs this complete file and an empty data directory; those with the backup run\n      `quorumcast run --from-backup DIR`, the others `quorumcast run`';
   if (signed.previous !== undefined && before === undefined) {
     if (signed.approvals.size > 0)
       return 'next: send this file back; a member of the epoch before checks it with\n      `quorumcast cluster verify FILE --previous cluster.json`';

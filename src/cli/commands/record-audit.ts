@@ -25,6 +25,7 @@ import { readToken } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
 import { runPasses, signersText } from '../record/passes.ts';
 import { folderSource, readInput, webSource } from '../record/sources.ts';
+import { breakLines } from '../record/trust.ts';
 
 interface AuditFlags {
   readonly cluster?: string;
@@ -163,16 +164,14 @@ function firstUseWarning(digest: string): string {
   return `the definition came from the source itself, so anybody could have made this record: compare its digest ${short} with the members, or give --cluster`;
 }
 
-function inWords(
-  { origin, size, epoch, signers, entries, payloads }: AuditReport,
-  extended: number | undefined,
-  options: AuditFlags,
-): string {
+function inWords(report: AuditReport, extended: number | undefined, options: AuditFlags): string {
+  const { origin, size, epoch, signers, entries, payloads } = report;
   const compared = options.payloads ? `, and the ${payloads} of their payloads that are there` : '';
   return [
     `verified: ${origin} at size ${size}, in epoch ${epoch}`,
     `  entries   ${entries} checked${compared}`,
     `  signed by ${signersText(signers)}`,
     `  extends   ${extended === undefined ? `nothing yet: ${basename(options.state)} keeps this checkpoint for the next audit` : `size ${extended}, which was seen last`}`,
+    ...breakLines(report),
   ].join('\n');
 }

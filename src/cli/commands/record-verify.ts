@@ -13,7 +13,7 @@ import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { signersText } from '../record/passes.ts';
 import { readAtMost, readInput } from '../record/sources.ts';
-import { refuse, type TrustOptions, trustedEpochs } from '../record/trust.ts';
+import { breakLines, refuse, type TrustOptions, trustedEpochs } from '../record/trust.ts';
 import { cut } from '../terminal.ts';
 
 interface VerifyOptions extends TrustOptions {
@@ -77,9 +77,13 @@ function inWords(receipt: VerifiedReceipt, payload: Buffer | undefined): string 
     `verified: ${from} sent the message ${from}#${seq}, and it ${place}`,
     `  payload   ${said}`,
     `  SHA-256   ${digest}`,
-    `  signed by ${signersText(signers)}`,
-    `            that is ${among}; it takes ${quorum}`,
+    ...(receipt.isByRecovery
+      ? [
+          `  signed by all ${members} members of epoch ${epoch}, whose definition keeps this entry; the receipt's own signatures do not count`,
+        ]
+      : [`  signed by ${signersText(signers)}`, `            that is ${among}; it takes ${quorum}`]),
     `  record    ${origin}, at size ${size}`,
+    ...breakLines(receipt),
   ].join('\n');
 }
 

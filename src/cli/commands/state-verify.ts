@@ -7,7 +7,7 @@ import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { signersText } from '../record/passes.ts';
 import { readAtMost, readInput } from '../record/sources.ts';
-import { refuse, type TrustOptions, trustedEpochs } from '../record/trust.ts';
+import { breakLines, refuse, type TrustOptions, trustedEpochs } from '../record/trust.ts';
 import { shown } from '../state/words.ts';
 
 interface VerifyOptions extends TrustOptions {
@@ -46,7 +46,7 @@ export async function run(
     const { facts, lines } = ('proof' in claim ? provenValue : provenOutcome)(claim, { epochs, machine });
     for (const fields of [whole, claim]) requireProven(fields, { machine, ...facts });
     const signed = `  signed by ${signersText(facts.signers)}, in epoch ${facts.epoch}`;
-    terminal.emit({ verified: true, machine, ...facts }, [...lines, signed].join('\n'));
+    terminal.emit({ verified: true, machine, ...facts }, [...lines, signed, ...breakLines(facts)].join('\n'));
     return EXIT.ok;
   } catch (error) {
     return refuse(terminal, error);

@@ -1,6 +1,8 @@
 // What the commands share that check a proof without a node.
 import { loadClusterDefinition, nativeCrypto } from '../../node/index.ts';
 import {
+  breakText,
+  type ChainBreak,
   EpochChain,
   fetchEpochs,
   firstDefinition,
@@ -30,6 +32,11 @@ export async function trustedEpochs(
   // A mistyped folder has no later epochs either, and would leave the old keys without an end.
   await firstDefinition(nativeCrypto, source);
   return fetchEpochs(nativeCrypto, source, trusted);
+}
+
+/** One line for each place where the chain of signatures is broken. */
+export function breakLines({ breaks = [] }: { readonly breaks?: readonly ChainBreak[] }): string[] {
+  return breaks.map((one) => `  RECOVERED ${breakText(one)}`);
 }
 
 /** Prints why a proof is refused. Any other error is thrown again. */

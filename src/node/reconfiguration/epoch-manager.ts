@@ -32,6 +32,7 @@ import { dueOf, EpochTransition } from './epoch-transition.ts';
 import { HistoryServer } from './history/index.ts';
 import type { JoiningNode } from './joining-node.ts';
 import { type ClosedEpoch, MultiEpochStore } from './multi-epoch-store.ts';
+import { Archive } from './record/archive.ts';
 import { chainIn, RecordKeeper } from './record/record-keeper.ts';
 import { RecordKeyExchange } from './record/record-keys.ts';
 import { RecordServer } from './record/record-server.ts';
@@ -121,7 +122,9 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     const mayRead = (name: string): boolean =>
       historyFor === 'all' || (historyFor !== 'none' && historyFor.includes(name));
     const chain = chainIn(options.directory, this.#logger);
-    const record = new RecordServer(node, chain, mayRead);
+    const { disk = HOST.disk } = options.internals;
+    const folder = archive === undefined ? undefined : new Archive(pathOf(archive), disk, this.#logger);
+    const record = new RecordServer(node, chain, mayRead, folder);
     this.#history = new HistoryServer({
       clock: node.ports.clock,
       mayRead,
@@ -131,13 +134,12 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       placeOf: (number) => node.readers.order?.store.log.indexOf(number),
       onError: (cause) => this.#logger?.warn('history.unreadable', { cause }),
     });
-    const { disk = HOST.disk } = options.internals;
     this.#makeKeeper = () =>
       new RecordKeeper({
         node,
         chain,
         server: this.#history,
-        archive: archive === undefined ? undefined : { dir: pathOf(archive), disk },
+        archive: folder,
         logger: this.#logger,
       });
     if (cluster.ordered) this.keeper = this.#makeKeeper();

@@ -56,6 +56,21 @@ export function refuseJoiningInMemory({ epoch, previous }: ClusterDefinition, da
   );
 }
 
+/** The error for a recovered definition and the data directory of another one. */
+export function usedBeforeRecovery(
+  dir: string,
+  found: ClusterDefinition,
+  given: ClusterDefinition,
+): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_DATA_DIR',
+    `${dir} belongs to epoch ${found.epoch} (${found.shortDigest}), and epoch ${given.epoch} (${given.shortDigest}) is a recovered one, which no log leads to`,
+    {
+      hint: 'keep that directory, and start with an empty one and --from-backup: docs/operations.md, "More than f members lost"',
+    },
+  );
+}
+
 /** The error for a member that may not read earlier epochs. `folder`: of its download. */
 export function refusedError(
   { committee }: ClusterDefinition,

@@ -21,13 +21,13 @@ import type { ChangingNode } from './api.ts';
 import type { BootstrapSession } from './bootstrap-session.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
-import { EpochManager, isSameDefinition } from './epoch-manager.ts';
+import { EpochManager, firstLogStart, isSameDefinition } from './epoch-manager.ts';
 import { HistoryDownload, hasHistory, logStartBehind, readStarts, saveStarts } from './history/index.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
 import { openPast, pastLogs } from './past-epochs.ts';
 import type { RecordKeeper } from './record/record-keeper.ts';
-import { alreadyJoined, givenUpError, refuseJoiningInMemory } from './refusals.ts';
+import { alreadyJoined, givenUpError, refuseJoiningInMemory, usedBeforeRecovery } from './refusals.ts';
 import { type ClusterNode, HOST, type Host, type NodeInternals } from './surroundings.ts';
 
 /** Interval of requests while a member joins. */
@@ -121,7 +121,10 @@ export async function startNode(
       for (const log of await pastLogs(directory.dir, place, name, host))
         past.push(await openPast(log, host));
       for (const { cluster } of place.past) await manager.recallEvidence(cluster);
-      if (place.joins) await join({ manager, node, directory, past, cluster: given, keys, options, hooks });
+      if (place.joins && given.recovered !== undefined)
+        await beginRecovered({ manager, directory, cluster: given, keys });
+      else if (place.joins)
+        await join({ manager, node, directory, past, cluster: given, keys, options, hooks });
       else await manager.begin(now, { next: place.next.at(-1)?.cluster });
       if (directory.records.length === 0) await directory.add(given);
       for (const record of place.next) manager.startTransition(record, record === place.next.at(-1));
@@ -239,6 +242,7 @@ export async function startPointOf(
 const NO_LOG = { logId: new Uint8Array(16), sentinel: 1 };
 
 function foreign(dir: string, found: ClusterDefinition, given: ClusterDefinition): QuorumcastError {
+  if (given.recovered !== undefined) return usedBeforeRecovery(dir, found, given);
   return new QuorumcastError(
     'ERR_DATA_DIR',
     `${dir} belongs to epoch ${found.epoch} (${found.shortDigest}), and the definition given is of epoch ` +
@@ -332,6 +336,20 @@ async function join(parts: Joining): Promise<void> {
   }
   const log = logStartBehind(past.at(-1), cluster, starts, self, host.clock.wallMs());
   await manager.begin(cluster, { log, joined: true });
+}
+
+/** A recovered definition says where streams, order and record begin, so its members need nobody to begin. */
+async function beginRecovered(
+  parts: Pick<Joining, 'manager' | 'directory' | 'cluster' | 'keys'>,
+): Promise<void> {
+  const { manager, directory, cluster, keys } = parts;
+  const self = requireMember(cluster, await keys.require(cluster)).id;
+  await directory.add(cluster);
+  const starts = cluster.members.map(({ name }) => (cluster.recovered?.streams.get(name) ?? 0) + 1);
+  await manager.begin(cluster, {
+    log: firstLogStart(starts, self, directory.host.clock.wallMs()),
+    joined: true,
+  });
 }
 
 /** What a member that joins an ordered cluster may have to wait for. */

@@ -157,12 +157,15 @@ export class HistoryDownload {
     return past;
   }
 
-  /** The epochs before this one, oldest first. Each definition contains the digest of the one before. */
+  /** The epochs before this one, oldest first. Each definition contains the digest of the one before. A recovery keeps no logs. */
   async #chain(directory: EpochDirectory): Promise<readonly WantedEpoch[]> {
     const { cluster, lossy = false } = this.#options;
     const begun = await epochsBegun(directory);
     const chain: WantedEpoch[] = [];
-    for (let next: ClusterDefinition = cluster; next.previous !== undefined; ) {
+    for (
+      let next: ClusterDefinition = cluster;
+      next.previous !== undefined && next.recovered === undefined;
+    ) {
       const { previous, epoch: after } = next;
       const holders = new Holders(cluster, this.#options.client, this.#liars, previous);
       const name = `epoch ${after - 1}`;

@@ -112,10 +112,10 @@ export class ChainDownload {
     });
   }
 
-  /** True as long as the definition before it is unknown. */
+  /** True as long as the definition before it is unknown. A recovered one has none: a later digest has led here. */
   #hasApprovals(definition: ClusterDefinition): boolean {
     const before = definition.previous && this.#options.store.definition(toHex(definition.previous));
-    if (before === undefined) return true;
+    if (before === undefined || definition.recovered !== undefined) return true;
     if (!this.#isApproved.has(definition)) {
       const { approved, need } = verifyApprovals(before, definition);
       this.#isApproved.set(definition, approved.length >= need);

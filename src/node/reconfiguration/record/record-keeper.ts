@@ -8,11 +8,11 @@ import type { Logger } from '../../client/api.ts';
 import type { ClusterDefinition } from '../../membership/cluster/index.ts';
 import type { Identity } from '../../membership/identity/index.ts';
 import { nativeSha256 } from '../../platform/sha256.ts';
-import { type Disk, filesIn } from '../../storage/index.ts';
+import { filesIn } from '../../storage/index.ts';
 import type { EpochDirectory } from '../epoch-directory.ts';
 import { ANSWER_BYTES_MAX, HistoryPeers, type HistoryServer, PAYLOADS_MAX } from '../history/index.ts';
 import type { ClusterNode } from '../surroundings.ts';
-import { Archive } from './archive.ts';
+import type { Archive } from './archive.ts';
 import { ChainDownload, isComplete } from './chain-download.ts';
 import { ChainStore } from './chain-store.ts';
 import { isLack, RecordDownload } from './record-download.ts';
@@ -30,8 +30,7 @@ export interface RecordKeeperOptions {
   readonly node: ClusterNode;
   readonly chain: ChainStore;
   readonly server: HistoryServer;
-  /** An exported folder, and the disk that it is on. */
-  readonly archive: { readonly dir: string; readonly disk: Disk } | undefined;
+  readonly archive: Archive | undefined;
   readonly logger: Logger | undefined;
 }
 
@@ -96,7 +95,7 @@ export class RecordKeeper {
     });
     this.#download = new RecordDownload({
       peers,
-      archive: archive && new Archive(archive.dir, archive.disk, logger),
+      archive,
       clock,
       logger,
       epoch: () => toHex(this.#epoch.cluster.digest),
@@ -117,6 +116,12 @@ export class RecordKeeper {
     const { chain, node } = this.#options;
     await chain.turn(cluster);
     this.#present = { cluster, identity, sinceMs: node.ports.clock.nowMs() };
+    const { recovered, digest } = cluster;
+    if (recovered !== undefined) {
+      const { size, root, ordered, edge } = recovered;
+      chain.sign(cluster, { size, root, ordered, next: digest }, identity);
+      this.#joinedAt = new TreeEdge(nativeSha256, size, edge);
+    }
     this.#chainDownload.renew();
     this.#onProgress();
     if (!this.#isStopped) this.#stopLooking ??= node.ports.clock.every(LOOK_MS, () => this.#look());

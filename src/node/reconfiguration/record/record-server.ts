@@ -5,8 +5,9 @@ import { formatHandover, PAYLOAD_BYTES_MAX } from '../../../proof/index.ts';
 import { serializeClusterDefinition } from '../../membership/cluster/index.ts';
 import { ANSWER_BYTES_MAX, type HistoryQuestion, PAYLOADS_MAX } from '../history/index.ts';
 import type { ClusterNode } from '../surroundings.ts';
+import type { Archive } from './archive.ts';
 import type { ChainStore } from './chain-store.ts';
-import { encodeEdge, encodeMessages, makePiece } from './pieces.ts';
+import { checkMessages, encodeEdge, encodeMessages, makePiece } from './pieces.ts';
 import { isLack } from './record-download.ts';
 
 /** A delivered batch was checked under the limits of its own epoch, which may have been higher than the present ones. */
@@ -17,9 +18,16 @@ export class RecordServer {
   readonly #node: ClusterNode;
   readonly #chain: ChainStore;
   readonly #mayRead: (name: string) => boolean;
+  readonly #archive: Archive | undefined;
 
   /** `mayRead`: whether the member of this name may read the epochs before it joined. */
-  constructor(node: ClusterNode, chain: ChainStore, mayRead: (name: string) => boolean) {
+  constructor(
+    node: ClusterNode,
+    chain: ChainStore,
+    mayRead: (name: string) => boolean,
+    archive: Archive | undefined,
+  ) {
+    this.#archive = archive;
     this.#node = node;
     this.#chain = chain;
     this.#mayRead = mayRead;
@@ -50,7 +58,7 @@ export class RecordServer {
         case 'messages': {
           if (request.from < this.#firstReadable(asker) || record.firstIndex === undefined) return undefined;
           const payloads = await keptPayloads(this.#node, record.firstIndex + request.from, request.count);
-          return payloads.length === 0 ? undefined : encodeMessages(payloads);
+          return payloads.length === 0 ? await this.#archived(request) : encodeMessages(payloads);
         }
         default:
           return undefined;
@@ -59,6 +67,21 @@ export class RecordServer {
       if (isLack(error)) return undefined;
       throw error;
     }
+  }
+
+  /** The archive may be wrong, and the asker would blame this member for that. */
+  async #archived({
+    from,
+    count,
+  }: {
+    readonly from: number;
+    readonly count: number;
+  }): Promise<Uint8Array | undefined> {
+    const log = this.#node.record?.log;
+    if (this.#archive === undefined || log === undefined || from >= log.size || count < 1) return undefined;
+    const entries = await log.entries(from, Math.min(count, PAYLOADS_MAX, log.size - from));
+    const answer = await this.#archive.messages(from, entries);
+    return answer && checkMessages(answer, entries) && answer;
   }
 
   /** The first leaf that a member may read. Everybody may read the epochs since it joined. */
