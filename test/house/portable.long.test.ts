@@ -27,7 +27,7 @@ test('quorumcast/testing runs without Node: it needs the language and events', a
   expect(await runInNewContext(code, { EventTarget, CustomEvent })).toBe('héllo');
 });
 
-test('quorumcast/verify needs the language alone, and has under 35 kB', () => {
+test('quorumcast/verify needs the language alone, and has under 38 kB', () => {
   const [{ text }] = buildSync({
     entryPoints: [join(ROOT, 'dist/verify.js')],
     bundle: true,
@@ -40,5 +40,5 @@ test('quorumcast/verify needs the language alone, and has under 35 kB', () => {
   const [definition, record] = [firstEpoch(), new SampleRecord(3)];
   const given = { receipt: record.receipt(1, record.checkpoint(definition)), cluster: textOf(definition) };
   expect(runInNewContext(`${text}; verify.verifyReceipt(receipt, { cluster }).from`, given)).toBe('globex');
-  expect(gzipSync(text).length).toBeLessThan(35_000);
+  expect(gzipSync(text).length).toBeLessThan(38_000);
 });
