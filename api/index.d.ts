@@ -778,6 +778,7 @@ declare class ClusterDefinition {
     readonly orderVersion: 1 | 2 | 3 | 4;
     readonly coinKeys: readonly Uint8Array[] | undefined;
     readonly record: RecordDefinition | undefined;
+    readonly recovered: Recovery | undefined;
     readonly committee: Committee;
     readonly members: readonly ClusterMember[];
     readonly digest: Uint8Array;
@@ -817,6 +818,29 @@ declare const clusterSchema: v.ObjectSchema<{
         readonly origin: v.StringSchema<undefined>;
         readonly since: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
         readonly midway: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
+    }, undefined>, undefined>;
+    readonly recovered: v.OptionalSchema<v.ObjectSchema<{
+        readonly size: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+        readonly ordered: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+        readonly edge: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be hashes in base64">]>;
+        readonly streams: v.ArraySchema<v.ObjectSchema<{
+            readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
+            readonly last: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+        }, undefined>, undefined>;
+        readonly machines: v.ArraySchema<v.ObjectSchema<{
+            readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
+            readonly index: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+            readonly root: v.OptionalSchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be a hash in base64">]>, undefined>;
+            readonly log: v.OptionalSchema<v.ObjectSchema<{
+                readonly base: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+                readonly size: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+                readonly edge: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be hashes in base64">]>;
+            }, undefined>, undefined>;
+            readonly seal: v.OptionalSchema<v.ObjectSchema<{
+                readonly version: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+                readonly now: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+            }, undefined>, undefined>;
+        }, undefined>, undefined>;
     }, undefined>, undefined>;
     readonly coin: v.OptionalSchema<v.ObjectSchema<{
         readonly kind: v.PicklistSchema<["bls12-381"], undefined>;
@@ -971,6 +995,36 @@ interface ForkDocument {
         root: string;
         proof: string[];
     } | undefined;
+}
+
+// proof/recovery
+interface RecoveredRecord extends TreeHead {
+    readonly ordered: number;
+    readonly edge: readonly Uint8Array[];
+}
+interface RecoveredState {
+    readonly name: string;
+    readonly index: number;
+    readonly root?: string | undefined;
+    readonly log?: {
+        readonly base: number;
+        readonly size: number;
+        readonly edge: string;
+    } | undefined;
+    readonly seal?: {
+        readonly version: number;
+        readonly now: number;
+    } | undefined;
+}
+interface Recovery extends RecoveredRecord {
+    readonly streams: ReadonlyMap<string, number>;
+    readonly machines: readonly RecoveredState[];
+}
+
+// proof/tree
+interface TreeHead {
+    readonly size: number;
+    readonly root: Uint8Array;
 }
 
 // protocol/protocol

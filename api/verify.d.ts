@@ -4,6 +4,7 @@ export {
   AuditMemory,
   AuditOptions,
   AuditReport,
+  ChainBreak,
   FetchPath,
   FollowOptions,
   ForkDocument,
@@ -14,6 +15,7 @@ export {
   ProvenValue,
   QuorumcastError,
   RecordEpoch,
+  RecoveredRecord,
   Signer,
   TextInput,
   Trust,
@@ -91,6 +93,7 @@ interface AuditReport {
     readonly signers: readonly Signer[];
     readonly entries: number;
     readonly payloads: number;
+    readonly breaks?: readonly ChainBreak[];
     readonly epochs: VerifiedEpochs;
     readonly seen: AuditMemory;
 }
@@ -117,6 +120,7 @@ interface RecordEpoch {
     readonly policy: Policy;
     readonly start: TreeHead | undefined;
     readonly end: TreeHead | undefined;
+    readonly recovered?: RecoveredRecord;
 }
 interface VerifiedEpochs {
     readonly cluster: string;
@@ -130,7 +134,7 @@ interface FollowOptions {
 }
 
 // proof/error
-declare const PROOF_REASONS: readonly ['malformed', 'too-large', 'unknown-version', 'missing', 'other-record', 'no-record', 'bad-signature', 'too-few-signatures', 'not-included', 'other-payload', 'broken-chain', 'beyond-epoch', 'damaged', 'rolled-back', 'fork'];
+declare const PROOF_REASONS: readonly ['malformed', 'too-large', 'unknown-version', 'missing', 'other-record', 'no-record', 'bad-signature', 'too-few-signatures', 'not-included', 'other-payload', 'broken-chain', 'beyond-epoch', 'damaged', 'rolled-back', 'fork', 'recovered'];
 type ProofReason = (typeof PROOF_REASONS)[number];
 declare class ProofError extends QuorumcastError {
     readonly reason: ProofReason;
@@ -179,6 +183,16 @@ declare function verifySeal(receipt: TextInput, trust: MachineTrust): VerifiedSe
 // proof/reader
 type FetchPath = (path: string) => Promise<Uint8Array | undefined>;
 
+// proof/recovery
+interface RecoveredRecord extends TreeHead {
+    readonly ordered: number;
+    readonly edge: readonly Uint8Array[];
+}
+interface ChainBreak {
+    readonly epoch: number;
+    readonly index: number;
+}
+
 // proof/tree
 interface TreeHead {
     readonly size: number;
@@ -196,6 +210,7 @@ interface Vouched {
     readonly index: number;
     readonly epoch: number;
     readonly signers: readonly Signer[];
+    readonly breaks?: readonly ChainBreak[];
 }
 interface VerifiedOutcome extends Vouched {
     readonly from: string;
@@ -231,6 +246,8 @@ interface VerifiedReceipt {
     readonly size: number;
     readonly path: readonly string[];
     readonly signers: readonly Signer[];
+    readonly breaks?: readonly ChainBreak[];
+    readonly isByRecovery?: true;
     readonly quorum: number;
     readonly members: number;
     readonly text: string;
