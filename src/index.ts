@@ -1,5 +1,6 @@
 export type { NodeId } from './committee/index.ts';
 export {
+  type AdmissionOptions,
   type AgreeingNode,
   type Agreement,
   type AgreementCounts,
@@ -9,6 +10,7 @@ export {
   type AnyMachine,
   type ApprovalReport,
   approveCluster,
+  awaitAdmission,
   type Broadcast,
   type BroadcastManyOptions,
   type BroadcastOptions,
@@ -68,6 +70,8 @@ export {
   type OutcomeReceipt,
   type PeerLimit,
   type PeerView,
+  type ProposalsView,
+  type ProposalView,
   type ProvenValue,
   parseClusterDefinition,
   type Queries,
@@ -107,6 +111,7 @@ export {
   type TransactRules,
   VERSION,
   type VersionedRules,
+  type VoteOptions,
   verifyApprovals,
   verifySignatures,
   writeCard,

@@ -68,3 +68,42 @@ export interface RecordedOptions {
   readonly limit?: number;
   readonly signal?: Signal;
 }
+
+/** A proposal for the next epoch, as this node sees it. All lists of members hold names. */
+export interface ProposalView {
+  /** The digest of the proposed definition, in hex. */
+  readonly digest: string;
+  /** Short form for people. */
+  readonly shortDigest: string;
+  readonly epoch: number;
+  /** `won`: nodes are approving it. `switching`: the change has begun. */
+  readonly state: 'open' | 'won' | 'switching';
+  readonly proposers: readonly string[];
+  /** The members that were asked for it by somebody who claims to be a lost member. Nobody has checked that claim. */
+  readonly requestedAt: readonly string[];
+  /** What it changes, one sentence each. */
+  readonly changes: readonly string[];
+  readonly givenUp: readonly string[];
+  /** The keys that it adds, in hex. Compare them with their owners before you vote. */
+  readonly newKeys: readonly { readonly name: string; readonly publicKey: string }[];
+  readonly votes: readonly string[];
+  /** What it waits for, one sentence each. */
+  readonly reasons: readonly string[];
+}
+
+/** The proposals that can still take effect, those with most votes first. */
+export interface ProposalsView {
+  readonly epoch: number;
+  /** The digest of the definition in force, in hex. */
+  readonly digest: string;
+  readonly votesNeeded: number;
+  /** The number that a ballot over HTTP has to name. */
+  readonly serial: number;
+  readonly proposals: readonly ProposalView[];
+}
+
+/** Options of `vote`. */
+export interface VoteOptions {
+  /** Takes the vote back, and with it the proposal if it is this member's. */
+  readonly withdraw?: boolean;
+}

@@ -17,9 +17,12 @@ export type {
   EpochLink,
   EpochMemberView,
   EpochsView,
+  ProposalsView,
+  ProposalView,
   RecordedMessage,
   RecordedOptions,
   SignedRecordKey,
+  VoteOptions,
 } from './epochs.ts';
 export { EVENT_KINDS, NodeEventTarget, suggestName } from './events.ts';
 export { shownValue } from './explain.ts';
@@ -88,7 +91,7 @@ export {
   Publisher,
 } from './publisher.ts';
 export { noRecord, type Receipt, type RecordView } from './record.ts';
-export { allowReserved, copyOfMessage, RESERVED_PREFIX } from './reserved.ts';
+export { allowReserved, copyOfMessage, decisionIn, decisionMessage, RESERVED_PREFIX } from './reserved.ts';
 export {
   clusterInfo,
   deliveryProblems,

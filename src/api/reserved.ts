@@ -1,6 +1,6 @@
-import { copyBytes, QuorumcastError } from '../base/index.ts';
+import { concatBytes, copyBytes, QuorumcastError, toHex } from '../base/index.ts';
 
-/** The messages of `transact` machines begin with this. No UTF-8 contains its first byte. */
+/** The messages of `transact` machines and the decisions of votes begin with this. No UTF-8 contains its first byte. */
 export const RESERVED_PREFIX: Uint8Array = Uint8Array.of(0xff, 0x71, 0x75, 0x6f, 0x72, 0x75, 0x6d, 0xfe);
 
 const OF_MACHINES = new WeakSet<Uint8Array>();
@@ -27,4 +27,21 @@ export function checkNotReserved(message: Uint8Array): Uint8Array {
 /** Copies a message that waits. The copy may be broadcast if the message may. */
 export function copyOfMessage(message: Uint8Array): Uint8Array {
   return OF_MACHINES.has(message) ? allowReserved(copyBytes(message)) : copyBytes(message);
+}
+
+/** The prefix, a format that no machine has, and the version. */
+const DECISION_HEAD = Uint8Array.of(...RESERVED_PREFIX, 0x80, 1);
+const DIGEST_BYTES = 32;
+
+/** The message that calls the proposal with this digest the winner. */
+export function decisionMessage(digest: Uint8Array): Uint8Array {
+  return concatBytes(DECISION_HEAD, digest);
+}
+
+/** The digest in such a message, in hex; undefined for any other payload. */
+export function decisionIn(payload: Uint8Array): string | undefined {
+  const { length } = DECISION_HEAD;
+  const isOne =
+    payload.length === length + DIGEST_BYTES && DECISION_HEAD.every((byte, i) => payload[i] === byte);
+  return isOne ? toHex(payload.subarray(length)) : undefined;
 }

@@ -89,6 +89,7 @@ export { checkProof, type ProofVerdict, parseProof } from './evidence/index.ts';
 export {
   type ApprovalReport,
   approveCluster,
+  type Ballot,
   ClusterDefinition,
   type ClusterMember,
   describeChanges,
@@ -99,14 +100,18 @@ export {
   loadClusterDefinition,
   missingRecordKeys,
   type NextClusterOptions,
+  namesDigest,
   nextCluster,
   noteApproval,
+  noteVote,
   parseClusterDefinition,
+  plainDigest,
   requireMember,
   requireSignatures,
   requireSuccessor,
   serializeClusterDefinition,
   shortDigest,
+  signBallot,
   signCluster,
   verifyApprovals,
   verifySignatures,
@@ -155,6 +160,8 @@ export { listenAddress } from './ports/links.ts';
 export { coinToss, NODE_PLATFORM } from './ports/platform.ts';
 export { diskBoundOf, diskStorage } from './ports/storage.ts';
 export {
+  type AdmissionOptions,
+  awaitAdmission,
   type ChangingNode,
   type ClusterNode,
   checkDataDir,
@@ -166,6 +173,8 @@ export {
   type EpochsView,
   JOIN_HINT,
   type NodeInternals,
+  type ProposalsView,
+  type ProposalView,
   type RecordedMessage,
   type RecordedOptions,
   readEpochsOnDisk,
@@ -174,6 +183,8 @@ export {
   type StartingMember,
   startingMember,
   startNode,
+  unknownProposal,
+  type VoteOptions,
 } from './reconfiguration/index.ts';
 export { type AnyMachine, hostMachine, machinesOf, replicate } from './replicate/index.ts';
 export {

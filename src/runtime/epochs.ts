@@ -3,9 +3,12 @@ import type {
   EpochsView,
   Evidence,
   NodeStatus,
+  ProposalsView,
+  ProposalView,
   QuorumcastNode,
   RecordedMessage,
   SignedRecordKey,
+  VoteOptions,
 } from '../api/index.ts';
 import type { QuorumcastError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
@@ -19,6 +22,7 @@ export interface Epochs<Definition extends EpochDefinition> {
   /** Whether broadcasts must wait; an error if they would wait for ever. */
   readonly barred: QuorumcastError | boolean;
   readonly pastEvidence: { readonly list: readonly Evidence[]; readonly total: number };
+  readonly votes: Votes;
   /** Returns the logs of all epochs as one store. The node calls it once, with the log of the first epoch that it runs. */
   reading(store: Store, cluster: Definition): Store;
   /** Makes this the present epoch of that store. */
@@ -42,6 +46,17 @@ export interface Epochs<Definition extends EpochDefinition> {
   stop(): Promise<void> | undefined;
   /** Closes what outlives the last epoch. */
   close(): Promise<void>;
+}
+
+/** Proposals for the next epoch. The owner of the definitions knows what changes and ballots look like. */
+export interface Votes {
+  view(): ProposalsView;
+  propose(changes: object): Promise<ProposalView>;
+  vote(digest: string, options?: VoteOptions): Promise<void>;
+  /** Carries out what an operator has signed. */
+  cast(ballot: object): Promise<void>;
+  /** Answers somebody who is no member, and has proved this key. Undefined ends the connection. */
+  visit(key: Uint8Array, question: Uint8Array): Uint8Array | undefined;
 }
 
 /** The calls that a node can answer before it has a log. */

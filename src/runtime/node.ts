@@ -23,12 +23,15 @@ import {
   type NodeStatus,
   noRecord,
   type PeerView,
+  type ProposalsView,
+  type ProposalView,
   type QuorumcastNode,
   type Receipt,
   type RecordedMessage,
   type RecordedOptions,
   type SignedRecordKey,
   skipAfterClose,
+  type VoteOptions,
   withSignal,
 } from '../api/index.ts';
 import {
@@ -56,7 +59,7 @@ import { BroadcastPause } from './broadcast-pause.ts';
 import { Channels } from './channels.ts';
 import { within } from './clock.ts';
 import { Cosignings } from './cosignings.ts';
-import type { Epochs, StatusSource } from './epochs.ts';
+import type { Epochs, StatusSource, Votes } from './epochs.ts';
 import { EventReporter } from './event-reporter.ts';
 import { Machines } from './machines.ts';
 import type { Ports, StorageNotices } from './ports.ts';
@@ -520,6 +523,28 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   changeEpoch(next: Definition): Promise<void> {
     if (this.#epochs === undefined) return Promise.reject(new UsageError('this cluster has only one epoch'));
     return ignoreUnhandledClose(this.#epochs.accept(next));
+  }
+
+  /** Undefined if the cluster has only one epoch. It is not part of the public interface. */
+  get votes(): Votes | undefined {
+    return this.#epochs?.votes;
+  }
+
+  #requireVotes(): Votes {
+    if (this.#epochs === undefined) throw new UsageError('this cluster has only one epoch');
+    return this.#epochs.votes;
+  }
+
+  proposals(): ProposalsView {
+    return this.#requireVotes().view();
+  }
+
+  async propose(changes: object = {}): Promise<ProposalView> {
+    return this.#requireVotes().propose(changes);
+  }
+
+  async vote(digest: string, options: VoteOptions = {}): Promise<void> {
+    return this.#requireVotes().vote(digest, options);
   }
 
   /** Makes or rejects the calls that were held during a change of epoch, unless they still have to wait. */

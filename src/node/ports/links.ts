@@ -6,7 +6,13 @@ import { type ClusterDefinition, requireMember } from '../membership/cluster/ind
 import type { Identity } from '../membership/identity/index.ts';
 import { type Address, EVERY_HOST, formatAddress, parseAddress } from '../platform/address.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { busyBytesOf, LINK_LIMITS_DEFAULT, Links, type LinkTimes } from '../transport/index.ts';
+import {
+  busyBytesOf,
+  LINK_LIMITS_DEFAULT,
+  Links,
+  type LinksOptions,
+  type LinkTimes,
+} from '../transport/index.ts';
 
 /** Options of `tlsLinks`. */
 export interface TlsLinksOptions {
@@ -16,6 +22,7 @@ export interface TlsLinksOptions {
   readonly listen: string | undefined;
   /** Returns the definitions that this member has recorded. */
   readonly known: () => readonly ClusterDefinition[];
+  readonly onVisit?: LinksOptions['onVisit'];
   readonly bufferedBytesPerPeer: number;
   readonly logger: Logger | undefined;
   readonly times: Partial<LinkTimes> | undefined;
@@ -46,6 +53,7 @@ export function tlsLinks(options: TlsLinksOptions): LinkPort<ClusterDefinition> 
         identity,
         listen: address,
         ...events,
+        onVisit: options.onVisit,
         limits: {
           frameBytesMax: frameBytesMax(cluster.limits),
           queuedBytesMax: Math.max(bufferedBytesPerPeer, 2 * batchBytesMax(cluster.limits)),

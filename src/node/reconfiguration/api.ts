@@ -1,18 +1,24 @@
 import type {
   EpochLink,
   EpochsView,
+  ProposalsView,
+  ProposalView,
   RecordedMessage,
   RecordedOptions,
   SignedRecordKey,
+  VoteOptions,
 } from '../../api/index.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
+import type { ClusterDefinition, NextClusterOptions } from '../membership/cluster/index.ts';
 
 export type {
   EpochLink,
   EpochMemberView,
   EpochsView,
+  ProposalsView,
+  ProposalView,
   RecordedMessage,
   RecordedOptions,
+  VoteOptions,
 } from '../../api/index.ts';
 
 /** The part of a node that changes epochs. */
@@ -26,6 +32,19 @@ export interface ChangingNode {
    */
   changeEpoch(next: ClusterDefinition): Promise<void>;
   epochs(): EpochsView;
+  /**
+   * Proposes the next epoch to the members of a cluster with one order, and votes for it. That withdraws this member's earlier
+   * proposal. Resolves once it is durable. The first proposal with enough votes takes effect by itself.
+   * @throws QuorumcastError as `nextCluster`; ERR_CLUSTER_MISMATCH if another one has won, or this key has approved a file
+   */
+  propose(changes: NextClusterOptions): Promise<ProposalView>;
+  proposals(): ProposalsView;
+  /**
+   * Votes for the proposal with this digest, short or whole. A member may vote for several, and its node approves only the winner.
+   * A program that passes its key as an `Identity` must not also approve another successor with `approveCluster`.
+   * @throws QuorumcastError ERR_NOT_FOUND for an unknown proposal, ERR_CLUSTER_MISMATCH as `propose`
+   */
+  vote(digest: string, options?: VoteOptions): Promise<void>;
   /**
    * In an ordered cluster without a record: the record keys that members have told this node, its own included. With all of
    * them `nextCluster(current, { recordKeys })` gives the cluster a record.

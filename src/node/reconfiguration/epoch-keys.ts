@@ -12,9 +12,12 @@ const NEXT = '.next';
 /** The keys that a node may use: the present one, and that for the next epoch. */
 export class EpochKeys {
   readonly present: Identity;
+  /** The file of the present key; undefined if a program has passed the key itself. */
+  readonly path: string | undefined;
   readonly #next: Identity | string | undefined;
 
-  private constructor(present: Identity, next: Identity | string | undefined) {
+  private constructor(present: Identity, path: string | undefined, next: Identity | string | undefined) {
+    this.path = path;
     this.present = present;
     this.#next = next;
   }
@@ -25,9 +28,10 @@ export class EpochKeys {
     nextIdentity,
   }: Pick<NodeOptions, 'identity' | 'nextIdentity'>): Promise<EpochKeys> {
     const present = identity instanceof Identity ? identity : await loadIdentity(pathOf(identity));
-    if (nextIdentity instanceof Identity) return new EpochKeys(present, nextIdentity);
-    if (nextIdentity !== undefined) return new EpochKeys(present, pathOf(nextIdentity));
-    return new EpochKeys(present, identity instanceof Identity ? undefined : `${pathOf(identity)}${NEXT}`);
+    const path = identity instanceof Identity ? undefined : pathOf(identity);
+    if (nextIdentity instanceof Identity) return new EpochKeys(present, path, nextIdentity);
+    if (nextIdentity !== undefined) return new EpochKeys(present, path, pathOf(nextIdentity));
+    return new EpochKeys(present, path, path && `${path}${NEXT}`);
   }
 
   /** The key of this member in this definition; undefined if it is missing. @throws QuorumcastError ERR_IDENTITY */

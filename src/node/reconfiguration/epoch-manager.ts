@@ -38,6 +38,7 @@ import { RecordKeyExchange } from './record/record-keys.ts';
 import { RecordServer } from './record/record-server.ts';
 import { givenUpError, goingElsewhere, notUpgraded } from './refusals.ts';
 import { type ClusterNode, HOST, type NodeInternals } from './surroundings.ts';
+import { Governance } from './votes/index.ts';
 
 /** Interval of checks during a change. */
 const LOOK_MS = 50;
@@ -72,6 +73,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   readonly #makeKeeper: () => RecordKeeper;
   /** The members whose last link showed a release that refuses a change of limits. */
   readonly #outdated = new Set<string>();
+  readonly votes: Governance;
   readonly #node: ClusterNode;
   readonly #pastEvidence: Evidence[] = [];
   /** The evidence of the present epoch. */
@@ -108,6 +110,14 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     this.#cluster = cluster;
     this.#logger = loggerOf(options.options);
     this.#exchange = new DefinitionExchange({
+      cluster: () => this.#cluster,
+      accepted: () => this.#accepted,
+      accept: (next) => this.accept(next, false),
+      logger: this.#logger,
+    });
+    this.votes = new Governance({
+      node,
+      keys: options.keys,
       cluster: () => this.#cluster,
       accepted: () => this.#accepted,
       accept: (next) => this.accept(next, false),
@@ -399,8 +409,9 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   /** The present epoch is recorded: from here on the node can change to another one. */
-  ready(): void {
+  async ready(): Promise<void> {
     this.#exchange.ready();
+    await this.votes.turn();
   }
 
   /**
@@ -443,11 +454,13 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     this.#closing = true;
     this.#stopLooking?.();
     this.keeper?.stop();
+    void this.votes.stop();
     return this.#looking;
   }
 
   async close(): Promise<void> {
     await this.#bootstrap?.links.close();
+    await this.votes.stop();
     await this.#recordKeys.close();
     await this.keeper?.close();
     await this.#evidence?.written;
@@ -593,6 +606,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       log: toHex(identity.logId),
     });
     this.#node.releaseHeld();
+    await this.votes.turn();
   }
 }
 

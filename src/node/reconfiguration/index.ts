@@ -3,8 +3,11 @@ export type {
   EpochLink,
   EpochMemberView,
   EpochsView,
+  ProposalsView,
+  ProposalView,
   RecordedMessage,
   RecordedOptions,
+  VoteOptions,
 } from './api.ts';
 export {
   checkDataDir,
@@ -20,3 +23,4 @@ export { readRecordKeys } from './record/record-keys.ts';
 export { refuseJoiningInMemory } from './refusals.ts';
 export { createNode, startNode } from './start.ts';
 export type { ClusterNode, NodeInternals } from './surroundings.ts';
+export { type AdmissionOptions, admit, awaitAdmission, unknownProposal } from './votes/index.ts';

@@ -29,6 +29,7 @@ import { openPast, pastLogs } from './past-epochs.ts';
 import type { RecordKeeper } from './record/record-keeper.ts';
 import { alreadyJoined, givenUpError, refuseJoiningInMemory, usedBeforeRecovery } from './refusals.ts';
 import { type ClusterNode, HOST, type Host, type NodeInternals } from './surroundings.ts';
+import type { Governance } from './votes/index.ts';
 
 /** Interval of requests while a member joins. */
 const ASK_MS = 500;
@@ -96,7 +97,9 @@ export async function startNode(
   const past: ClosedEpoch[] = [];
   let manager: EpochManager | undefined;
   const node: ClusterNode = new Node({
-    ports: portsOf(options, internals, { host, keys, directory }),
+    ports: portsOf(options, internals, { host, keys, directory }, (key, question) =>
+      manager?.votes.visit(key, question),
+    ),
     limits,
     validate,
     validateValue,
@@ -139,7 +142,7 @@ export async function startNode(
     }
     refuseAborted(signal);
     if (manager.closing && node.state !== 'closed') throw closedWhileJoining();
-    manager.ready();
+    await manager.ready();
     if (signal !== undefined) node.closeOn(signal);
     return node;
   } catch (error) {
@@ -160,6 +163,7 @@ function portsOf(
     keys,
     directory,
   }: { readonly host: Host; readonly keys: EpochKeys; readonly directory: EpochDirectory | undefined },
+  onVisit: Governance['visit'],
 ): Ports<ClusterDefinition> {
   const limits = limitsOf(options.limits);
   const logger = loggerOf(options);
@@ -168,6 +172,7 @@ function portsOf(
     tlsLinks({
       identityIn: (cluster) => keys.require(cluster),
       listen: options.listen,
+      onVisit,
       known: () => directory?.records.map(({ cluster }) => cluster) ?? [],
       bufferedBytesPerPeer: limits.bufferedBytesPerPeer,
       logger,

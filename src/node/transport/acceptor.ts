@@ -10,15 +10,17 @@ import type { Identity } from '../membership/identity/index.ts';
 import { type Address, endOf, formatAddress, listenHost, networkOf } from '../platform/address.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { LinkContext } from './connection.ts';
-import type { LinkLimits, Refusal } from './options.ts';
+import type { LinkLimits, LinksOptions, Refusal } from './options.ts';
 import { type RefusalReason, reasonOfTlsError } from './reasons.ts';
 import { ALPN_PROTOCOL, peerKey, tlsOptions } from './tls.ts';
+import { ALPN_VISIT, answerVisit } from './visit.ts';
 
 /** Callbacks to the owner of an acceptor. */
 export interface AcceptorOwner {
   /** A member with a lower number has connected and proved its key. The callee owns the socket from here on. */
   onMember(socket: TLSSocket, peer: NodeId): void;
   onRefused(refusal: Refusal): void;
+  readonly onVisit?: LinksOptions['onVisit'];
 }
 
 /** Number of ports to try when looking for a free one. */
@@ -54,7 +56,8 @@ export class Acceptor {
     context: LinkContext,
     owner: AcceptorOwner,
   ): Promise<Acceptor> {
-    const server = createServer({ ...tlsOptions(identity), requestCert: true });
+    const ALPNProtocols = [ALPN_PROTOCOL, ALPN_VISIT];
+    const server = createServer({ ...tlsOptions(identity), ALPNProtocols, requestCert: true });
     const acceptor = new Acceptor(server, context, owner);
     try {
       server.listen({ host: listenHost(listen.host), port: listen.port });
@@ -93,6 +96,13 @@ export class Acceptor {
   #onSecure(socket: TLSSocket): void {
     if (!this.#pending.has(socket)) {
       socket.destroy();
+      return;
+    }
+    const key = socket.alpnProtocol === ALPN_VISIT && peerKey(socket);
+    if (isBytes(key)) {
+      // A visitor keeps its place among the pending connections, and so has their bounds and their deadline.
+      this.#pending.settle(socket);
+      answerVisit(socket, (question) => this.#owner.onVisit?.(key, question));
       return;
     }
     const member = this.#memberOf(socket);

@@ -12,3 +12,4 @@ export {
 } from './options.ts';
 export type { LinkFailure, LinkView } from './peer-record.ts';
 export { type DownReason, isRefusal, REFUSAL_REASONS, type RefusalReason } from './reasons.ts';
+export { visit } from './visit.ts';

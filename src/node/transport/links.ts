@@ -145,6 +145,7 @@ export class Links {
     this.#acceptor = await Acceptor.open(listen, identity, this.#context, {
       onMember: (socket, peer) => this.#onMember(socket, peer),
       onRefused: (refusal) => this.#onRefused(refusal),
+      onVisit: this.#options.onVisit,
     });
     for (const { id } of cluster.members) {
       if (id <= this.#context.self) continue;

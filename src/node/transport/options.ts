@@ -112,6 +112,8 @@ export interface LinksOptions {
   readonly onDown: (peer: NodeId, reason: DownReason, detail: string) => void;
   readonly receiver: FrameReceiver;
   readonly onRefused?: (refusal: Refusal) => void;
+  /** Answers somebody who is no member, and has proved this key. Undefined ends the connection. */
+  readonly onVisit?: ((key: Uint8Array, question: Uint8Array) => Uint8Array | undefined) | undefined;
   readonly onDrain?: (peer: NodeId) => void;
   /** A peer floods this member with pings: reading from it pauses for a while. */
   readonly onPings?: (peer: NodeId) => void;

@@ -1,4 +1,4 @@
-import { RESERVED_PREFIX } from '../../api/index.ts';
+import { decisionIn, RESERVED_PREFIX } from '../../api/index.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/index.ts';
 import { BinaryMessages, type CommandList, type Control } from './messages.ts';
 
@@ -6,11 +6,13 @@ import { BinaryMessages, type CommandList, type Control } from './messages.ts';
 const NAME_AT = RESERVED_PREFIX.length + 2;
 
 /**
- * Says in words what a message of a `transact` machine contains, for people who read the order. Returns undefined for any other
+ * Says in words what a message of a `transact` machine or a decision contains, for people who read the order. Returns undefined for any other
  * payload. Its sender chose the text, so show it as such.
  */
 export function describeMessage(payload: Uint8Array): string | undefined {
   if (payload[0] !== RESERVED_PREFIX[0]) return undefined;
+  const decided = decisionIn(payload);
+  if (decided !== undefined) return `calls the vote for the definition ${decided}`;
   const name = decodeUtf8(payload.subarray(NAME_AT, NAME_AT + (payload[NAME_AT - 1] ?? 0)));
   const message = new BinaryMessages(name, { textOf: decodeUtf8, bytesOf: encodeUtf8 }).decode(payload);
   return message && `[${name}] ${wordsOf(message)}`;

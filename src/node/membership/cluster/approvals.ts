@@ -50,8 +50,8 @@ export function requireSuccessor(before: ClusterDefinition, next: ClusterDefinit
   });
 }
 
-/** @throws QuorumcastError ERR_CLUSTER_MISMATCH */
-function requireFollows(before: ClusterDefinition, next: ClusterDefinition): void {
+/** Checks all but signatures and approvals. @throws QuorumcastError ERR_CLUSTER_MISMATCH */
+export function requireFollows(before: ClusterDefinition, next: ClusterDefinition): void {
   const wrong = whyNot(before, next);
   if (wrong === undefined) return;
   throw new QuorumcastError('ERR_CLUSTER_MISMATCH', wrong, {

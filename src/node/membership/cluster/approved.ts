@@ -14,36 +14,80 @@ import { type ClusterDefinition, shortDigest } from './definition.ts';
 const SUFFIX = '.approved';
 
 /**
- * Records durably that the owner of this key approves `next`. `instead`: even if it has approved another one.
- * @throws QuorumcastError ERR_CLUSTER_MISMATCH
+ * Stands for the approved digest once the key has voted: its node may then approve any proposal that it has voted for. The names
+ * are all that those proposals give up. Earlier releases take it for another definition, and so refuse the same files.
  */
-export async function noteApproval(
+const VOTED = '0'.repeat(64);
+
+type Successor = Pick<ClusterDefinition, 'digest' | 'shortDigest' | 'givenUp'>;
+type Epoch = Pick<ClusterDefinition, 'digest' | 'epoch'>;
+
+/**
+ * Records durably that the owner of this key approves `next`. `instead`: even if it has approved another one, or has voted.
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CONFIG
+ */
+export function noteApproval(
   keyPath: string,
-  before: ClusterDefinition,
-  next: ClusterDefinition,
+  before: Epoch,
+  next: Successor,
   instead: boolean,
+): Promise<void> {
+  return note(keyPath, before, (earlier, gone) => {
+    if (earlier !== undefined && !instead) refuseRival(before, next, earlier, gone);
+    return [hex(next.digest), ...next.givenUp];
+  });
+}
+
+/**
+ * Records durably that the owner of this key votes for `next`. Votes exclude files, but not each other. After a file a vote counts as
+ * an approval. `instead`: even if it has approved another definition.
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CONFIG
+ */
+export function noteVote(keyPath: string, before: Epoch, next: Successor, instead: boolean): Promise<void> {
+  return note(keyPath, before, (earlier, gone) => {
+    if (earlier === undefined || earlier === VOTED) return [VOTED, ...new Set([...gone, ...next.givenUp])];
+    if (instead) return [VOTED, ...next.givenUp];
+    refuseRival(before, next, earlier, gone);
+    return [hex(next.digest), ...next.givenUp];
+  });
+}
+
+async function note(
+  keyPath: string,
+  before: Epoch,
+  change: (earlier: string | undefined, gone: readonly string[]) => readonly string[],
 ): Promise<void> {
   const path = `${keyPath}${SUFFIX}`;
   const approved = await readApproved(path);
   const epoch = hex(before.digest);
-  const digest = hex(next.digest);
   const [earlier, ...gone] = approved.get(epoch)?.split(' ') ?? [];
-  if (earlier === digest) return;
+  const entry = change(earlier, gone).join(' ');
+  if (entry !== approved.get(epoch)) await writeApproved(path, approved.set(epoch, entry));
+}
+
+/** @throws QuorumcastError ERR_CLUSTER_MISMATCH unless `next` is the earlier definition, or gives up more members */
+function refuseRival({ epoch }: Epoch, next: Successor, earlier: string, gone: readonly string[]): void {
   const more = gone.every((name) => next.givenUp.includes(name)) && next.givenUp.length > gone.length;
-  if (earlier !== undefined && !instead && !more) {
-    const short = shortDigest(Buffer.from(earlier, 'hex'));
+  if (more || earlier === hex(next.digest)) return;
+  if (earlier === VOTED) {
     throw new QuorumcastError(
       'ERR_CLUSTER_MISMATCH',
-      `this key has approved another successor of epoch ${before.epoch}: ${short}, not ${next.shortDigest}`,
+      `this key has voted in epoch ${epoch}, so its node may approve another successor than ${next.shortDigest}`,
       {
-        hint:
-          'sign that one, or one that gives up more members; if it is dropped and no node was handed it, sign this one with --instead ' +
-          '(nodes that were handed both would wait for each other)',
+        hint: 'take back all its votes with `quorumcast cluster vote DIGEST --withdraw`; if that succeeds, repeat this with --instead',
       },
     );
   }
-  approved.set(epoch, [digest, ...next.givenUp].join(' '));
-  await writeApproved(path, approved);
+  const short = shortDigest(Buffer.from(earlier, 'hex'));
+  throw new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `this key has approved another successor of epoch ${epoch}: ${short}, not ${next.shortDigest}`,
+    {
+      hint:
+        'sign that one, or one that gives up more members; if it is dropped and no node was handed it, repeat this with --instead ' +
+        '(nodes that were handed both would wait for each other)',
+    },
+  );
 }
 
 async function writeApproved(path: string, approved: ReadonlyMap<string, string>): Promise<void> {

@@ -6,10 +6,12 @@ export {
 } from '../../../proof/index.ts';
 export {
   approveCluster,
+  requireFollows,
   requireSuccessor,
   verifyApprovals,
 } from './approvals.ts';
-export { noteApproval } from './approved.ts';
+export { noteApproval, noteVote } from './approved.ts';
+export { type Ballot, ballotBytes, namesDigest, plainDigest, signBallot } from './ballot.ts';
 export { describeChanges } from './changes.ts';
 export {
   type BroadcastForm,

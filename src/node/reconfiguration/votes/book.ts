@@ -1,0 +1,98 @@
+import * as v from 'valibot';
+import { toHex } from '../../../base/index.ts';
+import type { Files } from '../../../runtime/index.ts';
+import { type ClusterDefinition, parseClusterDefinition } from '../../membership/cluster/index.ts';
+import { checksummedJson, matchesChecksum } from '../../storage/index.ts';
+import { proposalText, type Signed } from './stance.ts';
+
+export const BOOK_FILE = 'votes.json';
+
+/** What a member has bound itself to in one epoch. It is durable before any peer hears of it. Digests are lower-case hex. */
+export interface Book {
+  readonly serial: number;
+  readonly proposal?: string | undefined;
+  readonly votes: readonly string[];
+  readonly ready: readonly string[];
+  readonly signatures: readonly Signed[];
+  /** Only a proposal that gives up more members can replace it. */
+  readonly winner?: string | undefined;
+  readonly isOrdered: boolean;
+  /** The order has no decision up to this index, unless the member has missed it: then `hasGap` is true. */
+  readonly index: number;
+  readonly hasGap: boolean;
+  /** An earlier file was damaged. The member may have approved something, so it votes no more in this epoch. */
+  readonly isSpoilt: boolean;
+  /** The definitions of all digests above. */
+  readonly definitions: readonly ClusterDefinition[];
+}
+
+export const EMPTY_BOOK: Book = {
+  serial: 0,
+  votes: [],
+  ready: [],
+  signatures: [],
+  isOrdered: false,
+  index: 0,
+  hasGap: false,
+  isSpoilt: false,
+  definitions: [],
+};
+
+const texts = v.array(v.string());
+const fileJson = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.strictObject({
+    quorumcast: v.literal('votes'),
+    version: v.literal(1),
+    epoch: v.string(),
+    serial: v.number(),
+    proposal: v.optional(v.string()),
+    votes: texts,
+    ready: texts,
+    signatures: texts,
+    winner: v.optional(v.string()),
+    isOrdered: v.boolean(),
+    index: v.number(),
+    hasGap: v.boolean(),
+    isSpoilt: v.boolean(),
+    definitions: texts,
+    checksum: v.string(),
+  }),
+  v.check((file) => matchesChecksum(file)),
+);
+
+/** Returns the book of the epoch with this digest; undefined if the file is damaged. @throws errors of the file system */
+export async function readBook(files: Files, epoch: string): Promise<Book | undefined> {
+  const text = await files.read(BOOK_FILE);
+  if (text === undefined) return EMPTY_BOOK;
+  const read = v.safeParse(fileJson, text);
+  if (!read.success) return undefined;
+  const { quorumcast: _kind, version: _version, checksum: _checksum, epoch: written, ...book } = read.output;
+  if (written !== epoch) return EMPTY_BOOK;
+  return {
+    ...book,
+    signatures: book.signatures.map((line) => {
+      const [digest = '', name = '', signature = ''] = line.split(' ');
+      return { digest, name, signature };
+    }),
+    definitions: book.definitions.map((definition) => parseClusterDefinition(definition, BOOK_FILE)),
+  };
+}
+
+/** Drops the definitions and signatures that the book no longer names, and saves it. @throws QuorumcastError ERR_STORAGE_FAILED */
+export async function writeBook(files: Files, epoch: string, given: Book): Promise<Book> {
+  const named = new Set([given.winner, ...given.votes, ...given.ready]);
+  const definitions = given.definitions.filter(({ digest }) => named.delete(toHex(digest)));
+  const signatures = given.signatures.filter(({ digest }) => given.ready.includes(digest));
+  const text = checksummedJson({
+    quorumcast: 'votes',
+    version: 1,
+    epoch,
+    ...given,
+    signatures: signatures.map(({ digest, name, signature }) => `${digest} ${name} ${signature}`),
+    definitions: definitions.map(proposalText),
+  });
+  await files.write(BOOK_FILE, text);
+  return { ...given, signatures, definitions };
+}

@@ -1,0 +1,85 @@
+import { allowReserved, decisionIn, decisionMessage } from '../../../api/index.ts';
+import { QuorumcastError, toHex } from '../../../base/index.ts';
+import type { ClusterDefinition } from '../../membership/cluster/index.ts';
+import type { ClusterNode } from '../surroundings.ts';
+
+/** Options of `Decisions`. */
+export interface DecisionsOptions {
+  readonly node: ClusterNode;
+  /** Whether this member may call the proposal with this digest. */
+  readonly mayCall: (sender: string, digest: string) => boolean;
+  readonly onNews: () => void;
+}
+
+/** Puts calls for proposals into the order of one epoch, and finds the first one there. */
+export class Decisions {
+  /** The digest of the proposal that was called first. */
+  first: string | undefined;
+  /** The order has been read up to here; undefined before `read`. */
+  position: { readonly index: number; readonly hasGap: boolean } | undefined;
+  /** Whether this node cannot broadcast a call: its `validate` or the longest payload forbids it. */
+  isRefused = false;
+  readonly #options: DecisionsOptions;
+  readonly #called = new Set<string>();
+  readonly #stopping = new AbortController();
+  #isReading = false;
+
+  constructor(options: DecisionsOptions) {
+    this.#options = options;
+  }
+
+  /** The number of ordered messages; undefined while a member that has skipped does not know it. */
+  get length(): number | undefined {
+    const log = this.#options.node.readers.order?.store.log;
+    return log?.begun === true ? log.length : undefined;
+  }
+
+  /** Broadcasts the call, unless this process has done so. */
+  call({ digest }: ClusterDefinition): void {
+    const { node, onNews } = this.#options;
+    const hex = toHex(digest);
+    if (this.#called.has(hex)) return;
+    this.#called.add(hex);
+    node.broadcast(allowReserved(decisionMessage(digest))).catch((error: unknown) => {
+      const code = error instanceof QuorumcastError && error.code;
+      this.#called.delete(hex);
+      if (code !== 'ERR_USAGE' && code !== 'ERR_PAYLOAD_TOO_LARGE') return;
+      this.isRefused = true;
+      onNews();
+    });
+  }
+
+  /** Reads on, the first time from `start`. A reader that has failed begins again with the next call. */
+  read(start: NonNullable<Decisions['position']>): void {
+    const log = this.#options.node.readers.order?.store.log;
+    if (this.#isReading || this.first !== undefined || log?.begun !== true) return;
+    const { index, hasGap } = this.position ?? start;
+    const from = Math.max(index, log.first - 1);
+    this.position = { index: from, hasGap: hasGap || from > index };
+    this.#isReading = true;
+    this.#read(this.position)
+      // The log has dropped the next message, or has not reached the index again after a restart.
+      .catch(() => undefined)
+      .finally(() => {
+        this.#isReading = false;
+      });
+  }
+
+  stop(): void {
+    this.#stopping.abort();
+  }
+
+  async #read({ index, hasGap }: NonNullable<Decisions['position']>): Promise<void> {
+    const { node, mayCall, onNews } = this.#options;
+    const batches = node.orderedBatches({ from: `o${index}`, signal: this.#stopping.signal });
+    for await (const { senderName, payloads, cursor } of batches) {
+      for (const payload of payloads) {
+        const digest = decisionIn(payload);
+        if (digest === undefined || !mayCall(senderName, digest)) continue;
+        this.first = digest;
+        return onNews();
+      }
+      this.position = { index: Number(cursor.slice(1)), hasGap };
+    }
+  }
+}

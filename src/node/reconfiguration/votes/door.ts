@@ -1,0 +1,170 @@
+import { bytesEqual, fromHex, toHex } from '../../../base/index.ts';
+import { TokenBucket } from '../../../engine/index.ts';
+import { signedBytes } from '../../../proof/index.ts';
+import { type ClusterDefinition, follows, namesDigest, nextCluster } from '../../membership/cluster/index.ts';
+import { parseCard, verifyBytes } from '../../membership/identity/index.ts';
+import { QuorumcastError } from '../../platform/errors.ts';
+import type { ClusterNode } from '../surroundings.ts';
+import { beaten, unknownProposal } from './explain.ts';
+import { parseProposal, proposalText, type Signed } from './stance.ts';
+import { type Answer, decodeQuestion, encodeVisit, type Question } from './visit.ts';
+import type { Visits, Voting } from './voting.ts';
+
+/** Visitors that know a digest are answered at this rate, all together. */
+const VISITS_PER_SECOND = 20;
+const SIGNATURES_MAX = 32;
+/** A request without votes lapses this long after its sender's last visit. */
+const LAPSE_MS = 10_000;
+
+/** Options of `Door`. */
+export interface DoorOptions {
+  readonly node: ClusterNode;
+  readonly voting: () => Voting | undefined;
+  readonly accepted: () => ClusterDefinition | undefined;
+}
+
+/** Answers future members in one epoch. They prove a key, and learn nothing unless they know a digest. */
+export class Door {
+  readonly #options: DoorOptions;
+  readonly #rate = new TokenBucket(VISITS_PER_SECOND);
+  #signatures: readonly Signed[] = [];
+  #request: { readonly definition: ClusterDefinition; readonly seenMs: number } | undefined;
+
+  constructor(options: DoorOptions) {
+    this.#options = options;
+  }
+
+  get #nowMs(): number {
+    return this.#options.node.ports.clock.nowMs();
+  }
+
+  get visits(): Visits {
+    const voting = this.#options.voting();
+    if (this.#request !== undefined && voting !== undefined) {
+      const { definition, seenMs } = this.#request;
+      const hasVotes = (voting.find(toHex(definition.digest))?.votes.length ?? 0) > 0;
+      const hasLapsed = !hasVotes && this.#nowMs - seenMs > LAPSE_MS;
+      if (hasLapsed || voting.rivalOf(definition) !== undefined) this.#request = undefined;
+    }
+    return { request: this.#request?.definition, signatures: this.#signatures };
+  }
+
+  /** Returns undefined if the visitor gets no answer. */
+  answer(key: Uint8Array, body: Uint8Array): Uint8Array | undefined {
+    const question = decodeQuestion(body);
+    if (question === undefined) return undefined;
+    try {
+      return encodeVisit(this.#answer(key, question));
+    } catch (error) {
+      if (!(error instanceof QuorumcastError)) throw error;
+      const { code, message, hint } = error;
+      const isKnown = code === 'ERR_NOT_FOUND' || code === 'ERR_NOT_A_MEMBER' || code === 'ERR_NOT_READY';
+      const refusal = { message: message.slice(0, 500), hint: hint.slice(0, 500) };
+      return encodeVisit({ refusal: { code: isKnown ? code : 'ERR_CLUSTER_MISMATCH', ...refusal } });
+    }
+  }
+
+  #answer(key: Uint8Array, question: Question): Answer {
+    const { node, accepted } = this.#options;
+    const voting = this.#options.voting();
+    if (voting === undefined) throw notReady('it takes no part in votes at present');
+    const { cluster: present } = voting;
+    const isMeant = (next: ClusterDefinition | undefined): next is ClusterDefinition => {
+      const named = question.isLost ? next?.previous : next?.digest;
+      return named !== undefined && namesDigest(question.digest, named);
+    };
+    const complete = [present, accepted()]
+      .filter(isMeant)
+      .find((next) => next.memberWithKey(key) !== undefined);
+    if (complete !== undefined) {
+      this.#admit();
+      const before = node.chain().find(({ definition }) => follows(definition, complete))?.definition;
+      if (before === undefined) throw notReady('it has just joined itself');
+      return { before: proposalText(before), next: JSON.stringify(complete) };
+    }
+    if (question.isLost && !namesDigest(question.digest, present.digest)) {
+      throw new QuorumcastError('ERR_NOT_FOUND', 'that is not the digest of the definition in force', {
+        hint: 'ask a member for the digest that its `quorumcast status` shows',
+      });
+    }
+    const named = question.isLost
+      ? undefined
+      : voting.tallies.map(({ definition }) => definition).find(isMeant);
+    if (!question.isLost && named === undefined) throw unknownProposal('with that digest', present.epoch);
+    this.#admit();
+    const before = proposalText(present);
+    const next =
+      named ?? (question.card === undefined ? undefined : this.#requested(voting, key, question.card));
+    if (next === undefined) return { before };
+    const rival = voting.rivalOf(next);
+    if (rival !== undefined) throw beaten(next, rival);
+    this.#keepSignature(next, key, question.signature);
+    voting.look();
+    const tally = voting.find(toHex(next.digest));
+    const reasons = tally === undefined ? [] : voting.viewOf(tally).reasons;
+    return {
+      before,
+      next: proposalText(next),
+      reasons: reasons.slice(0, 16).map((one) => one.slice(0, 500)),
+    };
+  }
+
+  #admit(): void {
+    if (this.#rate.isOver(this.#nowMs)) throw notReady('it has too many visitors');
+    this.#rate.spend(1, this.#nowMs);
+  }
+
+  /** Returns the proposal that lets a lost member return with this card, and passes it on. */
+  #requested(voting: Voting, key: Uint8Array, text: string): ClusterDefinition {
+    const { node } = this.#options;
+    const { cluster: present } = voting;
+    const card = parseCard(text, 'the card');
+    if (card.publicKey !== toHex(key)) throw mismatch('the card is not that of its sender', '');
+    const held = this.visits.request;
+    const isOwn = (one: ClusterDefinition): boolean =>
+      bytesEqual(one.memberNamed(card.name)?.publicKey ?? new Uint8Array(0), key);
+    if (held !== undefined && !isOwn(held)) {
+      throw mismatch(
+        'this member already passes on the request of another key',
+        'ask another member, or send one your card for `quorumcast cluster propose CARD --give-up NAME`',
+      );
+    }
+    if (
+      card.name === node.name ||
+      node.peers().some(({ name, connected }) => connected && name === card.name)
+    )
+      throw mismatch(`${card.name} is running`, 'see that the old member is stopped for good');
+    const givenUp = [...voting.givenUp, card.name];
+    const definition = parseProposal(proposalText(nextCluster(present, { cards: [card], givenUp })), present);
+    if (voting.rivalOf(definition) === undefined) this.#request = { definition, seenMs: this.#nowMs };
+    return definition;
+  }
+
+  #keepSignature(next: ClusterDefinition, key: Uint8Array, signature: string | undefined): void {
+    const name = next.memberWithKey(key)?.name;
+    if (name === undefined) {
+      throw new QuorumcastError(
+        'ERR_NOT_A_MEMBER',
+        `proposal ${next.shortDigest} does not contain this key`,
+        {
+          hint: 'use the key whose card was proposed; if it is that one, somebody has changed the card: tell the members',
+        },
+      );
+    }
+    const digest = toHex(next.digest);
+    if (signature === undefined || this.#signatures.some((one) => one.digest === digest && one.name === name))
+      return;
+    if (verifyBytes(key, signedBytes(next), fromHex(signature) ?? new Uint8Array(0)))
+      this.#signatures = [{ digest, name, signature }, ...this.#signatures].slice(0, SIGNATURES_MAX);
+  }
+}
+
+function mismatch(message: string, hint: string): QuorumcastError {
+  return new QuorumcastError('ERR_CLUSTER_MISMATCH', message, { hint });
+}
+
+function notReady(why: string): QuorumcastError {
+  return new QuorumcastError('ERR_NOT_READY', why, {
+    hint: 'ask another member of a cluster with one order',
+  });
+}

@@ -1,0 +1,100 @@
+import type { ProposalView } from '../../../api/index.ts';
+import { bytesEqual, toHex } from '../../../base/index.ts';
+import { type ClusterDefinition, describeChanges } from '../../membership/cluster/index.ts';
+import { QuorumcastError } from '../../platform/errors.ts';
+import type { ClusterNode } from '../surroundings.ts';
+import { BOOK_FILE } from './book.ts';
+import type { Tally } from './tally.ts';
+
+interface Circumstances {
+  readonly present: ClusterDefinition;
+  readonly state: ProposalView['state'];
+  /** Why this node cannot take its next step. */
+  readonly trouble: string | undefined;
+  /** The members whose stance is known. */
+  readonly heard: ReadonlySet<string>;
+  readonly node: ClusterNode;
+}
+
+/** Describes a proposal for operators. It has no free text: every word is made here, from a definition that was checked. */
+export function proposalView(tally: Tally, circumstances: Circumstances): ProposalView {
+  const { definition, digest, proposers, asked, votes } = tally;
+  const { present, state, trouble, node } = circumstances;
+  const isNew = ({ name, publicKey }: ClusterDefinition['members'][number]): boolean =>
+    !bytesEqual(publicKey, present.memberNamed(name)?.publicKey ?? new Uint8Array(0));
+  const reasons =
+    state === 'switching' ? (node.epochs().next?.reasons ?? []) : reasonsOf(tally, circumstances);
+  return {
+    digest,
+    shortDigest: definition.shortDigest,
+    epoch: definition.epoch,
+    state,
+    proposers,
+    requestedAt: asked,
+    changes: describeChanges(present, definition),
+    givenUp: definition.givenUp,
+    newKeys: definition.members
+      .filter(isNew)
+      .map(({ name, publicKey }) => ({ name, publicKey: toHex(publicKey) })),
+    votes,
+    reasons: [...(trouble === undefined ? [] : [trouble]), ...reasons],
+  };
+}
+
+function reasonsOf(tally: Tally, { present, state, heard, node }: Circumstances): readonly string[] {
+  const { definition, remaining, votes } = tally;
+  const need = present.committee.quorums.approve;
+  const others = remaining.filter((name) => !votes.includes(name)).join(', ');
+  if (state === 'won') {
+    const missing = remaining.filter((name) => !tally.approvers.includes(name)).join(', ');
+    return [
+      `it has ${tally.approvers.length} of ${need} approvals, and none of ${missing}: a node that runs approves it if its operator votes for it`,
+    ];
+  }
+  const lacking = need - votes.length;
+  const reasons =
+    lacking > 0 ? [`it needs ${lacking} more ${lacking === 1 ? 'vote' : 'votes'}, of ${others}`] : [];
+  for (const name of tally.unsigned)
+    reasons.push(
+      `${name} has to start with \`quorumcast run --join HOST:PORT --digest ${definition.shortDigest}\``,
+    );
+  const away = new Set(node.peers().flatMap(({ name, connected }) => (connected ? [] : [name])));
+  const unready = tally.isCarried ? tally.unready : [];
+  for (const name of remaining) {
+    if (away.has(name))
+      reasons.push(`${name} is away: bring it back, or propose this again with --give-up ${name}`);
+    else if (!unready.includes(name) || name === node.name) continue;
+    else if (heard.has(name))
+      reasons.push(`the node of ${name} has not signed: \`quorumcast cluster proposals\` there says why`);
+    else
+      reasons.push(`the node of ${name} takes no part in votes: it needs this release and a data directory`);
+  }
+  if (reasons.length > 0 || unready.length > 0) return reasons;
+  return [
+    `${tally.caller} has to put it into the order; if that takes long, propose it again with --give-up ${tally.caller}`,
+  ];
+}
+
+export function unknownProposal(digest: string, epoch: number): QuorumcastError {
+  return new QuorumcastError('ERR_NOT_FOUND', `no proposal ${digest} is open in epoch ${epoch}`, {
+    hint: 'it was withdrawn, another one has won, or its proposer is away: `quorumcast cluster proposals` lists the open ones',
+  });
+}
+
+export function beaten(definition: ClusterDefinition, winner: ClusterDefinition): QuorumcastError {
+  const more =
+    winner.givenUp.length === 0 ? 'gives up a member' : `gives up ${winner.givenUp.join(', ')} and one more`;
+  return new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `${definition.shortDigest} comes too late: ${winner.shortDigest} has won epoch ${winner.epoch}`,
+    { hint: `propose it again once that epoch has begun; before that only a proposal that ${more} can win` },
+  );
+}
+
+export function spoilt({ epoch }: ClusterDefinition): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_STORAGE_CORRUPT',
+    `${BOOK_FILE} was damaged, so this member does not know what it has approved, and has no vote in epoch ${epoch}`,
+    { hint: 'the other members can still make a change, and after it this one votes again; check the disk' },
+  );
+}

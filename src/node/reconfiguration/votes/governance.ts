@@ -1,0 +1,179 @@
+import type { ProposalsView, ProposalView, VoteOptions } from '../../../api/index.ts';
+import { checkCall, toHex } from '../../../base/index.ts';
+import { type Channel, pause } from '../../../runtime/index.ts';
+import type { Logger } from '../../client/api.ts';
+import {
+  type Ballot,
+  type ClusterDefinition,
+  type NextClusterOptions,
+  namesDigest,
+  nextCluster,
+  noteVote,
+  signBallot,
+} from '../../membership/cluster/index.ts';
+import { QuorumcastError } from '../../platform/errors.ts';
+import type { EpochKeys } from '../epoch-keys.ts';
+import type { ClusterNode } from '../surroundings.ts';
+import { Door } from './door.ts';
+import { beaten, unknownProposal } from './explain.ts';
+import { parseProposal, proposalText } from './stance.ts';
+import { Voting } from './voting.ts';
+
+/** How long a vote waits for a proposal that may still be on its way to this member. */
+const ARRIVAL_MS = 2_000;
+const ARRIVAL_LOOK_MS = 50;
+
+/** Options of `Governance`. */
+export interface GovernanceOptions {
+  readonly node: ClusterNode;
+  readonly keys: EpochKeys;
+  /** Returns the definition in force, also while the node joins. */
+  readonly cluster: () => ClusterDefinition;
+  /** Returns the definition that the node is switching to. */
+  readonly accepted: () => ClusterDefinition | undefined;
+  readonly accept: (next: ClusterDefinition) => Promise<void>;
+  readonly logger: Logger | undefined;
+}
+
+/** The proposals and votes of a node, through all its epochs. */
+export class Governance {
+  readonly #options: GovernanceOptions;
+  readonly #channel: Channel;
+  readonly #inbox = new Map<string, Uint8Array>();
+  #voting: Voting | undefined;
+  #door: Door;
+  #turning: Promise<void> = Promise.resolve();
+  #isStopped = false;
+
+  constructor(options: GovernanceOptions) {
+    this.#options = options;
+    this.#door = new Door({ ...options, voting: () => undefined });
+    this.#channel = options.node.channels.open('votes', {
+      linked: (peer) => this.#voting?.linked(peer),
+      receive: (from, body) => {
+        const isWaiting = this.#inbox.has(from);
+        this.#inbox.set(from, body.slice());
+        if (!isWaiting) this.#voting?.look();
+      },
+    });
+  }
+
+  /** The epoch of the node has begun, and is recorded. */
+  turn(): Promise<void> {
+    const { node, keys, accepted: pending } = this.#options;
+    const cluster = this.#options.cluster();
+    const { files } = node.ports.storage;
+    const before = this.#voting;
+    this.#voting = undefined;
+    this.#turning = (async () => {
+      await before?.stop();
+      if (!cluster.ordered || files === undefined || this.#isStopped) return;
+      const identity = await keys.require(cluster);
+      const accepted = (): ClusterDefinition | undefined => {
+        const next = pending();
+        return next?.epoch === cluster.epoch + 1 ? next : undefined;
+      };
+      const door = new Door({ node, accepted, voting: () => this.#voting });
+      const parts = { cluster, identity, files, accepted, channel: this.#channel, inbox: this.#inbox };
+      this.#door = door;
+      this.#voting = await Voting.open({ ...this.#options, ...parts, visits: () => door.visits });
+      if (this.#isStopped) await this.#voting.stop();
+      else this.#voting.look();
+    })();
+    const turned = this.#turning;
+    this.#turning = turned.catch(() => undefined);
+    return turned;
+  }
+
+  /** Resolves when nothing more is written. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    void this.#voting?.stop();
+    await this.#turning;
+    await this.#voting?.stop();
+  }
+
+  /** Answers somebody who is no member, and has proved this key. */
+  visit(key: Uint8Array, question: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.#door.answer(key, question);
+    } catch (cause) {
+      // Nothing that a stranger sends may stop the node.
+      this.#options.logger?.error('proposal.trouble', { cause });
+      return undefined;
+    }
+  }
+
+  view(): ProposalsView {
+    const { epoch, digest, committee } = this.#options.cluster();
+    if (this.#voting?.cluster.epoch === epoch) return this.#voting.view();
+    return { epoch, digest: toHex(digest), votesNeeded: committee.quorums.approve, serial: 0, proposals: [] };
+  }
+
+  /** @throws QuorumcastError */
+  async cast(ballot: Ballot): Promise<void> {
+    const isInForce = (): boolean => ballot.action === 'vote' && ballot.digest === this.view().digest;
+    const voting = await this.#present();
+    await voting.cast(ballot).catch((error: unknown) => {
+      if (!isInForce()) throw error;
+    });
+  }
+
+  async propose(changes: NextClusterOptions): Promise<ProposalView> {
+    const voting = await this.#present();
+    const { cluster } = voting;
+    const made = nextCluster(cluster, { recordKeys: this.#options.node.recordKeys(), ...changes });
+    const definition = parseProposal(proposalText(made), cluster);
+    await this.#castOwn(voting, 'propose', definition);
+    const tally = voting.find(toHex(definition.digest));
+    if (tally === undefined) throw unknownProposal(definition.shortDigest, cluster.epoch);
+    return voting.viewOf(tally);
+  }
+
+  async vote(digest: string, options: VoteOptions = {}): Promise<void> {
+    checkCall('vote', options, ['withdraw']);
+    const { clock } = this.#options.node.ports;
+    const action = options.withdraw === true ? 'withdraw' : 'vote';
+    for (let waitedMs = 0; ; waitedMs += ARRIVAL_LOOK_MS) {
+      const voting = await this.#present();
+      if (action === 'vote' && namesDigest(digest, voting.cluster.digest)) return;
+      const tally = voting.tallies.find(({ definition }) => namesDigest(digest, definition.digest));
+      if (tally !== undefined) return this.#castOwn(voting, action, tally.definition);
+      if (waitedMs >= ARRIVAL_MS) throw unknownProposal(digest, voting.cluster.epoch);
+      await pause(clock, ARRIVAL_LOOK_MS);
+    }
+  }
+
+  async #castOwn(voting: Voting, action: Ballot['action'], next: ClusterDefinition): Promise<void> {
+    const { keys } = this.#options;
+    const { cluster } = voting;
+    const rival = action === 'withdraw' ? undefined : voting.rivalOf(next);
+    if (rival !== undefined) throw beaten(next, rival);
+    if (keys.path !== undefined && action !== 'withdraw') await noteVote(keys.path, cluster, next, false);
+    const identity = await keys.require(cluster);
+    const ballot = { action, digest: toHex(next.digest), serial: voting.view().serial };
+    await this.cast(signBallot({ ...ballot, definition: proposalText(next) }, identity));
+  }
+
+  /** @throws QuorumcastError ERR_USAGE if this node cannot vote, ERR_CLOSED */
+  async #present(): Promise<Voting> {
+    await this.#turning;
+    const { node } = this.#options;
+    if (this.#isStopped) throw new QuorumcastError('ERR_CLOSED', 'this node is closed');
+    if (this.#voting !== undefined) return this.#voting;
+    if (!node.current.definition.ordered) {
+      throw new QuorumcastError(
+        'ERR_USAGE',
+        'votes need the one order of all messages, and this cluster has none',
+        {
+          hint: 'make changes with files; `quorumcast cluster next --ordered` takes up the order',
+        },
+      );
+    }
+    if (node.ports.storage.files !== undefined)
+      throw new QuorumcastError('ERR_NOT_READY', 'this node is still starting', { retryable: true });
+    throw new QuorumcastError('ERR_USAGE', 'this node has no data directory, and cannot change epochs', {
+      hint: 'the others can give it up; it returns with a new key and a data directory',
+    });
+  }
+}

@@ -1,0 +1,3 @@
+export { type AdmissionOptions, admit, awaitAdmission } from './admission.ts';
+export { unknownProposal } from './explain.ts';
+export { Governance } from './governance.ts';

@@ -1,0 +1,448 @@
+import type { ProposalsView, ProposalView } from '../../../api/index.ts';
+import { bytesEqual, fromHex, reasonOf, toHex } from '../../../base/index.ts';
+import { TokenBucket } from '../../../engine/index.ts';
+import { approvedBytes } from '../../../proof/index.ts';
+import type { Cancel, Channel, Files } from '../../../runtime/index.ts';
+import type { Logger } from '../../client/api.ts';
+import {
+  type Ballot,
+  ballotBytes,
+  type ClusterDefinition,
+  signCluster,
+  supersedes,
+} from '../../membership/cluster/index.ts';
+import { type Identity, verifyBytes } from '../../membership/identity/index.ts';
+import { QuorumcastError } from '../../platform/errors.ts';
+import type { EpochKeys } from '../epoch-keys.ts';
+import type { ClusterNode } from '../surroundings.ts';
+import { BOOK_FILE, type Book, EMPTY_BOOK, readBook, writeBook } from './book.ts';
+import { Decisions } from './decisions.ts';
+import { beaten, proposalView, spoilt, unknownProposal } from './explain.ts';
+import {
+  decodeStance,
+  encodeStance,
+  parseProposal,
+  READY_MAX,
+  type Signed,
+  type Stance,
+  VOTES_MAX,
+} from './stance.ts';
+import { Tally } from './tally.ts';
+
+/** Interval of looks at what had to wait. */
+const LOOK_MS = 500;
+/** A peer's stances are read at this rate, after a burst of four seconds' worth. Only the newest one waits. */
+const STANCES_PER_SECOND = 2;
+/** Most lines that one peer can cause in the log in one epoch. */
+const LINES_MAX = 16;
+/** Interval at which a member that waits for a decision saves how far it has read the order. */
+const SAVE_MS = 60_000;
+
+/** What visitors have left with this member. They repeat it, so it need not be durable. */
+export interface Visits {
+  readonly request: ClusterDefinition | undefined;
+  readonly signatures: readonly Signed[];
+}
+
+/** Options of `Voting`. */
+export interface VotingOptions {
+  readonly node: ClusterNode;
+  readonly cluster: ClusterDefinition;
+  readonly identity: Identity;
+  readonly keys: EpochKeys;
+  readonly files: Files;
+  readonly channel: Channel;
+  /** By peer: the newest stance that is not read yet. It may arrive before its epoch begins here. */
+  readonly inbox: Map<string, Uint8Array>;
+  readonly visits: () => Visits;
+  /** Returns the definition that the node is switching to. */
+  readonly accepted: () => ClusterDefinition | undefined;
+  readonly accept: (next: ClusterDefinition) => Promise<void>;
+  readonly logger: Logger | undefined;
+}
+
+/** One member's part in choosing the successor of one epoch: `docs/protocols/epochs.md`. */
+export class Voting {
+  readonly cluster: ClusterDefinition;
+  readonly #options: VotingOptions;
+  readonly #epoch: string;
+  readonly #name: string;
+  readonly #decisions: Decisions;
+  /** By name, with this member's own. */
+  readonly #stances = new Map<string, Stance>();
+  readonly #peers = new Map<string, { readonly rate: TokenBucket; lines: number }>();
+  readonly #stopLooking: Cancel;
+  #book: Book;
+  #savedMs = 0;
+  /** The stance that the peers have; undefined while there was nothing to say. */
+  #told: Uint8Array | undefined;
+  /** By digest: why this node cannot do its next step. */
+  #troubles = new Map<string, string>();
+  #last: Promise<unknown> = Promise.resolve();
+  #isLookDue = false;
+  #isStopped = false;
+
+  private constructor(options: VotingOptions, book: Book) {
+    const { node, cluster, identity } = options;
+    this.cluster = cluster;
+    this.#options = options;
+    this.#epoch = toHex(cluster.digest);
+    this.#name = identity.name;
+    this.#book = book;
+    this.#decisions = new Decisions({
+      node,
+      mayCall: (sender, digest) => this.#book.ready.includes(digest) && this.find(digest)?.caller === sender,
+      onNews: () => this.look(),
+    });
+    this.#stopLooking = node.ports.clock.every(LOOK_MS, () => {
+      if (this.#told !== undefined || options.inbox.size > 0) this.look();
+    });
+    this.#tell();
+  }
+
+  /** Never rejects: a member that cannot read its file runs on, without a vote. */
+  static async open(options: VotingOptions): Promise<Voting> {
+    const { files, cluster, logger } = options;
+    const epoch = toHex(cluster.digest);
+    const book = await readBook(files, epoch).catch(() => undefined);
+    if (book !== undefined) return new Voting(options, book);
+    const { message, hint } = spoilt(cluster);
+    logger?.warn('proposal.trouble', { file: BOOK_FILE, message, hint });
+    const empty = { ...EMPTY_BOOK, isSpoilt: true };
+    return new Voting(options, await writeBook(files, epoch, empty).catch(() => empty));
+  }
+
+  /** Resolves when nothing more is written. */
+  stop(): Promise<unknown> {
+    this.#isStopped = true;
+    this.#stopLooking();
+    this.#decisions.stop();
+    return this.#last;
+  }
+
+  linked(peer: string): void {
+    if (this.#told !== undefined) this.#options.channel.send(peer, this.#told);
+  }
+
+  /** Something has changed: takes the steps that are possible now. */
+  look(): void {
+    if (this.#isLookDue) return;
+    this.#isLookDue = true;
+    this.#inTurn(async () => {
+      this.#isLookDue = false;
+      if (!this.#isStopped) await this.#step();
+    }).catch((cause: unknown) => this.#options.logger?.error('proposal.trouble', { cause }));
+  }
+
+  /** All proposals that members have made or pass on, and those that this member holds itself. */
+  get tallies(): readonly Tally[] {
+    const told = [...this.#stances.values()].flatMap(({ proposal, request }) => [proposal, request]);
+    const all = [this.#options.accepted()?.unsigned(), ...this.#book.definitions, ...told];
+    const byDigest = new Map(
+      all.flatMap((one) => (one === undefined ? [] : [[toHex(one.digest), one] as const])),
+    );
+    return [...byDigest.values()].map((definition) => new Tally(this.cluster, definition, this.#stances));
+  }
+
+  find(digest: string): Tally | undefined {
+    return this.tallies.find((tally) => tally.digest === digest);
+  }
+
+  /** The definitions that have won here, by votes or as a file. */
+  get #winners(): readonly ClusterDefinition[] {
+    const { winner, definitions } = this.#book;
+    const own = definitions.filter(({ digest }) => toHex(digest) === winner);
+    return [...own, ...[this.#options.accepted() ?? []].flat()];
+  }
+
+  /** The members that a proposal has to give up, and more, if it is to replace a winner. */
+  get givenUp(): readonly string[] {
+    return this.#winners.flatMap(({ givenUp }) => givenUp);
+  }
+
+  /** The winner that keeps this definition from taking effect; undefined if there is none. */
+  rivalOf(definition: ClusterDefinition): ClusterDefinition | undefined {
+    const accepted = this.#options.accepted();
+    if (accepted !== undefined && bytesEqual(accepted.digest, definition.digest)) return undefined;
+    const isRival = (winner: ClusterDefinition): boolean =>
+      !bytesEqual(winner.digest, definition.digest) && !supersedes(definition, winner);
+    return this.#winners.findLast(isRival);
+  }
+
+  #hasWon({ definition }: Tally): boolean {
+    return this.#winners.some(({ digest }) => bytesEqual(digest, definition.digest));
+  }
+
+  view(): ProposalsView {
+    const { epoch, committee } = this.cluster;
+    const proposals = this.tallies
+      .filter(({ definition }) => this.rivalOf(definition) === undefined)
+      .map((tally) => this.viewOf(tally))
+      .sort((a, b) => b.votes.length - a.votes.length || (a.digest < b.digest ? -1 : 1));
+    const { serial } = this.#book;
+    return { epoch, digest: this.#epoch, votesNeeded: committee.quorums.approve, serial, proposals };
+  }
+
+  viewOf(tally: Tally): ProposalView {
+    const { node, accepted } = this.#options;
+    const isAccepted = toHex(accepted()?.digest ?? new Uint8Array(0)) === tally.digest;
+    return proposalView(tally, {
+      present: this.cluster,
+      state: isAccepted ? 'switching' : this.#hasWon(tally) ? 'won' : 'open',
+      trouble: this.#troubles.get(tally.digest),
+      heard: new Set(this.#stances.keys()),
+      node,
+    });
+  }
+
+  /** Carries out a ballot of this member's operator, durably. @throws QuorumcastError */
+  cast(ballot: Ballot): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#isStopped)
+        throw new QuorumcastError('ERR_CLOSED', `epoch ${this.cluster.epoch} has ended here`, {
+          retryable: true,
+        });
+      this.#requireKey(ballot);
+      const { action, digest, definition: text } = ballot;
+      const definition =
+        action === 'propose' ? parseProposal(text ?? '', this.cluster) : this.find(digest)?.definition;
+      if (definition === undefined) throw unknownProposal(digest, this.cluster.epoch);
+      if (toHex(definition.digest) !== digest)
+        throw new QuorumcastError('ERR_USAGE', 'the ballot names another digest than its definition has');
+      await this.#save(action === 'withdraw' ? this.#withdrawn(definition) : this.#voted(definition, action));
+      this.#options.logger?.info('proposal.voted', { action, digest: definition.shortDigest });
+      await this.#step();
+    });
+  }
+
+  #requireKey(ballot: Ballot): void {
+    const signature = fromHex(ballot.signature) ?? new Uint8Array(0);
+    if (!verifyBytes(this.#options.identity.publicKey, ballotBytes(ballot), signature)) {
+      throw new QuorumcastError('ERR_FORBIDDEN', `the ballot is not signed with the key of ${this.#name}`, {
+        hint: 'each member votes at its own node, with the key that the epoch in force names',
+      });
+    }
+    if (ballot.serial === this.#book.serial) return;
+    throw new QuorumcastError('ERR_FORBIDDEN', 'the ballot is older than a vote that was taken back', {
+      hint: 'make a new one',
+    });
+  }
+
+  #voted(definition: ClusterDefinition, action: Ballot['action']): Book {
+    const digest = toHex(definition.digest);
+    const rival = this.rivalOf(definition);
+    if (rival !== undefined) throw beaten(definition, rival);
+    if (this.#book.isSpoilt) throw spoilt(this.cluster);
+    if (definition.givenUp.includes(this.#name)) {
+      throw new QuorumcastError('ERR_USAGE', `${this.#name} cannot vote for being given up`, {
+        hint: 'the others decide that; a member that runs leaves with --without',
+      });
+    }
+    const { proposal, winner } = this.#book;
+    const replaces =
+      action === 'propose' && proposal !== undefined && proposal !== digest && proposal !== winner;
+    const book = replaces ? this.#without(proposal) : this.#book;
+    const isOpen = (one: string): boolean => {
+      const held = this.find(one)?.definition;
+      return one === winner || (held !== undefined && this.rivalOf(held) === undefined);
+    };
+    const votes = [...book.votes.filter((one) => one !== digest && isOpen(one)), digest];
+    if (votes.length > VOTES_MAX) {
+      throw new QuorumcastError('ERR_USAGE', `a member votes for at most ${VOTES_MAX} proposals at a time`, {
+        hint: 'take one back with `quorumcast cluster vote DIGEST --withdraw`',
+      });
+    }
+    const definitions = [...book.definitions, definition];
+    return { ...book, votes, definitions, proposal: action === 'propose' ? digest : book.proposal };
+  }
+
+  #withdrawn(definition: ClusterDefinition): Book {
+    if (!this.#winners.some(({ digest }) => bytesEqual(digest, definition.digest)))
+      return this.#without(toHex(definition.digest));
+    throw new QuorumcastError('ERR_CLUSTER_MISMATCH', `${definition.shortDigest} has won: its votes stand`, {
+      hint: 'propose the way back in the next epoch',
+    });
+  }
+
+  #without(digest: string): Book {
+    const { serial, votes, proposal } = this.#book;
+    return {
+      ...this.#book,
+      serial: serial + 1,
+      votes: votes.filter((one) => one !== digest),
+      proposal: proposal === digest ? undefined : proposal,
+    };
+  }
+
+  /** Runs one step at a time, since each builds on the book that the one before has saved. */
+  #inTurn(step: () => Promise<void>): Promise<void> {
+    const done = this.#last.then(step);
+    this.#last = done.catch(() => undefined);
+    return done;
+  }
+
+  async #step(): Promise<void> {
+    this.#readInbox();
+    this.#tell();
+    const troubles = new Map<string, string>();
+    for (const tally of this.tallies) {
+      if (this.#isStopped || !tally.remaining.includes(this.#name)) continue;
+      try {
+        await this.#advance(tally);
+      } catch (cause) {
+        const hint = cause instanceof QuorumcastError ? cause.hint : '';
+        const message = [reasonOf(cause), hint].filter((part) => part !== '').join(': ');
+        troubles.set(tally.digest, message);
+        if (this.#troubles.get(tally.digest) !== message)
+          this.#options.logger?.warn('proposal.trouble', { digest: tally.definition.shortDigest, message });
+      }
+    }
+    this.#troubles = troubles;
+    if (!this.#isStopped) await this.#watchOrder();
+  }
+
+  async #advance(tally: Tally): Promise<void> {
+    const { definition, digest } = tally;
+    const { accepted, accept, logger } = this.#options;
+    if (this.rivalOf(definition) !== undefined) return;
+    if (!this.#hasWon(tally) && !this.#book.ready.includes(digest) && tally.isCarried)
+      await this.#sign(tally);
+    if (!this.#hasWon(tally) && this.#book.ready.includes(digest) && this.#isDecided(tally)) {
+      const isOrdered = this.#decisions.first === digest;
+      await this.#save({ ...this.#book, winner: digest, isOrdered });
+      logger?.info('proposal.won', { digest: definition.shortDigest, votes: tally.votes });
+    }
+    const pending = accepted();
+    const complete = pending === undefined || supersedes(definition, pending) ? tally.complete() : undefined;
+    if (complete !== undefined) await accept(complete);
+  }
+
+  /** Signs a proposal that has its votes. That excludes no other one. */
+  async #sign(tally: Tally): Promise<void> {
+    const { definition, digest } = tally;
+    const name = this.#name;
+    const key = definition.memberNamed(name) && (await this.#options.keys.require(definition));
+    const own = key && signCluster(definition, key).signatures.get(name);
+    const book = this.#book;
+    // No decision can be ordered before this member is ready, so it need not read what came before.
+    const index = book.ready.length > 0 || this.#winners.length > 0 ? book.index : this.#decisions.length;
+    if (index === undefined) return;
+    const newcomers = definition.members.filter((member) => !tally.remaining.includes(member.name));
+    await this.#save({
+      ...book,
+      index,
+      ready: [digest, ...book.ready]
+        .sort((a, b) => Number(b === book.winner) - Number(a === book.winner))
+        .slice(0, READY_MAX),
+      definitions: [...book.definitions, definition],
+      signatures: [
+        ...(own === undefined ? [] : [{ digest, name, signature: toHex(own) }]),
+        ...newcomers.flatMap((member) => tally.signatureOf(member.name) ?? []),
+        ...book.signatures,
+      ],
+    });
+  }
+
+  /** Whether this proposal has won. The caller of a proposal that all are ready for puts it into the order here. */
+  #isDecided(tally: Tally): boolean {
+    const decisions = this.#decisions;
+    const { caller = '', followers } = tally;
+    if (decisions.first === tally.digest || followers.length >= this.cluster.committee.quorums.adopt)
+      return true;
+    // The order stops during a change, so the caller alone decides what replaces a winner.
+    const isAlone = this.#winners.length > 0;
+    if (caller !== this.#name) {
+      const isTold =
+        isAlone || decisions.position?.hasGap === true || !this.#stances.get(caller)?.winner?.isOrdered;
+      return followers.includes(caller) && isTold;
+    }
+    if (!tally.isCarried || tally.unready.length > 0) return false;
+    if (isAlone || decisions.isRefused) return true;
+    if (decisions.first === undefined) decisions.call(tally.definition);
+    return false;
+  }
+
+  async #watchOrder(): Promise<void> {
+    const decisions = this.#decisions;
+    const book = this.#book;
+    if (this.#winners.length > 0) return decisions.stop();
+    if (book.ready.length === 0) return;
+    decisions.read(book);
+    const { position = book } = decisions;
+    const isDue = this.#options.node.ports.clock.nowMs() - this.#savedMs >= SAVE_MS;
+    // If this fails, a restart only reads more.
+    if (isDue && position.index > book.index)
+      await this.#save({ ...book, ...position }).catch(() => undefined);
+  }
+
+  async #save(book: Book): Promise<void> {
+    const { files, node } = this.#options;
+    this.#savedMs = node.ports.clock.nowMs();
+    this.#book = await writeBook(files, this.#epoch, book);
+    this.#tell();
+  }
+
+  #readInbox(): void {
+    const { inbox, node, logger } = this.#options;
+    // What arrives once the next epoch has begun is for that one.
+    if (node.cluster.epoch !== this.cluster.epoch) return;
+    const nowMs = node.ports.clock.nowMs();
+    for (const [name, body] of inbox) {
+      const peer = this.#peers.get(name) ?? { rate: new TokenBucket(STANCES_PER_SECOND), lines: 0 };
+      this.#peers.set(name, peer);
+      if (peer.rate.isOver(nowMs)) continue;
+      peer.rate.spend(1, nowMs);
+      inbox.delete(name);
+      const mayLog = (): boolean => {
+        peer.lines += 1;
+        return peer.lines <= LINES_MAX;
+      };
+      try {
+        const stance = decodeStance(body, this.cluster, this.#epoch);
+        if (stance === undefined) continue;
+        for (const made of [stance.proposal, stance.request]) {
+          if (made !== undefined && this.find(toHex(made.digest)) === undefined && mayLog())
+            logger?.info('proposal.made', { peer: name, digest: made.shortDigest });
+        }
+        this.#stances.set(name, stance);
+      } catch (error) {
+        if (!(error instanceof QuorumcastError)) throw error;
+        this.#stances.delete(name);
+        if (mayLog()) logger?.warn('proposal.refused', { peer: name, message: error.message.slice(0, 200) });
+      }
+    }
+  }
+
+  /** Sends this member's stance if it has changed. A cluster without proposals sends nothing. */
+  #tell(): void {
+    const { channel, identity, visits } = this.#options;
+    const { proposal, votes, ready, signatures, winner, isOrdered, definitions, serial } = this.#book;
+    const held = (hex: string | undefined) => definitions.find(({ digest }) => toHex(digest) === hex);
+    const won = held(winner);
+    const approves = winner !== undefined && won !== undefined && votes.includes(winner);
+    const { request, signatures: left } = visits();
+    const stance: Stance = {
+      proposal: held(proposal),
+      request,
+      votes,
+      ready,
+      signatures: [...signatures, ...left],
+      winner:
+        winner === undefined
+          ? undefined
+          : {
+              digest: winner,
+              isOrdered,
+              approval: approves ? toHex(identity.sign(approvedBytes(won))) : undefined,
+            },
+    };
+    const isQuiet =
+      serial === 0 && definitions.length === 0 && request === undefined && this.#stances.size === 0;
+    if (isQuiet) return;
+    const body = encodeStance(stance, this.#epoch);
+    if (this.#told !== undefined && bytesEqual(body, this.#told)) return;
+    this.#stances.set(this.#name, stance);
+    this.#told = body;
+    for (const peer of channel.peers()) channel.send(peer, body);
+  }
+}

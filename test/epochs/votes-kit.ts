@@ -1,0 +1,45 @@
+import { QuorumcastError } from '../../src/node/platform/errors.ts';
+import { admit } from '../../src/node/reconfiguration/votes/index.ts';
+import type { VirtualEpochs } from './virtual-kit.ts';
+
+/** Lets a future member ask `at` for its admission, as `run --join` does. Resolves to the complete definition. */
+export function knock(cluster: VirtualEpochs, at: string, options) {
+  const clock = { nowMs: () => cluster.nowMs, after: (ms, run) => cluster.later(ms, run) };
+  const visit = async (question) => {
+    const answer = cluster.node(at)?.votes.visit(options.identity.publicKey, question);
+    if (answer === undefined) throw new QuorumcastError('ERR_UNREACHABLE', 'away', { retryable: true });
+    return options.bend?.(answer) ?? answer;
+  };
+  const admitted = admit({ member: at, ...options }, { clock, visit });
+  admitted.catch(() => undefined);
+  return admitted;
+}
+
+/** Lets these members vote, one after another. */
+export async function vote(cluster: VirtualEpochs, names: readonly string[], digest: string) {
+  for (const name of names) await cluster.settle(cluster.node(name).vote(digest));
+}
+
+/** Waits until these members are in the epoch with this digest, and makes it the newest definition of the kit. */
+export async function inForce(cluster: VirtualEpochs, names: readonly string[], digest: string) {
+  await cluster.until(() => names.every((name) => cluster.node(name)?.proposals().digest === digest));
+  cluster.definitions.push(cluster.node(names[0]).current.definition);
+}
+
+/** Makes a change by the votes of the first of `voters` and the others, starts new members, and waits until all have a quorum. */
+export async function elect(cluster: VirtualEpochs, changes, voters = undefined) {
+  const remaining = cluster.names.filter((name) => !changes.givenUp?.includes(name));
+  const [proposer, ...others] = voters ?? remaining.slice(0, cluster.cluster.committee.quorums.approve);
+  const { digest } = await cluster.settle(cluster.node(proposer).propose(changes));
+  const joining = (changes.cards ?? []).map(({ name }) => name).filter((name) => !remaining.includes(name));
+  const admitted = joining.map((name) => knock(cluster, proposer, { digest, identity: cluster.key(name) }));
+  await vote(cluster, others, digest);
+  await cluster.settle(Promise.all(admitted));
+  await inForce(
+    cluster,
+    remaining.filter((name) => !changes.without?.includes(name)),
+    digest,
+  );
+  for (const name of joining) cluster.start(name);
+  await cluster.ready();
+}
