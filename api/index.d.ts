@@ -1,6 +1,7 @@
 // What `quorumcast` exports, and what that leads to. Written by `npm run api`.
 
 export {
+  AdmissionOptions,
   AgreeOptions,
   AgreeingNode,
   Agreement,
@@ -60,6 +61,8 @@ export {
   OutcomeReceipt,
   PeerLimit,
   PeerView,
+  ProposalView,
+  ProposalsView,
   ProvenValue,
   Queries,
   QueriesOf,
@@ -93,7 +96,9 @@ export {
   Transaction,
   VERSION,
   VersionedRules,
+  VoteOptions,
   approveCluster,
+  awaitAdmission,
   createNode,
   defineRules,
   generateIdentity,
@@ -197,6 +202,32 @@ interface RecordedMessage {
 interface RecordedOptions {
     readonly limit?: number;
     readonly signal?: Signal;
+}
+interface ProposalView {
+    readonly digest: string;
+    readonly shortDigest: string;
+    readonly epoch: number;
+    readonly state: 'open' | 'won' | 'switching';
+    readonly proposers: readonly string[];
+    readonly requestedAt: readonly string[];
+    readonly changes: readonly string[];
+    readonly givenUp: readonly string[];
+    readonly newKeys: readonly {
+        readonly name: string;
+        readonly publicKey: string;
+    }[];
+    readonly votes: readonly string[];
+    readonly reasons: readonly string[];
+}
+interface ProposalsView {
+    readonly epoch: number;
+    readonly digest: string;
+    readonly votesNeeded: number;
+    readonly serial: number;
+    readonly proposals: readonly ProposalView[];
+}
+interface VoteOptions {
+    readonly withdraw?: boolean;
 }
 
 // api/logger
@@ -936,6 +967,9 @@ declare function writeIdentity(identity: Identity, path: string): Promise<void>;
 interface ChangingNode {
     changeEpoch(next: ClusterDefinition): Promise<void>;
     epochs(): EpochsView;
+    propose(changes: NextClusterOptions): Promise<ProposalView>;
+    proposals(): ProposalsView;
+    vote(digest: string, options?: VoteOptions): Promise<void>;
     recordKeys(): readonly SignedRecordKey[];
     chain(): readonly EpochLink<ClusterDefinition>[];
     recorded(index: number, options?: RecordedOptions): Promise<readonly RecordedMessage[]>;
@@ -943,6 +977,20 @@ interface ChangingNode {
 
 // node/reconfiguration/start
 declare function createNode(options: NodeOptions): Promise<QuorumcastNode & ChangingNode>;
+
+// node/reconfiguration/votes/admission
+interface AdmissionOptions {
+    readonly member: string;
+    readonly digest: string;
+    readonly identity: Identity;
+    readonly lost?: boolean | {
+        readonly addresses: readonly string[];
+    };
+    readonly onProposal?: (next: ClusterDefinition, before: ClusterDefinition) => void;
+    readonly onWaiting?: (reasons: readonly string[]) => void;
+    readonly signal?: AbortSignal;
+}
+declare function awaitAdmission(options: AdmissionOptions): Promise<ClusterDefinition>;
 
 // node/replicate/index
 type AnyMachine = ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>;
