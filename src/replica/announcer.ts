@@ -15,7 +15,7 @@ export interface AnnouncerOptions {
   readonly messages: MachineMessages;
 }
 
-/** Decides what one follower says in the order besides commands: its clock, its next version, its notes and its asks for seals. */
+/** Decides what one follower says in the order besides commands: its clock, its next version, its notes, its asks for seals and the end of its pause. */
 export class Announcer {
   readonly #options: AnnouncerOptions;
   readonly #voter: BeginningVoter;
@@ -29,16 +29,18 @@ export class Announcer {
   /** Whether something should not wait for the replica's timer. */
   get isUrgent(): boolean {
     const { pacer, follower } = this.#options;
-    return pacer.isUrgent || follower.machine.tickMs !== this.#ticks?.everyMs;
+    return pacer.isUrgent || follower.machine.isPaused || follower.machine.tickMs !== this.#ticks?.everyMs;
   }
 
   /** Broadcasts what is due. `isSealAwaited`: a caller at this member waits for a seal. */
   announce(epoch: EpochMembers, isSealAwaited: boolean): void {
-    const { follower, speaker } = this.#options;
+    const { node, follower, speaker } = this.#options;
     const { machine, index, base } = follower;
     this.#keepTime(machine.tickMs);
     const ready = speaker.isFree('ready', index) ? machine.readyMessage(epoch) : undefined;
     if (ready !== undefined) speaker.say('ready', ready);
+    if (machine.isPaused && speaker.isFree('resume', index))
+      speaker.say('resume', machine.resumeMessage(node.cluster.payloadBytes));
     if (base === undefined) this.#vote(epoch);
     else {
       this.#withdraw();

@@ -46,7 +46,11 @@ export interface CallsOptions {
 /** The calls of `submit` and `sync` that wait. Those of one turn leave together. */
 export class Calls {
   readonly #options: CallsOptions;
-  readonly #held = new Set<Call>();
+  #held = new Set<Call>();
+  /** The calls that the machine has put off, in their order. They leave before those that are held. */
+  #putOff: Call[] = [];
+  /** So many calls may be on their way. It shrinks when calls are put off, so that few are sent in vain, and grows with each answer. */
+  #window = Number.POSITIVE_INFINITY;
   /** By id, in the order in which they were sent. */
   readonly #sent = new Map<string, Message>();
   #count = 0;
@@ -97,8 +101,8 @@ export class Calls {
     this.#isScheduled = false;
     const machine = this.#held.size === 0 ? undefined : this.#options.encoder();
     if (machine === undefined) return;
-    const calls = [...this.#held];
-    this.#held.clear();
+    const calls = this.#takeHeld();
+    if (calls.length === 0) return;
     const messages = this.#pack(
       machine,
       calls.filter(({ command }) => command !== undefined),
@@ -111,6 +115,15 @@ export class Calls {
     }
     if (this.#options.order.takesLists) this.#send(messages);
     else for (const message of messages) this.#send([message]);
+  }
+
+  #takeHeld(): Call[] {
+    const held = this.#held;
+    const room = this.#window - (this.#count - held.size);
+    if (room < Math.min(held.size, LIST_COMMANDS)) return [];
+    const all = [...this.#putOff.splice(0).filter((call) => held.delete(call)), ...held];
+    this.#held = new Set(all.splice(Math.min(room, all.length)));
+    return all;
   }
 
   #pack(machine: Machine, calls: readonly Call[]): Message[] {
@@ -148,7 +161,20 @@ export class Calls {
   /** The command at this position of an own message was applied. */
   answer(id: string, position: number, answer: Answer): void {
     const call = this.#sent.get(id)?.calls[position];
+    this.#window += 1;
     if (call !== undefined && this.#settle(call)) call.resolve(answer);
+  }
+
+  /** The calls of an own message from this position on had no effect. They are held again. */
+  putOff(id: string, position: number): void {
+    const calls = this.#sent.get(id)?.calls.slice(position) ?? [];
+    this.#sent.delete(id);
+    this.#window = LIST_COMMANDS;
+    for (const call of calls.filter(({ isSettled }) => !isSettled)) {
+      call.sentIn = undefined;
+      this.#held.add(call);
+      this.#putOff.push(call);
+    }
   }
 
   /** An own `sync` was reached. */

@@ -351,7 +351,9 @@ export class Follower {
       if (step.kind === 'outcome') {
         const entry = leaf === undefined || this.#base === undefined ? undefined : { base: this.#base, leaf };
         calls.answer(step.id, step.position, { index, outcome: step.outcome, entry });
-      } else if (step.kind === 'sync') calls.synced(step.id, index);
+      } else if (step.kind === 'sync' && this.machine.isPaused) calls.putOff(step.id, 0);
+      else if (step.kind === 'sync') calls.synced(step.id, index);
+      else if (step.kind === 'put-off') calls.putOff(step.id, step.position);
       else if (step.kind === 'ask' && step.from !== node.name) pacer.heardAsk();
       else if (step.kind === 'warning') onWarning(step.warning);
       else if (step.kind === 'note' && epoch !== undefined) this.#hear(step.text, step.from, epoch);

@@ -3,7 +3,7 @@ import type { OrderAccess } from './order-access.ts';
 
 const RETRY_MS = 1_000;
 
-type Subject = 'ask' | 'tick' | 'ready' | 'note';
+type Subject = 'ask' | 'tick' | 'ready' | 'note' | 'resume';
 
 /**
  * Broadcasts what a replica says on its own account. Each subject has at most one message on its way, so that nothing piles up

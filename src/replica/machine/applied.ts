@@ -24,6 +24,8 @@ export interface Applied extends Verdict {
   readonly input: string;
   /** What it adds to the next seal, about in bytes. */
   readonly work: number;
+  /** What its reads have cost, in the same unit. */
+  readonly readWork?: number;
   /** Only at the member that submitted it: errors are costly to make. */
   readonly outcome?: Outcome | undefined;
 }

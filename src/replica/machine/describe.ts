@@ -26,6 +26,8 @@ function wordsOf(message: Control | CommandList): string {
       return 'waits until all before is applied';
     case 'ask':
       return 'asks for a seal';
+    case 'resume':
+      return 'pays for the work of its commands';
     case 'tick':
       return `its clock shows ${new Date(message.ms).toISOString()}`;
     case 'ready':

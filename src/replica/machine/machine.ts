@@ -1,6 +1,7 @@
 import { assert, QuorumcastError } from '../../base/index.ts';
 import { type Applied, COMMAND_WORK, type Parts } from './applied.ts';
 import type { CheckedRules } from './check-rules.ts';
+import { Debts, type SavedDebts } from './debts.ts';
 import { readText } from './flat-json.ts';
 import { KeyMemory } from './key-memory.ts';
 import { type Call, LeafWriter } from './leaves.ts';
@@ -21,6 +22,7 @@ import { REFUSED } from './refusal.ts';
 import type { StateView } from './rules.ts';
 import { type Ready, type SavedStatements, Statements } from './statements.ts';
 import type { Batch, EpochMembers, MachineCondition, OrderedMessage, Step, Upgrade } from './steps.ts';
+import { READ_LENGTH_PER_WORK } from './transaction.ts';
 import { otherVersion, Transactor, textOf } from './transactor.ts';
 
 /** Options of a `Machine`. */
@@ -76,6 +78,7 @@ export class Machine {
   readonly #leaves: LeafWriter;
   readonly #head: Head;
   readonly #warned = new Set<string>();
+  readonly #debts: Debts;
   #statements: Statements;
   #steps: Step[] = [];
   #plain: PlainObject | undefined;
@@ -99,7 +102,9 @@ export class Machine {
         ? { format: FORMAT, version: 1, hasObject, migration: null, now: 0, work: 0, cost: 0 }
         : JSON.parse(saved);
     this.#checkHead();
-    this.#statements = new Statements(readText(state.get(STATEMENTS) ?? '') as SavedStatements | undefined);
+    const said = readText(state.get(STATEMENTS) ?? '') as (SavedStatements & SavedDebts) | undefined;
+    this.#statements = new Statements(said);
+    this.#debts = new Debts(said);
     this.#parts = {
       name: rules.name,
       state,
@@ -164,6 +169,11 @@ export class Machine {
   /** The members that have asked for a seal since the last one. */
   get asked(): readonly string[] {
     return [...this.#statements.asked];
+  }
+
+  /** Whether this member's commands are put off until it says `resumeMessage`. */
+  get isPaused(): boolean {
+    return this.#debts.isPaused(this.#options.self);
   }
 
   /** Whether a message is applied in part. The machine must be given it again before anything else, and cannot be saved. */
@@ -234,6 +244,7 @@ export class Machine {
   /** Seals, and forgets all that differs between members that began at different indexes with the same state. */
   rebase(index: number): readonly Step[] {
     this.#statements = new Statements();
+    this.#debts.forgive();
     this.#parts.keys.renumber();
     this.#seal(index);
     return this.#drain();
@@ -308,6 +319,12 @@ export class Machine {
     return this.#encode({ kind: 'ask' });
   }
 
+  resumeMessage(bytesMax: number): Uint8Array {
+    const { binary } = this.#messages;
+    const padding = Math.min(this.#debts.bytesOwed(this.#options.self), bytesMax - binary.listOverheadBytes);
+    return binary.encode({ kind: 'resume', padding: Math.max(0, padding) });
+  }
+
   tickMessage(ms: number): Uint8Array {
     return this.#encode({ kind: 'tick', ms: Math.max(0, Math.floor(ms)) });
   }
@@ -333,7 +350,7 @@ export class Machine {
     return ((this.version === 1 && json) || binary).encode(control);
   }
 
-  #transact(list: CommandList, { from, index }: OrderedMessage, mustPause?: () => boolean): void {
+  #transact(list: CommandList, { from, index, payload }: OrderedMessage, mustPause?: () => boolean): void {
     const { id, version, commands } = list;
     const { guard } = this.#options.platform;
     const first = this.#unfinished?.position ?? 0;
@@ -342,6 +359,7 @@ export class Machine {
     assert(transactor !== undefined, 'a machine that runs has its rules');
     const { now } = this.#head;
     const isOwn = from === this.#options.self;
+    const bytesEach = Math.floor(payload.length / commands.length);
     guard.during(() => {
       for (let position = first; position < commands.length; position += 1) {
         // The caller reads its clock, which the rules may not.
@@ -352,9 +370,20 @@ export class Machine {
           this.#unfinished = { list, position };
           return;
         }
+        if (!this.#debts.admits(from)) {
+          if (isOwn) this.#steps.push({ kind: 'put-off', id, position });
+          return;
+        }
         const command = commands[position] as ListedCommand;
         const call: Call = { kind: 'command', index, position, from };
-        this.#report(call, id, transactor.apply(command, call, now, version === this.version, isOwn));
+        const applied = transactor.apply(command, call, now, version === this.version, isOwn);
+        const { work, readWork = 0, output } = applied;
+        this.#debts.charge(
+          from,
+          work + readWork + Math.floor(output.length / READ_LENGTH_PER_WORK),
+          bytesEach,
+        );
+        this.#report(call, id, applied);
       }
     });
   }
@@ -390,7 +419,8 @@ export class Machine {
     if (control.kind === 'note') this.#steps.push({ kind: 'note', from, text: control.text });
     else if (control.kind === 'sync') {
       if (from === this.#options.self) this.#steps.push(control);
-    } else if (epoch.names.includes(from)) {
+    } else if (control.kind === 'resume') this.#debts.resume(from, control.padding);
+    else if (epoch.names.includes(from)) {
       const statements = this.#statements;
       statements.enter(epoch);
       if (control.kind === 'ask') this.#ask(from, index, epoch);
@@ -402,12 +432,16 @@ export class Machine {
   }
 
   /** One of f+1 members is correct, so faulty ones cannot force a seal. */
-  #ask(from: string, index: number, { f }: EpochMembers): void {
+  #ask(from: string, index: number, { f, names }: EpochMembers): void {
     const { asked } = this.#statements;
     if (asked.has(from)) return;
     asked.add(from);
     this.#steps.push({ kind: 'ask', from });
-    if (asked.size > f) this.#seal(index);
+    if (asked.size <= f) return;
+    // A correct member asks only when it has applied its last ask, so nobody can line up many of these seals.
+    this.#debts.forgive();
+    this.#debts.keepOnly(names);
+    this.#seal(index);
   }
 
   #advance(now: number, tickMs: number, index: number): void {
@@ -454,6 +488,8 @@ export class Machine {
     head.work = 0;
     head.cost = head.version === 1 ? (this.#plain?.length ?? 0) : 0;
     this.#statements.asked.clear();
+    // Small debts stay out of the root, which then is that of a release without them. Half of a seal's work is still paid for.
+    this.#debts.forgive((this.#options.sealWork ?? SEAL_WORK) / 2);
     if (canSave)
       this.#steps.push({
         kind: 'seal',
@@ -464,7 +500,7 @@ export class Machine {
   #freeze(): Batch {
     this.#parts.keys.save();
     this.#state.set(HEAD, JSON.stringify(this.#head));
-    this.#state.set(STATEMENTS, JSON.stringify(this.#statements.save()));
+    this.#state.set(STATEMENTS, JSON.stringify({ ...this.#statements.save(), ...this.#debts.save() }));
     return this.#state.freeze();
   }
 

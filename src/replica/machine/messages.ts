@@ -11,6 +11,8 @@ export type Control =
   | { readonly kind: 'sync'; readonly id: string }
   /** Asks for a seal. */
   | { readonly kind: 'ask' }
+  /** Pays for the work of the sender's commands with so many zeros, and asks for the end of its pause. */
+  | { readonly kind: 'resume'; readonly padding: number }
   /** The sender's clock, in milliseconds since 1970. */
   | { readonly kind: 'tick'; readonly ms: number }
   /** The sender has this version of the rules. Version 0 takes that back. */
@@ -60,7 +62,7 @@ const NOTE_LENGTH_MAX = 1_024;
 /** The end of the range of `Date`. */
 const CLOCK_MS_MAX = 8_640_000_000_000_000;
 const FORMAT = 1;
-const KINDS = { commands: 1, sync: 2, ask: 3, tick: 4, ready: 5, note: 6 } as const;
+const KINDS = { commands: 1, sync: 2, ask: 3, tick: 4, ready: 5, note: 6, resume: 15 } as const;
 const OBJECT_BEGINS = 0x7b;
 const SPACE = 0x20;
 
@@ -85,6 +87,7 @@ export class BinaryMessages {
     const writer = new ByteWriter().raw(this.#head).u8(KINDS[message.kind]);
     if (message.kind === 'sync') writer.raw(bytesOfId(message.id));
     else if (message.kind === 'tick') writer.u64(message.ms);
+    else if (message.kind === 'resume') writer.raw(new Uint8Array(message.padding));
     else if (message.kind === 'note') writer.raw(this.#platform.bytesOf(message.text));
     else if (message.kind === 'ready')
       writer.u16(message.version).u8(Number(message.force)).raw(bytesOfId(message.fingerprint));
@@ -124,6 +127,8 @@ export class BinaryMessages {
         return { kind: 'sync', id: id() };
       case KINDS.ask:
         return { kind: 'ask' };
+      case KINDS.resume:
+        return { kind: 'resume', padding: reader.view(reader.remaining).length };
       case KINDS.tick:
         return controlOf({ kind: 'tick', ms: reader.u64() });
       case KINDS.ready:

@@ -48,6 +48,12 @@ export class MachineMessages {
     return message?.kind === 'note' ? message.text : undefined;
   }
 
+  /** Whether a caller may have waited for this message. */
+  isCall(payload: Uint8Array): boolean {
+    const message = this.binary.decode(payload) ?? this.json?.decode(payload);
+    return message !== undefined && !['ask', 'tick', 'ready', 'note', 'resume'].includes(message.kind);
+  }
+
   /** @throws QuorumcastError ERR_USAGE */
   prepare(command: unknown, key: string | undefined, version: number, warn: Warn): PreparedCommand {
     if (this.#rules.versions.get(version)?.form === 'plain')

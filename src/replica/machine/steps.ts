@@ -43,6 +43,8 @@ export type Step =
   | { readonly kind: 'leaf'; readonly leaf: Uint8Array }
   /** For this member's own commands only, directly after the command's leaf if it has one. `position`: in its message. */
   | { readonly kind: 'outcome'; readonly id: string; readonly position: number; readonly outcome: Outcome }
+  /** The commands of this member's own message from `position` on had no effect, and may be sent again once it has resumed. */
+  | { readonly kind: 'put-off'; readonly id: string; readonly position: number }
   /** For this member's own messages only. */
   | { readonly kind: 'sync'; readonly id: string }
   /** A member has asked for a seal, for the first time since the last one. */

@@ -11,6 +11,10 @@ export const WRITES_MAX = 20_000;
 const WRITTEN_LENGTH_MAX = 16_777_216;
 /** What a write costs a seal, besides its length. */
 const WRITE_WORK = 256;
+/** What a read, and each entry of a range, costs besides its length. */
+const READ_WORK = 32;
+/** So many characters that are read or hashed cost as much as one that is written. */
+export const READ_LENGTH_PER_WORK = 4;
 
 /** One call of the rules with access to the state. The rules get only `view` or `tx`, so they can neither end nor roll it back. */
 export class Session {
@@ -22,6 +26,8 @@ export class Session {
   #failure: { readonly error: unknown } | undefined;
   /** As in `Verdict`. */
   writes = '';
+  /** What its reads have cost, in the unit of `work`. It follows from the state alone, not from where that is kept. */
+  readWork = 0;
 
   constructor(state: PendingState, guard: Guard, allowsFractions: boolean) {
     this.#state = state;
@@ -61,7 +67,12 @@ export class Session {
   #get(key: Key): unknown {
     const encoded = encodeKey(key);
     const text = this.#read(() => this.#state.get(encoded));
+    this.#count(text);
     return text === undefined ? undefined : JSON.parse(text);
+  }
+
+  #count(text = ''): void {
+    this.readWork += READ_WORK + Math.floor(text.length / READ_LENGTH_PER_WORK);
   }
 
   #range(options: RangeOptions = {}): StateEntry[] {
@@ -74,6 +85,8 @@ export class Session {
     const first = encodeKey(prefix);
     const last = after === undefined ? undefined : encodeKey(after);
     const entries = this.#read(() => this.#state.range(first, last, limit ?? RANGE_MAX + 1));
+    this.#count();
+    for (const [, text] of entries) this.#count(text);
     if (entries.length > RANGE_MAX) throw usage(`the range has more than ${RANGE_MAX} entries`, PAGES_HINT);
     return entries.map(([key, text]) => ({ key: decodeKey(key), value: JSON.parse(text) }));
   }

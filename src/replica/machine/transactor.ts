@@ -23,6 +23,7 @@ const KEYS_LENGTH_MAX = 4_194_304;
 /** One call of the rules in a transaction. */
 export interface Transacted extends Verdict {
   readonly work: number;
+  readonly readWork: number;
   readonly thrown?: unknown;
 }
 
@@ -96,7 +97,7 @@ export class Transactor {
     if (issues !== undefined) return refused(json, REFUSED.invalid, isOwn && (() => invalid(issues)));
     const context = new Context(call, this.tickMs === undefined ? undefined : now, this.#ids(call));
     const done = this.run((tx) => this.rules.transact(tx, value, context));
-    const { accepted, output, writes } = done;
+    const { accepted, output, writes, readWork } = done;
     let work = COMMAND_WORK + json.length + done.work;
     if (slot !== undefined)
       work += keys.add(
@@ -105,11 +106,11 @@ export class Transactor {
         { command: digest, accepted, output, length: output.length },
         KEYS_LENGTH_MAX,
       );
-    if (!isOwn) return { input: json, accepted, output, writes, work, outcome: undefined };
+    if (!isOwn) return { input: json, accepted, output, writes, work, readWork, outcome: undefined };
     const outcome = accepted
       ? { accepted, result: readText(output) }
       : { accepted, code: output, error: refusalOf(done.thrown) };
-    return { input: json, accepted, output, writes, work, outcome };
+    return { input: json, accepted, output, writes, work, readWork, outcome };
   }
 
   /** Calls a function of the rules. Its writes stay only if it returns a value that the state could hold, or undefined. */
@@ -125,10 +126,17 @@ export class Transactor {
     } catch (thrown) {
       session.close(false);
       const code = isRefusal(thrown) ? thrown.code : REFUSED.exception;
-      return { accepted: false, output: code, writes: '', work: session.work, thrown };
+      return {
+        accepted: false,
+        output: code,
+        writes: '',
+        work: session.work,
+        readWork: session.readWork,
+        thrown,
+      };
     }
     session.close(true);
-    return { accepted: true, output, writes: session.writes, work: session.work };
+    return { accepted: true, output, writes: session.writes, work: session.work, readWork: session.readWork };
   }
 
   read<Value>(call: (view: StateView) => Value): Value {
