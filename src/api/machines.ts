@@ -21,7 +21,8 @@ export type MachineState =
 /** One thing that a state machine waits for, or that is wrong with it. */
 export interface MachineWait {
   /**
-   * - `state`: f+1 members must offer the same state, or n−f must agree that the machine is new.
+   * - `state`: f+1 members must offer the same state, or n−f must agree that the machine is new. After a crash: a quorum must order
+   *   this member's last commands.
    * - `pieces`: the pieces of a state.
    * - `beginning`: f+1 members must run this release before states are compared. Commands are applied meanwhile.
    * - `time`: f+1 members must tell their clocks before commands are sent.

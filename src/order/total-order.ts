@@ -200,6 +200,15 @@ export class TotalOrder {
     return this.#decided;
   }
 
+  /** Whether f more marks would decide a round. A restart can lose so many: the log need not have what a faulty member has sent. */
+  get isNearlyDecided(): boolean {
+    for (let round = this.#decided.round + 1; round <= this.#round; round += 1) {
+      const vote = this.#proposal(round);
+      if (vote !== undefined && this.#isAgreed(round, vote, this.#committee.f)) return true;
+    }
+    return false;
+  }
+
   /** Whether messages were taken in that are not ordered yet. */
   get pending(): boolean {
     return this.#spoken.some((instance, member) => instance > (this.#decided.cut[member] ?? 0));
@@ -452,8 +461,8 @@ export class TotalOrder {
     );
   }
 
-  /** Whether enough members marked this round after they had the leader's mark and all that it expects. */
-  #isAgreed(round: number, proposal: Vote): boolean {
+  /** Whether enough members marked this round after they had the leader's mark and all that it expects. `lost` more marks count as heard. */
+  #isAgreed(round: number, proposal: Vote, lost = 0): boolean {
     const leader = this.leader(round);
     const votes = this.#votes.get(round) ?? [];
     const isFor = (seen: readonly number[] | undefined): boolean =>
@@ -464,7 +473,7 @@ export class TotalOrder {
     if (!this.#early) return false;
     // f+1 of 2f+1 are correct: all members will receive the same marks of them.
     const heard = this.#heard.get(round) ?? [];
-    return agrees.filter((yes, member) => yes || isFor(heard[member])).length >= deliver;
+    return agrees.filter((yes, member) => yes || isFor(heard[member])).length + lost >= deliver;
   }
 
   #decide(): readonly OrderCut[] {

@@ -2,7 +2,7 @@ import type { FetchProgress } from '../api/index.ts';
 import type { Signal } from '../base/index.ts';
 import type { Node } from '../runtime/index.ts';
 import { aborter } from './abort.ts';
-import { BeginningTally, BeginningVoter, beginningNoteIn } from './beginning.ts';
+import { type BeginningNote, BeginningTally, BeginningVoter, beginningNoteIn } from './beginning.ts';
 import { pinnedBytesMax } from './brake.ts';
 import type { PatientDisk } from './committer.ts';
 import type { MachineMessages } from './machine/index.ts';
@@ -15,7 +15,7 @@ import { rootOf, type Shelf } from './shelf.ts';
 import type { Speaker } from './speaker.ts';
 import type { FetchTarget } from './transfer/index.ts';
 
-/** A newcomer looks back so many messages, in case it has voted before a restart. */
+/** A newcomer looks back so many messages for a vote that runs. */
 const LOOK_BACK = 4_096;
 /** It waits so long for members that have the machine, before it proposes to begin it. */
 const LISTEN_MS = 500;
@@ -34,6 +34,8 @@ export interface ArrivalOptions {
   readonly speaker: Speaker;
   /** Encodes and decodes notes; undefined if this member knows that the machine exists. */
   readonly newcomer: MachineMessages | undefined;
+  /** What it has saved with its last vote, before a restart. */
+  readonly vote: Saved | undefined;
   /** The seal must be at or after this index, and offered by so many peers or by f+1. */
   readonly indexMin: number;
   readonly peersMin: number;
@@ -46,7 +48,7 @@ export interface ArrivalOptions {
 /** Gets a state for a member that has none to go on with: that of the others, or the empty one if they agree that it is new. */
 export class Arrival {
   readonly #options: ArrivalOptions;
-  readonly #tally = new BeginningTally();
+  readonly #tally: BeginningTally;
   readonly #voter: BeginningVoter;
   readonly #sinceMs: number;
   /** It has read the notes up to here. */
@@ -57,9 +59,24 @@ export class Arrival {
   /** What the member had delivered when it chose its target. */
   #chosenAtBytes = 0;
   #progress: FetchProgress | undefined;
+  /** While a vote of its own may count, it fetches nothing: the members that begin the machine rely on it to begin, too. */
+  #ownVote: 'none' | 'open' | 'withdrawing';
+  /** It has missed a part of the order while its vote counted, so the machine may have begun. */
+  #hasMissed: boolean;
+  /** It has read that the machine has begun. */
+  #hasBegun = false;
+  #isOver = false;
+  #savingVote: Promise<void> | undefined;
+  /** Why a vote could not be saved. */
+  #failure: unknown;
 
   constructor(options: ArrivalOptions) {
+    const { vote } = options;
     this.#options = options;
+    this.#tally = new BeginningTally(vote?.tally);
+    this.#read = vote?.index;
+    this.#ownVote = vote === undefined ? 'none' : 'open';
+    this.#hasMissed = vote?.hasMissed === true;
     this.#voter = new BeginningVoter(options.node.name, 'anew');
     this.#sinceMs = options.node.ports.clock.nowMs();
     this.#recent = { ordered: [options.order.length, options.order.length], atMs: this.#sinceMs };
@@ -102,9 +119,17 @@ export class Arrival {
     return this.#options.newcomer !== undefined;
   }
 
-  /** Resolves once the store holds what is to go on with. @throws QuorumcastError ERR_ABORTED, and the errors of the store */
-  async run(): Promise<void> {
-    const { node, shelf, disk, newcomer, signal } = this.#options;
+  /** The members for whose sake it does not vote again: one of them may hold a state that its own vote has begun. */
+  get doubters(): readonly string[] {
+    return this.#hasMissed ? this.#options.peers.mayHaveState : [];
+  }
+
+  /**
+   * Resolves once the store holds the state of the others, or to the index after which the machine begins.
+   * @throws QuorumcastError ERR_ABORTED, and the errors of the store
+   */
+  async run(): Promise<number | undefined> {
+    const { disk, newcomer, signal } = this.#options;
     const ending = aborter(signal);
     const counting = newcomer && this.#count(newcomer, ending.signal).finally(() => ending.abort());
     // Whichever ends first ends the other. A failure of counting shows below.
@@ -114,12 +139,15 @@ export class Arrival {
     } catch (error) {
       ending.abort();
       const index = await counting;
-      if (index === undefined || shelf.store.partial) throw error;
-      const meta = encodeSaved(savedAnew(index), node.current.definition);
-      await disk.write(() => shelf.store.commit(new Map(), meta));
+      if (index === undefined) throw error;
+      return index;
+    } finally {
+      this.#isOver = true;
+      await this.#savingVote;
     }
     ending.abort();
     await counting;
+    return undefined;
   }
 
   async #download(signal: Signal): Promise<void> {
@@ -131,8 +159,9 @@ export class Arrival {
     await shelf.transfer.fetch({
       signal,
       target: () => {
+        if (this.#failure !== undefined) throw this.#failure;
         const before = this.#target?.offer.index;
-        this.#target = this.#best();
+        this.#target = this.#ownVote === 'none' ? this.#best() : undefined;
         if (this.#target?.offer.index !== before) this.#chosenAtBytes = node.machines.deliveredBytes;
         if (this.#target === undefined) return this.#recoveredTarget();
         const { offer, peers } = this.#target;
@@ -175,16 +204,17 @@ export class Arrival {
   async #count(messages: MachineMessages, signal: Signal): Promise<number | undefined> {
     const { node, order } = this.#options;
     while (!signal.aborted && node.state !== 'closed') {
-      this.#read = Math.max((order.first ?? 1) - 1, order.length - LOOK_BACK);
+      this.#read ??= Math.max((order.first ?? 1) - 1, order.length - LOOK_BACK);
       try {
         for await (const read of order.read(this.#read, signal)) {
           const { from, firstIndex, payloads, epoch } = order.runOf(read);
           for (const [i, payload] of payloads.entries()) {
             const note = beginningNoteIn(messages.noteIn(payload) ?? '');
             const begins = note && this.#tally.take(note, from, firstIndex + i, epoch);
-            // Once a state is on its way, that is the shorter road.
-            if (begins === 'anew' && this.#target === undefined && this.#progress === undefined)
-              return firstIndex + i;
+            if (begins !== 'anew') continue;
+            // Once a state of this beginning is on its way, that is the shorter road. An older one is given up.
+            if ((this.#target?.offer.base ?? -1) < firstIndex + i) return firstIndex + i;
+            this.#hasBegun = true;
           }
           this.#read = firstIndex + payloads.length - 1;
           this.#vote();
@@ -193,6 +223,8 @@ export class Arrival {
       } catch (error) {
         if (!isLostPlace(error)) throw error;
         // Nothing may be counted across a gap. The timer lets the order's own state catch up with its log.
+        this.#hasMissed ||= this.#ownVote !== 'none';
+        this.#read = undefined;
         this.#tally.forget();
         this.#voter.repeat();
         await new Promise<void>((resolve) => node.ports.clock.after(LISTEN_MS, resolve, false));
@@ -213,12 +245,52 @@ export class Arrival {
     const { node, order, peers, speaker, newcomer } = this.#options;
     const nowMs = node.ports.clock.nowMs();
     if (newcomer === undefined || this.#target !== undefined || this.#progress !== undefined) return;
-    if ((this.#read ?? -1) < order.length - LOOK_BACK || nowMs - this.#sinceMs < LISTEN_MS) return;
+    const read = this.#read;
+    if (read === undefined || this.#isOver || this.#savingVote !== undefined || !speaker.isFree('note', read))
+      return;
+    if (this.#ownVote === 'withdrawing') this.#ownVote = 'none';
+    if (this.#best() !== undefined) {
+      if (this.#ownVote === 'open') this.#withdraw();
+      return;
+    }
+    if (read < order.length - LOOK_BACK || nowMs - this.#sinceMs < LISTEN_MS) return;
     const { epoch } = order;
-    if (!speaker.isFree('note', this.#read ?? 0) || peers.withLog(() => true).length > epoch.f) return;
+    if (this.#hasBegun || this.doubters.length > 0 || peers.withLog(() => true).length > epoch.f) return;
     const note = this.#voter.next(this.#tally.memory, epoch.number, nowMs);
-    if (note !== undefined)
-      speaker.say('note', newcomer.noteMessage(JSON.stringify(note)), () => this.#voter.repeat());
+    if (note === undefined) return;
+    if ('vote' in note) this.#savingVote = this.#saveAndSay(note, read);
+    else this.#say(note);
+  }
+
+  #withdraw(): void {
+    this.#ownVote = 'withdrawing';
+    this.#voter.repeat();
+    this.#say({ withdraw: true });
+  }
+
+  /** After a crash it must find out what came of its vote, or it could help to begin the machine twice. */
+  async #saveAndSay(note: BeginningNote, index: number): Promise<void> {
+    const { node, order, shelf, disk } = this.#options;
+    const hasMissed = this.#hasMissed || undefined;
+    const saved: Saved = { index, tally: this.#tally.memory, isVoter: true, hasMissed, isUsed: false };
+    const meta = encodeSaved(saved, node.current.definition);
+    this.#ownVote = 'open';
+    try {
+      await disk.write(() => shelf.store.commit(new Map(), meta));
+      await order.acknowledge(index);
+      if (!this.#isOver) this.#say(note);
+    } catch (error) {
+      this.#failure = error;
+    }
+    this.#savingVote = undefined;
+  }
+
+  #say(note: BeginningNote): void {
+    const { speaker, newcomer } = this.#options;
+    speaker.say('note', (newcomer as MachineMessages).noteMessage(JSON.stringify(note)), () => {
+      if (this.#ownVote === 'withdrawing') this.#ownVote = 'open';
+      this.#voter.repeat();
+    });
   }
 }
 

@@ -48,10 +48,16 @@ export class OrderAccess {
     return log?.begun === true ? log.first : undefined;
   }
 
-  /** The number of this member's last message that is delivered here. */
-  get lastOwn(): number {
-    const { store, id } = this.#node.current;
-    return store.messageCount(id);
+  /** The number of this member's last message that `fits`, and may have lost its index in a crash; 0 if there is none. */
+  async lastDoubtful(fits: (payload: Uint8Array) => boolean): Promise<number> {
+    const { store, id, orderer } = this.#node.current;
+    if (orderer?.mayHaveLostRound !== true) return 0;
+    for (let seq = store.messageCount(id); !this.hasOrderedOwn(seq); seq -= 1) {
+      const delivery = await this.#node.delivery({ sender: id, seq });
+      if (delivery === undefined) break;
+      if (fits(delivery.payload)) return seq;
+    }
+    return 0;
   }
 
   /** Whether this member's message with this number has its index. */

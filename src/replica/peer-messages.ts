@@ -25,6 +25,8 @@ export type PeerMessage =
       readonly runtime: string;
       readonly base?: number | undefined;
       readonly asks?: boolean;
+      /** It has never had a state of this machine. One that starts or closes may have one without an outcome log. */
+      readonly isNew?: true | undefined;
     }
   /** Asks for the last seals. `fresh` also asks to bring about another one. */
   | { readonly kind: 'want'; readonly fresh: boolean }
@@ -48,12 +50,12 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
 export function decodePeerMessage(body: Uint8Array): PeerMessage | undefined {
   if (body.length > BYTES_MAX) return undefined;
   try {
-    const { format, kind, runtime, base, asks, fresh, offers, id, sizes, roots } = JSON.parse(
+    const { format, kind, runtime, base, asks, isNew, fresh, offers, id, sizes, roots } = JSON.parse(
       String.fromCharCode(...body),
     );
     if (format !== FORMAT) return undefined;
     if (kind === 'hello' && isText(runtime, /^[\w.+-]{1,32}$/) && (base === undefined || isCount(base)))
-      return { kind, runtime, base, asks: asks === true };
+      return { kind, runtime, base, asks: asks === true, ...(isNew === true && { isNew }) };
     if (kind === 'want') return { kind, fresh: fresh === true };
     if (kind === 'offers' && isList(offers, OFFERS_MAX, isOffer)) return { kind, offers };
     if (kind === 'probe' && isCount(id) && isCount(base) && isList(sizes, PROBED_MAX, isCount))

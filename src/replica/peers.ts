@@ -68,6 +68,12 @@ export class Peers {
     });
   }
 
+  /** The other members, except the connected ones that say that they have never had a state. */
+  get mayHaveState(): readonly string[] {
+    const connected = this.#channel.peers();
+    return this.all.filter((peer) => !connected.includes(peer) || this.#hellos.get(peer)?.isNew !== true);
+  }
+
   /** The members that run the machine, this one first, with their versions of Node.js. */
   get runtimes(): { readonly name: string; readonly runtime: string }[] {
     const others = this.all.flatMap((name) => {
@@ -78,8 +84,8 @@ export class Peers {
   }
 
   /** Tells all that this member has another outcome log from now on, or none. */
-  announce(base: number | undefined): void {
-    this.#own = { ...this.#own, base };
+  announce(base: number | undefined, isNew?: true): void {
+    this.#own = { ...this.#own, base, isNew };
     this.sendAll(this.#own);
   }
 

@@ -37,8 +37,6 @@ import { Speaker } from './speaker.ts';
 import { DivergenceWatch, majorityOf, Repairs } from './watch.ts';
 
 const TICK_MS = 100;
-/** A start waits this long for peers to order this member's last messages. */
-const REORDER_MS = 10_000;
 
 /** What a replica needs of its JavaScript runtime besides the ports of its node. */
 export interface ReplicaPlatform extends MachinePlatform {
@@ -66,6 +64,7 @@ interface Start {
 /** The state that a replica has to get from its peers. */
 interface Need {
   readonly isNewcomer: boolean;
+  readonly vote?: Saved;
   readonly indexMin: number;
   readonly peersMin: number;
 }
@@ -305,6 +304,7 @@ export class Replica implements HostedMachine {
     this.#resumption = resumption;
     if (saved !== undefined && resumption?.isSince(store.meta) === false)
       throw foreign(`the state "${this.name}"`);
+    if (saved?.isVoter === true) return { isNewcomer: true, vote: saved, indexMin: 0, peersMin: 0 };
     if (saved !== undefined) return { saved };
     if (resumption?.index === 0 && resumption.isInReach && !store.partial) return { saved: savedAnew(0) };
     // The machine exists, so this member never votes to begin it anew.
@@ -325,15 +325,12 @@ export class Replica implements HostedMachine {
 
   /**
    * A crash can take back the last round here, if a faulty member's mark helped to decide it. A command that this member has
-   * confirmed is then delivered and not ordered. The wait ends, since programs may start their members one after another.
+   * confirmed is then delivered and not ordered. No other start waits, since programs may start their members one after another.
    */
   async #awaitOwnMessages(): Promise<void> {
-    const { clock } = this.node.ports;
-    const seq = this.#order.lastOwn;
-    const untilMs = clock.nowMs() + REORDER_MS;
+    const seq = await this.#order.lastDoubtful((payload) => this.#messages.isCall(payload));
     this.#isReordering = true;
-    while (!this.#order.hasOrderedOwn(seq) && clock.nowMs() < untilMs && !this.#ending.signal.aborted)
-      await this.changed.wait();
+    while (!this.#order.hasOrderedOwn(seq) && !this.#ending.signal.aborted) await this.changed.wait();
     this.#isReordering = false;
   }
 
@@ -341,7 +338,7 @@ export class Replica implements HostedMachine {
     return decodeSaved(this.#shelf?.store.meta ?? '', this.name, this.node.current.definition);
   }
 
-  async #arrive({ isNewcomer, indexMin, peersMin }: Need): Promise<Start> {
+  async #arrive({ isNewcomer, vote, indexMin, peersMin }: Need): Promise<Start> {
     const shelf = this.#shelf as Shelf;
     this.#arrival = new Arrival({
       node: this.node,
@@ -352,15 +349,18 @@ export class Replica implements HostedMachine {
       search: this.#search,
       speaker: this.#speaker,
       newcomer: isNewcomer ? this.#messages : undefined,
+      vote,
       indexMin,
       peersMin,
       resumption: indexMin === 0 && peersMin === 0 ? this.#resumption : undefined,
       signal: this.#ending.signal,
       onProgress: (progress) => this.#options.onProgress?.(progress),
     });
+    if (isNewcomer) this.#peers.announce(undefined, true);
     this.#review();
     this.#arrival.tick(this.node.ports.clock.nowMs());
-    await this.#arrival.run();
+    const begins = await this.#arrival.run();
+    if (begins !== undefined) return this.#beginAfter(begins, shelf.store.partial);
     this.calls.passedOver(passedOver(this.name));
     return { saved: this.#saved() as Saved };
   }
@@ -467,11 +467,17 @@ export class Replica implements HostedMachine {
     const { diverged } = follower;
     if (diverged !== undefined)
       await this.#disk.write(() => log.keepOnly(diverged.at ? diverged.size - 1 : 0));
-    if (ending.kind !== 'anew') return need;
-    await shelf.close();
-    this.#shelf = await Shelf.open(this.node, this.name, true);
-    const { store } = this.#shelf;
-    const saved = savedAnew(ending.index);
+    return ending.kind === 'anew' ? this.#beginAfter(ending.index, true) : need;
+  }
+
+  /** Begins with the initial state. `discards`: the store has keys of another. */
+  async #beginAfter(index: number, discards: boolean): Promise<Start> {
+    if (discards) {
+      await this.#shelf?.close();
+      this.#shelf = await Shelf.open(this.node, this.name, true);
+    }
+    const { store } = this.#shelf as Shelf;
+    const saved = savedAnew(index);
     await this.#disk.write(() => store.commit(new Map(), encodeSaved(saved, this.node.current.definition)));
     return { saved };
   }
@@ -488,7 +494,7 @@ export class Replica implements HostedMachine {
 
   #encoder(): Machine | undefined {
     const machine = this.#follower?.machine;
-    if (machine === undefined || this.refusal !== undefined) return undefined;
+    if (machine === undefined || machine.isPaused || this.refusal !== undefined) return undefined;
     return machine.tickMs !== undefined && machine.now === 0 ? undefined : machine;
   }
 
@@ -512,6 +518,7 @@ export class Replica implements HostedMachine {
       this.#need = this.#needOf(follower, nowMs);
       if (this.#need !== undefined) follower.end({ kind: 'replaced' });
       this.#speak();
+      this.calls.release();
     }
     if (this.#served === undefined) this.changed.notify();
     this.#review();
@@ -572,6 +579,7 @@ export class Replica implements HostedMachine {
       follower: this.#follower,
       watch: this.#watch,
       isCurrent: this.isCurrent,
+      isReordering: this.#isReordering,
       peers: this.#peers,
       epoch: this.#order.epoch,
       ordered: this.#order.length,

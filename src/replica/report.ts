@@ -10,6 +10,8 @@ import { type DivergenceWatch, majorityOf } from './watch.ts';
 
 /** A replica that has been behind for so long lags. */
 const LAGGING_MS = 5_000;
+const REORDERING =
+  'it needs a quorum to order a command that it may have confirmed before its end: start the other members';
 
 /** The parts of a replica from which its report is computed. */
 export interface Observed {
@@ -19,6 +21,7 @@ export interface Observed {
   readonly follower: Follower | undefined;
   readonly watch: DivergenceWatch | undefined;
   readonly isCurrent: boolean;
+  readonly isReordering: boolean;
   readonly peers: Peers;
   readonly epoch: EpochMembers;
   readonly ordered: number;
@@ -31,11 +34,12 @@ export function stateOf({
   arrival,
   follower,
   isCurrent,
+  isReordering,
   nowMs,
 }: Observed): MachineState {
   if (failed !== undefined) return 'stopped';
   if (follower?.diverged !== undefined) return 'diverged';
-  if (diskFailure !== undefined) return 'waiting';
+  if (diskFailure !== undefined || isReordering) return 'waiting';
   if (arrival !== undefined) return 'fetching';
   if (follower?.recoveryWait !== undefined) return 'waiting';
   if (follower === undefined || !isCurrent) return 'starting';
@@ -47,6 +51,7 @@ export function stateOf({
 export function waitsOf(observed: Observed): MachineWait[] {
   const { failed, diskFailure, arrival, follower } = observed;
   if (failed !== undefined) return [wait('operator', [], sentence(failed))];
+  if (observed.isReordering) return [wait('state', observed.peers.all, REORDERING)];
   return [
     ...divergenceWaits(observed),
     ...(diskFailure ? [wait('disk', [], `it goes on once it can write again: ${diskFailure.message}`)] : []),
@@ -82,14 +87,18 @@ function divergenceWaits({ follower, watch, epoch }: Observed): MachineWait[] {
   ];
 }
 
-function arrivalWait(
-  { givers, progress, isNewcomer, takesRecovered }: Arrival,
-  { peers, epoch }: Observed,
-): MachineWait {
+function arrivalWait(arrival: Arrival, { peers, epoch }: Observed): MachineWait {
+  const { givers, progress, isNewcomer, takesRecovered, doubters } = arrival;
   if (givers !== undefined) {
     const done = progress === undefined ? '' : `: ${progress.pieces} of about ${progress.of} pieces`;
     return wait('pieces', givers, `it fetches the state from ${givers.join(', ')}${done}`);
   }
+  if (doubters.length > 0)
+    return wait(
+      'state',
+      doubters,
+      `it has missed whether its vote has begun the machine, and needs ${epoch.f + 1} members that offer one state, or word from ${doubters.join(', ')} that they have none. If the machine was never used, remove its NAME.state here`,
+    );
   const holders = peers.withLog(() => true);
   if (takesRecovered)
     return holders.length === 0
@@ -125,6 +134,14 @@ function followerWaits(follower: Follower, observed: Observed): MachineWait[] {
   if (unsavable !== undefined) waits.push(wait('operator', [], sentence(unsavable)));
   if (machine.tickMs !== undefined && machine.now === 0)
     waits.push(wait('time', absent, `commands wait until ${epoch.f + 1} members have told their clocks`));
+  if (machine.isPaused)
+    waits.push(
+      wait(
+        'backlog',
+        [],
+        'its commands did much work for their length: the next wait behind those of the others',
+      ),
+    );
   if (base === undefined)
     waits.push(
       wait('beginning', absent, `states are not compared until ${epoch.f + 1} members run this release`),

@@ -24,6 +24,10 @@ export interface Saved {
   readonly tally?: TallyMemory | undefined;
   /** The state was fetched, so the tally may lack what this member has said before. It has yet to withdraw that. */
   readonly mayHaveVoted?: true | undefined;
+  /** There is no state yet: this member has voted to begin the machine, and `tally` is its count at `index`. */
+  readonly isVoter?: true | undefined;
+  /** It has missed a part of the order while an earlier vote of its own counted. */
+  readonly hasMissed?: true | undefined;
   /** Whether correct members have used this state: then it is never dropped for an empty one. */
   readonly isUsed: boolean;
   readonly diverged?: Diverged | undefined;

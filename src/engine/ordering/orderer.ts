@@ -512,6 +512,11 @@ export class Orderer {
     };
   }
 
+  /** Whether messages that have no index now may have had one before a crash. */
+  get mayHaveLostRound(): boolean {
+    return this.#steps.some(({ cuts }) => cuts.length > 0) || (!this.#over && this.#order.isNearlyDecided);
+  }
+
   /** Whether sender#seq has an index. */
   isOrdered(sender: NodeId, seq: number): boolean {
     return this.#joining === undefined && seq < (this.#streams[sender]?.nextSeq ?? 0);
