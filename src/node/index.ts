@@ -36,6 +36,33 @@ export {
   type VersionedRules,
 } from '../replica/index.ts';
 export type { Key, KeyPart, ProvenValue } from '../state/index.ts';
+export {
+  type Backup,
+  type BackupSource,
+  type BackupState,
+  type BackupWork,
+  backupMessages,
+  backupOf,
+  blockPath,
+  checkRecord,
+  folderSource,
+  formatManifest,
+  type ListedState,
+  listState,
+  MANIFEST_PATH,
+  type MachineSource,
+  type Manifest,
+  openBackup,
+  parseManifest,
+  pieceIn,
+  piecePath,
+  piecesFolder,
+  REPAIR_HINT,
+  reportProgress,
+  restoreBackup,
+  verifyBackup,
+  walkState,
+} from './backup/index.ts';
 export type { AgreementJson, AgreementViewJson } from './client/agreement-json.ts';
 export type {
   AgreeingNode,
@@ -173,6 +200,7 @@ export {
   type EpochsView,
   JOIN_HINT,
   type NodeInternals,
+  openStoppedMember,
   type ProposalsView,
   type ProposalView,
   type RecordedMessage,
@@ -206,5 +234,5 @@ export { type ServeHttpOptions, serveHttp } from './server/serve.ts';
 export { loadNodeService, type NodeService } from './server/service.ts';
 export { readToken } from './server/token.ts';
 export { checkState, storedMachines } from './state/check.ts';
-export { type Disk, FileStore, type FileStoreOptions, type ReadableFile } from './storage/index.ts';
+export { DISK, type Disk, FileStore, type FileStoreOptions, type ReadableFile } from './storage/index.ts';
 export { type PeerProbe, probePeer } from './transport/probe.ts';

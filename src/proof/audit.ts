@@ -118,7 +118,7 @@ export async function auditWith(crypto: ProofCrypto, options: AuditOptions): Pro
 
 /** Yields the bundles with the leaves from `first` on, in their order. */
 export async function* checkedBundles(
-  { reader, checkpoint }: OpenRecord,
+  { reader, checkpoint }: { readonly reader: RecordReader; readonly checkpoint: { readonly size: number } },
   first: number,
   withPayloads: boolean,
 ): AsyncGenerator<CheckedBundle> {

@@ -1,3 +1,4 @@
+export { entriesOf } from './batch-entries.ts';
 export {
   type Certified,
   Cosigning,
@@ -11,6 +12,7 @@ export {
 export { type FilePiece, type Folder, MemoryFolder } from './folder.ts';
 export { MerkleLog, type MerkleLogOptions } from './merkle-log.ts';
 export type { LeafRange } from './ranges.ts';
+export { decodeNote, encodeNote } from './record-note.ts';
 export { type RecordEnd, Recorder, type RecordStart, storedEntryBytes } from './recorder.ts';
 export {
   type CosigningMessage,

@@ -10,6 +10,7 @@ import {
 import { decodeOutcomeEntry, formatReceipt, leafHash, TreeEdge, verifyInclusion } from '../proof/index.ts';
 import { type Cosigning, MerkleLog } from '../record/index.ts';
 import type { Node } from '../runtime/index.ts';
+import { blockBefore } from './outcome-block.ts';
 import type { Saved } from './saved.ts';
 
 /** A member without a data directory keeps at least so many entries. */
@@ -150,6 +151,11 @@ export class OutcomeLog {
 
   entry(leaf: number): Promise<Uint8Array> {
     return this.#log.entry(leaf);
+  }
+
+  /** As `blockBefore`. */
+  block(until: number): Promise<Uint8Array | undefined> {
+    return blockBefore(this.#log, until);
   }
 
   /** Returns the numbers of the entries at this index of the order. @throws QuorumcastError ERR_RETENTION */

@@ -24,8 +24,7 @@ export class Shelf {
 
   /** `discard` deletes what is stored. @throws QuorumcastError */
   static async open(node: Node, machine: string, discard: boolean): Promise<Shelf> {
-    // Nothing else names a cluster through all its epochs. The note of each commit names the order.
-    const owner = `cluster ${node.cluster.name}`;
+    const owner = ownerOfStates(node.cluster.name);
     return new Shelf(node, machine, await node.ports.storage.openState(machine, { owner, discard }));
   }
 
@@ -59,4 +58,9 @@ export class Shelf {
 
 export function rootOf({ root }: SealOffer): Uint8Array {
   return fromBase64(root) ?? new Uint8Array(0);
+}
+
+/** Nothing but its name names a cluster through all its epochs. The note of each commit names the order. */
+export function ownerOfStates(cluster: string): string {
+  return `cluster ${cluster}`;
 }

@@ -21,7 +21,7 @@ export {
   USER_SPACE,
 } from './key.ts';
 export { MemoryBackend, MemoryStates, type RecordChanges } from './memory.ts';
-export { HASH_BYTES, type Path } from './nodes.ts';
+export { HASH_BYTES, isUnder, type Path } from './nodes.ts';
 export { checkPiece, type Entry, makePiece, PIECE_BYTES_MAX, type Piece } from './piece.ts';
 export { checkKeyProof } from './proof.ts';
 export { type ProvenValue, type VerifiedValue, verifyValue } from './proven-value.ts';

@@ -1,11 +1,6 @@
 import { basename } from 'node:path';
 import { toHex } from '../../base/index.ts';
-import {
-  loadClusterDefinition,
-  nativeCrypto,
-  serializeClusterDefinition,
-  shortDigest,
-} from '../../node/index.ts';
+import { nativeCrypto, shortDigest } from '../../node/index.ts';
 import {
   type AuditMemory,
   type AuditReport,
@@ -18,14 +13,14 @@ import {
   parseObject,
 } from '../../proof/index.ts';
 import type { Cli } from '../cli.ts';
-import { CommandError, usage } from '../command-error.ts';
+import { CommandError } from '../command-error.ts';
 import type { ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
 import { readToken } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
 import { runPasses, signersText } from '../record/passes.ts';
-import { folderSource, readInput, webSource } from '../record/sources.ts';
-import { breakLines } from '../record/trust.ts';
+import { readInput, webSource } from '../record/sources.ts';
+import { anchorOf, breakLines } from '../record/trust.ts';
 
 interface AuditFlags {
   readonly cluster?: string;
@@ -41,12 +36,6 @@ interface AuditState {
   /** The digest of the definition with which the audit began. */
   readonly trusted: string;
   readonly seen: AuditMemory;
-}
-
-/** The definition that the user names, by its digest and perhaps its text. */
-interface Anchor {
-  readonly digest: string;
-  readonly cluster?: string;
 }
 
 /** Checks a whole record, and remembers what it saw. */
@@ -106,19 +95,6 @@ async function openSource(
     tokenFile === undefined ? undefined : await readToken(pathFrom(cwd, tokenFile)),
     signal,
   );
-}
-
-async function anchorOf({ cwd }: Cli, { cluster, digest }: AuditFlags): Promise<Anchor | undefined> {
-  if (digest !== undefined) {
-    if (cluster !== undefined)
-      throw usage('--cluster and --digest both say what you trust', 'give one of them');
-    if (/^[0-9a-f]{64}$/i.test(digest)) return { digest: digest.toLowerCase() };
-    throw usage('--digest takes 64 hexadecimal digits', '`quorumcast cluster show --json` prints them');
-  }
-  const path = pathFrom(cwd, cluster ?? 'cluster.json');
-  if (cluster === undefined && !(await exists(path))) return undefined;
-  const definition = await loadClusterDefinition(path);
-  return { digest: toHex(definition.digest), cluster: serializeClusterDefinition(definition) };
 }
 
 function formatState({ trusted, seen }: AuditState): string {

@@ -40,6 +40,7 @@ export interface RunCommandOptions {
   readonly dataDir?: string | false;
   readonly history?: true | string;
   readonly historyFor?: string;
+  readonly fromBackup?: string;
   readonly archive?: string;
   readonly machine?: readonly string[];
   readonly retention?: string;
@@ -118,6 +119,7 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
       dataDir: config.dataDir,
       history: config.history,
       historyFor: config.historyFor,
+      ...(config.fromBackup === undefined ? {} : { fromBackup: config.fromBackup }),
       ...(config.archive === undefined ? {} : { archive: config.archive }),
       limits: config.limits,
       retention: config.retention,
@@ -164,6 +166,7 @@ function flagsOf(options: RunCommandOptions): ConfigSources['flags'] {
     dataDir: options.dataDir,
     history: options.history === true ? 'true' : options.history,
     historyFor: options.historyFor,
+    fromBackup: options.fromBackup,
     archive: options.archive,
     machines: options.machine,
     'retention.bytes': options.retention,

@@ -1,7 +1,7 @@
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { bytesEqual, reasonOf } from '../../base/index.ts';
-import { makeFolder, nativeSha256, syncFolder } from '../../node/index.ts';
+import { folderSource, makeFolder, nativeSha256, syncFolder } from '../../node/index.ts';
 import {
   type BundledPayload,
   type CheckedBundle,
@@ -14,7 +14,6 @@ import {
 } from '../../proof/index.ts';
 import { CommandError } from '../command-error.ts';
 import { replaceFile } from '../files.ts';
-import { folderSource } from './sources.ts';
 
 /** The folder of an export. A file appears whole or not at all, and the checkpoint only after all that it covers is durable. */
 export class ExportFolder {
@@ -45,17 +44,21 @@ export class ExportFolder {
     const bytes = typeof contents === 'string' ? Buffer.from(contents) : contents;
     const present = await this.readUnlessDamaged(path);
     const file = join(this.#dir, path);
-    // An earlier export may have been interrupted before it synced the names.
-    for (let above = dirname(path); ; above = dirname(above)) {
-      this.#unsynced.add(join(this.#dir, above));
-      if (above === '.') break;
-    }
+    this.keep(path);
     if (present !== undefined && bytesEqual(present, bytes)) return;
     await makeFolder(dirname(file)).catch(cannotWrite(file));
     await replaceFile(file, bytes);
   }
 
-  /** The same for a file of `width` hashes, entries or payloads. A full one makes the partial ones needless. */
+  /** The next commit relies on this file. An earlier export may have been interrupted before it synced its name. */
+  keep(path: string): void {
+    for (let above = dirname(path); ; above = dirname(above)) {
+      this.#unsynced.add(join(this.#dir, above));
+      if (above === '.') break;
+    }
+  }
+
+  /** Writes a file of `width` hashes, entries or payloads. A full one makes the partial ones needless. */
   async writeTile(path: string, width: number, bytes: Uint8Array): Promise<void> {
     await this.write(path, bytes);
     if (width === TILE_WIDTH) this.#superseded.add(join(this.#dir, `${path}.p`));

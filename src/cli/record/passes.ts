@@ -37,7 +37,7 @@ export async function runPasses(
       complaint = '';
     } catch (error) {
       if (signal.aborted) break;
-      if (!follow || !mayPass(error)) return refuse(cli, error);
+      if (!follow || !mayPass(error)) return refuseRecord(cli, error);
       const { message } = describeError(error);
       if (message !== complaint)
         terminal.emit({ event: 'waiting', complaint: message }, `waiting: ${message}`);
@@ -54,7 +54,8 @@ function mayPass(error: unknown): boolean {
   return describeError(error).retryable;
 }
 
-async function refuse({ terminal, cwd }: Cli, error: unknown): Promise<ExitCode> {
+/** Prints why a record is refused. Any other error is thrown again. */
+export async function refuseRecord({ terminal, cwd }: Cli, error: unknown): Promise<ExitCode> {
   if (!(error instanceof ProofError)) throw error;
   const refusal = { event: 'refused', reason: error.reason, complaint: error.message };
   if (error instanceof ForkError) {

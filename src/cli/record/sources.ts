@@ -1,7 +1,5 @@
 import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
-import { join } from 'node:path';
-import { codeOf, reasonOf } from '../../base/index.ts';
+import { reasonOf } from '../../base/index.ts';
 import { Endpoint, HttpError } from '../../http/index.ts';
 import { CONTENTS_PATH, type FetchPath, fileBytesMax, ProofError } from '../../proof/index.ts';
 import { CommandError, usage } from '../command-error.ts';
@@ -42,19 +40,6 @@ export function readInput(path: string, bytesMax: number, hint = 'check the path
     if (cause instanceof ProofError) throw cause;
     throw new CommandError('ERR_USAGE', `${path} cannot be read: ${reasonOf(cause)}`, { hint, cause });
   });
-}
-
-/** The files of an exported folder. */
-export function folderSource(dir: string): FetchPath {
-  return async (path) => {
-    const file = join(dir, path);
-    const found = await stat(file).catch((cause: unknown) => {
-      if (codeOf(cause) === 'ENOENT' || codeOf(cause) === 'ENOTDIR') return undefined;
-      throw new CommandError('ERR_USAGE', `${file} cannot be read: ${reasonOf(cause)}`, { cause });
-    });
-    // A stranger's folder may hold a pipe, which would never end.
-    return found?.isFile() === true ? readInput(file, fileBytesMax(path)) : undefined;
-  };
 }
 
 /** The record of the node that a command talks to. */

@@ -1,5 +1,11 @@
 // What the commands share that check a proof without a node.
-import { loadClusterDefinition, nativeCrypto } from '../../node/index.ts';
+import { toHex } from '../../base/index.ts';
+import {
+  folderSource,
+  loadClusterDefinition,
+  nativeCrypto,
+  serializeClusterDefinition,
+} from '../../node/index.ts';
 import {
   breakText,
   type ChainBreak,
@@ -10,10 +16,10 @@ import {
   type VerifiedEpochs,
 } from '../../proof/index.ts';
 import type { Cli } from '../cli.ts';
+import { usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
-import { pathFrom } from '../files.ts';
+import { exists, pathFrom } from '../files.ts';
 import type { Terminal } from '../terminal.ts';
-import { folderSource } from './sources.ts';
 
 /** The options that say whose signatures count. */
 export interface TrustOptions {
@@ -37,6 +43,40 @@ export async function trustedEpochs(
 /** One line for each place where the chain of signatures is broken. */
 export function breakLines({ breaks = [] }: { readonly breaks?: readonly ChainBreak[] }): string[] {
   return breaks.map((one) => `  RECOVERED ${breakText(one)}`);
+}
+
+/** The options that name one definition. */
+export interface AnchorOptions {
+  readonly cluster?: string;
+  readonly digest?: string;
+}
+
+/** The definition that the user trusts. Its text and epoch are known if a file was named. */
+interface Anchor {
+  readonly digest: string;
+  readonly cluster?: string;
+  readonly epoch?: number;
+}
+
+/** Returns undefined if no option is given, and there is no cluster.json. */
+export async function anchorOf(
+  { cwd }: Cli,
+  { cluster, digest }: AnchorOptions,
+): Promise<Anchor | undefined> {
+  if (digest !== undefined) {
+    if (cluster !== undefined)
+      throw usage('--cluster and --digest both say what you trust', 'give one of them');
+    if (/^[0-9a-f]{64}$/i.test(digest)) return { digest: digest.toLowerCase() };
+    throw usage('--digest takes 64 hexadecimal digits', '`quorumcast cluster show --json` prints them');
+  }
+  const path = pathFrom(cwd, cluster ?? 'cluster.json');
+  if (cluster === undefined && !(await exists(path))) return undefined;
+  const definition = await loadClusterDefinition(path);
+  return {
+    digest: toHex(definition.digest),
+    cluster: serializeClusterDefinition(definition),
+    epoch: definition.epoch,
+  };
 }
 
 /** Prints why a proof is refused. Any other error is thrown again. */

@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import type { LoadCommand } from '../program.ts';
 import { bytes, duration, integer, since } from '../values.ts';
+import { backupCommands } from './backup.ts';
 import { jsonHelp } from './member.ts';
 import { collect, reach } from './options.ts';
 import { recordCommands } from './record.ts';
@@ -15,6 +16,7 @@ export function clientCommands(program: Command, lazily: LoadCommand): void {
   consumers(program, lazily);
   stateCommands(program, lazily);
   recordCommands(program, lazily);
+  backupCommands(program, lazily);
   agreeing(program, lazily);
   knowledge(program, lazily);
   operation(program, lazily);

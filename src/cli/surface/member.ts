@@ -226,6 +226,10 @@ function run(program: Command, lazily: LoadCommand): void {
       '--history-for <names>',
       'new members that may download earlier epochs here; all or none; default all',
     )
+    .option(
+      '--from-backup <dir>',
+      "anybody's backup, from which it takes the states and the record that it lacks",
+    )
     .option('--archive <dir>', 'a folder of `record export`, from which gaps in the record are filled')
     .option('--machine <file>', 'run the state machine whose rules this module exports; repeatable', collect)
     .option('--retention <size>', 'size of the log; `all` keeps everything; default 1GiB')

@@ -97,6 +97,11 @@ export interface NodeOptions {
    */
   readonly historyFor?: 'all' | 'none' | readonly string[];
   /**
+   * A folder that `quorumcast backup` has written, at any member. This member takes from it the states that it lacks, so that it
+   * fetches only what has changed since, and uses it as its `archive`. It believes nothing that it reads there. Default: none.
+   */
+  readonly fromBackup?: string | URL;
+  /**
    * A folder that `quorumcast record export` has written. This member reads from it the entries and payloads that it lacks, before
    * it asks a peer, and checks them against its record. Default: none.
    */

@@ -25,6 +25,7 @@ const OPTIONS: readonly string[] = [
   'history',
   'historyFor',
   'archive',
+  'fromBackup',
   'validate',
   'validateValue',
   'limits',
@@ -61,7 +62,9 @@ export function checkOptions(options: NodeOptions): void {
   if (history !== undefined && history !== false && dataDir === false)
     throw wrong('`history` needs a data directory: earlier epochs are not kept in memory');
   checkHistoryFor(options.historyFor);
-  const { archive } = options;
+  const { archive, fromBackup } = options;
+  if (fromBackup !== undefined && !isUrl(fromBackup) && (typeof fromBackup !== 'string' || fromBackup === ''))
+    throw wrong('`fromBackup` is the path of a folder that `quorumcast backup` has written');
   if (archive !== undefined && !isUrl(archive) && (typeof archive !== 'string' || archive === ''))
     throw wrong('`archive` is the path of a folder that `quorumcast record export` has written');
   for (const [name, check] of Object.entries({ validate, validateValue })) {

@@ -128,7 +128,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       files: node.ports.storage.files,
       logger: this.#logger,
     });
-    const { historyFor = 'all', archive } = options.options;
+    const { historyFor = 'all', fromBackup, archive = fromBackup } = options.options;
     const mayRead = (name: string): boolean =>
       historyFor === 'all' || (historyFor !== 'none' && historyFor.includes(name));
     const chain = chainIn(options.directory, this.#logger);

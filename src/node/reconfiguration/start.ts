@@ -22,6 +22,7 @@ import type { BootstrapSession } from './bootstrap-session.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
 import { EpochManager, firstLogStart, isSameDefinition } from './epoch-manager.ts';
+import { startFromBackup } from './from-backup.ts';
 import { HistoryDownload, hasHistory, logStartBehind, readStarts, saveStarts } from './history/index.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
@@ -119,6 +120,8 @@ export async function startNode(
       logger.info('agreement.decided', { ...agreementJson(detail) }),
     );
   try {
+    if (place === undefined || place.joins || directory?.records.length === 0)
+      await startFromBackup(options, { definition: now, name }, node.ports.storage, host);
     if (directory === undefined || place === undefined) await manager.begin(given, {});
     else {
       for (const log of await pastLogs(directory.dir, place, name, host))

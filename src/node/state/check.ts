@@ -1,10 +1,9 @@
 import { existsSync } from 'node:fs';
-import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { checkTrie, damagedState, Trie } from '../../state/index.ts';
+import { checkTrie, damagedState, type StateStore, type Trie, TrieStore } from '../../state/index.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
-import { DISK } from '../storage/disk.ts';
+import { DISK, type Disk } from '../storage/disk.ts';
 import { openJournalState } from './journal.ts';
 import { checkLabel } from './label.ts';
 import { checkPages } from './lmdb-pages.ts';
@@ -25,8 +24,8 @@ export interface CheckedState {
 export type StateProgress = (keys: number, total: number) => void;
 
 /** Lists the machines that have a state in a data directory. */
-export async function storedMachines(dir: string): Promise<string[]> {
-  const names = await readdir(dir).catch(() => []);
+export async function storedMachines(dir: string, disk: Disk = DISK): Promise<string[]> {
+  const names = await disk.list(dir).catch((): string[] => []);
   const machines = [FOLDER_SUFFIX, JOURNAL_SUFFIX].flatMap((suffix) =>
     names.filter((name) => name.endsWith(suffix)).map((name) => name.slice(0, -suffix.length)),
   );
@@ -42,22 +41,20 @@ export async function checkState(
   machine: string,
   onProgress: StateProgress,
 ): Promise<CheckedState> {
-  const folder = join(dir, machine + FOLDER_SUFFIX);
   const lock = await DISK.lock(dir);
   try {
-    if (existsSync(folder)) return await checkFolder(folder, onProgress);
-    const store = await openJournalState({
-      path: join(dir, machine + JOURNAL_SUFFIX),
-      disk: DISK,
-      label: undefined,
-    });
+    const store = await readState(dir, machine);
     return await checkAll(store.trie, onProgress).finally(() => store.close());
   } finally {
     await lock.release();
   }
 }
 
-async function checkFolder(folder: string, onProgress: StateProgress): Promise<CheckedState> {
+/** Opens the state of a stopped member for reading, whoever owns it. The caller holds the directory. @throws QuorumcastError */
+export async function readState(dir: string, machine: string, disk: Disk = DISK): Promise<StateStore> {
+  const folder = join(dir, machine + FOLDER_SUFFIX);
+  if (disk !== DISK || !existsSync(folder))
+    return openJournalState({ path: join(dir, machine + JOURNAL_SUFFIX), disk, label: undefined });
   const lmdb = findLmdb();
   if ('missing' in lmdb) throw needsLmdb(folder, lmdb.missing);
   const data = join(folder, DATA_FILE);
@@ -65,12 +62,20 @@ async function checkFolder(folder: string, onProgress: StateProgress): Promise<C
   checkPages(data, folder, true);
   const table = new LmdbTable(lmdb.library, folder, 'read-only');
   const snapshot = table.snapshot();
+  const commit = (): Promise<void> => Promise.reject(new Error('this state is open for reading'));
   try {
     checkLabel(snapshot, undefined);
-    return await checkAll(new Trie(snapshot, nativeHashBytes), onProgress);
-  } finally {
+  } catch (error) {
     snapshot.release();
     await table.close();
+    throw error;
+  }
+  const backend = { diskBytes: 0, snapshot: () => snapshot, commit, close: () => table.close() };
+  try {
+    return new TrieStore(backend, nativeHashBytes);
+  } catch (error) {
+    await table.close();
+    throw error;
   }
 }
 

@@ -38,16 +38,34 @@ export interface OrderFileOptions {
 /** Opens the order of this data directory. @throws QuorumcastError ERR_DATA_DIR, ERR_STORAGE_FAILED */
 export async function openOrderLog(
   dir: string,
-  { cluster, member, logId }: OrderOwner,
+  owner: OrderOwner,
   options: OrderFileOptions = {},
 ): Promise<OrderLog> {
   const { joined = false, disk = DISK } = options;
   const path = join(dir, NAME);
-  const writer = { epoch: cluster.epoch, cluster: toHex(cluster.digest), member, logId: toHex(logId) };
+  const writer = writerOf(owner);
   const file = new OrderFile(path, writer, disk);
   const log = new OrderLog(await read(path, writer, options), joined, file);
   await file.begin(() => log.records());
   return log;
+}
+
+/** Reads all indexes that the file has, also those that a start would derive again, and changes nothing. @throws QuorumcastError */
+export async function readOrderLog(
+  dir: string,
+  owner: OrderOwner,
+  options: OrderFileOptions,
+): Promise<OrderLog> {
+  const log = new OrderLog();
+  for (const record of await read(join(dir, NAME), writerOf(owner), options)) {
+    if (record.kind === 'begin') log.begin(record.ordered);
+    else if (record.kind === 'placed') log.place(record.instances, record.floor);
+  }
+  return log;
+}
+
+function writerOf({ cluster, member, logId }: OrderOwner): OrderWriter {
+  return { epoch: cluster.epoch, cluster: toHex(cluster.digest), member, logId: toHex(logId) };
 }
 
 /** The records of an `OrderLog` in one file, see `docs/storage.md`. */

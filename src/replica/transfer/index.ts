@@ -1,3 +1,4 @@
+export { loadState } from './load.ts';
 export {
   decodeMessage as decodeTransferMessage,
   encodeMessage as encodeTransferMessage,

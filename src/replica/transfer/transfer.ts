@@ -105,6 +105,12 @@ export class StateTransfer {
     return this.#views.find(toByteString(root));
   }
 
+  /** The same, and keeps it as for a peer of this name that fetches it. */
+  lend(name: string, root: Uint8Array): StateReader | undefined {
+    this.#views.lease(name, toByteString(root));
+    return this.offered(root);
+  }
+
   /**
    * Changes the store into a certified state, and resolves to the target that it has reached. The store is `partial` from the
    * first change until then, and nobody else may commit.

@@ -9,7 +9,7 @@ import {
   textOf,
 } from '../../state/index.ts';
 import { QUESTIONS_MAX } from './messages.ts';
-import type { Source, SourceEnd } from './source.ts';
+import type { SourceEnd } from './source.ts';
 
 /** Local keys that a piece rules out are read in batches of at most this many, or bytes of their values. */
 const SURPLUS_KEYS_MAX = 2_048;
@@ -20,6 +20,12 @@ export interface Difference {
   readonly key: ByteString;
   readonly ours: string | undefined;
   readonly theirs: string | undefined;
+}
+
+/** Answers questions in their order: a peer, or a backup. */
+export interface Pieces {
+  ask(path: Path, hash: ByteString): void;
+  next(): Promise<{ readonly bytes: ByteString } | SourceEnd>;
 }
 
 /** Compares a local state with a certified one from the root down, and skips the subtrees that are equal. */
@@ -50,7 +56,7 @@ export class Walk {
    * Yields the differences that each piece shows, and returns why the source has failed, if it has. The walk can then go on with
    * another.
    */
-  async *differences(source: Source): AsyncGenerator<Difference[], SourceEnd | undefined> {
+  async *differences(source: Pieces): AsyncGenerator<Difference[], SourceEnd | undefined> {
     const asked: Located[] = [];
     for (;;) {
       while (asked.length < QUESTIONS_MAX && this.#left.length > 0) {
@@ -58,7 +64,7 @@ export class Walk {
         if (this.#local.trie.subtree(subtree.path).hash === subtree.hash) this.keys += subtree.count;
         else {
           asked.push(subtree);
-          source.ask(subtree.path);
+          source.ask(subtree.path, subtree.hash);
         }
       }
       const [subtree] = asked;

@@ -35,6 +35,7 @@ export const ROOMS: readonly string[] = [
   'client',
   'evidence',
   'ports',
+  'backup',
   'reconfiguration',
   'replicate',
   'server',

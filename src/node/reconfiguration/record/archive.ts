@@ -1,5 +1,4 @@
-import { join } from 'node:path';
-import { reasonOf } from '../../../base/index.ts';
+import { fromHex, reasonOf } from '../../../base/index.ts';
 import {
   CHECKPOINT_PATH,
   decodeEntry,
@@ -10,14 +9,15 @@ import {
   TILE_WIDTH,
 } from '../../../proof/index.ts';
 import type { LeafRange } from '../../../record/index.ts';
+import { folderSource, MANIFEST_PATH, parseManifest } from '../../backup/index.ts';
 import type { Logger } from '../../client/api.ts';
 import { nativeSha256 } from '../../platform/sha256.ts';
-import { type Disk, readIfThere } from '../../storage/index.ts';
+import type { Disk } from '../../storage/index.ts';
 import { ANSWER_BYTES_MAX } from '../history/index.ts';
 import { encodeMessages, type Holding, makePiece } from './pieces.ts';
 
 /**
- * A folder that `quorumcast record export` has written, as one more holder of the record. It answers as a peer does, and is
+ * A folder that `quorumcast record export` or `backup` has written, as one more holder of the record. It answers as a peer does, and is
  * believed no more than one.
  */
 export class Archive {
@@ -76,15 +76,20 @@ export class Archive {
   async #reading(
     read: (reader: RecordReader, size: number) => Promise<Uint8Array | undefined>,
   ): Promise<Uint8Array | undefined> {
-    const fetch = (path: string): Promise<Uint8Array | undefined> =>
-      readIfThere(join(this.dir, path), this.#disk);
+    const fetch = folderSource(this.dir, this.#disk);
     try {
       const text = await fetch(CHECKPOINT_PATH);
       if (text === undefined)
         throw new Error(
           `it has no file "${CHECKPOINT_PATH}": \`quorumcast record export\` writes such a folder`,
         );
-      const tree = parseCheckpoint(text);
+      const checkpoint = parseCheckpoint(text);
+      const manifest = await fetch(MANIFEST_PATH);
+      const tail = manifest && parseManifest(manifest).tail;
+      const tree =
+        tail === undefined || tail.size <= checkpoint.size
+          ? checkpoint
+          : { size: tail.size, root: fromHex(tail.root) as Uint8Array };
       return await read(new RecordReader({ sha256: nativeSha256, fetch, tree }), tree.size);
     } catch (error) {
       this.complain(reasonOf(error));

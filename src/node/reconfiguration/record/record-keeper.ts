@@ -48,6 +48,19 @@ export function chainIn(directory: EpochDirectory | undefined, logger: Logger | 
   });
 }
 
+/** The definitions up to this epoch, the oldest first, each with the complete handover that ends its epoch. */
+export function linksIn(chain: ChainStore, last: number): readonly EpochLink<ClusterDefinition>[] {
+  const definitions = chain.definitions.filter(({ epoch }) => epoch <= last).toReversed();
+  return definitions.map((definition, at) => {
+    const next = definitions[at + 1];
+    const handover = next && chain.handoverTo(next.digest);
+    return {
+      definition,
+      handover: next && isComplete(handover, next) ? formatHandover(handover) : undefined,
+    };
+  });
+}
+
 /**
  * Carries the order and the record of a member across epochs and gaps: signs where each epoch ends, and gets from peers the
  * handovers, edges and entries that it lacks. Nothing of that holds up a running node.
@@ -168,19 +181,10 @@ export class RecordKeeper {
     await chain.save();
   }
 
-  /** The definitions that lead to the present one, the oldest first, each with the complete handover that ends its epoch. */
+  /** The definitions that lead to the present one. */
   get links(): readonly EpochLink<ClusterDefinition>[] {
-    const { chain, node } = this.#options;
     // While an epoch begins, the chain is ahead of the node.
-    const definitions = chain.definitions.filter(({ epoch }) => epoch <= node.cluster.epoch).toReversed();
-    return definitions.map((definition, at) => {
-      const next = definitions[at + 1];
-      const handover = next && chain.handoverTo(next.digest);
-      return {
-        definition,
-        handover: next && isComplete(handover, next) ? formatHandover(handover) : undefined,
-      };
-    });
+    return linksIn(this.#options.chain, this.#options.node.cluster.epoch);
   }
 
   /** Says what the handover that leads to the present epoch lacks, if it has done so for a while. */

@@ -41,6 +41,7 @@ export interface Config {
   readonly dataDir: string | false;
   readonly history: boolean | 'available';
   readonly historyFor: 'all' | 'none' | readonly string[];
+  readonly fromBackup: string | undefined;
   readonly archive: string | undefined;
   /** The files with the rules of state machines. */
   readonly machines: readonly string[];
@@ -194,6 +195,7 @@ function assemble(settings: readonly EffectiveSetting[]): Config {
     dataDir: orFalse('dataDir'),
     history: values.get('history') as Config['history'],
     historyFor: values.get('historyFor') as Config['historyFor'],
+    fromBackup: text('fromBackup'),
     archive: text('archive'),
     machines: list('machines'),
     listen: text('listen'),

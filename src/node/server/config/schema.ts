@@ -72,6 +72,14 @@ export const configSchema = v.object({
       ),
     ),
   ),
+  fromBackup: v.optional(
+    v.pipe(
+      pathField,
+      v.description(
+        'A folder of `quorumcast backup`, from which this member takes the states and the record that it lacks.',
+      ),
+    ),
+  ),
   archive: v.optional(
     v.pipe(
       pathField,

@@ -119,6 +119,17 @@ export function machineSchemas<Problem extends v.GenericSchema>(problem: Problem
       proof: v.pipe(v.string(), v.description('the way from the key to the root of the state, in base64')),
       receipt,
     }),
+    Snapshot: v.object({
+      index: applied,
+      root: v.string(),
+      keys: count,
+      log: v.pipe(
+        v.object({ base: count, size: count, edge: v.string() }),
+        v.description('the outcome log before the entry of the seal'),
+      ),
+      seal: v.optional(v.object({ version: count, now: count })),
+      receipt: v.optional(receipt),
+    }),
     StateDifference: v.object({
       index: v.pipe(count, v.description('the index of the seal that was compared')),
       keys: v.pipe(

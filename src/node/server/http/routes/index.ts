@@ -1,5 +1,6 @@
 import type { Route } from '../route.ts';
 import { agree, agreements } from './agreements.ts';
+import { BACKUP_READS } from './backup.ts';
 import { broadcast, broadcastMany, message, usedKey } from './broadcasts.ts';
 import { consumers, deleteConsumer } from './consumers.ts';
 import { acknowledge, deliveries, deliveriesStream, ordered, orderedStream } from './deliveries.ts';
@@ -47,6 +48,7 @@ export const ROUTES: readonly Route[] = [
   submit,
   submitMany,
   ...MACHINE_READS,
+  ...BACKUP_READS,
   agree,
   agreements,
   epochs,

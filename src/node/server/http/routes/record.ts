@@ -32,7 +32,10 @@ const textAnswer = (description: string): ResponseKind => ({
   description,
   content: { 'text/plain': 'text' },
 });
-const bytesAnswer = (description: string): ResponseKind => ({ description, content: { [BYTES]: 'bytes' } });
+export const bytesAnswer = (description: string): ResponseKind => ({
+  description,
+  content: { [BYTES]: 'bytes' },
+});
 
 const REST = /^[a-z0-9./]{1,64}$/;
 
@@ -216,7 +219,7 @@ export function recordOf(api: Pick<Api, 'node'>): { readonly node: ClusterNode; 
 }
 
 /** @throws HttpProblem 404 */
-function absent(detail: string): never {
+export function absent(detail: string): never {
   throw new HttpProblem(404, detail, { code: 'ERR_NOT_FOUND' });
 }
 
@@ -229,6 +232,6 @@ function textResponse(text: string, type: string): Response {
   return sliced(text, { headers: { 'Content-Type': type } });
 }
 
-function bytesResponse({ share }: HttpConnection, bytes: Uint8Array): Response {
+export function bytesResponse({ share }: HttpConnection, bytes: Uint8Array): Response {
   return sliced(Buffer.from(bytes), { headers: { 'Content-Type': BYTES }, left: share.left });
 }

@@ -1,0 +1,280 @@
+import { join } from 'node:path';
+import { codeOf, isError, toHex } from '../../base/index.ts';
+import {
+  type Backup,
+  type BackupSource,
+  type BackupWork,
+  backupOf,
+  checkRecord,
+  DISK,
+  formatManifest,
+  type ListedState,
+  listState,
+  MANIFEST_PATH,
+  type MachineSource,
+  type Manifest,
+  makeFolder,
+  nativeSha256,
+  parseManifest,
+  REPAIR_HINT,
+  reportProgress,
+} from '../../node/index.ts';
+import {
+  CHECKPOINT_PATH,
+  edgeSubtrees,
+  type FetchPath,
+  foldSubtrees,
+  newestEpoch,
+  type OpenRecord,
+  ProofError,
+  parseCheckpoint,
+  RecordReader,
+  rootOver,
+  spanOf,
+  splitHashes,
+  type TreeHead,
+  tileAt,
+  tilePath,
+} from '../../proof/index.ts';
+import { CommandError, describeError } from '../command-error.ts';
+import { pause } from '../pause.ts';
+import { copyTree, exportOnce, type Pass } from '../record/export.ts';
+import { ExportFolder } from '../record/folder.ts';
+import { type CopiedState, copyState, removeUnused } from './states.ts';
+
+/** The signatures on the record may arrive just after those on a seal. */
+const CHECKPOINT_TRIES = 50;
+const CHECKPOINT_PAUSE_MS = 100;
+
+/** Options of `makeBackup`. */
+export interface MakeOptions extends BackupWork {
+  readonly signal: AbortSignal;
+  /** Whether to go through the record and the outcome logs again. */
+  readonly isRepair?: boolean | undefined;
+}
+
+/** What a backup has done. */
+export interface MadeBackup {
+  readonly backup: Backup;
+  /** What came from the member. */
+  readonly copied: { readonly entries: number; readonly payloads: number; readonly stateBytes: number };
+  /** For each machine whose state the member did not give: why. */
+  readonly failures: readonly { readonly machine: string; readonly reason: string }[];
+}
+
+/**
+ * Makes a backup of a member, or brings one up to date: an export of the record, then the states, then the manifest. Until that is
+ * replaced, no file of the earlier backup is. @throws ProofError, CommandError, QuorumcastError
+ */
+export async function makeBackup(
+  dir: string,
+  source: BackupSource,
+  options: MakeOptions,
+): Promise<MadeBackup> {
+  const folder = await ExportFolder.open(dir);
+  try {
+    // A backup shows all that the cluster holds. If this fails, so does the first write.
+    await makeFolder(dir, 0o700).catch(() => undefined);
+    const release = await lock(dir);
+    return await copyAll(dir, folder, source, options).finally(release);
+  } catch (error) {
+    throw ifFull(dir, error);
+  }
+}
+
+async function copyAll(
+  dir: string,
+  folder: ExportFolder,
+  source: BackupSource,
+  options: MakeOptions,
+): Promise<MadeBackup> {
+  const { signal, isRepair = false } = options;
+  const earlier = await earlierManifest(folder, isRepair);
+  const pass: Pass = {
+    folder,
+    node: source.isStopped ? withNewerCheckpoint(source.record, folder) : source.record,
+    withPayloads: true,
+    isRepair,
+    signal,
+    show: ({ checked, total }) => reportProgress(options, 'entries', checked, total),
+  };
+  const exported = await exportOnce(pass);
+  const copies: CopiedState[] = [];
+  const failures: MadeBackup['failures'][number][] = [];
+  const beforeOf = (name: string): ListedState | undefined =>
+    earlier?.states.find(({ machine }) => machine === name);
+  for (const machine of source.machines) {
+    const before = beforeOf(machine.name);
+    const state = await snapshotOf(machine);
+    if (typeof state === 'string') failures.push({ machine: machine.name, reason: state });
+    else if (before === undefined || !(await isBetter(before, state, folder, earlier as Manifest)))
+      copies.push(await copyState({ folder, source: machine, state, before, isRepair, work: options }));
+  }
+  const fresh = copies.map(({ state }) => state);
+  const has = (list: readonly ListedState[], name: string): boolean =>
+    list.some(({ machine }) => machine === name);
+  const states = [...fresh, ...(earlier?.states ?? []).filter(({ machine }) => !has(fresh, machine))];
+  const { record, tail, entries, payloads } = await exportForStates(
+    { ...pass, isRepair: false },
+    fresh,
+    states,
+    exported.record,
+  );
+  const manifest: Manifest = {
+    checkpoint: record.report.seen.checkpoint,
+    lastEpoch: newestEpoch(record.report.epochs).number,
+    tail: tail && { size: tail.size, root: toHex(tail.root) },
+    states: states.sort((a, b) => (a.machine < b.machine ? -1 : 1)),
+    lacking: failures.map(({ machine }) => machine).filter((name) => !has(states, name)),
+  };
+  const backup = await replayable(folder, manifest, options);
+  await folder.commit(MANIFEST_PATH, formatManifest(manifest));
+  for (const copy of copies) await removeUnused(dir, copy, beforeOf(copy.state.machine));
+  const stateBytes = copies.reduce((sum, { bytes }) => sum + bytes, 0);
+  const copied = { entries: exported.entries + entries, payloads: exported.payloads + payloads, stateBytes };
+  return { backup, copied, failures };
+}
+
+/** Opens what this manifest would make of the folder, if it has all payloads after its states. @throws ProofError */
+async function replayable(folder: ExportFolder, manifest: Manifest, work: BackupWork): Promise<Backup> {
+  const backup = await backupOf(folder.read, manifest, {
+    origin: parseCheckpoint(manifest.checkpoint).origin,
+  });
+  const applied = Math.min(backup.end.index, ...backup.states.map(({ index }) => index));
+  await checkRecord(backup, applied + 1 - backup.firstIndex, work);
+  return backup;
+}
+
+/** The state that the backup has stays if it is later. So does a signed one in place of a member's word, while it can be replayed. */
+async function isBetter(
+  before: ListedState,
+  state: ListedState,
+  folder: ExportFolder,
+  earlier: Manifest,
+): Promise<boolean> {
+  if ((before.receipt === undefined) === (state.receipt === undefined)) return before.index > state.index;
+  if (before.receipt === undefined || before.log.base !== state.log.base) return false;
+  const checkpoint = String(await folder.read(CHECKPOINT_PATH));
+  // The folder may have got further epochs since, whose keys have signed its checkpoint.
+  let { lastEpoch } = earlier;
+  while ((await folder.read(`epochs/${lastEpoch + 1}/cluster.json`)) !== undefined) lastEpoch += 1;
+  return replayable(folder, { checkpoint, lastEpoch, states: [before], lacking: [] }, {}).then(
+    () => true,
+    () => false,
+  );
+}
+
+/** Returns why not, if the member has no state to give. */
+async function snapshotOf(machine: MachineSource): Promise<ListedState | string> {
+  try {
+    return listState(machine.name, await machine.snapshot());
+  } catch (error) {
+    const { code, message } = describeError(error);
+    if (['ERR_ABORTED', 'ERR_UNREACHABLE', 'ERR_INTERNAL'].includes(code)) throw error;
+    return message;
+  }
+}
+
+/** Exports what was ordered while the states were copied, and at least all that they contain. */
+async function exportForStates(
+  pass: Pass,
+  fresh: readonly ListedState[],
+  states: readonly ListedState[],
+  { report }: OpenRecord,
+): Promise<{ record: OpenRecord; tail: TreeHead | undefined; entries: number; payloads: number }> {
+  const sizeAt = ({ index }: ListedState): number => Math.max(0, index + 1 - (report.epochs.firstIndex ?? 1));
+  const signed = Math.max(0, ...fresh.filter(({ receipt }) => receipt !== undefined).map(sizeAt));
+  // An earlier export may lack payloads that these states need.
+  const again = Math.min(...fresh.map(sizeAt));
+  let [entries, payloads] = [0, 0];
+  for (let tries = 1; ; tries += 1) {
+    const { record, ...done } = await exportOnce({ ...pass, again });
+    entries += done.entries;
+    payloads += done.payloads;
+    const size = Math.max(record.checkpoint.size, ...states.map(sizeAt));
+    if (size === record.checkpoint.size) return { record, tail: undefined, entries, payloads };
+    if (signed > record.checkpoint.size && tries < CHECKPOINT_TRIES)
+      await pause(CHECKPOINT_PAUSE_MS, pass.signal);
+    else {
+      const tail = await headAt(pass.node, size);
+      const reader = new RecordReader({ sha256: nativeSha256, fetch: pass.node, tree: tail });
+      if (toHex(await reader.rootAt(record.checkpoint.size)) !== toHex(record.checkpoint.root))
+        throw new ProofError(
+          'fork',
+          'the record of this member contradicts its own checkpoint',
+          'back up another member',
+        );
+      payloads += await copyTree(pass, { reader, checkpoint: tail }, record.checkpoint.size);
+      return { record, tail, entries: entries + size - record.checkpoint.size, payloads };
+    }
+  }
+}
+
+/** The root that a member's tiles give at a size which no quorum has signed. */
+async function headAt(node: FetchPath, size: number): Promise<TreeHead> {
+  const roots: Uint8Array[] = [];
+  for (const { level, index, from, count } of edgeSubtrees(size).map(spanOf)) {
+    const tile = tileAt(level, index, size);
+    const hashes = splitHashes((tile && (await node(tilePath(tile)))) ?? new Uint8Array(0));
+    if (hashes.length !== tile?.width)
+      throw new ProofError(
+        'missing',
+        `a state has applied ${size} entries of the record, and this member has fewer`,
+        'start the member for some seconds, so that it derives them again, or back up another one',
+      );
+    roots.push(rootOver(nativeSha256, hashes.slice(from, from + count)));
+  }
+  return { size, root: foldSubtrees(nativeSha256, roots) };
+}
+
+/** A member that was killed has not saved its last checkpoints, and the folder may have one of them. */
+function withNewerCheckpoint(node: FetchPath, folder: ExportFolder): FetchPath {
+  return async (path) => {
+    const own = await node(path);
+    const saved = path === CHECKPOINT_PATH ? await folder.readUnlessDamaged(path) : undefined;
+    if (own === undefined || saved === undefined) return own;
+    try {
+      const [ours, theirs] = [parseCheckpoint(own), parseCheckpoint(saved)];
+      return ours.origin === theirs.origin && ours.size < theirs.size ? saved : own;
+    } catch {
+      // The export reports a damaged checkpoint.
+      return own;
+    }
+  };
+}
+
+async function earlierManifest(folder: ExportFolder, isRepair: boolean): Promise<Manifest | undefined> {
+  try {
+    const bytes = await folder.read(MANIFEST_PATH);
+    return bytes && parseManifest(bytes);
+  } catch (error) {
+    if (!(error instanceof ProofError) || error.reason === 'unknown-version') throw error;
+    if (isRepair) return undefined;
+    throw new ProofError('damaged', `the earlier backup cannot be read: ${error.message}`, REPAIR_HINT);
+  }
+}
+
+/** Two backups into one folder would remove each other's files. A file system without sockets has no lock. */
+async function lock(dir: string): Promise<() => Promise<void>> {
+  const path = join(dir, '.lock');
+  try {
+    await makeFolder(path);
+    const held = await DISK.lock(path);
+    return () => held.release();
+  } catch (error) {
+    if (codeOf(error) !== 'ERR_DATA_DIR_LOCKED') return async () => undefined;
+    throw new CommandError('ERR_DATA_DIR_LOCKED', `another backup is being written to ${dir}`, {
+      hint: 'wait until it has ended',
+      retryable: true,
+    });
+  }
+}
+
+function ifFull(dir: string, error: unknown): unknown {
+  const cause = isError(error) ? error.cause : undefined;
+  if (!['ENOSPC', 'EDQUOT', 'EFBIG'].includes(codeOf(cause))) return error;
+  return new CommandError('ERR_STORAGE_FAILED', `there is no room for the backup in ${dir}`, {
+    hint: 'the earlier backup there is still valid: make room and run this again, which goes on from here',
+    cause,
+  });
+}

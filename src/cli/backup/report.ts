@@ -1,0 +1,72 @@
+// How the commands under `quorumcast backup` show their work.
+import type { Backup, BackupWork } from '../../node/index.ts';
+import { REPAIR_HINT } from '../../node/index.ts';
+import { ProofError } from '../../proof/index.ts';
+import { signersText } from '../record/passes.ts';
+import { StatusLine } from '../sim/progress.ts';
+import type { Terminal } from '../terminal.ts';
+
+/** Runs work with a line that shows its progress. */
+export async function withProgress<Value>(
+  terminal: Terminal,
+  work: (onProgress: BackupWork['onProgress']) => Promise<Value>,
+): Promise<Value> {
+  const line = new StatusLine(terminal);
+  try {
+    return await work(({ what, done, total }) => line.show(() => `${done} of ${total} ${what}`));
+  } catch (error) {
+    // The reader of the record knows only the command that repairs an export.
+    const isRecord = error instanceof ProofError && /record export|copy is incomplete/.test(error.hint);
+    throw isRecord ? new ProofError(error.reason, error.message, REPAIR_HINT) : error;
+  } finally {
+    line.clear();
+  }
+}
+
+export function backupJson({ origin, definition, checkpoint, end, states, lacking }: Backup): object {
+  return {
+    origin,
+    epoch: definition.epoch,
+    size: checkpoint.size,
+    unsigned: end.size - checkpoint.size,
+    index: end.index,
+    states: states.map(({ machine, index, root, keys, isCertified, log, firstOutcome }) => ({
+      machine,
+      index,
+      root,
+      keys,
+      certified: isCertified,
+      outcomes: log.size - firstOutcome,
+    })),
+    lacking,
+  };
+}
+
+/** The lines below the verdict. */
+export function backupLines({
+  origin,
+  definition,
+  checkpoint,
+  signers,
+  end,
+  states,
+  lacking,
+}: Backup): string[] {
+  const unsigned = end.size - checkpoint.size;
+  return [
+    `  record    ${origin}, epoch ${definition.epoch}, ${checkpoint.size} entries`,
+    `  signed by ${signersText(signers)}`,
+    ...(unsigned === 0 ? [] : [`            ${unsigned} further entries are NOT signed`]),
+    ...states.map(
+      ({ machine, index, keys, isCertified }) =>
+        `  state     ${machine} at index ${index}, ${keys} keys, ${isCertified ? 'signed by a quorum' : 'NOT signed'}`,
+    ),
+    ...lacking.map((machine) => `  state     ${machine} is MISSING`),
+    ...(states.length + lacking.length === 0 ? ['  state     none'] : []),
+  ];
+}
+
+/** Whether a part of it is the word of one member. */
+export function isUnsigned({ end, checkpoint, states }: Backup): boolean {
+  return end.size > checkpoint.size || states.some(({ isCertified }) => !isCertified);
+}

@@ -1,0 +1,150 @@
+// Copies the state of one machine into a backup, and removes what no state needs any more.
+import { readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fromBase64 } from '../../base/index.ts';
+import {
+  type BackupWork,
+  blockPath,
+  type ListedState,
+  type MachineSource,
+  nativeSha256,
+  pieceIn,
+  piecePath,
+  piecesFolder,
+  reportProgress,
+  walkState,
+} from '../../node/index.ts';
+import { ProofError, TreeEdge } from '../../proof/index.ts';
+import { BLOCK_ENTRIES, checkBlock, encodeBlock, type OutcomeBlock } from '../../replica/index.ts';
+import { CommandError } from '../command-error.ts';
+import type { ExportFolder } from '../record/folder.ts';
+
+/** One state on its way from a member into a folder. */
+export interface StateCopy {
+  readonly folder: ExportFolder;
+  readonly source: MachineSource;
+  readonly state: ListedState;
+  /** The state of that machine in the backup so far. */
+  readonly before: ListedState | undefined;
+  readonly isRepair: boolean;
+  readonly work: BackupWork;
+}
+
+/** A state whose files are all in the folder. */
+export interface CopiedState {
+  readonly state: ListedState;
+  /** The paths of its pieces and of the blocks that were looked at. */
+  readonly paths: ReadonlySet<string>;
+  /** The bytes that came from the member. */
+  readonly bytes: number;
+}
+
+/** Fetches the pieces and blocks that the folder lacks, or has in a damaged form. @throws ProofError, CommandError */
+export async function copyState(copy: StateCopy): Promise<CopiedState> {
+  const { folder, source, state, work } = copy;
+  const tally = { paths: new Set<string>(), bytes: 0 };
+  await walkState(
+    state,
+    async (subtree) => {
+      const path = piecePath(state.machine, subtree.hash);
+      tally.paths.add(path);
+      const stored = await folder.readUnlessDamaged(path);
+      const known = stored && pieceIn(stored, subtree);
+      if (known !== undefined) {
+        folder.keep(path);
+        return known;
+      }
+      const bytes = await source.piece(state.root, subtree.path);
+      if (bytes === undefined) throw dropped(state.machine);
+      const piece = pieceIn(bytes, subtree);
+      if (piece === undefined) throw wrong(`a wrong part of the state "${state.machine}"`);
+      await folder.write(path, bytes);
+      tally.bytes += bytes.length;
+      return piece;
+    },
+    work,
+  );
+  return { state: { ...state, firstOutcome: await copyOutcomes(copy, tally) }, ...tally };
+}
+
+/** Goes back from the end of the log, until the backup has the rest or nobody has more. Returns the first entry. */
+async function copyOutcomes(copy: StateCopy, tally: { paths: Set<string>; bytes: number }): Promise<number> {
+  const { folder, source, state, isRepair, work } = copy;
+  const { machine, log } = state;
+  const before = copy.before?.log.base === log.base ? copy.before : undefined;
+  let edge = TreeEdge.fromBytes(nativeSha256, log.size, fromBase64(log.edge) ?? Uint8Array.of(0));
+  if (edge === undefined) throw wrong(`a wrong outcome log of "${machine}"`);
+  while (edge.size > 0) {
+    const until: number = edge.size;
+    let block: OutcomeBlock | undefined = await storedBlock(copy, edge);
+    const isListed = before !== undefined && until > before.firstOutcome && until <= before.log.size;
+    if (block !== undefined && isListed && until % BLOCK_ENTRIES === 0 && !isRepair)
+      return before.firstOutcome;
+    if (block === undefined) {
+      const bytes = await source.outcomes(until);
+      if (bytes === undefined) break;
+      block = checkBlock(nativeSha256, bytes, edge);
+      if (block === undefined) throw wrong(`a wrong part of the outcome log of "${machine}"`);
+      tally.bytes += bytes.length;
+    }
+    await folder.write(blockPath(state, until), encodeBlock(block));
+    tally.paths.add(blockPath(state, until));
+    ({ edge } = block);
+    reportProgress(work, `outcomes of "${machine}"`, log.size - edge.size, log.size);
+  }
+  return edge.size;
+}
+
+/** A member that has joined lacks the beginning of a block, which an earlier backup of another member may have. */
+async function storedBlock(
+  { folder, state, before }: StateCopy,
+  after: TreeEdge,
+): Promise<OutcomeBlock | undefined> {
+  const full = Math.ceil(after.size / BLOCK_ENTRIES) * BLOCK_ENTRIES;
+  for (const until of new Set([after.size, Math.min(full, before?.log.size ?? full)])) {
+    const bytes = await folder.readUnlessDamaged(blockPath(state, until));
+    const block = bytes && checkBlock(nativeSha256, bytes, after);
+    if (block !== undefined) return block;
+  }
+  return undefined;
+}
+
+/** Call it once the manifest names the new state. What a failure leaves is removed by the next backup. */
+export async function removeUnused(
+  dir: string,
+  { state, paths }: CopiedState,
+  before: ListedState | undefined,
+): Promise<void> {
+  const pieces = piecesFolder(state.machine);
+  const names = (folder: string): Promise<string[]> => readdir(join(dir, folder)).catch(() => []);
+  const remove = async (path: string): Promise<void> => {
+    if (!paths.has(path)) await rm(join(dir, path), { force: true }).catch(() => undefined);
+  };
+  for (const group of await names(pieces))
+    for (const name of await names(`${pieces}/${group}`))
+      if (OWN_FILE.test(name)) await remove(`${pieces}/${group}/${name}`);
+  const isSuperseded = before?.log.base === state.log.base && before.log.size > state.firstOutcome;
+  if (isSuperseded && before.log.size % BLOCK_ENTRIES !== 0) await remove(blockPath(before, before.log.size));
+}
+
+/** A piece, or the draft of one. A stranger's folder may have links to other folders, where nothing else must be removed. */
+const OWN_FILE = /^(?:[0-9a-f]{62}|\.[0-9a-f]{12}\.tmp)$/;
+
+function dropped(machine: string): CommandError {
+  return new CommandError(
+    'ERR_RETENTION',
+    `the member has dropped the state "${machine}" that was being copied`,
+    {
+      hint: 'run it again: what was copied and has not changed is kept',
+      retryable: true,
+    },
+  );
+}
+
+function wrong(what: string): ProofError {
+  return new ProofError(
+    'damaged',
+    `the member has given ${what}`,
+    'back up another member, and run `quorumcast doctor` at this one',
+  );
+}

@@ -1,0 +1,62 @@
+import { openBackup, verifyBackup } from '../../node/index.ts';
+import { ProofError } from '../../proof/index.ts';
+import { backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
+import type { Cli } from '../cli.ts';
+import { usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { pathFrom } from '../files.ts';
+import { interruptSignal } from '../interrupt.ts';
+import { type AnchorOptions, anchorOf, refuse } from '../record/trust.ts';
+
+interface VerifyOptions extends AnchorOptions {
+  readonly allowUnsigned?: boolean;
+}
+
+/** Checks every file of a backup, without a node. */
+export async function run(
+  cli: Cli,
+  [dir = '']: readonly string[],
+  options: VerifyOptions,
+): Promise<ExitCode> {
+  const { terminal, cwd } = cli;
+  const anchor = await anchorOf(cli, options);
+  if (anchor === undefined)
+    throw usage(
+      'say whose backup this should be',
+      'name the definition with --cluster, or its digest with --digest',
+    );
+  const signal = interruptSignal();
+  try {
+    const { backup, payloads } = await withProgress(terminal, async (onProgress) => {
+      const { cluster, digest } = anchor;
+      const opened = await openBackup(pathFrom(cwd, dir), cluster === undefined ? { digest } : { cluster });
+      if (isUnsigned(opened) && options.allowUnsigned !== true) throw unsigned();
+      return { backup: opened, ...(await verifyBackup(opened, { signal, onProgress })) };
+    });
+    const but = isUnsigned(backup) ? ', but for what no quorum has signed' : '';
+    terminal.emit(
+      { verified: true, ...backupJson(backup), payloads },
+      [
+        `verified${but}: ${dir} is whole up to index ${backup.end.index}`,
+        ...backupLines(backup),
+        `  payloads  ${payloads} of ${backup.end.size}, with all that the states have yet to apply`,
+      ].join('\n'),
+    );
+    const { epoch } = backup.definition;
+    if (epoch < (anchor.epoch ?? 0))
+      terminal.warn(
+        `it ends in epoch ${epoch}, and your definition is of epoch ${anchor.epoch}: keys of the past vouch for it`,
+      );
+    return EXIT.ok;
+  } catch (error) {
+    return refuse(terminal, error);
+  }
+}
+
+function unsigned(): ProofError {
+  return new ProofError(
+    'too-few-signatures',
+    'this backup has a state or entries that no quorum has signed',
+    'a member without a quorum gives such a backup, and so would a forger: if you trust who made it, add --allow-unsigned',
+  );
+}

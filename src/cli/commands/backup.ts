@@ -1,0 +1,67 @@
+import { openStoppedMember } from '../../node/index.ts';
+import { makeBackup } from '../backup/make.ts';
+import { backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
+import { runningMember } from '../backup/running-member.ts';
+import type { Cli } from '../cli.ts';
+import { usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { pathFrom } from '../files.ts';
+import { interrupted, NodeClient } from '../http-client.ts';
+import { interruptSignal } from '../interrupt.ts';
+import { refuseRecord } from '../record/passes.ts';
+import type { ReachOptions } from '../surface/client.ts';
+import { formatBytes } from '../terminal.ts';
+
+const PATIENCE_MS = 10_000;
+const PATIENCE_MS_MAX = 60_000;
+
+interface BackupOptions extends ReachOptions {
+  readonly dataDir?: string;
+  readonly repair?: boolean;
+  readonly timeout?: number;
+}
+
+/** Makes a backup of a member, or brings one up to date. */
+export async function run(
+  cli: Cli,
+  [dir = '']: readonly string[],
+  options: BackupOptions,
+): Promise<ExitCode> {
+  const { terminal, cwd } = cli;
+  const { dataDir, timeout = PATIENCE_MS } = options;
+  if (dataDir !== undefined && options.http !== undefined)
+    throw usage('--data-dir and --http both name the member', 'give --data-dir only if it is stopped');
+  if (timeout > PATIENCE_MS_MAX) throw usage('--timeout is at most 60s');
+  const signal = interruptSignal();
+  try {
+    const source =
+      dataDir === undefined
+        ? await runningMember(await NodeClient.of(cli, options), signal, timeout)
+        : await openStoppedMember(pathFrom(cwd, dataDir));
+    const { backup, copied, failures } = await withProgress(terminal, (onProgress) =>
+      makeBackup(pathFrom(cwd, dir), source, { signal, onProgress, isRepair: options.repair }),
+    ).finally(() => source.close());
+    const { entries, payloads, stateBytes } = copied;
+    terminal.emit(
+      { event: 'saved', ...backupJson(backup), copied, failures },
+      [
+        `saved: ${dir} reaches to index ${backup.end.index}`,
+        ...backupLines(backup),
+        `  copied    ${entries} entries, ${payloads} payloads, ${formatBytes(stateBytes)} of states`,
+      ].join('\n'),
+    );
+    if (payloads < entries)
+      terminal.warn(
+        `${entries - payloads} of these payloads were not to be had: back up more often than retention deletes them`,
+      );
+    if (isUnsigned(backup))
+      terminal.warn(
+        'what no quorum has signed is the word of this member: a backup while a quorum runs replaces it',
+      );
+    for (const { machine, reason } of failures) terminal.warn(`"${machine}" was not backed up: ${reason}`);
+    return failures.length === 0 ? EXIT.ok : EXIT.failed;
+  } catch (error) {
+    if (signal.aborted) throw interrupted();
+    return refuseRecord(cli, error);
+  }
+}

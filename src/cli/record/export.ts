@@ -1,0 +1,188 @@
+// An export is an audit that keeps what it has verified.
+import { concatBytes } from '../../base/index.ts';
+import { nativeCrypto } from '../../node/index.ts';
+import {
+  type AuditMemory,
+  CHECKPOINT_PATH,
+  type CheckedBundle,
+  CONTENTS_PATH,
+  checkedBundles,
+  encodeBundle,
+  encodePayloads,
+  epochPath,
+  type FetchPath,
+  fetchEpochs,
+  firstDefinition,
+  formatCheckpoint,
+  formatContents,
+  formatPolicy,
+  longPayloadPath,
+  type OpenRecord,
+  openRecord,
+  ownDefinition,
+  ProofError,
+  type ProofReason,
+  parseCheckpoint,
+  parseContents,
+  parsePayloadsPath,
+  parseTilePath,
+  payloadsPath,
+  TILE_WIDTH,
+  type Tile,
+  tileLevels,
+  tilePath,
+  tilesAdded,
+  type VerifiedEpochs,
+  verifyInEpochs,
+} from '../../proof/index.ts';
+import type { ExportFolder } from './folder.ts';
+import type { ShowProgress } from './passes.ts';
+
+/** One pass of an export. */
+export interface Pass {
+  readonly folder: ExportFolder;
+  readonly node: FetchPath;
+  readonly withPayloads: boolean;
+  readonly isRepair: boolean;
+  /** The entries from this one on are copied again, for their payloads. */
+  readonly again?: number;
+  readonly signal: AbortSignal;
+  readonly show: ShowProgress;
+}
+
+/** A tree, and what reads it. */
+type Tree = Pick<OpenRecord, 'reader'> & { readonly checkpoint: { readonly size: number } };
+
+/** Appends the node's record to the folder. Returns how many entries and payloads are new. @throws ProofError, CommandError */
+export async function exportOnce(
+  pass: Pass,
+): Promise<{ record: OpenRecord; entries: number; payloads: number }> {
+  const record = await copyEpochs(pass);
+  const first = pass.isRepair ? 0 : record.lastSize;
+  const payloads = await copyTree(pass, record, first);
+  await pass.folder.commit(CHECKPOINT_PATH, record.report.seen.checkpoint);
+  return { record, entries: record.checkpoint.size - first, payloads };
+}
+
+/** Writes the tiles and payloads from a leaf on, and returns the number of these payloads. */
+export async function copyTree(pass: Pass, record: Tree, first: number): Promise<number> {
+  const { folder, show, again = first } = pass;
+  const { size } = record.checkpoint;
+  const from = Math.min(first, again);
+  let payloads = 0;
+  for await (const bundle of checkedBundles(record, from, pass.withPayloads)) {
+    const { tile } = bundle;
+    const [copied] = await Promise.all([
+      pass.withPayloads ? copyPayloads(folder, record, bundle, { from, first }) : 0,
+      folder.writeTile(tilePath(tile), tile.width, encodeBundle(bundle.entries)),
+      copyHashes(folder, record, 0, tile),
+    ]);
+    payloads += copied;
+    show({ checked: tile.index * TILE_WIDTH + tile.width - from, total: size - from });
+  }
+  for (let level = 1; level < tileLevels(size); level += 1)
+    for (const tile of tilesAdded(level, first, size)) await copyHashes(folder, record, level, tile);
+  return payloads;
+}
+
+/** Verifies that the node's record extends the folder's, and then copies the files of its epochs. */
+async function copyEpochs({ folder, node, isRepair, signal }: Pass): Promise<OpenRecord> {
+  // The folder may have epochs that a member who joined later lacks. Only a repair prefers the member's.
+  const [preferred, other] = isRepair ? [node, folder.read] : [folder.read, node];
+  const contents = await unlessRepaired(isRepair, async () => {
+    const bytes = await folder.read(CONTENTS_PATH);
+    return bytes && Buffer.from(formatContents(parseContents(bytes).firstEpoch));
+  });
+  // An interrupted export has left full files beyond its checkpoint. They are verified like the member's, and need no download.
+  let resumedFrom = Number.POSITIVE_INFINITY;
+  const isResumed = (path: string): boolean => {
+    const tile = parseTilePath(path) ?? parsePayloadsPath(path);
+    return tile?.width === TILE_WIDTH && tile.index * TILE_WIDTH >= resumedFrom;
+  };
+  const files = new Map<string, Uint8Array>();
+  const fetch: FetchPath = async (path) => {
+    if (path === CONTENTS_PATH) return contents ?? node(path);
+    if (!path.startsWith('epochs/'))
+      return (isResumed(path) ? await folder.read(path) : undefined) ?? node(path);
+    const bytes = files.get(path) ?? (await preferred(path)) ?? (await other(path));
+    if (bytes !== undefined) files.set(path, bytes);
+    return bytes;
+  };
+  const first = await firstDefinition(nativeCrypto, fetch);
+  const trusted = await ownDefinition(nativeCrypto, fetch);
+  const epochs = await fetchEpochs(nativeCrypto, fetch, trusted);
+  const last = await unlessRepaired(isRepair, () => seenIn(folder, epochs));
+  const record = await openRecord(nativeCrypto, { fetch, digest: trusted.digest, last, signal });
+  if (!isRepair) resumedFrom = record.lastSize;
+  await folder.write(CONTENTS_PATH, formatContents(first.epoch));
+  for (const [path, bytes] of files) await folder.write(path, bytes);
+  for (const { number, policy } of record.report.epochs.epochs)
+    await folder.write(epochPath(number, 'policy'), formatPolicy(nativeCrypto, policy));
+  return record;
+}
+
+/** The folder's checkpoint. It is verified, since a damaged one would look like a fork. */
+async function seenIn(folder: ExportFolder, epochs: VerifiedEpochs): Promise<AuditMemory | undefined> {
+  const bytes = await folder.read(CHECKPOINT_PATH);
+  if (bytes === undefined) return undefined;
+  const checkpoint = parseCheckpoint(bytes);
+  const { number, digest } = verifyInEpochs(nativeCrypto, checkpoint, epochs).epoch;
+  return { checkpoint: formatCheckpoint(checkpoint), epoch: number, digest };
+}
+
+/** Reads a file of the folder. A repair does without one that is damaged, but never overwrites another record. */
+async function unlessRepaired<Value>(
+  isRepair: boolean,
+  read: () => Promise<Value>,
+): Promise<Value | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    if (!(error instanceof ProofError) || !DAMAGE.includes(error.reason)) throw error;
+    if (isRepair) return undefined;
+    throw new ProofError(
+      'damaged',
+      `the folder is damaged: ${error.message}`,
+      '--repair replaces what is damaged',
+    );
+  }
+}
+
+const DAMAGE: readonly ProofReason[] = ['malformed', 'too-large', 'bad-signature', 'too-few-signatures'];
+
+async function copyHashes(
+  folder: ExportFolder,
+  { reader }: Tree,
+  level: number,
+  { index, width }: Tile,
+): Promise<void> {
+  await folder.writeTile(
+    tilePath({ level, index, width }),
+    width,
+    concatBytes(...(await reader.hashes(level, index))),
+  );
+}
+
+/** Copies the payloads from leaf `from` on. Returns how many of the bundle's leaves from `first` on are in the folder. */
+async function copyPayloads(
+  folder: ExportFolder,
+  { reader }: Tree,
+  bundle: CheckedBundle,
+  { from, first }: { readonly from: number; readonly first: number },
+): Promise<number> {
+  const { tile, digests } = bundle;
+  const payloads = await folder.withSavedPayloads(bundle);
+  let count = 0;
+  for (const [i, payload] of payloads.entries()) {
+    const leaf = tile.index * TILE_WIDTH + i;
+    if (leaf < from || payload === 'absent') continue;
+    if (payload === 'long') {
+      const bytes = await reader.longPayload(leaf, digests[i] as Uint8Array);
+      if (bytes !== undefined) await folder.write(longPayloadPath(leaf), bytes);
+      else if ((await folder.readUnlessDamaged(longPayloadPath(leaf))) === undefined) continue;
+    }
+    if (leaf >= first) count += 1;
+  }
+  await folder.writeTile(payloadsPath(tile), tile.width, encodePayloads(payloads));
+  return count;
+}

@@ -1,0 +1,194 @@
+import { bytesEqual, decodeUtf8, encodeUtf8, fromBase64, fromHex, toHex } from '../../base/index.ts';
+import {
+  CHECKPOINT_PATH,
+  edgeSubtrees,
+  encodeSealEntry,
+  epochPath,
+  type FetchPath,
+  firstDefinition,
+  inclusionPlan,
+  openRecord,
+  ProofError,
+  parseDefinition,
+  parseReceipt,
+  RecordReader,
+  type SignedCheckpoint,
+  type SignedDefinition,
+  type Signer,
+  type TextInput,
+  TreeEdge,
+  type TreeHead,
+  type VerifiedEpochs,
+  verifyOutcomeEntry,
+} from '../../proof/index.ts';
+import { type ClusterDefinition, parseClusterDefinition } from '../membership/cluster/index.ts';
+import { nativeCrypto } from '../membership/identity/index.ts';
+import { nativeSha256 } from '../platform/sha256.ts';
+import type { Disk } from '../storage/index.ts';
+import { folderSource } from './folder-source.ts';
+import { absent, damaged, type ListedState, MANIFEST_PATH, type Manifest, parseManifest } from './layout.ts';
+
+/** Whose backup it must be. */
+export type BackupTrust =
+  /** The digest of one of its definitions, in hexadecimal. */
+  | { readonly digest: string }
+  /** The contents of a cluster file. It may be of a later epoch than the backup. */
+  | { readonly cluster: TextInput }
+  /** The name of the record. That proves nothing: it is for a reader that compares all with its peers. */
+  | { readonly origin: string };
+
+/** A state whose place in the record is checked, and its receipt if it has one. */
+export interface BackupState extends ListedState {
+  /** Whether a quorum has signed its root. Otherwise it is the word of whoever made the backup. */
+  readonly isCertified: boolean;
+  /** Of the outcome log, at `log.size`. */
+  readonly edge: TreeEdge;
+}
+
+/** A backup whose definitions, checkpoint and receipts are verified. Everything else is checked when it is read. */
+export interface Backup {
+  /** Reads its files. */
+  readonly fetch: FetchPath;
+  readonly origin: string;
+  readonly epochs: VerifiedEpochs;
+  /** The texts of its definitions, the oldest first, each with the handover that ends its epoch. */
+  readonly links: readonly { readonly definition: string; readonly handover: string | undefined }[];
+  /** The newest one. */
+  readonly definition: ClusterDefinition;
+  /** The index of the message in leaf 0. */
+  readonly firstIndex: number;
+  readonly checkpoint: SignedCheckpoint;
+  readonly signers: readonly Signer[];
+  /** Where its record ends: at the checkpoint, unless a state that is not certified has applied more. */
+  readonly end: TreeHead & { readonly index: number };
+  /** Reads the record up to `end`. */
+  readonly reader: RecordReader;
+  readonly states: readonly BackupState[];
+  /** The machines that the member had, and whose states are not here. */
+  readonly lacking: readonly string[];
+}
+
+/** @throws ProofError; QuorumcastError if the folder cannot be read */
+export async function openBackup(
+  dir: string,
+  trust: BackupTrust & { readonly disk?: Disk },
+): Promise<Backup> {
+  const files = folderSource(dir, trust.disk);
+  const bytes = await files(MANIFEST_PATH);
+  if (bytes !== undefined) return backupOf(files, parseManifest(bytes), trust);
+  throw new ProofError(
+    'missing',
+    `${dir} holds no finished backup: ${MANIFEST_PATH} is missing`,
+    'check the path; `quorumcast backup DIR` makes a backup, and finishes one that was interrupted',
+  );
+}
+
+/** The backup that a manifest makes of these files. @throws ProofError */
+export async function backupOf(files: FetchPath, manifest: Manifest, trust: BackupTrust): Promise<Backup> {
+  const { fetch, links } = listedFiles(files, manifest);
+  const first = await firstDefinition(nativeCrypto, fetch);
+  const chain = await links(first.epoch);
+  const definitions = chain.map(({ definition }) => parseDefinition(nativeCrypto, definition));
+  requireTrusted(definitions, trust);
+  const record = await openRecord(nativeCrypto, { fetch, digest: first.digest });
+  const { checkpoint, report } = record;
+  const { epochs, signers, origin } = report;
+  const { firstIndex } = epochs;
+  if (firstIndex === undefined) throw absent('the handover that says where the record began');
+  const { tail } = manifest;
+  const tree = tail === undefined ? checkpoint : { size: tail.size, root: fromHex(tail.root) as Uint8Array };
+  const reader = tail === undefined ? record.reader : new RecordReader({ sha256: nativeSha256, fetch, tree });
+  if (tail !== undefined && !(await extendsTree(reader, tree, checkpoint)))
+    throw damaged(MANIFEST_PATH, 'its "tail" does not continue the checkpoint');
+  const end = { size: tree.size, root: tree.root, index: firstIndex + tree.size - 1 };
+  const states = manifest.states.map((state) => checkState(state, epochs));
+  const beyond = states.find(({ index }) => index > end.index || index + 1 < firstIndex);
+  if (beyond !== undefined)
+    throw damaged(MANIFEST_PATH, `the state "${beyond.machine}" is outside the record`);
+  const definition = parseClusterDefinition(chain.at(-1)?.definition ?? '', '');
+  const { lacking } = manifest;
+  return {
+    ...{ fetch, origin, epochs, links: chain, definition },
+    ...{ firstIndex, checkpoint, signers, end, reader, states, lacking },
+  };
+}
+
+/** Shows the folder as it was when the manifest was written. Files of epochs are read once, so that all checks see the same. */
+function listedFiles(
+  files: FetchPath,
+  { checkpoint, lastEpoch }: Manifest,
+): { fetch: FetchPath; links: (firstEpoch: number) => Promise<Backup['links']> } {
+  const epochFiles = new Map<string, Uint8Array | undefined>();
+  const fetch: FetchPath = async (path) => {
+    if (path === CHECKPOINT_PATH) return encodeUtf8(checkpoint);
+    const epoch = /^epochs\/(\d+)\//.exec(path)?.[1];
+    if (epoch === undefined) return files(path);
+    if (Number(epoch) > lastEpoch || path === epochPath(lastEpoch, 'handover.json')) return undefined;
+    if (!epochFiles.has(path)) epochFiles.set(path, await files(path));
+    return epochFiles.get(path);
+  };
+  const links = async (firstEpoch: number): Promise<Backup['links']> => {
+    const found = [];
+    for (let epoch = firstEpoch; epoch <= lastEpoch; epoch += 1) {
+      const definition = await fetch(epochPath(epoch, 'cluster.json'));
+      if (definition === undefined) throw absent(epochPath(epoch, 'cluster.json'));
+      const handover = await fetch(epochPath(epoch, 'handover.json'));
+      found.push({ definition: decodeUtf8(definition), handover: handover && decodeUtf8(handover) });
+    }
+    return found;
+  };
+  return { fetch, links };
+}
+
+/** Each definition names the digest of the one before, so one that is trusted vouches for all earlier ones. */
+function requireTrusted(definitions: readonly SignedDefinition[], trust: BackupTrust): void {
+  const has = (start: string | undefined): boolean =>
+    start !== undefined && definitions.some(({ digest }) => toHex(digest).startsWith(start));
+  const origin = definitions.at(-1)?.record?.origin;
+  const foreign = (why: string): ProofError =>
+    new ProofError(
+      'other-record',
+      `this is a backup of ${origin ?? 'another cluster'}: ${why}`,
+      FOREIGN_HINT,
+    );
+  if ('origin' in trust) {
+    if (origin !== trust.origin) throw foreign(`the record of this cluster is ${trust.origin}`);
+  } else if ('digest' in trust) {
+    if (trust.digest.length !== 64 || !has(trust.digest.toLowerCase()))
+      throw foreign(`none of its definitions has the digest ${trust.digest}`);
+  } else {
+    const { digest, epoch, previous, record } = parseDefinition(nativeCrypto, trust.cluster);
+    const isLater = epoch > (definitions.at(-1)?.epoch ?? 0);
+    // The name of a record ends with half the digest of its first definition.
+    const isAncestor = isLater && (has(previous && toHex(previous)) || has(record?.origin.slice(-32)));
+    if (!has(toHex(digest)) && !isAncestor)
+      throw foreign('the definition that you trust is not of that cluster');
+  }
+}
+
+const FOREIGN_HINT = 'name a backup of this cluster';
+
+async function extendsTree(reader: RecordReader, tree: TreeHead, earlier: TreeHead): Promise<boolean> {
+  return tree.size > earlier.size && bytesEqual(await reader.rootAt(earlier.size), earlier.root);
+}
+
+function checkState(state: ListedState, epochs: VerifiedEpochs): BackupState {
+  const { machine, index, log, seal, receipt, firstOutcome } = state;
+  const wrong = (why: string): ProofError => damaged(MANIFEST_PATH, `the state "${machine}" ${why}`);
+  const edge = TreeEdge.fromBytes(nativeSha256, log.size, fromBase64(log.edge) ?? Uint8Array.of(0));
+  if (edge === undefined || firstOutcome > log.size) throw wrong('has no valid outcome log');
+  if (receipt === undefined) return { ...state, edge, isCertified: false };
+  verifyOutcomeEntry(nativeCrypto, receipt, { epochs, machine });
+  const { entry, leaf, proof, checkpoint } = parseReceipt(receipt);
+  const root = fromHex(state.root) as Uint8Array;
+  const base = Number(/@(\d+)$/.exec(checkpoint.origin)?.[1] ?? 0);
+  if (seal === undefined || !bytesEqual(entry, encodeSealEntry({ index, root, ...seal })))
+    throw wrong('is not the one that was signed');
+  // The siblings to the left of a leaf are the edge of the tree before it.
+  const plan = inclusionPlan(leaf, checkpoint.size);
+  const left = proof.filter((_, at) => plan[at]?.every(({ level, index: i }) => i * 2 ** level < leaf));
+  const isEdge = leaf === log.size && left.length === edgeSubtrees(leaf).length;
+  if (!isEdge || base !== log.base || !bytesEqual(Buffer.concat(left.reverse()), edge.toBytes()))
+    throw wrong('has another outcome log than was signed');
+  return { ...state, edge, isCertified: true };
+}

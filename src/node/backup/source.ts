@@ -1,0 +1,22 @@
+import type { FetchPath } from '../../proof/index.ts';
+
+/** A member as a backup reads it. All that it gives is checked. */
+export interface BackupSource {
+  /** The files of its record, as `/v1/record/` has them. */
+  readonly record: FetchPath;
+  readonly machines: readonly MachineSource[];
+  /** Its checkpoint may then be older than the one that it last gave. */
+  readonly isStopped: boolean;
+  close(): Promise<void>;
+}
+
+/** One state machine of a member. */
+export interface MachineSource {
+  readonly name: string;
+  /** Resolves to a `Snapshot`. @throws an error with a code if the member has no state to give */
+  snapshot(): Promise<unknown>;
+  /** `root` is in hexadecimal. Resolves to undefined if the member has dropped that state. */
+  piece(root: string, path: string): Promise<Uint8Array | undefined>;
+  /** As `blockBefore`. */
+  outcomes(until: number): Promise<Uint8Array | undefined>;
+}

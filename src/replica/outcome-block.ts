@@ -1,0 +1,49 @@
+// A part of an outcome log as a backup stores it. The edge after it checks it, and it has the edge that checks the one before.
+import { bytesEqual } from '../base/index.ts';
+import { ByteReader, ByteWriter } from '../codec/index.ts';
+import { DIGEST_BYTES, type Sha256 } from '../crypto/index.ts';
+import { decodeBundle, edgeSubtrees, encodeBundle, leafHash, TreeEdge } from '../proof/index.ts';
+import type { MerkleLog } from '../record/index.ts';
+
+/** Blocks end at multiples of this, but for the last one. */
+export const BLOCK_ENTRIES = 4_096;
+
+/** "QCOB" and the version. */
+const HEADER = Uint8Array.of(0x51, 0x43, 0x4f, 0x42, 1);
+
+/** Consecutive entries, and the edge before them. */
+export interface OutcomeBlock {
+  readonly edge: TreeEdge;
+  readonly entries: readonly Uint8Array[];
+}
+
+/** Encodes the block that ends before this leaf, as far back as the log has it; undefined if it has none of it. @throws QuorumcastError */
+export async function blockBefore(log: MerkleLog, until: number): Promise<Uint8Array | undefined> {
+  const afterGap = log.missing.findLast(({ from }) => from < until)?.until ?? 0;
+  const from = Math.max(until - 1 - ((until - 1) % BLOCK_ENTRIES), log.first, afterGap);
+  if (from >= until || until > log.size) return undefined;
+  return encodeBlock({ edge: await log.edgeAt(from), entries: await log.entries(from, until - from) });
+}
+
+export function encodeBlock({ edge, entries }: OutcomeBlock): Uint8Array {
+  const head = new ByteWriter().raw(HEADER).u64(edge.size).u16(entries.length);
+  return head.raw(edge.toBytes()).raw(encodeBundle(entries)).take();
+}
+
+/** Decodes untrusted bytes, and returns the entries that lead to the trusted edge; undefined unless there are any. */
+export function checkBlock(sha256: Sha256, bytes: Uint8Array, trusted: TreeEdge): OutcomeBlock | undefined {
+  const reader = new ByteReader(bytes);
+  const isBlock = bytesEqual(reader.view(HEADER.length), HEADER);
+  const [from, count] = [reader.u64(), reader.u16()];
+  if (!isBlock || reader.error !== undefined || from >= trusted.size || count > BLOCK_ENTRIES)
+    return undefined;
+  const edge = TreeEdge.fromBytes(sha256, from, reader.view(edgeSubtrees(from).length * DIGEST_BYTES));
+  const bundle = decodeBundle(reader.view(reader.remaining), count);
+  if (edge === undefined || !bundle.ok) return undefined;
+  const entries = bundle.value.slice(0, trusted.size - from);
+  const grown = edge.copy();
+  for (const entry of entries) grown.append(leafHash(sha256, entry));
+  return grown.size === trusted.size && bytesEqual(grown.toBytes(), trusted.toBytes())
+    ? { edge, entries }
+    : undefined;
+}

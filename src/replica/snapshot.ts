@@ -1,0 +1,101 @@
+// What a member gives to a backup of one machine: docs/backup.md.
+import { QuorumcastError, type Signal, toHex } from '../base/index.ts';
+import type { EpochDefinition } from '../engine/index.ts';
+import { fromByteString, makePiece, type Path, type StateReader } from '../state/index.ts';
+import { aborter } from './abort.ts';
+import type { SealOffer } from './peer-messages.ts';
+import type { Replica } from './replica.ts';
+import { decodeSaved, encodeSaved, type Saved } from './saved.ts';
+import { rootOf } from './shelf.ts';
+
+/** Stands for a backup among the peers that fetch a state. No member can have this name. */
+const BACKUP = '/';
+
+/** The state of a machine after one index of the order. It is plain JSON. */
+export interface Snapshot {
+  readonly index: number;
+  /** In hexadecimal. */
+  readonly root: string;
+  readonly keys: number;
+  /** The outcome log at that point, without the entry of `seal`. */
+  readonly log: NonNullable<Saved['log']>;
+  readonly seal?: Saved['seal'];
+  /** Proves the entry of `seal`. Without it the state is one member's word. */
+  readonly receipt?: string | undefined;
+}
+
+/**
+ * Returns a seal that a quorum has signed, and that contains all that is applied here. If there is none within `patienceMs`, it
+ * returns an earlier one, or else the last commit without a receipt. @throws QuorumcastError
+ */
+export async function takeSnapshot(replica: Replica, patienceMs: number, signal: Signal): Promise<Snapshot> {
+  const ending = aborter(signal);
+  const cancel = replica.node.ports.clock.after(patienceMs, () => ending.abort());
+  try {
+    return await freshSeal(replica, ending.signal);
+  } catch (error) {
+    if (signal.aborted || !ending.signal.aborted) throw error;
+  } finally {
+    cancel();
+    ending.abort();
+  }
+  const { log, node, name, sources } = replica;
+  const offer = sources?.shelf.offers.find(({ size }) => size < (log?.certified ?? 0));
+  if (offer !== undefined) return signed(replica, offer, signal);
+  if (sources === undefined) throw unusable(name, 'is being opened');
+  return lastCommit(sources.shelf.store, name, node.current.definition);
+}
+
+async function freshSeal(replica: Replica, signal: Signal): Promise<Snapshot> {
+  while (!replica.isCurrent) await replica.nextChange(signal, 'the seal');
+  if (replica.refusal !== undefined) throw replica.refusal;
+  const { base = 0, outcomes = 0 } = replica.served ?? {};
+  const recent = (): SealOffer | undefined =>
+    replica.sources?.shelf.offers.find((offer) => offer.base > base || offer.size + 1 >= outcomes);
+  const offer =
+    recent() ??
+    (await replica.sealing(async () => {
+      while (recent() === undefined) await replica.nextChange(signal, 'the seal');
+      return recent() as SealOffer;
+    }));
+  return signed(replica, offer, signal);
+}
+
+async function signed(replica: Replica, offer: SealOffer, signal: Signal): Promise<Snapshot> {
+  const { index, base, size, edge, version, now } = offer;
+  const root = rootOf(offer);
+  const state = replica.sources?.shelf.transfer.lend(BACKUP, root);
+  if (state === undefined || replica.log === undefined) throw unusable(replica.name, 'is being replaced');
+  const { size: keys } = state;
+  const receipt = await replica.log.receipt(base, size, signal);
+  return { index, root: toHex(root), keys, log: { base, size, edge }, seal: { version, now }, receipt };
+}
+
+/** Describes what a store holds. @throws QuorumcastError ERR_NOT_READY if nobody should go on with that */
+export function lastCommit(state: StateReader, machine: string, definition: EpochDefinition): Snapshot {
+  if (state.partial) throw unusable(machine, 'is being fetched');
+  const saved = decodeSaved(state.meta, machine, definition);
+  if (saved?.diverged !== undefined) throw unusable(machine, 'has diverged');
+  if (saved?.log === undefined) throw unusable(machine, 'has not been saved with an outcome log yet');
+  return { index: saved.index, root: toHex(state.root), keys: state.size, log: saved.log, seal: saved.seal };
+}
+
+/** Returns a piece of a snapshot, and keeps that state for further ones; undefined if this member has dropped it. */
+export function snapshotPiece({ sources }: Replica, root: Uint8Array, path: Path): Uint8Array | undefined {
+  if (sources === undefined) return undefined;
+  const { store, transfer } = sources.shelf;
+  const state = transfer.lend(BACKUP, root) ?? (toHex(store.root) === toHex(root) ? store : undefined);
+  return state && fromByteString(makePiece(state.trie, path).bytes);
+}
+
+/** The note with which a store goes on from a snapshot. */
+export function noteOf({ index, log, seal }: Snapshot, definition: EpochDefinition): string {
+  return encodeSaved({ index, log, seal, isUsed: true, mayHaveVoted: true }, definition);
+}
+
+function unusable(machine: string, why: string): QuorumcastError {
+  return new QuorumcastError('ERR_NOT_READY', `the state "${machine}" of this member ${why}`, {
+    hint: 'back up another member, or this one when `quorumcast state` shows the machine as running',
+    retryable: true,
+  });
+}

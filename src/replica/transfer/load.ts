@@ -1,0 +1,35 @@
+import type { ByteString, Located, StateStore } from '../../state/index.ts';
+import { PartialWriter } from './partial-writer.ts';
+import { Walk } from './walk.ts';
+
+/** Options of `loadState`. */
+export interface LoadOptions {
+  readonly root: ByteString;
+  /** Returns the piece of a subtree. What it throws ends the load. */
+  readonly pieceOf: (subtree: Pick<Located, 'path' | 'hash'>) => Promise<ByteString>;
+  readonly onProgress?: ((keys: number) => void) | undefined;
+}
+
+/**
+ * Changes a store into the state with this root as a fetch does, with pieces that do not come from a peer. A store that it has
+ * changed is left `partial`. Returns false if a piece was wrong. @throws the errors of the store
+ */
+export async function loadState(store: StateStore, options: LoadOptions): Promise<boolean> {
+  const writer = new PartialWriter(store);
+  const walk = new Walk(store, options.root);
+  const asked: Pick<Located, 'path' | 'hash'>[] = [];
+  const source = {
+    ask: (path: string, hash: ByteString) => void asked.push({ path, hash }),
+    next: async () => ({ bytes: await options.pieceOf(asked.shift() as Located) }),
+  };
+  try {
+    for await (const differences of walk.differences(source)) {
+      await writer.add(differences);
+      options.onProgress?.(walk.keys);
+    }
+    await writer.flush();
+  } finally {
+    await writer.settle();
+  }
+  return store.trie.head.hash === options.root;
+}
