@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import { toHex } from '../../base/index.ts';
-import { nativeCrypto, shortDigest } from '../../node/index.ts';
+import { folderSource, nativeCrypto, shortDigest } from '../../node/index.ts';
 import {
   type AuditMemory,
   type AuditReport,
