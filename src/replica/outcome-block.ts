@@ -2,7 +2,7 @@
 import { bytesEqual } from '../base/index.ts';
 import { ByteReader, ByteWriter } from '../codec/index.ts';
 import { DIGEST_BYTES, type Sha256 } from '../crypto/index.ts';
-import { decodeBundle, edgeSubtrees, encodeBundle, leafHash, TreeEdge } from '../proof/index.ts';
+import { decodeBundle, edgeSubtrees, leafHash, TreeEdge } from '../proof/index.ts';
 import type { MerkleLog } from '../record/index.ts';
 
 /** Blocks end at multiples of this, but for the last one. */
@@ -26,8 +26,9 @@ export async function blockBefore(log: MerkleLog, until: number): Promise<Uint8A
 }
 
 export function encodeBlock({ edge, entries }: OutcomeBlock): Uint8Array {
-  const head = new ByteWriter().raw(HEADER).u64(edge.size).u16(entries.length);
-  return head.raw(edge.toBytes()).raw(encodeBundle(entries)).take();
+  const writer = new ByteWriter().raw(HEADER).u64(edge.size).u16(entries.length).raw(edge.toBytes());
+  for (const entry of entries) writer.u16(entry.length).raw(entry);
+  return writer.take();
 }
 
 /** Decodes untrusted bytes, and returns the entries that lead to the trusted edge; undefined unless there are any. */

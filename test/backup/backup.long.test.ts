@@ -28,7 +28,11 @@ async function backedUp() {
   await Promise.all(Array.from({ length: 4_200 }, (_, at) => office.set(at % 10, 1, at)));
   await office.nodes[0].broadcast(LONG, { waitFor: 'certified' });
   const first = await office.json('backup', 'copy');
-  expect(first).toMatchObject({ exit: 0, unsigned: 0, states: [{ machine: 'bank', certified: true }] });
+  expect(first, first.message).toMatchObject({
+    exit: 0,
+    unsigned: 0,
+    states: [{ machine: 'bank', certified: true }],
+  });
   return { office, first };
 }
 
@@ -54,7 +58,11 @@ describe('a backup of a running member', () => {
     mkdirSync(storage.dataDir);
     for (const _ of [1, 2]) await restoreBackup(backup, { storage, definition: office.stage.cluster });
     const store = await storage.openState('bank', { owner: 'cluster stage' });
-    expect([toHex(store.root), store.partial, JSON.parse(store.meta).index]).toEqual([state.root, false, state.index]);
+    expect([toHex(store.root), store.partial, JSON.parse(store.meta).index]).toEqual([
+      state.root,
+      false,
+      state.index,
+    ]);
     await store.close();
     const logOf = (name) => MerkleLog.open({ folder: storage.openFolder(name), sha256: nativeSha256 });
     expect(toHex((await logOf('record')).root())).toBe(toHex(backup.checkpoint.root));
@@ -72,7 +80,8 @@ describe('a backup of a running member', () => {
     const verify = async () => verifyBackup(await openBackup(dir, trustOf(office)));
     // The manifest has its own checkpoint, and earlier partial files and policies are for other readers.
     const { end } = await openBackup(dir, trustOf(office));
-    const isUsed = (path) => !/^checkpoint$|policy$/.test(path) && (!path.includes('.p/') || path.endsWith(`/${end.size % 256}`));
+    const isUsed = (path) =>
+      !/^checkpoint$|policy$/.test(path) && (!path.includes('.p/') || path.endsWith(`/${end.size % 256}`));
     const used = office.files('copy').filter(isUsed);
     const kinds = new Map(used.map((path) => [path.replace(/pieces.*|\d+/g, ''), path]));
     expect(kinds.size).toBeGreaterThan(8);
@@ -81,11 +90,14 @@ describe('a backup of a running member', () => {
       const at = path.endsWith('.json') ? bytes.lastIndexOf('1') : bytes.length - 1;
       for (const bent of [bytes.with(at, bytes[at] ^ 2), bytes.subarray(0, bytes.length >> 1)]) {
         office.write(`copy/${path}`, bent);
-        await expect(verify(), path).rejects.toMatchObject({ code: expect.stringMatching(/^ERR_(UNVERIFIED|CLUSTER)/) });
+        await expect(verify(), path).rejects.toMatchObject({
+          code: expect.stringMatching(/^ERR_(UNVERIFIED|CLUSTER)/),
+        });
       }
       rmSync(join(dir, path));
       // Payloads that all states have applied may be absent.
-      if (!path.startsWith('payloads/')) await expect(verify(), path).rejects.toMatchObject({ reason: 'missing' });
+      if (!path.startsWith('payloads/'))
+        await expect(verify(), path).rejects.toMatchObject({ reason: 'missing' });
       office.write(`copy/${path}`, bytes);
     }
     for (const path of kinds.values()) office.write(`copy/${path}`, 'garbage');
@@ -106,13 +118,17 @@ describe('a backup of a running member', () => {
       'another outcome log': ({ states: [state] }) => Object.assign(state, { log: old.log }),
       'is of the log': ({ states: [state] }) => Object.assign(state, { machine: 'other' }),
       'a field is wrong': ({ states: [state] }) => Object.assign(state, { machine: '../other' }),
-      'no quorum has signed': ({ states: [state] }) => Object.assign(state, old, { index: state.index, receipt: undefined }),
+      'no quorum has signed': ({ states: [state] }) =>
+        Object.assign(state, old, { index: state.index, receipt: undefined }),
       'is missing': (fields) => Object.assign(fields, { tail: { size: 1e9, root: old.root } }),
     };
     for (const [complaint, forgery] of Object.entries(forgeries)) {
       office.write('copy/backup.json', manifest);
       office.forge('copy', forgery);
-      expect(await office.json('backup', 'verify', 'copy')).toMatchObject({ exit: 1, complaint: expect.stringContaining(complaint) });
+      expect(await office.json('backup', 'verify', 'copy')).toMatchObject({
+        exit: 1,
+        complaint: expect.stringContaining(complaint),
+      });
     }
     // An earlier state is a true one, but only with all that it has yet to apply.
     office.write('copy/backup.json', manifest);
@@ -138,14 +154,19 @@ describe('a backup of a running member', () => {
     const member = await runningMember(new NodeClient(`http://127.0.0.1:${office.port}`), never, 60_000);
     const [bank] = member.machines;
     const flipped = async (...args) => (await bank.piece(...args)).with(-1, 0);
-    await expect(makeBackup(dir, { ...member, machines: [{ ...bank, piece: flipped }] }, { signal: never })).rejects.toThrow('a wrong part');
+    await expect(
+      makeBackup(dir, { ...member, machines: [{ ...bank, piece: flipped }] }, { signal: never }),
+    ).rejects.toThrow('a wrong part');
     let ends = 0;
     for (let isDone = false; !isDone; ends += 1) {
-      const { end, states } = await openBackup(dir, trustOf(office)).then((backup) => verifyBackup(backup).then(() => backup));
+      const { end, states } = await openBackup(dir, trustOf(office)).then((backup) =>
+        verifyBackup(backup).then(() => backup),
+      );
       expect([end.size, states[0].root]).toEqual([first.size, first.states[0].root]);
       let steps = 0;
       const onProgress = () => {
-        if (steps++ === ends) throw Object.assign(new Error('full'), { cause: Object.assign(new Error(), { code: 'ENOSPC' }) });
+        if (steps++ === ends)
+          throw Object.assign(new Error('full'), { cause: Object.assign(new Error(), { code: 'ENOSPC' }) });
       };
       isDone = await makeBackup(dir, member, { signal: never, onProgress }).then(
         () => true,
@@ -164,15 +185,27 @@ test('a survivor gives a backup without a quorum, running or stopped', async () 
   await office.set(0, 1, 2);
   await office.banks[0].prove(['balance', 0]);
   await Promise.all(office.nodes.slice(2).map((node) => node.close({ timeoutMs: 0 })));
-  expect(await office.json('backup', 'running', '--timeout', '100ms')).toMatchObject({ exit: 0, states: [{ certified: true }] });
-  expect(await office.json('backup', 'busy', '--data-dir', 'p0')).toMatchObject({ exit: 1, error: { code: 'ERR_DATA_DIR_LOCKED' } });
-  await Promise.all(office.nodes.slice(0, 2).map((node) => node.close({ timeoutMs: 0 })));
+  expect(await office.json('backup', 'running', '--timeout', '100ms')).toMatchObject({
+    exit: 0,
+    states: [{ certified: true }],
+  });
+  expect(await office.json('backup', 'busy', '--data-dir', 'p0')).toMatchObject({
+    exit: 1,
+    code: 'ERR_DATA_DIR_LOCKED',
+  });
+  await Promise.all(office.nodes.slice(0, 2).map((node) => node.close()));
 
   const stopped = await office.json('backup', 'stopped', '--data-dir', 'p0');
   expect(stopped).toMatchObject({ exit: 0, states: [{ certified: false }] });
-  expect(await office.json('backup', 'verify', 'stopped')).toMatchObject({ exit: 1, reason: 'too-few-signatures' });
+  expect(await office.json('backup', 'verify', 'stopped')).toMatchObject({
+    exit: 1,
+    reason: 'too-few-signatures',
+  });
   expect(await office.json('backup', 'verify', 'stopped', '--allow-unsigned')).toMatchObject({ exit: 0 });
-  expect(await office.json('backup', 'early', '--data-dir', 'p0')).toMatchObject({ exit: 0, states: [{ certified: true }] });
+  expect(await office.json('backup', 'early', '--data-dir', 'p0')).toMatchObject({
+    exit: 0,
+    states: [{ certified: true }],
+  });
   expect(await office.json('backup', 'verify', 'early')).toMatchObject({ exit: 0, size: stopped.size });
 
   await office.start();

@@ -77,7 +77,12 @@ export class Office {
 
   /** Changes the manifest of a backup as a forger would, with a right checksum. */
   forge(dir: string, change) {
-    const { quorumcast: _, version: __, checksum: ___, ...manifest } = JSON.parse(String(this.read(`${dir}/backup.json`)));
+    const {
+      quorumcast: _,
+      version: __,
+      checksum: ___,
+      ...manifest
+    } = JSON.parse(String(this.read(`${dir}/backup.json`)));
     change(manifest);
     this.write(`${dir}/backup.json`, formatManifest(manifest));
   }
