@@ -757,6 +757,7 @@ interface NodeOptions {
     readonly dataDir?: string | false;
     readonly history?: boolean | 'available';
     readonly historyFor?: 'all' | 'none' | readonly string[];
+    readonly fromBackup?: string | URL;
     readonly archive?: string | URL;
     readonly validate?: (candidate: {
         readonly sender: NodeId;
