@@ -234,5 +234,13 @@ export { type ServeHttpOptions, serveHttp } from './server/serve.ts';
 export { loadNodeService, type NodeService } from './server/service.ts';
 export { readToken } from './server/token.ts';
 export { checkState, storedMachines } from './state/check.ts';
-export { DISK, type Disk, FileStore, type FileStoreOptions, type ReadableFile } from './storage/index.ts';
+export {
+  checkOrderFile,
+  DISK,
+  type Disk,
+  DiskFolder,
+  FileStore,
+  type FileStoreOptions,
+  type ReadableFile,
+} from './storage/index.ts';
 export { type PeerProbe, probePeer } from './transport/probe.ts';

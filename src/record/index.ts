@@ -1,4 +1,5 @@
 export { entriesOf } from './batch-entries.ts';
+export { type CheckedLog, checkMerkleLog } from './check.ts';
 export {
   type Certified,
   Cosigning,

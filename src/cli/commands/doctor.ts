@@ -35,6 +35,7 @@ import {
 } from '../doctor/local.ts';
 import { machineFinding } from '../doctor/machines.ts';
 import { examinePeer, isDown, peerFinding } from '../doctor/peers.ts';
+import { examineOrderAndRecord } from '../doctor/record.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists } from '../files.ts';
 import { NodeClient } from '../http-client.ts';
@@ -107,6 +108,7 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
       if (finding !== undefined) report.add(finding);
       // The remaining checks, and the margin, are true only of a member that is stopped.
       if (isInUse) return report.conclude();
+      for (const found of await examineOrderAndRecord(dataDir, self.name, cli.terminal)) report.add(found);
     }
     if (dataDir !== false)
       for (const finding of await examineStates(dataDir, cli.terminal)) report.add(finding);

@@ -6,7 +6,7 @@ export { filesIn, readIfThere } from './files.ts';
 export { checksumField, checksummedJson, matchesChecksum } from './json-checksum.ts';
 export { openMemoryStore } from './memory-store.ts';
 export { type NewLogIdentity, newLogIdentity, type StoreNotice } from './open-log.ts';
-export { type OrderOwner, openOrderLog, readOrderLog } from './order-file.ts';
+export { checkOrderFile, type OrderOwner, openOrderLog, readOrderLog } from './order-file.ts';
 export { deliveredBefore, refuseForeignLog } from './recovery.ts';
 export { KEEP_ALL, type Retention } from './retention.ts';
 export { markStaleLog, refuseStaleLog } from './stale-log.ts';

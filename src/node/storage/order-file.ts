@@ -68,6 +68,23 @@ function writerOf({ cluster, member, logId }: OrderOwner): OrderWriter {
   return { epoch: cluster.epoch, cluster: toHex(cluster.digest), member, logId: toHex(logId) };
 }
 
+/**
+ * Reads the order of a stopped member, and changes nothing. Returns undefined if there is none.
+ * @throws QuorumcastError ERR_DATA_DIR if it is of another member or a later release
+ */
+export async function checkOrderFile(
+  dir: string,
+  member: string,
+): Promise<{ readonly path: string; readonly damagedAt: number | undefined } | undefined> {
+  const path = join(dir, NAME);
+  const found = await decoded(path, DISK);
+  if (found === undefined) return undefined;
+  const { writer, damagedAt } = found;
+  if (writer !== undefined && writer.member !== member)
+    throw foreign(`${path} belongs to member ${writer.member}, not to ${member}`);
+  return { path, damagedAt };
+}
+
 /** The records of an `OrderLog` in one file, see `docs/storage.md`. */
 class OrderFile implements OrderJournal {
   readonly #path: string;
@@ -157,19 +174,20 @@ class OrderFile implements OrderJournal {
   }
 }
 
-async function read(
+/** Undefined if there is no such file. */
+async function decoded(
   path: string,
-  own: OrderWriter,
-  { epochs = [], witness, disk = DISK, onDamage }: OrderFileOptions,
-): Promise<readonly OrderRecord[]> {
+  disk: Disk,
+): Promise<(ReturnType<typeof decodeOrder> & { readonly damagedAt: number | undefined }) | undefined> {
   const bytes = await readIfThere(path, disk).catch((cause: unknown) => {
     throw new QuorumcastError('ERR_DATA_DIR', `${path} cannot be read`, {
       hint: 'it must belong to the user that runs the node',
       cause,
     });
   });
-  if (bytes === undefined) return [];
-  const { version, writer, records, validBytes } = decodeOrder(bytes);
+  if (bytes === undefined) return undefined;
+  const found = decodeOrder(bytes);
+  const { version, validBytes } = found;
   if (version > ORDER_FORMAT_VERSION) {
     throw new QuorumcastError(
       'ERR_DATA_DIR',
@@ -177,11 +195,22 @@ async function read(
       { hint: 'run the version of quorumcast that wrote it, or a later one' },
     );
   }
+  return { ...found, damagedAt: validBytes < bytes.length || bytes.length === 0 ? validBytes : undefined };
+}
+
+async function read(
+  path: string,
+  own: OrderWriter,
+  { epochs = [], witness, disk = DISK, onDamage }: OrderFileOptions,
+): Promise<readonly OrderRecord[]> {
+  const found = await decoded(path, disk);
+  if (found === undefined) return [];
+  const { version, writer, records, damagedAt } = found;
   const other = writer && otherOwner(writer, own, epochs);
   if (other !== undefined) throw foreign(`${path} belongs to ${other}`);
   const verdict = version === 1 && witness ? checkUnnamedOrder(records, own.epoch, witness) : { records };
   if ('misfit' in verdict) throw foreign(`${path} does not fit the log of ${own.member}: ${verdict.misfit}`);
-  if (validBytes < bytes.length || bytes.length === 0) onDamage?.(path, validBytes);
+  if (damagedAt !== undefined) onDamage?.(path, damagedAt);
   return verdict.records;
 }
 

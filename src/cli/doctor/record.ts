@@ -1,0 +1,77 @@
+// Checks the order, the record and the outcome logs of a stopped member.
+import { join } from 'node:path';
+import { checkOrderFile, DISK, DiskFolder, nativeSha256, storedMachines } from '../../node/index.ts';
+import { checkMerkleLog } from '../../record/index.ts';
+import { exists } from '../files.ts';
+import type { Terminal } from '../terminal.ts';
+import { type DoctorFinding, failed, ok, warn } from './finding.ts';
+
+/** Reads all three whole, and changes nothing. It says nothing of those that the member does not have. */
+export async function examineOrderAndRecord(
+  dataDir: string,
+  member: string,
+  terminal: Terminal,
+): Promise<readonly DoctorFinding[]> {
+  const findings = [
+    await examineOrder(dataDir, member),
+    await examineEntries(
+      dataDir,
+      'record',
+      'the member fetches them from its peers when it needs them',
+      terminal,
+    ),
+  ];
+  for (const machine of await storedMachines(dataDir))
+    findings.push(
+      await examineEntries(
+        dataDir,
+        `${machine}.outcomes`,
+        'only other members can give their receipts',
+        terminal,
+      ),
+    );
+  return findings.filter((finding) => finding !== undefined);
+}
+
+async function examineOrder(dataDir: string, member: string): Promise<DoctorFinding | undefined> {
+  try {
+    const found = await checkOrderFile(dataDir, member);
+    if (found === undefined) return undefined;
+    if (found.damagedAt === undefined) return ok('order', 'undamaged');
+    return warn(
+      'order',
+      `${found.path} is valid only before byte ${found.damagedAt}`,
+      'a crash leaves that at its very end; otherwise check the disk. The next start derives the rest again, as far as the log has it',
+    );
+  } catch (error) {
+    return failed('order', error);
+  }
+}
+
+async function examineEntries(
+  dataDir: string,
+  name: string,
+  remedy: string,
+  terminal: Terminal,
+): Promise<DoctorFinding | undefined> {
+  const path = join(dataDir, name);
+  if (!(await exists(path))) return undefined;
+  try {
+    const { size, isDamaged, lost } = await checkMerkleLog(
+      new DiskFolder(dataDir, name, DISK),
+      nativeSha256,
+      (done, total) => terminal.talk(`             ${done} of ${total} entries of ${name} are read`),
+    );
+    if (!isDamaged) return ok('entries', `${name}/ is undamaged, size ${size}`);
+    const entries = lost.reduce((sum, { from, until }) => sum + until - from, 0);
+    return entries === 0
+      ? warn('entries', `${path} is damaged`, 'check the disk; the member derives what it can from the rest')
+      : warn(
+          'entries',
+          `${path} is damaged, and has lost ${entries} of ${size}`,
+          `check the disk; ${remedy}`,
+        );
+  } catch (error) {
+    return failed('entries', error);
+  }
+}

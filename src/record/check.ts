@@ -1,0 +1,52 @@
+import { QuorumcastError } from '../base/index.ts';
+import type { Sha256 } from '../crypto/index.ts';
+import { TILE_WIDTH } from '../proof/index.ts';
+import type { Folder } from './folder.ts';
+import { MerkleLog } from './merkle-log.ts';
+import { type LeafRange, withRange } from './ranges.ts';
+
+/** The check reports its progress after this many entries. */
+const STEP_ENTRIES = 1_048_576;
+
+/** What a check of a Merkle log has found. */
+export interface CheckedLog {
+  readonly size: number;
+  /** Whether stored bytes were wrong. */
+  readonly isDamaged: boolean;
+  /** The entries that this damage has destroyed. */
+  readonly lost: readonly LeafRange[];
+}
+
+/** Reads every entry of a Merkle log against its checksum, and changes nothing. @throws QuorumcastError ERR_DATA_DIR */
+export async function checkMerkleLog(
+  folder: Folder,
+  sha256: Sha256,
+  onProgress: (entries: number, total: number) => void,
+): Promise<CheckedLog> {
+  let lost: readonly LeafRange[] = [];
+  let isDamaged = false;
+  const log = await MerkleLog.open({
+    // A log mends what it finds. Here that stays in its memory.
+    folder: {
+      path: folder.path,
+      list: () => folder.list(),
+      read: (...place) => folder.read(...place),
+      write: () => undefined,
+      remove: () => undefined,
+    },
+    sha256,
+    onDamage: (ranges) => {
+      isDamaged = true;
+      lost = ranges.reduce(withRange, lost);
+    },
+  });
+  for (let leaf = log.first; leaf < log.size; leaf += TILE_WIDTH) {
+    if (leaf % STEP_ENTRIES === 0 && leaf > 0) onProgress(leaf, log.size);
+    // One entry brings its whole tile. Entries that a member has never had are no damage.
+    await log.entry(leaf).catch((error: unknown) => {
+      if (!(error instanceof QuorumcastError && error.code === 'ERR_RETENTION')) throw error;
+    });
+  }
+  await log.close();
+  return { size: log.size, isDamaged, lost };
+}
