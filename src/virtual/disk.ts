@@ -209,6 +209,8 @@ class SyncCall implements Call {
 
 /** A call that waits, and who waits for it. */
 interface Waiting {
+  /** The file or folder that it changes. */
+  readonly path: string;
   readonly call: Call;
   readonly resolve: () => void;
   readonly reject: (error: Error) => void;
@@ -269,6 +271,7 @@ export class DiskCalls implements Disk {
   done = 0;
   readonly #disk: VirtualDisk;
   readonly #files = new Map<number, File>();
+  readonly #paths = new Map<number, string>();
   /** The folders that this process has made. */
   readonly #made = new Set<string>();
   #opened = 0;
@@ -289,6 +292,11 @@ export class DiskCalls implements Disk {
   /** Whether the oldest call needs room on the disk. */
   get grows(): boolean {
     return this.waiting > 0 && this.#waiting[0]?.call.grows === true;
+  }
+
+  /** The file or folder that the oldest call changes. */
+  get path(): string {
+    return this.#waiting[0]?.path ?? '';
   }
 
   /** Carries out the oldest call. */
@@ -323,7 +331,8 @@ export class DiskCalls implements Disk {
     this.#opened += 1;
     const fd = this.#opened;
     this.#files.set(fd, file);
-    return this.#call({ act: () => this.#disk.point(path, file) }).then(() => fd);
+    this.#paths.set(fd, path);
+    return this.#call(path, { act: () => this.#disk.point(path, file) }).then(() => fd);
   }
 
   write(fd: number, parts: readonly Uint8Array[], position: number): Promise<void> {
@@ -331,7 +340,7 @@ export class DiskCalls implements Disk {
   }
 
   sync(fd: number): Promise<void> {
-    return this.#call(new SyncCall(this.#disk, this.#file(fd)));
+    return this.#call(this.#paths.get(fd), new SyncCall(this.#disk, this.#file(fd)));
   }
 
   rename(from: string, to: string): Promise<void> {
@@ -340,19 +349,20 @@ export class DiskCalls implements Disk {
       this.#disk.point(from, undefined);
       this.#disk.point(to, file);
     };
-    return this.#call({ act });
+    return this.#call(to, { act });
   }
 
-  syncDirectory(): Promise<void> {
-    return this.#call({ act: () => this.#disk.syncNames() });
+  syncDirectory(dir?: string): Promise<void> {
+    return this.#call(dir, { act: () => this.#disk.syncNames() });
   }
 
   remove(path: string): Promise<void> {
-    return this.#call({ act: () => this.#disk.point(path, undefined) });
+    return this.#call(path, { act: () => this.#disk.point(path, undefined) });
   }
 
   close(fd: number): Promise<void> {
     this.#files.delete(fd);
+    this.#paths.delete(fd);
     return this.#answer(undefined);
   }
 
@@ -388,7 +398,10 @@ export class DiskCalls implements Disk {
   }
 
   #write(fd: number, parts: readonly Uint8Array[], position: number, isDurable: boolean): Promise<void> {
-    return this.#call(new WriteCall(this.#disk, this.#file(fd), stretchOf(parts, position), isDurable));
+    return this.#call(
+      this.#paths.get(fd),
+      new WriteCall(this.#disk, this.#file(fd), stretchOf(parts, position), isDurable),
+    );
   }
 
   #file(fd: number): File {
@@ -412,10 +425,10 @@ export class DiskCalls implements Disk {
     return this.#ended ? never() : Promise.resolve(value);
   }
 
-  #call(call: Call): Promise<void> {
+  #call(path: string | undefined, call: Call): Promise<void> {
     if (this.#ended) return never();
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ call, resolve, reject });
+      this.#waiting.push({ path: path ?? '', call, resolve, reject });
     });
   }
 }

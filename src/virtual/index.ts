@@ -1,6 +1,7 @@
 export { type LatencyOptions, type LatencyResult, measureLatency } from './latency.ts';
 export { type LedgerPlan, ledgerPlan } from './ledger/plan.ts';
 export { LEDGER_PATHS, type LedgerOptions, type LedgerResult, runLedger } from './ledger/run.ts';
+export { ledgerSweep, SWEEPS } from './ledger/sweep.ts';
 export { STRIKES } from './machine.ts';
 export { type NodesOptions, type NodesResult, runNodes } from './run.ts';
 export { nodesScenario } from './scenario.ts';

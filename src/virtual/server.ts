@@ -27,6 +27,8 @@ interface Running {
 export class VirtualServer {
   readonly name: string;
   readonly disk: VirtualDisk;
+  /** Called before each call that changes the disk. It returns true if it has ended or failed that call. */
+  onWrite: ((path: string) => boolean) | undefined;
   readonly #prng: Prng;
   readonly #network: VirtualNetwork;
   readonly #nowMs: () => number;
@@ -95,7 +97,8 @@ export class VirtualServer {
     running.timers.fire();
     for (const run of running.due.splice(0)) run();
     for (let calls = this.#prng.below(DISK_CALLS_MAX + 1); calls > 0 && this.isWriting; calls -= 1)
-      if (running.calls.grows && this.#nowMs() < this.#fullUntilMs) running.calls.fail('ENOSPC');
+      if (this.onWrite?.(running.calls.path) === true) return;
+      else if (running.calls.grows && this.#nowMs() < this.#fullUntilMs) running.calls.fail('ENOSPC');
       else running.calls.step();
   }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runLedger } from '../../src/virtual/index.ts';
+import { ledgerSweep, runLedger } from '../../src/virtual/index.ts';
 
 const USUAL = { seed: 1, faultsMs: 4_000, attacksBroadcast: false, upgrade: 'none', startsLate: false };
 /** The member errs early in the run, and no crash takes that back. */
@@ -20,6 +20,15 @@ test.each([
   const { violations, seen } = await runLedger({ ...USUAL, ...plan });
   expect(violations).toEqual([]);
   expect(Object.keys(seen)).toEqual(expect.arrayContaining(['epoch.begun', ...paths]));
+});
+
+test('a sweep has a run for each write of a machine, and its fault is survived', async () => {
+  const runs = await ledgerSweep('repair');
+  expect(runs.length).toBeGreaterThan(20);
+  for (const options of [runs[1], runs[runs.length >> 1], runs.at(-1)]) {
+    const { violations, seen } = await runLedger(options);
+    expect([violations, seen[options.strike.fault]]).toEqual([[], 1]);
+  }
 });
 
 test('another seed gives other bytes', async () => {

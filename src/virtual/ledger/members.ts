@@ -22,7 +22,7 @@ import type { Auditor } from './auditor.ts';
 import type { Cast, Role } from './cast.ts';
 import { booksOf, Customer, MEMO, type Session } from './customer.ts';
 import { MachineLiar, PEER_TOPIC, PIECE_TOPIC } from './liar.ts';
-import type { LedgerPlan } from './plan.ts';
+import type { LedgerPlan, Strike } from './plan.ts';
 import { ledgerRules, type Observer, TICK_MS } from './rules.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
@@ -31,6 +31,8 @@ const SIZES = {
   retention: { bytes: ALL, messages: 8, ageMs: ALL, laggardBytes: ALL },
 };
 const WAIT_MS = 200;
+/** A disk that is struck full stays so for this long. */
+const FULL_MS = 1_200;
 /** A liar offers its seals this often to a member that fetches. */
 const RUSH_MS = 10;
 /** The errors with which a node may stop when its disk fails. */
@@ -56,6 +58,8 @@ export interface Stage {
   readonly nowMs: () => number;
   /** The time that the plan speaks of. It is negative until members may start the machine. */
   readonly planMs: () => number;
+  /** Whether all payments are answered. */
+  readonly isEnding: () => boolean;
   readonly auditor: Auditor;
   readonly record: RecordChecker;
   readonly log: ((line: string) => void) | undefined;
@@ -198,6 +202,7 @@ export class CorrectMember extends Member {
   #life: Life | undefined;
   #hasGlitched = false;
   #isMachineOver = false;
+  #machineWrites = 0;
   #agreedMs = 0;
   #acknowledged = 0;
   /** Whether one of its processes has had the second version. */
@@ -219,6 +224,8 @@ export class CorrectMember extends Member {
     });
     this.#upgradeMs = plan.upgrade === 'none' ? ALL : role.joins ? 0 : prng.below((3 * plan.faultsMs) / 4);
     this.isTrimmed = role.joins;
+    const { strike } = plan;
+    if (strike?.member === this.name) this.server.onWrite = (path) => this.#strikeAt(strike, path);
   }
 
   get ledger(): AnyMachine | undefined {
@@ -429,17 +436,30 @@ export class CorrectMember extends Member {
   }
 
   #strike(): void {
-    const { plan, prng, auditor } = this.stage;
+    const { plan, prng } = this.stage;
     const luck = prng.below(plan.writesPerFault);
     if (luck >= RARE_WRITES_FACTOR) return;
     const isFetching = this.#waitsFor('pieces');
     if (luck > 0 && !isFetching && !this.#waitsFor('migration')) return;
     const how = prng.pick([...CRASH_WAYS, 'torn', 'EIO', 'ENOSPC', 'full disk'] as const);
+    this.#fail(how, () => Math.min(prng.below(2_000), plan.faultsMs - this.stage.planMs()));
+  }
+
+  #strikeAt({ write, fault }: Strike, path: string): boolean {
+    // The last calls of a run expect every process to stay.
+    if (!path.startsWith(`/${this.name}/state.`) || this.stage.isEnding()) return false;
+    this.stage.auditor.note('write of the struck machine');
+    if (++this.#machineWrites !== write) return false;
+    this.#fail(fault, () => FULL_MS);
+    return true;
+  }
+
+  #fail(how: Strike['fault'], fullMs: () => number): void {
+    const { prng, auditor } = this.stage;
     auditor.note(how);
-    if (isFetching) auditor.note('fault in a fetch');
+    if (this.#waitsFor('pieces')) auditor.note('fault in a fetch');
     this.stage.log?.(`${this.stage.nowMs()} ${this.name} fault: ${how}`);
-    if (how === 'full disk')
-      this.server.fill(Math.min(prng.below(2_000), this.stage.plan.faultsMs - this.stage.planMs()));
+    if (how === 'full disk') this.server.fill(fullMs());
     else if (how === 'EIO' || how === 'ENOSPC') this.server.failWrite(how);
     else this.server.kill(how, prng.chance(1, 2));
   }

@@ -1,4 +1,5 @@
 import { Prng } from '../../base/index.ts';
+import { CRASH_WAYS } from '../disk.ts';
 
 /** What a liar does to its answers on the channels of a machine. */
 const BENDS = [
@@ -23,6 +24,17 @@ const BROADCASTS = [
 
 export const LIES = [...BENDS, ...CHANNEL_FLOODS, ...BROADCASTS] as const;
 export type Lie = (typeof LIES)[number];
+
+/** How a write can go wrong. */
+export const FAULTS = [...CRASH_WAYS, 'EIO', 'ENOSPC', 'full disk'] as const;
+
+/** One fault at a chosen place. */
+export interface Strike {
+  readonly member: string;
+  /** It hits this call of those that change the files of the member's machine. They count from 1. */
+  readonly write: number;
+  readonly fault: (typeof FAULTS)[number];
+}
 
 /** All that is decided before a run of the ledger. */
 export interface LedgerPlan {
@@ -59,6 +71,7 @@ export interface LedgerPlan {
   readonly absence: { readonly fromMs: number; readonly ms: number };
   /** One step of so many in which a correct member writes ends in a fault. */
   readonly writesPerFault: number;
+  readonly strike?: Strike | undefined;
 }
 
 /** Draws the plan of a seed. What is `fixed` changes none of the independent draws. */
@@ -96,5 +109,6 @@ export function ledgerPlan(seed: number, fixed: Partial<LedgerPlan> = {}): Ledge
     absence: draw('absence', [{ fromMs: prng.below(faultsMs / 2), ms: prng.pick(eighths(0, 2, 4)) }]),
     joinDelayMs: draw('joinDelayMs', [0, 3_000, 3_000]),
     writesPerFault: draw('writesPerFault', [100, 400, 1_600]),
+    ...(fixed.strike && { strike: fixed.strike }),
   };
 }

@@ -74,6 +74,7 @@ class LedgerRun {
   readonly #members: ReadonlyMap<string, CorrectMember | LyingMember>;
   readonly #hash = createHash('sha256');
   #nowMs = 0;
+  #isEnding = false;
   /** When members were allowed to start the machine. */
   #beganMs: number | undefined;
 
@@ -98,6 +99,7 @@ class LedgerRun {
       network,
       nowMs,
       planMs,
+      isEnding: () => this.#isEnding,
       auditor,
       record,
       log,
@@ -115,6 +117,7 @@ class LedgerRun {
     const { auditor } = this.#stage;
     const correct = this.#correct;
     await this.#runUntil('the payments', () => correct.every(({ isDone }) => isDone));
+    this.#isEnding = true;
     await this.#await('the last calls', (member) => member.lastCalls());
     await this.#runUntil('one certified state', () => this.#isOneState());
     if (auditor.violations.size === 0) for (const member of correct) member.judge(this.#liarBytes());

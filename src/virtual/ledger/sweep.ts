@@ -1,0 +1,43 @@
+import { FAULTS, type LedgerPlan, type Strike } from './plan.ts';
+import { type LedgerOptions, runLedger } from './run.ts';
+
+const CALM = {
+  n: 4,
+  faultsMs: 2_000,
+  recordFrom: 'never',
+  glitch: 'none',
+  lyingJoiners: 0,
+  joiners: 1,
+  lies: [],
+  attacksBroadcast: false,
+  upgrade: 'none',
+  force: false,
+  startsLate: false,
+  isLarge: false,
+  changeMs: 1_000,
+  joinDelayMs: 0,
+  writesPerFault: 2 ** 30,
+  absence: { fromMs: 0, ms: 0 },
+} as const satisfies Partial<LedgerPlan>;
+
+/** Short runs without random faults, and the member of each whose writes are struck. Together they have every kind of write. */
+export const SWEEPS = {
+  migration: { member: 'p0', plan: { ...CALM, form: 'object', upgrade: 'long' } },
+  fetch: { member: 'p4', plan: { ...CALM, form: 'keys', recordFrom: 1, isLarge: true } },
+  beginning: { member: 'p0', plan: { ...CALM, form: 'keys', startsLate: true } },
+  repair: { member: 'p2', plan: { ...CALM, form: 'keys', glitch: 'state', changeMs: 200 } },
+} as const satisfies Record<string, { readonly member: string; readonly plan: Partial<LedgerPlan> }>;
+
+/**
+ * Lists a run for each call by which one member changes the files of its machine. Up to that call it is the same as the run without
+ * a fault. The calls take turns with the ways to fail, and `turn` moves them on: `FAULTS.length` turns have every pair.
+ */
+export async function ledgerSweep(name: keyof typeof SWEEPS, turn = 0): Promise<LedgerOptions[]> {
+  const { member, plan } = SWEEPS[name];
+  const at = (write: number): LedgerOptions => {
+    const strike: Strike = { member, write, fault: FAULTS[(write + turn) % FAULTS.length] ?? 'before' };
+    return { ...plan, seed: 1, strike };
+  };
+  const { seen } = await runLedger(at(0));
+  return Array.from({ length: seen['write of the struck machine'] ?? 0 }, (_, write) => at(write + 1));
+}
