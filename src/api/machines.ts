@@ -27,6 +27,7 @@ export interface MachineWait {
    * - `beginning`: f+1 members must run this release before states are compared. Commands are applied meanwhile.
    * - `time`: f+1 members must tell their clocks before commands are sent.
    * - `version`: these members must be ready for the next version of the rules. Commands are applied meanwhile.
+   * - `clients`: a quorum must have rules with `clients: true` before clients are served. Other commands are applied meanwhile.
    * - `migration`: the steps of a migration.
    * - `backlog`: its own work on what is ordered.
    * - `disk`: a write has failed, and is repeated.
@@ -40,6 +41,7 @@ export interface MachineWait {
     | 'beginning'
     | 'time'
     | 'version'
+    | 'clients'
     | 'migration'
     | 'backlog'
     | 'disk'
@@ -102,6 +104,11 @@ export interface MachineStatus {
    * until the members have agreed where it begins.
    */
   readonly outcomes: { readonly base: number; readonly size: number; readonly certified: number } | undefined;
+  /**
+   * Present once the machine is open for clients. `idsUsed` is the part of this member's share of the memory for their ids that is
+   * in use: at 1 it relays no new commands.
+   */
+  readonly clients?: { readonly idsUsed: number } | undefined;
   /** Calls of `submit` and `sync` that wait. */
   readonly pending: number;
   /** Undefined unless it is fetching. */

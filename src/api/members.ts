@@ -20,6 +20,8 @@ export interface Members {
   readonly ordered: boolean;
   readonly form: BroadcastForm;
   readonly limits: Limits;
+  /** Undefined if the cluster has no record. */
+  readonly record?: { readonly origin: string } | undefined;
   member(id: NodeId): MemberInfo;
   memberNamed(name: string): MemberInfo | undefined;
 }

@@ -1,5 +1,5 @@
 import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
-import { bytesToNumberLE, hexToBytes } from '@noble/curves/utils.js';
+import { bytesToNumberLE, hexToBytes, numberToBytesLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
 import { concatBytes, toHex } from '../base/index.ts';
 import { portableSha256, type Sha256, SIGNATURE_BYTES, type Sign } from './digest.ts';
@@ -41,6 +41,14 @@ const CHECKED_KEYS_MAX = 4_096;
  */
 export function isWeakKey(publicKey: Uint8Array): boolean {
   return checkedKey(publicKey) === undefined;
+}
+
+/** Returns u = (1 + y) / (1 − y), which stands for this key in X25519; undefined if y is 1 or not encoded canonically. */
+export function montgomeryOf(publicKey: Uint8Array): Uint8Array | undefined {
+  const { Fp } = Point;
+  const y = publicKey.length === KEY_BYTES ? bytesToNumberLE(publicKey) & Y_MASK : Fp.ORDER;
+  if (y >= Fp.ORDER || y === 1n) return undefined;
+  return numberToBytesLE(Fp.div(Fp.add(1n, y), Fp.sub(1n, y)), KEY_BYTES);
 }
 
 /**

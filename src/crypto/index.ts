@@ -18,6 +18,7 @@ export {
   isWeakSignature,
   KEY_BYTES,
   type KeyPair,
+  montgomeryOf,
   type ProofCrypto,
   portableCrypto,
   type VerifyBytes,

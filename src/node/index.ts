@@ -6,25 +6,31 @@ export {
   memoryBoundBytes,
   valueAgreementsBoundBytes,
 } from '../engine/index.ts';
+export type { SignedCommand, UnsignedCommand } from '../proof/index.ts';
 export {
+  type ClientAccess,
   type CommandContext,
   type CommandOf,
   type CommandSchema,
   defineRules,
   type MigrationContext,
   type OutcomeReceipt,
+  type ProvenSeal,
   type Queries,
   type QueriesOf,
   type QueryArguments,
   type QueryResult,
   type RangeOptions,
   Refusal,
+  type RelayOptions,
   type Replicated,
   type ReplicatedKeys,
   type ReplicatedMachine,
   type ReplicateOptions,
   type ResultOf,
   type RulesVersion,
+  type SealOptions,
+  type SignedOutcome,
   type StateDifference,
   type StateEntry,
   type StateMachine,
@@ -229,8 +235,10 @@ export {
   type SettingValue,
 } from './server/config/index.ts';
 export type { HttpOptions, HttpServer } from './server/http/index.ts';
+export type { PublicServer } from './server/http/public/server.ts';
+export type { PublicSettings } from './server/http/public/settings.ts';
 export type { NodeMetrics } from './server/metrics/index.ts';
-export { type ServeHttpOptions, serveHttp } from './server/serve.ts';
+export { type ServeHttpOptions, type ServePublicOptions, serveHttp, servePublic } from './server/serve.ts';
 export { loadNodeService, type NodeService } from './server/service.ts';
 export { readToken } from './server/token.ts';
 export { checkState, storedMachines } from './state/check.ts';

@@ -124,6 +124,7 @@ export {
   commandPrefix,
   hexField,
   type SignedCommand,
+  signedFields,
   type UnsignedCommand,
 } from './signed-command.ts';
 export {

@@ -1,8 +1,8 @@
 // What a client signs to submit a command to a state machine. docs/protocols/signed-commands.md gives the reasons.
-import { encodeUtf8, fromHex, UsageError } from '../base/index.ts';
+import { concatBytes, encodeUtf8, fromHex, UsageError } from '../base/index.ts';
 import { ByteWriter } from '../codec/index.ts';
 import type { Sha256 } from '../crypto/index.ts';
-import { sortedJson } from './outcome.ts';
+import { type CommandSigner, sortedJson } from './outcome.ts';
 
 /** A command expires at most this long after the agreed time at which it is applied. */
 export const COMMAND_LIFE_MS_MAX = 600_000;
@@ -34,20 +34,24 @@ const DOMAIN = encodeUtf8('quorumcast/command/1\0');
 
 /** Returns the bytes that a client signs. @throws UsageError if a field is malformed */
 export function commandBytes(sha256: Sha256, unsigned: UnsignedCommand): Uint8Array {
-  const { log, client, id, expires, version, command } = unsigned;
+  const { log, command } = unsigned;
   if (typeof log !== 'string') throw new UsageError('"log" is the origin of the outcome log, as text');
+  if (command === undefined) throw new UsageError('"command" is missing');
+  return concatBytes(commandPrefix(sha256, log), signedFields(unsigned, sortedJson(command)));
+}
+
+/** Returns the signed bytes after `commandPrefix`. `json`: of the command. @throws UsageError if a field is malformed */
+export function signedFields({ client, id, expires, version }: CommandSigner, json: string): Uint8Array {
   if (!Number.isSafeInteger(expires) || expires < 0)
     throw new UsageError('"expires" is a whole number of milliseconds since 1970');
   if (!Number.isInteger(version) || version < 1 || version > 0xffff)
     throw new UsageError('"version" is the number of a version of the rules, from 1');
-  if (command === undefined) throw new UsageError('"command" is missing');
   return new ByteWriter()
-    .raw(commandPrefix(sha256, log))
     .raw(hexField('client', client, 32))
     .raw(hexField('id', id, 16))
     .u64(expires)
     .u16(version)
-    .raw(encodeUtf8(sortedJson(command)))
+    .raw(encodeUtf8(json))
     .take();
 }
 

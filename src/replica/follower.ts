@@ -38,6 +38,8 @@ export type Ending =
 export interface FollowerOptions {
   readonly node: Node;
   readonly order: OrderAccess;
+  /** The order itself, or what verifies its signatures on the way. */
+  readonly reader: Pick<OrderAccess, 'read'>;
   readonly store: StateStore;
   readonly log: OutcomeLog;
   readonly disk: PatientDisk;
@@ -218,12 +220,12 @@ export class Follower {
   }
 
   async #read(): Promise<void> {
-    const { order, resumption, onProgress } = this.#options;
+    const { order, reader, resumption, onProgress } = this.#options;
     const { signal } = this.#reading;
     if (!(await this.#prepare())) return;
     onProgress();
     try {
-      const reads = resumption ? this.#resume(resumption, signal) : order.read(this.#index, signal);
+      const reads = resumption ? this.#resume(resumption, signal) : reader.read(this.#index, signal);
       for await (const read of reads) {
         const run = order.runOf(read);
         for (let at = 0; at < run.payloads.length; ) {
@@ -247,7 +249,7 @@ export class Follower {
   ): AsyncGenerator<Parameters<OrderAccess['runOf']>[0]> {
     yield* resumption.runsAfter(this.#index, signal);
     if (signal.aborted || this.#options.node.state === 'closed') return;
-    yield* this.#options.order.read(this.#index, signal);
+    yield* this.#options.reader.read(this.#index, signal);
   }
 
   /** What keeps it from applying the messages from before a recovery. */

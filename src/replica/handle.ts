@@ -12,6 +12,7 @@ import { decodeOutcomeEntry, isCount } from '../proof/index.ts';
 import { encodeKey, type Key, type ProvenValue, USER_SPACE } from '../state/index.ts';
 import { aborter } from './abort.ts';
 import { type Answer, withEffect } from './calls.ts';
+import { ClientDesk } from './client-desk.ts';
 import { differingKeys } from './divergence.ts';
 import type { Follower } from './follower.ts';
 import type { Machine, RangeOptions, StateEntry } from './machine/index.ts';
@@ -32,11 +33,13 @@ export class MachineHandle
   implements ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>
 {
   readonly name: string;
+  readonly clients: ClientDesk;
   readonly #replica: Replica;
 
   /** The signal closes it. */
   constructor(replica: Replica, signal: Signal | undefined) {
     this.name = replica.name;
+    this.clients = new ClientDesk(replica);
     this.#replica = replica;
     // A state that cannot be saved is reported by the node.
     if (signal !== undefined)

@@ -36,11 +36,16 @@ export { ownerOfStates } from './shelf.ts';
 export { lastCommit, noteOf, type Snapshot, snapshotPiece, takeSnapshot } from './snapshot.ts';
 export { decodeTransferMessage, encodeTransferMessage, loadState } from './transfer/index.ts';
 export type {
+  ClientAccess,
   OutcomeReceipt,
+  ProvenSeal,
+  RelayOptions,
   Replicated,
   ReplicatedKeys,
   ReplicatedMachine,
   ReplicateOptions,
+  SealOptions,
+  SignedOutcome,
   StateDifference,
   SubmitOptions,
 } from './types.ts';

@@ -17,7 +17,12 @@ export interface OrderedRun {
 /** The members of an epoch, as a machine knows them. */
 export function membersOf(cluster: Members): EpochMembers {
   const { ids, f } = cluster.committee;
-  return { number: cluster.epoch, names: ids.map((id) => cluster.member(id).name), f };
+  return {
+    number: cluster.epoch,
+    names: ids.map((id) => cluster.member(id).name),
+    f,
+    record: cluster.record?.origin,
+  };
 }
 
 const OBJECT_BEGINS = 0x7b;

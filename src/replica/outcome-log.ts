@@ -95,8 +95,7 @@ export class OutcomeLog {
 
   #origin(base: number): string {
     const { record, name } = this.#node.current.definition;
-    // A log that begins elsewhere is another log: no member signs two trees under one name.
-    return `${record?.origin ?? `quorumcast/${name}`}/state/${this.#machine}${base === 0 ? '' : `@${base}`}`;
+    return outcomeOrigin(record?.origin ?? `quorumcast/${name}`, this.#machine, base);
   }
 
   #cosign(): void {
@@ -204,6 +203,11 @@ export class OutcomeLog {
     this.suspend();
     await this.#log.close();
   }
+}
+
+/** A log that begins elsewhere is another log: no member signs two trees under one name. */
+export function outcomeOrigin(record: string, machine: string, base: number): string {
+  return `${record}/state/${machine}${base === 0 ? '' : `@${base}`}`;
 }
 
 function notKept(): QuorumcastError {

@@ -33,6 +33,7 @@ import { decodeSaved, encodeSaved, foreign, readStateFile, type Saved } from './
 import { SealPacer } from './seal-pacer.ts';
 import { SealSearch } from './seal-search.ts';
 import { rootOf, Shelf } from './shelf.ts';
+import { SignatureChecks } from './signature-checks.ts';
 import { Speaker } from './speaker.ts';
 import { DivergenceWatch, majorityOf, Repairs } from './watch.ts';
 
@@ -77,6 +78,7 @@ export class Replica implements HostedMachine {
   readonly name: string;
   readonly node: Node;
   readonly calls: Calls;
+  readonly signatures: SignatureChecks;
   /** Notified when its phase changes, and of each seal. */
   readonly changed = new Condition();
   readonly #options: ReplicaOptions;
@@ -128,6 +130,13 @@ export class Replica implements HostedMachine {
     node.machines.add(this);
     this.#order = new OrderAccess(node, given, rules.name, platform);
     this.#messages = new MachineMessages(rules, platform);
+    this.signatures = new SignatureChecks({
+      node,
+      order: this.#order,
+      messages: this.#messages,
+      machine: rules.name,
+      base: () => this.#follower?.base,
+    });
     this.#peers = new Peers(node, rules.name, platform.runtime, (from, message) =>
       this.#receive(from, message),
     );
@@ -387,7 +396,16 @@ export class Replica implements HostedMachine {
       disk: this.#disk,
       calls: this.calls,
       pacer: this.#pacer,
-      machine: new Machine({ rules, store, platform, self: node.name, origin, imported }),
+      machine: new Machine({
+        rules,
+        store,
+        platform,
+        self: node.name,
+        origin,
+        imported,
+        countSigned: this.signatures.countSigned,
+      }),
+      reader: rules.hasClients ? this.signatures : this.#order,
       saved,
       resumption,
       signal: this.#ending.signal,
@@ -615,6 +633,7 @@ export class Replica implements HostedMachine {
     const follower = this.#follower ?? this.#served;
     const index = follower?.index ?? 0;
     const version = follower?.machine.version ?? 1;
+    const clients = follower?.machine.clients;
     const [seal] = this.#shelf?.offers ?? [];
     const log = this.#log;
     const divergence = this.#divergence;
@@ -633,6 +652,7 @@ export class Replica implements HostedMachine {
       version,
       outcomes:
         log?.base === undefined ? undefined : { base: log.base, size: log.size, certified: log.certified },
+      ...(clients && { clients: { idsUsed: clients.usedBy(this.node.name, observed.epoch.names.length) } }),
       pending: this.calls.count,
       progress: this.#arrival?.progress,
       divergence: divergence && {

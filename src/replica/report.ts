@@ -147,7 +147,11 @@ function followerWaits(follower: Follower, observed: Observed): MachineWait[] {
       wait('beginning', absent, `states are not compared until ${epoch.f + 1} members run this release`),
     );
   const upgrade = machine.upgrade(epoch);
-  if (upgrade !== undefined) {
+  if (upgrade?.isOpening) {
+    const others = [...upgrade.waitingFor, ...upgrade.differing];
+    const why = 'until a quorum runs this release with `clients: true`';
+    waits.push(wait('clients', others, `commands of clients wait ${why}; not ready: ${others.join(', ')}`));
+  } else if (upgrade !== undefined) {
     const { version, waitingFor, differing } = upgrade;
     const why = [
       ...waitingFor.map((name) => `${name} is not ready`),

@@ -1,6 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { FetchProgress, MachineStatus } from '../api/index.ts';
 import type { QuorumcastError, Signal } from '../base/index.ts';
+import type { SignedCommand, UnsignedCommand } from '../proof/index.ts';
 import type { Key, ProvenValue } from '../state/index.ts';
 import type { Queries, QueryArguments, QueryResult, RangeOptions, StateEntry } from './machine/index.ts';
 
@@ -70,6 +71,57 @@ export interface StateDifference {
   readonly complete: boolean;
 }
 
+/** What came of a client's command, for good, and the proof of it. All of it is JSON, and `verifyOutcome` takes it as it is. */
+export interface SignedOutcome<Result = unknown> extends OutcomeReceipt<Result>, UnsignedCommand {
+  /** Why it was refused, in words, if this member knows that. The receipt does not prove it. */
+  readonly message?: string;
+}
+
+/** A seal and its receipt, which `verifySeal` checks. */
+export interface ProvenSeal {
+  /** The origin of the outcome log, for which clients sign. */
+  readonly log: string;
+  readonly index: number;
+  /** The agreed time in milliseconds since 1970. */
+  readonly now: number;
+  /** The version of the rules. */
+  readonly version: number;
+  readonly receipt: string;
+}
+
+/** How recent a seal must be. The call waits for such a one. */
+export interface SealOptions {
+  /** Its least index in the order, such as that of the client's last command. */
+  readonly index?: number;
+  /** Its least agreed time. */
+  readonly time?: number;
+  readonly signal?: Signal;
+}
+
+/** Options of `relay`. */
+export interface RelayOptions {
+  readonly signal?: Signal;
+  /** Called once the signature is known to be the client's. An exception keeps the command from being relayed. */
+  readonly onVerified?: () => void;
+}
+
+/** What a member offers to clients that trust nobody. `servePublic` offers it over HTTP. */
+export interface ClientAccess<Result = unknown> {
+  /** Whether the rules in force have `clients: true`. */
+  readonly accepted: boolean;
+  /**
+   * Relays a client's command, and resolves once a quorum has signed what came of it, also if that is a refusal. A repetition
+   * gives the first outcome. A rejection says nothing about other copies of the command.
+   * @throws QuorumcastError ERR_USAGE for a false signature; ERR_CLUSTER_MISMATCH, ERR_IDEMPOTENCY_CONFLICT, ERR_RETENTION,
+   * ERR_BACKLOG_FULL, ERR_NOT_READY; as `submit`
+   */
+  relay(signed: SignedCommand, options?: RelayOptions): Promise<SignedOutcome<Result>>;
+  /** Resolves to the newest seal that a quorum has signed. @throws QuorumcastError ERR_NOT_READY; ERR_USAGE without a record */
+  seal(options?: SealOptions): Promise<ProvenSeal>;
+  /** Proves the value of a key, or that it has none, at that seal. `verifyValue` checks it. @throws as `seal` */
+  prove(key: Key, options?: SealOptions): Promise<ProvenValue & ProvenSeal>;
+}
+
 /** A running state machine of either form. `state` is undefined with `transact`. */
 export interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown>
   extends Replicated<State, Command, Result> {
@@ -99,6 +151,8 @@ export interface ReplicatedMachine<State = unknown, Command = unknown, Result = 
 /** A running state machine with `transact`. Reads show what is applied here: `sync` makes that current. */
 export interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, State = unknown>
   extends ReplicatedMachine<State, Command, Result> {
+  /** Serves clients that sign their own commands. */
+  readonly clients: ClientAccess<Result>;
   /** The names of the queries of the rules in force. */
   readonly queries: readonly string[];
   /** Calls a query of the rules. @throws QuorumcastError ERR_NOT_FOUND, ERR_NOT_READY, ERR_DIVERGED; what the query throws */

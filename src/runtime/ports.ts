@@ -22,6 +22,8 @@ export interface NodePlatform extends Platform {
   readonly textHash: TextHash;
   /** Signs and verifies checkpoints. */
   readonly crypto: CosigningCrypto;
+  /** Gives the verdict of `crypto.verify` from another thread. Virtual time has none. */
+  readonly verifyInPool?: (...signed: Parameters<CosigningCrypto['verify']>) => Promise<boolean>;
   /** Returns random bytes. In virtual time they come from a seed. */
   readonly random: (length: number) => Uint8Array;
   /** Reports the exception of an event listener, if the node has no logger. */

@@ -13,6 +13,7 @@ import {
   requireSignatures,
   supersedes,
 } from '../membership/cluster/index.ts';
+import { verifyInPool } from '../membership/identity/signature.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { requireAddress, tlsLinks } from '../ports/links.ts';
 import { NODE_PLATFORM } from '../ports/platform.ts';
@@ -196,7 +197,12 @@ function portsOf(
           recordOf: (cluster) => directory.recordOf(cluster),
           logger,
         });
-  return { clock, links, storage, platform: { ...NODE_PLATFORM, random } };
+  return {
+    clock,
+    links,
+    storage,
+    platform: { ...NODE_PLATFORM, random, ...(clock === HOST.clock && { verifyInPool }) },
+  };
 }
 
 /** @throws QuorumcastError ERR_DATA_DIR, or ERR_DATA_DIR_LOCKED if that member is running, which says more */

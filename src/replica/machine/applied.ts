@@ -26,6 +26,8 @@ export interface Applied extends Verdict {
   readonly work: number;
   /** What its reads have cost, in the same unit. */
   readonly readWork?: number;
+  /** It was turned away, and gets no entry in the outcome log. */
+  readonly hasNoEntry?: true;
   /** Only at the member that submitted it: errors are costly to make. */
   readonly outcome?: Outcome | undefined;
 }

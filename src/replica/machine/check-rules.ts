@@ -14,6 +14,8 @@ export interface CheckedRules {
   /** By number, ascending and consecutive. */
   readonly versions: ReadonlyMap<number, Version>;
   readonly force: boolean;
+  /** Whether any version takes the commands of clients. */
+  readonly hasClients: boolean;
 }
 
 /** A version travels in two bytes. */
@@ -33,7 +35,10 @@ export function checkRules(given: unknown): CheckedRules {
   const name = fields['name'] === undefined ? sharedName(versions) : fields['name'];
   if (!/^[a-z0-9][a-z0-9-]{0,31}$/.test(String(name)))
     throw usage(`"${name}" is no name of a state machine`, 'it has 1 to 32 of a-z, 0-9 and "-"');
-  return { name: String(name), versions, force: hasVersions && fields['force'] === true };
+  const hasClients = [...versions.values()].some(
+    (one) => one.form === 'transact' && one.rules.clients === true,
+  );
+  return { name: String(name), versions, force: hasVersions && fields['force'] === true, hasClients };
 }
 
 /** Rules that move into `versions` keep their name, and so their state. */
@@ -81,6 +86,16 @@ function transactVersion(fields: Fields): Version {
     throw usage(
       `\`tickMs\` is a whole number from ${TICK_MS_MIN} to ${TICK_MS_MAX}`,
       `${TICK_MS_DEFAULT} suits deadlines of seconds`,
+    );
+  if (fields['clients'] !== undefined && typeof fields['clients'] !== 'boolean')
+    throw usage(
+      '`clients` is true or false',
+      'decide in `transact`, by `context.client`, which clients may do what',
+    );
+  if (fields['clients'] === true && tickMs === undefined)
+    throw usage(
+      'rules with `clients` need `tickMs`',
+      `their commands expire in agreed time: add \`tickMs: ${TICK_MS_DEFAULT}\``,
     );
   return { form: 'transact', rules: fields as unknown as TransactRules, tickMs };
 }

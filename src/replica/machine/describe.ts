@@ -1,5 +1,6 @@
 import { decisionIn, RESERVED_PREFIX } from '../../api/index.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/index.ts';
+import { OPENING } from './client-commands.ts';
 import { BinaryMessages, type CommandList, type Control } from './messages.ts';
 
 /** The prefix and the format come before the length of the name. */
@@ -21,7 +22,9 @@ export function describeMessage(payload: Uint8Array): string | undefined {
 function wordsOf(message: Control | CommandList): string {
   switch (message.kind) {
     case 'commands':
-      return message.commands.map(({ json }) => json).join(' ');
+      return message.commands
+        .map(({ json, signed }) => (signed ? `for client ${signed.client.slice(0, 8)}…: ${json}` : json))
+        .join(' ');
     case 'sync':
       return 'waits until all before is applied';
     case 'ask':
@@ -31,6 +34,7 @@ function wordsOf(message: Control | CommandList): string {
     case 'tick':
       return `its clock shows ${new Date(message.ms).toISOString()}`;
     case 'ready':
+      if (message.fingerprint === OPENING) return 'is ready for the commands of clients';
       return message.version === 0
         ? 'is no longer ready'
         : `is ready for version ${message.version} of the rules`;

@@ -1,6 +1,7 @@
 export { type CheckedRules, checkRules } from './check-rules.ts';
+export { type CountSigned, obstacleError, untimelyAt } from './client-commands.ts';
 export { Machine, type MachineOptions } from './machine.ts';
-export { MachineMessages, type Packed, type PreparedCommand } from './outgoing.ts';
+export { MachineMessages, type Packed, type PreparedCommand, prepareSigned } from './outgoing.ts';
 export { describeKey, ownKey } from './own-keys.ts';
 export type { ImportedState } from './plain-object.ts';
 export type { Guard, MachinePlatform } from './platform.ts';
@@ -26,6 +27,7 @@ export {
   type TransactRules,
   type VersionedRules,
 } from './rules.ts';
+export type { SignedPart } from './signed-list.ts';
 export type {
   Batch,
   EpochMembers,

@@ -1,5 +1,6 @@
-import { type CallEntry, OUTCOME_KIND, OUTCOME_STATUS } from '../../proof/index.ts';
+import { type CallEntry, OUTCOME_KIND, OUTCOME_STATUS, SIGNER_BYTES } from '../../proof/index.ts';
 import type { MachinePlatform } from './platform.ts';
+import type { Signed } from './signed-list.ts';
 
 /** What one call of the rules gave, as all members have it. */
 export interface Verdict {
@@ -17,6 +18,8 @@ export interface Call {
   readonly index: number;
   readonly position: number;
   readonly from: string;
+  /** Present if a client has signed the command, which `from` has relayed. */
+  readonly signed?: Signed | undefined;
 }
 
 const FIXED_BYTES = 1 + 8 + 2 + 1 + 3 * 32 + 1;
@@ -35,13 +38,13 @@ export class LeafWriter {
     this.#ofNothing = platform.digest('');
   }
 
-  write({ kind, index, position, from }: Call, input: string, verdict: Verdict): Uint8Array {
-    if (this.#at + FIXED_BYTES + from.length > this.#slab.length) {
+  write({ kind, index, position, from, signed }: Call, input: string, verdict: Verdict): Uint8Array {
+    if (this.#at + FIXED_BYTES + from.length + SIGNER_BYTES > this.#slab.length) {
       this.#slab = new Uint8Array(SLAB_BYTES);
       this.#at = 0;
     }
     const start = this.#at;
-    this.#number(OUTCOME_KIND[kind], 1);
+    this.#number(OUTCOME_KIND[signed === undefined ? kind : 'signed'], 1);
     this.#number(Math.floor(index / 0x1_0000_0000), 4);
     this.#number(index, 4);
     this.#number(position, 2);
@@ -54,6 +57,10 @@ export class LeafWriter {
     this.#digest(verdict.writes);
     this.#number(from.length, 1);
     this.#bytes(from);
+    if (signed !== undefined) {
+      this.#slab.set(signed.bytes.subarray(0, SIGNER_BYTES), this.#at);
+      this.#at += SIGNER_BYTES;
+    }
     return this.#slab.subarray(start, this.#at);
   }
 

@@ -2,6 +2,7 @@ import { assert, QuorumcastError } from '../../base/index.ts';
 import { type Applied, COMMAND_WORK, type Parts } from './applied.ts';
 import type { CheckedRules } from './check-rules.ts';
 import { Debts, type SavedDebts } from './debts.ts';
+import { ClientCommands, type CountSigned, OPENING, turnedAway } from './client-commands.ts';
 import { readText } from './flat-json.ts';
 import { KeyMemory } from './key-memory.ts';
 import { type Call, LeafWriter } from './leaves.ts';
@@ -39,12 +40,18 @@ export interface MachineOptions {
   readonly imported?: ImportedState | undefined;
   /** The work between two seals, if tests want another. It must be the same at all members. */
   readonly sealWork?: number | undefined;
+  /** Without it no client's signature is valid. */
+  readonly countSigned?: CountSigned | undefined;
+  /** The memory for the ids of clients, if tests want another. It must be the same at all members. */
+  readonly idsBytes?: number | undefined;
 }
 
 /** What a machine must know to go on, besides keys and values. It is under the root, so a fetched state is complete. */
 interface Head {
-  readonly format: number;
+  format: number;
   version: number;
+  /** The version in which the members opened the machine for clients. */
+  openedIn?: number;
   /** The store holds the pieces of a plain object. */
   hasObject: boolean;
   /** While a migration runs: the JSON of its cursor, and the steps that are done. */
@@ -59,6 +66,8 @@ interface Head {
 const HEAD = ownKey('head');
 const STATEMENTS = ownKey('statements');
 const FORMAT = 1;
+/** The format of a machine that is open for clients. Earlier releases refuse to fetch such a state. */
+const FORMAT_OPEN = 2;
 /** About 16,000 small writes, or 4 MiB. Members that differ in this seal in different places. */
 const SEAL_WORK = 4_194_304;
 const RUNNING: MachineCondition = { kind: 'running' };
@@ -83,6 +92,7 @@ export class Machine {
   #steps: Step[] = [];
   #plain: PlainObject | undefined;
   #transactor: Transactor | undefined;
+  #clients: ClientCommands | undefined;
   /** The list that `take` has left unfinished, and the position of its next command. */
   #unfinished: { readonly list: CommandList; readonly position: number } | undefined;
   /** Neither the store nor the rules gave a state. */
@@ -122,6 +132,7 @@ export class Machine {
         saved === undefined ? (imported ?? 'initial') : 'store',
       );
     this.#transactor = this.#transactorOf(this.#head.version);
+    if (this.#head.openedIn !== undefined) this.#clients = new ClientCommands(this.#parts, options.idsBytes);
     if (saved === undefined) this.#writeInitial();
   }
 
@@ -129,6 +140,7 @@ export class Machine {
     const { version, migration, hasObject } = this.#head;
     if (hasObject && this.#plain === undefined) return this.#lacking(1);
     if (!this.#options.rules.versions.has(version)) return this.#lacking(version);
+    if (this.#head.openedIn === version && !this.hasClients) return this.#lackingClients();
     return migration === null ? RUNNING : { kind: 'migrating', version, steps: migration.steps };
   }
 
@@ -154,6 +166,16 @@ export class Machine {
   /** How often this member should tell its clock; undefined if the rules need no time. */
   get tickMs(): number | undefined {
     return this.#transactor?.tickMs;
+  }
+
+  /** Whether the rules in force take the commands of clients. */
+  get hasClients(): boolean {
+    return this.#transactor?.rules.clients === true;
+  }
+
+  /** Undefined until the members have opened the machine for clients. */
+  get clients(): ClientCommands | undefined {
+    return this.#clients;
   }
 
   /** About the bytes that commands have brought and written since the last seal. */
@@ -295,6 +317,7 @@ export class Machine {
     if (own === NOT_READY) return undefined;
     const said = (name: string): string | undefined => this.#statements.readyOf(name, epoch)?.fingerprint;
     return {
+      ...(own.fingerprint === OPENING && { isOpening: true }),
       version: own.version,
       waitingFor: epoch.names.filter((name) => said(name) === undefined),
       differing: epoch.names.filter((name) => (said(name) ?? own.fingerprint) !== own.fingerprint),
@@ -350,7 +373,8 @@ export class Machine {
     return ((this.version === 1 && json) || binary).encode(control);
   }
 
-  #transact(list: CommandList, { from, index, payload }: OrderedMessage, mustPause?: () => boolean): void {
+  #transact(list: CommandList, message: OrderedMessage, mustPause?: () => boolean): void {
+    const { from, index, payload } = message;
     const { id, version, commands } = list;
     const { guard } = this.#options.platform;
     const first = this.#unfinished?.position ?? 0;
@@ -360,6 +384,7 @@ export class Machine {
     const { now } = this.#head;
     const isOwn = from === this.#options.self;
     const bytesEach = Math.floor(payload.length / commands.length);
+    const applySigned = commands[0]?.signed && this.#signedIn(message, transactor);
     guard.during(() => {
       for (let position = first; position < commands.length; position += 1) {
         // The caller reads its clock, which the rules may not.
@@ -375,8 +400,8 @@ export class Machine {
           return;
         }
         const command = commands[position] as ListedCommand;
-        const call: Call = { kind: 'command', index, position, from };
-        const applied = transactor.apply(command, call, now, version === this.version, isOwn);
+        const call: Call = { kind: 'command', index, position, from, signed: command.signed };
+        const applied = applySigned?.(command, call) ?? transactor.apply(command, call, now, version === this.version, isOwn);
         const { work, readWork = 0, output } = applied;
         this.#debts.charge(
           from,
@@ -388,6 +413,21 @@ export class Machine {
     });
   }
 
+  /** Returns what applies the commands of a message that claims to bring those of clients. */
+  #signedIn(
+    message: OrderedMessage,
+    transactor: Transactor,
+  ): (command: ListedCommand, call: Call) => Applied {
+    const clients = this.#clients;
+    const isOwn = message.from === this.#options.self;
+    if (clients === undefined) return () => turnedAway('closed', isOwn);
+    const count = this.#options.countSigned?.(message) ?? 0;
+    const standing = { transactor, version: this.version, now: this.now };
+    const n = message.epoch.names.length;
+    return (command, call) =>
+      call.position < count ? clients.apply(command, call, standing, n, isOwn) : turnedAway('forged', isOwn);
+  }
+
   #apply(command: PlainCommand, { from, index }: OrderedMessage): void {
     assert(this.#plain !== undefined, 'only a plain object reads JSON');
     const applied = this.#plain.apply(command, { from, index }, from === this.#options.self);
@@ -397,7 +437,7 @@ export class Machine {
   #report(call: Call, id: string | undefined, applied: Applied): void {
     const { outcome } = applied;
     this.#head.work += applied.work;
-    this.#leaf(call, applied.input, applied);
+    if (applied.hasNoEntry !== true) this.#leaf(call, applied.input, applied);
     if (outcome !== undefined && id !== undefined)
       this.#steps.push({ kind: 'outcome', id, position: call.position, outcome });
   }
@@ -425,9 +465,14 @@ export class Machine {
       statements.enter(epoch);
       if (control.kind === 'ask') this.#ask(from, index, epoch);
       else if (control.kind === 'ready') {
-        if (statements.ready(from, control, this.version + 1, epoch)) this.#changeVersion(index);
-      } else if (this.tickMs !== undefined)
+        if (!statements.ready(from, control, this.version + 1, epoch)) return;
+        if (control.fingerprint === OPENING) this.#open(index);
+        else this.#changeVersion(index);
+      } else if (this.tickMs !== undefined) {
+        const before = this.now;
         this.#advance(statements.tick(from, control.ms, epoch), this.tickMs, index);
+        if (this.#clients?.advance(before, this.now)) this.#seal(index);
+      }
     }
   }
 
@@ -476,6 +521,13 @@ export class Machine {
     this.#seal(index);
   }
 
+  #open(index: number): void {
+    this.#head.format = FORMAT_OPEN;
+    this.#head.openedIn ??= this.version;
+    this.#clients ??= new ClientCommands(this.#parts, this.#options.idsBytes);
+    this.#seal(index);
+  }
+
   /** A plain object is written whole, so it waits for as much work as that costs. */
   #sealIfDue(index: number): void {
     const { work, cost } = this.#head;
@@ -499,6 +551,7 @@ export class Machine {
 
   #freeze(): Batch {
     this.#parts.keys.save();
+    this.#clients?.save();
     this.#state.set(HEAD, JSON.stringify(this.#head));
     this.#state.set(STATEMENTS, JSON.stringify({ ...this.#statements.save(), ...this.#debts.save() }));
     return this.#state.freeze();
@@ -540,18 +593,20 @@ export class Machine {
   #ownReady(): Ready {
     const { rules, platform } = this.#options;
     const version = this.version + 1;
+    if (this.hasClients && this.#clients === undefined) return { version, fingerprint: OPENING, force: true };
     const next = rules.versions.get(version);
     if (next?.form !== 'transact') return NOT_READY;
     const { transact, migrate, onTick, fractions = false } = next.rules;
     const source = [transact, migrate, onTick, next.tickMs, fractions].join().replace(/\s+/g, '');
-    const fingerprint = platform.hexDigest(next.rules.fingerprint ?? source).slice(0, ID_DIGITS);
+    const text = `${next.rules.fingerprint ?? source}${next.rules.clients === true ? '\0clients' : ''}`;
+    const fingerprint = platform.hexDigest(text).slice(0, ID_DIGITS);
     return { version, fingerprint, force: rules.force };
   }
 
   #checkHead(): void {
     const { format, version, hasObject } = this.#head;
     const { name, versions } = this.#options.rules;
-    if (format !== FORMAT)
+    if (format !== FORMAT && format !== FORMAT_OPEN)
       throw new QuorumcastError(
         'ERR_DATA_DIR',
         `the state of "${name}" has format ${format}, which is unknown here`,
@@ -567,10 +622,20 @@ export class Machine {
       );
   }
 
+  #lackingClients(): MachineCondition {
+    const error = this.#usage(
+      'takes the commands of clients at the other members, and not here',
+      'add `clients: true` to its rules as they have, and start it again: it goes on where it stopped',
+    );
+    return { kind: 'lacking', version: this.version, error };
+  }
+
   #lacking(version: number): MachineCondition {
+    const mayHaveMissedOpening = this.#options.rules.hasClients && this.#clients === undefined;
+    const otherwise = `. If there is no such version, an earlier release stopped here when the others began to take clients: move ${this.#parts.name}.state out of the data directory`;
     const error = this.#usage(
       `needs version ${version} of its rules, which this program lacks`,
-      'start the program with that version in `versions`: it goes on where it stopped',
+      `start the program with that version in \`versions\`: it goes on where it stopped${mayHaveMissedOpening ? otherwise : ''}`,
     );
     return { kind: 'lacking', version, error };
   }

@@ -1,9 +1,11 @@
 import { allowReserved, RESERVED_PREFIX } from '../../api/index.ts';
-import { assert, concatBytes, fromHex, toHex } from '../../base/index.ts';
+import { assert, bytesEqualAt, concatBytes, fromHex, toHex } from '../../base/index.ts';
 import { ByteReader, ByteWriter } from '../../codec/index.ts';
+import { SIGNER_BYTES } from '../../proof/index.ts';
 import { VALUE_BYTES_MAX, VALUE_DEPTH_MAX } from '../../state/index.ts';
 import { isJsonWithin } from './json-limits.ts';
 import type { MachinePlatform } from './platform.ts';
+import { readSignedParts, type Signed, type SignedPart, signedOf } from './signed-list.ts';
 
 /** What members say to each other besides commands. */
 export type Control =
@@ -31,6 +33,8 @@ export interface ListedCommand {
   readonly command: unknown;
   /** The digest of its idempotency key. */
   readonly key: string | undefined;
+  /** Present if it claims to be a client's. Then all of its list do. */
+  readonly signed?: Signed;
 }
 
 /** Commands for `transact`. */
@@ -62,7 +66,7 @@ const NOTE_LENGTH_MAX = 1_024;
 /** The end of the range of `Date`. */
 const CLOCK_MS_MAX = 8_640_000_000_000_000;
 const FORMAT = 1;
-const KINDS = { commands: 1, sync: 2, ask: 3, tick: 4, ready: 5, note: 6, resume: 15 } as const;
+const KINDS = { commands: 1, sync: 2, ask: 3, tick: 4, ready: 5, note: 6, signed: 7, resume: 15 } as const;
 const OBJECT_BEGINS = 0x7b;
 const SPACE = 0x20;
 
@@ -104,6 +108,18 @@ export class BinaryMessages {
     return allowReserved(writer.takeWhole());
   }
 
+  /** `parts`: of `encodeSignedPart`. */
+  encodeSigned(id: string, parts: readonly Uint8Array[]): Uint8Array {
+    return allowReserved(concatBytes(this.#head, Uint8Array.of(KINDS.signed), bytesOfId(id), ...parts));
+  }
+
+  /** The commands of clients in a message, without reading their JSON; undefined if it has none. */
+  signedPartsIn(payload: Uint8Array): SignedPart[] | undefined {
+    const head = this.#head;
+    if (payload[head.length] !== KINDS.signed || !bytesEqualAt(head, payload, 0)) return undefined;
+    return readSignedParts(new ByteReader(payload, head.length + 1 + ID_DIGITS / 2), COMMANDS_MAX);
+  }
+
   /** Undefined for all that is no well-formed message of this machine. */
   decode(payload: Uint8Array): Control | CommandList | undefined {
     const head = this.#head;
@@ -123,6 +139,14 @@ export class BinaryMessages {
         const commands = commandsIn(rest() ?? '', countMax);
         return commands && { kind: 'commands', id: listId, version, commands };
       }
+      case KINDS.signed: {
+        const listId = id();
+        const commands = readSignedParts(reader, COMMANDS_MAX)?.map((part) => this.#signedCommand(part));
+        const isWhole = commands?.every((command) => command !== undefined);
+        return isWhole
+          ? { kind: 'commands', id: listId, version: 0, commands: commands as ListedCommand[] }
+          : undefined;
+      }
       case KINDS.sync:
         return { kind: 'sync', id: id() };
       case KINDS.ask:
@@ -138,6 +162,15 @@ export class BinaryMessages {
       default:
         return undefined;
     }
+  }
+
+  #signedCommand(part: SignedPart): ListedCommand | undefined {
+    const signed = signedOf(part);
+    const json = this.#platform.textOf(part.bytes.subarray(SIGNER_BYTES)) ?? '';
+    const command = parsed(json);
+    if (signed === undefined || command === undefined || !isJsonWithin(command, VALUE_DEPTH_MAX))
+      return undefined;
+    return { json, command, key: undefined, signed };
   }
 }
 

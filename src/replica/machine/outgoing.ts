@@ -5,6 +5,7 @@ import { keyDigest } from './key-memory.ts';
 import { BinaryMessages, COMMAND_BYTES_MIN, COMMANDS_MAX, JsonMessages, lineOf } from './messages.ts';
 import { commandText, type Warn } from './plain-values.ts';
 import type { MachinePlatform } from './platform.ts';
+import { encodeSignedPart, type SignedPart } from './signed-list.ts';
 
 /** A command that is checked and written, so its caller may change the object. */
 export interface PreparedCommand {
@@ -14,6 +15,12 @@ export interface PreparedCommand {
   readonly text: string;
   /** For a plain object: its idempotency key. */
   readonly plain: { readonly key: string | undefined } | undefined;
+  /** For the command of a client: its part of a list. It names its version itself, so `version` is 0. */
+  readonly signed?: Uint8Array;
+}
+
+export function prepareSigned(part: SignedPart): PreparedCommand {
+  return { version: 0, text: '', plain: undefined, signed: encodeSignedPart(part) };
 }
 
 /** A message with the first `count` commands. */
@@ -75,6 +82,7 @@ export class MachineMessages {
     assert(first !== undefined, 'a message has a command');
     if (first.plain !== undefined && this.json !== undefined)
       return { payload: this.json.encodeCommand(first.text, id, first.plain.key), count: 1 };
+    if (first.signed !== undefined) return this.#packSigned(commands, id, bytesMax);
     const lines: string[] = [];
     let bytes = this.binary.listOverheadBytes;
     for (const { version, text } of commands) {
@@ -83,5 +91,16 @@ export class MachineMessages {
       if (lines.push(text) === COMMANDS_MAX) break;
     }
     return { payload: this.binary.encodeCommands(id, first.version, lines), count: lines.length };
+  }
+
+  #packSigned(commands: readonly PreparedCommand[], id: string, bytesMax: number): Packed {
+    const parts: Uint8Array[] = [];
+    let bytes = this.binary.listOverheadBytes;
+    for (const { signed } of commands) {
+      bytes += signed?.length ?? 0;
+      if (signed === undefined || (parts.length > 0 && bytes > bytesMax)) break;
+      if (parts.push(signed) === COMMANDS_MAX) break;
+    }
+    return { payload: this.binary.encodeSigned(id, parts), count: parts.length };
   }
 }

@@ -28,5 +28,6 @@ export function describeKey(key: ByteString): string {
   const [kind, which] = parts;
   if (kind === 'object') return `piece ${which} of the plain object`;
   if (kind === 'keys' || kind === 'keys-span') return `the idempotency keys of ${which}`;
+  if (kind === 'client-ids') return 'the ids of the commands of clients';
   return 'the version, time and counters of the machine';
 }

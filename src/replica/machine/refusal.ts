@@ -36,6 +36,7 @@ export const REFUSED = {
   conflict: 'key-conflict',
   version: 'other-version',
   noTime: 'no-time',
+  expired: 'expired',
 } as const;
 
 /** Whether rules meant this as a refusal. It goes by the name, since they may have imported another copy of this package. */

@@ -58,6 +58,12 @@ export interface Transaction extends StateView {
 
 /** What `transact` knows of a command besides its content. The same at every member. */
 export interface TransactContext extends CommandContext {
+  /** The name of the member that submitted it, or the key of the client that signed it. It is never a relay. */
+  readonly from: string;
+  /** The key of the client that signed it, as 64 hexadecimal digits; undefined for the command of a member. Anybody can make keys. */
+  readonly client?: string | undefined;
+  /** The member that relayed a client's command. Any member that sees the command can be that one. */
+  readonly via?: string | undefined;
   /** The agreed time in milliseconds since 1970. It never falls. Reading it throws unless the rules have `tickMs` or `onTick`. */
   readonly now: number;
   /** Returns a new id of 32 hexadecimal digits at each call. Members can predict it: it is no secret and no lot. */
@@ -101,6 +107,8 @@ export interface TransactRules<
   readonly tickMs?: number;
   /** Called when the agreed time has reached another multiple of `tickMs`. */
   onTick?(tx: Transaction, now: number): void;
+  /** Whether it also takes commands that clients have signed, which any member may relay. It needs `tickMs`. Default: false. */
+  readonly clients?: boolean;
   /** Whether values may contain numbers that are not safe integers. Default: false. */
   readonly fractions?: boolean;
   /**

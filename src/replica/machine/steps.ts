@@ -6,6 +6,8 @@ export interface EpochMembers {
   readonly number: number;
   readonly names: readonly string[];
   readonly f: number;
+  /** The origin of the cluster's record; undefined if it has none. */
+  readonly record?: string | undefined;
 }
 
 /** A message of the total order. */
@@ -76,6 +78,8 @@ export type MachineCondition =
 
 /** A change of version for which this member is ready. */
 export interface Upgrade {
+  /** It is no change of version: the members open the machine for clients. */
+  readonly isOpening?: true;
   readonly version: number;
   /** The members that have not said that they are. */
   readonly waitingFor: readonly string[];

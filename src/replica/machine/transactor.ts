@@ -38,12 +38,17 @@ interface Validated {
 
 class Context implements TransactContext {
   readonly from: string;
+  readonly client: string | undefined;
+  readonly via: string | undefined;
   readonly index: number;
   readonly id: () => string;
   readonly #now: number | undefined;
 
-  constructor({ from, index }: Call, now: number | undefined, id: () => string) {
-    this.from = from;
+  constructor({ from, index, signed }: Call, now: number | undefined, id: () => string) {
+    // Rules that go by `from` must never take a client for its relay.
+    this.from = signed?.client ?? from;
+    this.client = signed?.client;
+    this.via = signed && from;
     this.index = index;
     this.id = id;
     this.#now = now;

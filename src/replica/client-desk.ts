@@ -1,0 +1,226 @@
+import { ignoreUnhandledClose, noRecord, withSignal } from '../api/index.ts';
+import { assert, checkCall, QuorumcastError, reasonOf, toBase64 } from '../base/index.ts';
+import { SIGNATURE_BYTES } from '../crypto/index.ts';
+import { hexField, isCount, type SignedCommand, signedFields } from '../proof/index.ts';
+import {
+  encodeKey,
+  encodeValue,
+  type Key,
+  type ProvenValue,
+  type StateReader,
+  USER_SPACE,
+} from '../state/index.ts';
+import { withEffect } from './calls.ts';
+import type { Follower } from './follower.ts';
+import {
+  isRefusal,
+  obstacleError,
+  prepareSigned,
+  REFUSED,
+  type SignedPart,
+  untimelyAt,
+} from './machine/index.ts';
+import type { SealOffer } from './peer-messages.ts';
+import type { Replica } from './replica.ts';
+import type { ClientAccess, ProvenSeal, RelayOptions, SealOptions, SignedOutcome } from './types.ts';
+
+/** Rules choose the text of their refusals. */
+const MESSAGE_LENGTH_MAX = 1_024;
+
+/** What a member does for clients that trust nobody: it relays their commands, and proves seals and values. */
+export class ClientDesk implements ClientAccess {
+  readonly #replica: Replica;
+  /** Many readers share the receipt of one seal. */
+  readonly #receipts = new WeakMap<SealOffer, Promise<string>>();
+  /** The verifications that began in this turn, and their end. */
+  #turn: { readonly checks: Promise<boolean>[]; readonly done: Promise<unknown> } | undefined;
+
+  constructor(replica: Replica) {
+    this.#replica = replica;
+  }
+
+  get accepted(): boolean {
+    return this.#replica.served?.machine.hasClients === true;
+  }
+
+  relay(signed: SignedCommand, options: RelayOptions = {}): Promise<SignedOutcome> {
+    return this.#driven(this.#relay(signed, options), 'the receipt');
+  }
+
+  seal(options: SealOptions = {}): Promise<ProvenSeal> {
+    return this.#driven(
+      this.#atSeal('seal', options, () => ({})),
+      'the seal',
+    );
+  }
+
+  prove(key: Key, options: SealOptions = {}): Promise<ProvenValue & ProvenSeal> {
+    return this.#driven(this.#prove(key, options), 'the proof');
+  }
+
+  async #relay(signed: SignedCommand, options: RelayOptions): Promise<SignedOutcome> {
+    checkCall('relay', options, ['signal', 'onVerified']);
+    const { signal } = options;
+    const replica = this.#replica;
+    const { part, json } = partOf(signed);
+    const { log, client, id, expires, version } = signed;
+    const { machine } = this.#served();
+    this.#requireLog(log);
+    const obstacle = machine.clients === undefined ? 'closed' : untimelyAt(signed, machine.now);
+    if (obstacle !== undefined) throw obstacleError(obstacle);
+    if (!(await this.#together(replica.signatures.verifyOwn(log, part))))
+      throw withEffect(obstacleError('forged'), 'none');
+    options.onVerified?.();
+    this.#served();
+    const { index, outcome, entry } = await replica.calls.add(prepareSigned(part), signal);
+    assert(outcome !== undefined, 'a command has an outcome');
+    if (entry === undefined || replica.log === undefined)
+      throw outcome.accepted ? this.#notReady() : outcome.error;
+    const claim = outcome.accepted
+      ? { result: outcome.result }
+      : { refused: outcome.code, ...messageOf(outcome.error) };
+    try {
+      const receipt = await replica.log.receipt(entry.base, entry.leaf, signal);
+      return { index, log, client, id, expires, version, command: JSON.parse(json), ...claim, receipt };
+    } catch (error) {
+      throw error instanceof QuorumcastError ? withEffect(error, 'unknown') : error;
+    }
+  }
+
+  /** The commands of one turn keep their order, and leave in one message. */
+  async #together(check: Promise<boolean>): Promise<boolean> {
+    if (this.#turn === undefined) {
+      const checks: Promise<boolean>[] = [];
+      const done = Promise.resolve().then(() => {
+        this.#turn = undefined;
+        return Promise.allSettled(checks);
+      });
+      this.#turn = { checks, done };
+    }
+    this.#turn.checks.push(check);
+    await this.#turn.done;
+    return check;
+  }
+
+  async #prove(key: Key, options: SealOptions): Promise<ProvenValue & ProvenSeal> {
+    const encoded = encodeKey(key, USER_SPACE);
+    return this.#atSeal('prove', options, (state) => {
+      const text = state.get(encoded);
+      return {
+        key: [...key],
+        ...(text !== undefined && { value: JSON.parse(text) }),
+        proof: toBase64(state.prove(encoded)),
+      };
+    });
+  }
+
+  /** Reads the newest seal that a quorum has signed, or waits for the first that is recent enough. */
+  async #atSeal<Read>(
+    call: string,
+    options: SealOptions,
+    read: (state: StateReader) => Read,
+  ): Promise<Read & ProvenSeal> {
+    checkCall(call, options, ['index', 'time', 'signal']);
+    const { index = 0, time = 0, signal } = options;
+    if (!isCount(index) || !isCount(time))
+      throw new QuorumcastError('ERR_USAGE', '`index` and `time` are whole numbers');
+    const replica = this.#replica;
+    for (;;) {
+      this.#served();
+      const name = this.#logName();
+      const { log, sources } = replica;
+      const offers = sources?.shelf.offers ?? [];
+      const recent = offers.filter((offer) => offer.index >= index && offer.now >= time);
+      const isSigned = (offer: SealOffer): boolean =>
+        this.#receipts.has(offer) || offer.size < (log?.certified ?? 0);
+      const offer = recent.find(isSigned) ?? recent.at(-1);
+      const state = offer && sources?.shelf.stateAt(offer);
+      if (offer !== undefined && state !== undefined) {
+        const found = read(state);
+        const receipt = await withSignal(this.#receiptOf(offer), signal, 'the proof');
+        return { log: name, index: offer.index, now: offer.now, version: offer.version, ...found, receipt };
+      }
+      const change = (): Promise<void> => replica.nextChange(signal, 'the proof');
+      // A later time comes with a seal by itself.
+      await ((offers[0]?.index ?? -1) < index ? replica.sealing(change) : change());
+    }
+  }
+
+  #receiptOf(offer: SealOffer): Promise<string> {
+    const { log, signal } = this.#replica;
+    const known = this.#receipts.get(offer);
+    if (known !== undefined) return known;
+    if (log === undefined) throw this.#notReady();
+    const receipt = log.receipt(offer.base, offer.size, signal);
+    this.#receipts.set(offer, receipt);
+    receipt.catch(() => this.#receipts.delete(offer));
+    return receipt;
+  }
+
+  /** @throws QuorumcastError why this member serves no client at present */
+  #served(): Follower {
+    const { refusal, served, isCurrent } = this.#replica;
+    if (refusal !== undefined) throw refusal;
+    if (served === undefined || !isCurrent) throw this.#notReady();
+    return served;
+  }
+
+  #logName(): string {
+    const { node, signatures } = this.#replica;
+    const { record } = node.current.definition;
+    if (record === undefined) throw noRecord();
+    const name = signatures.logIn({ record: record.origin });
+    if (name === undefined) throw this.#notReady();
+    return name;
+  }
+
+  #requireLog(log: string): void {
+    const name = this.#logName();
+    if (log !== name)
+      throw new QuorumcastError(
+        'ERR_CLUSTER_MISMATCH',
+        'the command is signed for another cluster or machine',
+        {
+          hint: `the "log" of this one is ${name}`,
+        },
+      );
+  }
+
+  #notReady(): QuorumcastError {
+    return new QuorumcastError(
+      'ERR_NOT_READY',
+      `the state machine "${this.#replica.name}" has no current state here`,
+      {
+        hint: 'try again, or ask another member',
+        retryable: true,
+      },
+    );
+  }
+
+  /** A test cluster moves its time for the caller, and says so if that is in vain. */
+  #driven<Value>(work: Promise<Value>, what: string): Promise<Value> {
+    const why = (): string => 'A quorum of members must run this state machine.';
+    return this.#replica.node.ports.clock.driven?.call(work, what, why) ?? ignoreUnhandledClose(work);
+  }
+}
+
+/** @throws QuorumcastError ERR_USAGE */
+function partOf(signed: SignedCommand): { readonly part: SignedPart; readonly json: string } {
+  try {
+    // This has the limits of a command, and gives the text that `sortedJson` gives.
+    const json = encodeValue(signed.command);
+    const signature = hexField('signature', signed.signature, SIGNATURE_BYTES);
+    return { part: { bytes: signedFields(signed, json), signature }, json };
+  } catch (cause) {
+    throw new QuorumcastError('ERR_USAGE', `this is no signed command: ${reasonOf(cause)}`, {
+      hint: 'it has "log", "client", "id", "expires", "version", "command" and "signature"',
+      cause,
+    });
+  }
+}
+
+/** The text of an exception is for the operator, not for strangers. */
+function messageOf(error: unknown): { readonly message?: string } {
+  const isMeant = isRefusal(error) && error.code !== REFUSED.exception && error.message !== error.code;
+  return isMeant ? { message: error.message.slice(0, MESSAGE_LENGTH_MAX) } : {};
+}

@@ -1,0 +1,136 @@
+import { COMMAND_GRACE_MS } from '../../proof/index.ts';
+import { decodeKey } from '../../state/index.ts';
+import { ownKey } from './own-keys.ts';
+import type { PendingState } from './pending.ts';
+
+/** What came of a signed command. */
+export interface KnownId {
+  /** `DIGEST_DIGITS` of a digest of all that its client has signed. */
+  readonly command: string;
+  readonly accepted: boolean;
+  /** The JSON of the result, or the code of the refusal. */
+  readonly output: string;
+}
+
+/** A slot is so many hexadecimal digits of the digest of a client's key and an id. */
+export const SLOT_DIGITS = 32;
+/** A client with two commands of one digest would get a receipt for the one that was never applied, so this is longer. */
+export const DIGEST_DIGITS = 48;
+
+/** Ids whose expiries fall into one such span are stored and forgotten together. */
+const SPAN_MS = 16_000;
+/** Each seal writes the last piece of every span that has grown, so pieces are short. */
+const PIECE_LENGTH = 4_096;
+/** What a line costs in memory besides its characters. */
+const LINE_BYTES = 100;
+const STATUS_AT = SLOT_DIGITS + DIGEST_DIGITS;
+const IDS = 'client-ids';
+
+/** The ids that expire in one span. In the state they are the lines of one text, which is cut into pieces. */
+class Span {
+  readonly lines = new Map<string, string>();
+  /** By relay. */
+  readonly bytes = new Map<string, number>();
+  /** The number of full pieces, and the text after them. */
+  pieces = 0;
+  tail = '';
+  isSaved = true;
+}
+
+/**
+ * The ids of clients' commands with their outcomes, in memory and in the state. An id stays until its grace is over, whatever else
+ * comes: forgetting it earlier would let a relay replay the command. So the caller bounds it, by taking no more from a relay.
+ */
+export class IdMemory {
+  readonly #state: PendingState;
+  readonly #spans = new Map<number, Span>();
+  readonly #bytes = new Map<string, number>();
+
+  constructor(state: PendingState) {
+    this.#state = state;
+    const texts = new Map<number, string>();
+    for (const [key, piece] of state.range(ownKey(IDS), undefined, Number.POSITIVE_INFINITY)) {
+      const number = Number(decodeKey(key)[1]);
+      texts.set(number, (texts.get(number) ?? '') + JSON.parse(piece));
+    }
+    for (const [number, text] of texts) {
+      const span = this.#spanOf(number);
+      span.pieces = Math.floor(text.length / PIECE_LENGTH);
+      span.tail = text.slice(span.pieces * PIECE_LENGTH);
+      for (const line of text.slice(0, -1).split('\n')) this.#index(span, line);
+    }
+  }
+
+  /** About the memory that the ids take which came through this member. */
+  bytesOf(relay: string): number {
+    return this.#bytes.get(relay) ?? 0;
+  }
+
+  get(slot: string): KnownId | undefined {
+    for (const { lines } of this.#spans.values()) {
+      const line = lines.get(slot);
+      if (line === undefined) continue;
+      return {
+        command: line.slice(SLOT_DIGITS, STATUS_AT),
+        accepted: line[STATUS_AT] === '+',
+        output: line.slice(line.indexOf(' ') + 1),
+      };
+    }
+    return undefined;
+  }
+
+  /** Returns the work that it adds to the next seal. */
+  add(slot: string, expires: number, relay: string, { command, accepted, output }: KnownId): number {
+    const number = Math.floor(expires / SPAN_MS);
+    const span = this.#spanOf(number);
+    // Joining copies: a part of a longer string would keep all of that in memory.
+    const line = [slot, command, accepted ? '+' : '-', relay, ' ', output].join('');
+    this.#index(span, line);
+    span.tail += `${line}\n`;
+    span.isSaved = false;
+    for (; span.tail.length >= PIECE_LENGTH; span.tail = span.tail.slice(PIECE_LENGTH))
+      this.#write(number, span.pieces++, span.tail.slice(0, PIECE_LENGTH));
+    return line.length;
+  }
+
+  /** Forgets the spans in which the grace of every id is over. */
+  forget(now: number): void {
+    for (const [number, span] of this.#spans) {
+      if (now < (number + 1) * SPAN_MS + COMMAND_GRACE_MS) continue;
+      for (let piece = 0; piece <= span.pieces; piece += 1) this.#write(number, piece, undefined);
+      for (const [relay, bytes] of span.bytes) count(this.#bytes, relay, -bytes);
+      this.#spans.delete(number);
+    }
+  }
+
+  /** Completes the pending writes. */
+  save(): void {
+    for (const [number, span] of this.#spans) {
+      if (!span.isSaved && span.tail !== '') this.#write(number, span.pieces, span.tail);
+      span.isSaved = true;
+    }
+  }
+
+  #spanOf(number: number): Span {
+    const span = this.#spans.get(number) ?? new Span();
+    this.#spans.set(number, span);
+    return span;
+  }
+
+  #index(span: Span, line: string): void {
+    const relay = line.slice(STATUS_AT + 1, line.indexOf(' '));
+    span.lines.set(line.slice(0, SLOT_DIGITS), line);
+    count(span.bytes, relay, LINE_BYTES + line.length);
+    count(this.#bytes, relay, LINE_BYTES + line.length);
+  }
+
+  #write(span: number, piece: number, text: string | undefined): void {
+    this.#state.set(ownKey(IDS, span, piece), text === undefined ? undefined : JSON.stringify(text));
+  }
+}
+
+function count(counts: Map<string, number>, relay: string, bytes: number): void {
+  const sum = (counts.get(relay) ?? 0) + bytes;
+  if (sum === 0) counts.delete(relay);
+  else counts.set(relay, sum);
+}
