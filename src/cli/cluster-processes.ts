@@ -13,6 +13,8 @@ export interface ProcessOptions {
   readonly logLevel?: string;
   /** The files with the rules that every member runs. */
   readonly machines?: readonly string[];
+  /** By member name: the port of its public listener. */
+  readonly publicPorts?: ReadonlyMap<string, number> | undefined;
   /** Called for every process that ended unexpectedly. */
   readonly onLost?: (member: MemberProcess, exit: ProcessExit) => void;
 }
@@ -30,6 +32,7 @@ interface News {
   readonly event: 'listening' | 'ready' | 'closed' | 'failed';
   readonly address?: string;
   readonly http?: string | null;
+  readonly public?: string;
   readonly code?: string;
   readonly message?: string;
   readonly hint?: string;
@@ -56,6 +59,8 @@ export class MemberProcess {
   readonly exited: Promise<ProcessExit>;
   /** http://HOST:PORT; empty before it listens. */
   http = '';
+  /** The same of its public listener, if it has one. */
+  public: string | undefined;
   /** HOST:PORT for peers; empty before it listens. */
   address = '';
   #running = true;
@@ -145,6 +150,7 @@ export class MemberProcess {
   #hear(news: News): void {
     if (news.event === 'listening') {
       this.http = news.http ?? '';
+      this.public = news.public;
       this.address = news.address ?? '';
     }
     if (news.event !== 'failed') return;
@@ -176,11 +182,23 @@ export class MemberProcess {
   }
 }
 
+/** A cluster on one machine has no secrets from the pages of that machine. */
+const SHOW_ALL = [
+  '--public-values',
+  '*',
+  '--public-record',
+  'payloads',
+  '--public-origins',
+  'http://localhost:*,http://127.0.0.1:*',
+];
+
 function start(folder: MemberFolder, options: ProcessOptions): ChildProcess {
   const lie = options.byzantine?.get(folder.name);
   const args = ['run', '--config', folder.configFile, '--exit-with-parent', '--log-format', 'json'];
   if (options.logLevel !== undefined) args.push('--log-level', options.logLevel);
   for (const file of options.machines ?? []) args.push('--machine', file);
+  const port = options.publicPorts?.get(folder.name);
+  if (port !== undefined) args.push('--public', `127.0.0.1:${port}`, ...SHOW_ALL);
   if (lie !== undefined) args.push('--byzantine', lie);
   const log = openSync(folder.logFile, 'a', 0o600);
   try {

@@ -66,7 +66,7 @@ function closed(server: Server): Promise<void> {
   return new Promise((resolve) => server.close(() => resolve()));
 }
 
-type Key = 'listen' | 'http.listen';
+type Key = 'listen' | 'http.listen' | 'public.listen';
 
 const EVERY_HOST: readonly string[] = ['::', '0.0.0.0'];
 
@@ -102,7 +102,8 @@ export async function requireHttpPort(loaded: LoadedConfig, { name }: Pick<Ident
  */
 export async function blameBusyPort(error: unknown, key: Key, loaded: LoadedConfig): Promise<never> {
   if (!(error instanceof QuorumcastError) || error.code !== 'ERR_ADDRESS_IN_USE') throw error;
-  const listen = key === 'listen' ? loaded.config.listen : loaded.config.http.listen;
+  const { listen } =
+    key === 'listen' ? loaded.config : loaded.config[key === 'http.listen' ? 'http' : 'public'];
   throw await busy(key, loaded, listen || '', error);
 }
 
@@ -116,8 +117,8 @@ async function busy(
   const setting = settings.find((entry) => entry.setting.key === key);
   const address = parseAddress(listen);
   const [origin, flag] =
-    key === 'http.listen'
-      ? [setting?.origin ?? 'default', '--http']
+    key !== 'listen'
+      ? [setting?.origin ?? 'default', setting?.setting.flag]
       : [setting?.value === undefined ? config.cluster : setting.origin, '--listen'];
   const details = { retryable: true, ...(cause === undefined ? {} : { cause }) };
   const from = `it comes from ${origin} (${key})`;

@@ -27,6 +27,7 @@ export interface DevOptions {
   readonly faulty?: number;
   readonly port?: number;
   readonly http?: number;
+  readonly public?: number | true;
   readonly ordered?: boolean;
   readonly machine?: readonly string[];
   readonly dir?: string;
@@ -39,6 +40,7 @@ export interface DevOptions {
 const MEMBERS_DEFAULT = 4;
 const PORT_DEFAULT = 7_400;
 const HTTP_DEFAULT = 7_480;
+const PUBLIC_DEFAULT = 7_580;
 
 /** Runs all members of a cluster on this machine until Ctrl-C. */
 export async function run(cli: Cli, _args: readonly string[], options: DevOptions): Promise<ExitCode> {
@@ -46,6 +48,11 @@ export async function run(cli: Cli, _args: readonly string[], options: DevOption
   const began = performance.now();
   const { dir, keep } = options;
   const machines = (options.machine ?? []).map((file) => pathFrom(cli.cwd, file));
+  if (options.public !== undefined && machines.length === 0)
+    throw usage(
+      '--public serves the clients of a state machine',
+      'add --machine FILE, with rules that have `clients: true`',
+    );
   // A mistake in the rules is reported once, and before there is a cluster.
   if ((await unlessAborted(loadMachines(machines), signal)) === undefined) return EXIT.ok;
   if (dir === undefined && keep !== true)
@@ -74,6 +81,7 @@ async function live({ terminal }: Cli, options: DevOptions, life: Life): Promise
     byzantine,
     logLevel: options.logLevel,
     machines,
+    publicPorts: await publicPortsOf(options, folder),
     onLost: (member, exit) => tellLost(terminal, member, exit, machines),
   });
   try {
@@ -158,7 +166,7 @@ function inRow(first: number, length: number, flag: string): readonly number[] {
 
 /** @throws CommandError ERR_ADDRESS_IN_USE with the busy port and a free range */
 async function requireFree(ports: readonly number[], flag: string): Promise<void> {
-  const speaks = flag === '--http' ? 'http' : 'peers';
+  const speaks = flag === '--port' ? 'peers' : 'http';
   for (const port of ports) {
     if (await isPortFree(port)) continue;
     const other = await freeRow((ports.at(-1) ?? port) + 1, ports.length);
@@ -171,6 +179,16 @@ async function requireFree(ports: readonly number[], flag: string): Promise<void
       },
     );
   }
+}
+
+async function publicPortsOf(
+  options: DevOptions,
+  { members }: ClusterFolder,
+): Promise<ReadonlyMap<string, number> | undefined> {
+  if (options.public === undefined) return undefined;
+  const ports = inRow(options.public === true ? PUBLIC_DEFAULT : options.public, members.length, '--public');
+  await requireFree(ports, '--public');
+  return new Map(members.map(({ name }, at) => [name, ports[at] ?? 0]));
 }
 
 async function requirePorts({ members }: ClusterFolder): Promise<void> {
@@ -229,10 +247,11 @@ function introduce(
     `  ${quorumText({ n: definition.committee.n, f: definition.committee.f, form: definition.form })}`,
   );
   terminal.talk(`  data ${dir}${temporary ? ' (removed at the end)' : ''}`);
-  for (const { name, http, address } of members) {
+  for (const { name, http, address, public: forClients } of members) {
     const lie = byzantine.get(name);
+    const clients = forClients === undefined ? '' : `  clients ${forClients}`;
     terminal.talk(
-      `  ${name}  peers ${address}  http ${http}${lie === undefined ? '' : `  Byzantine: ${lie}`}`,
+      `  ${name}  peers ${address}  http ${http}${clients}${lie === undefined ? '' : `  Byzantine: ${lie}`}`,
     );
   }
   if (byzantine.size > f)
@@ -259,7 +278,13 @@ function tellReady(
 ): void {
   if (terminal.json) {
     const { n, f, quorums: quorum } = definition.committee;
-    const nodes = members.map(({ name, http, address, pid }) => ({ name, http, address, pid }));
+    const nodes = members.map(({ name, http, address, pid, public: url }) => ({
+      name,
+      http,
+      address,
+      pid,
+      ...(url !== undefined && { public: url }),
+    }));
     const facts = {
       dir,
       digest: definition.shortDigest,

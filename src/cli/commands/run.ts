@@ -13,6 +13,7 @@ import {
   loadNodeService,
   type NodeInternals,
   type NodeService,
+  type PublicServer,
   QuorumcastError,
   readToken,
   requireIdentity,
@@ -48,6 +49,11 @@ export interface RunCommandOptions {
   readonly http?: string | false;
   readonly tokenFile?: string;
   readonly allowedHosts?: string;
+  readonly public?: string;
+  readonly publicOrigins?: string;
+  readonly publicValues?: string;
+  readonly publicRecord?: string;
+  readonly publicProxies?: string;
   readonly logLevel?: string;
   readonly logFormat?: string;
   readonly exitWithParent?: boolean;
@@ -83,6 +89,8 @@ interface RunningMember {
   readonly loaded: LoadedConfig;
   readonly node: ClusterNode;
   readonly http: HttpServer | undefined;
+  /** The public listener. */
+  readonly forClients: PublicServer | undefined;
   readonly logger: ClosableLogger;
   /** Resolves once each state machine has started or stopped. */
   readonly machines: Promise<unknown>;
@@ -146,12 +154,15 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
   try {
     // A machine may wait for hours, and meanwhile HTTP says for whom.
     const machines = Promise.all(rules.map((one) => hostMachine(node, one)));
-    const http = early.http ?? (await openHttp(loaded, node, parts));
+    early.http ??= await openHttp(loaded, node, parts);
+    const { http } = early;
+    const forClients = await openPublic(loaded, node, parts);
     const { tokenFile } = config.http;
     if (http !== undefined && tokenFile !== undefined && token !== undefined)
       void node.closed.then(watchToken(tokenFile, token, http, logger));
-    return { loaded, node, http, logger, machines };
+    return { loaded, node, http, forClients, logger, machines };
   } catch (error) {
+    await early.http?.close();
     await node.close();
     throw error;
   }
@@ -174,6 +185,11 @@ function flagsOf(options: RunCommandOptions): ConfigSources['flags'] {
     'http.listen': options.http,
     'http.tokenFile': options.tokenFile,
     'http.allowedHosts': options.allowedHosts,
+    'public.listen': options.public,
+    'public.origins': options.publicOrigins,
+    'public.values': options.publicValues,
+    'public.record': options.publicRecord,
+    'public.proxies': options.publicProxies,
     'log.level': options.logLevel,
     'log.format': options.logFormat,
   };
@@ -217,6 +233,18 @@ async function openHttp(
   }).catch((error: unknown) => blameBusyPort(error, 'http.listen', loaded));
 }
 
+async function openPublic(
+  loaded: LoadedConfig,
+  node: ClusterNode,
+  { service, logger }: { readonly service: NodeService; readonly logger: ClosableLogger },
+): Promise<PublicServer | undefined> {
+  const { listen, ...settings } = loaded.config.public;
+  if (listen === false) return undefined;
+  return service
+    .startPublic({ ...settings, node, listen, logger, metrics: service.createMetrics(node) })
+    .catch((error: unknown) => blameBusyPort(error, 'public.listen', loaded));
+}
+
 async function tokenOf({ http }: Config): Promise<string | undefined> {
   return http.listen === false || http.tokenFile === undefined ? undefined : readToken(http.tokenFile);
 }
@@ -235,6 +263,7 @@ async function live(cli: Cli, member: RunningMember, signal: AbortSignal): Promi
     () => undefined,
   );
   await Promise.race([node.closed, aborted(signal)]);
+  await member.forClients?.close();
   if (signal.aborted) {
     talk(cli, member, 'closing; a second signal stops the process immediately');
     await drain(node);
@@ -276,6 +305,7 @@ function announce(
     name: node.name,
     address: node.address,
     http: http === undefined ? null : `http://${http.address}`,
+    ...(member.forClients && { public: `http://${member.forClients.address}` }),
     pid: process.pid,
     epoch,
     digest,
@@ -302,13 +332,14 @@ function logListening({ node, http, logger }: RunningMember): void {
 }
 
 /** The node may run a later epoch than the file that it was started with. */
-function describe({ node, http, loaded }: RunningMember): string {
+function describe({ node, http, forClients, loaded }: RunningMember): string {
   const { cluster } = node;
   const { dataDir } = loaded.config;
   return [
     `${node.name}  cluster ${cluster.name}  epoch ${cluster.epoch}  digest ${cluster.digest}`,
     `  ${count(cluster.n, 'member')}, ${quorumText(cluster)}`,
     `  peers ${node.address}   http ${http === undefined ? 'off' : `http://${http.address}`}   data ${dataDir === false ? 'in memory only' : dataDir}`,
+    ...(forClients === undefined ? [] : [`  clients http://${forClients.address}`]),
   ].join('\n');
 }
 

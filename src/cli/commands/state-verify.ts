@@ -1,6 +1,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { decodeText, UsageError } from '../../base/index.ts';
-import { type MachineTrust, ProofError, type Vouched, verifyOutcome } from '../../proof/index.ts';
+import {
+  type MachineTrust,
+  ProofError,
+  type VerifyOutcomeOptions,
+  type Vouched,
+  verifyOutcome,
+} from '../../proof/index.ts';
 import { type ProvenValue, verifyValue } from '../../state/index.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
@@ -69,8 +75,12 @@ function isObject(value: unknown): value is Fields {
 }
 
 /** Who sees exit code 0 believes the file, so it must claim nothing beside what is proven. */
-function requireProven(claim: Fields, proven: Fields): void {
-  for (const name of ['machine', 'index', 'command', 'result', 'refused', 'key', 'value'])
+function requireProven(
+  claim: Fields,
+  proven: Fields,
+  names = ['machine', 'index', 'command', 'result', 'refused', 'key', 'value'],
+): void {
+  for (const name of names)
     if (name in claim && !isDeepStrictEqual(claim[name], proven[name]))
       throw new ProofError('other-payload', `the file has a "${name}" that its receipt does not prove`);
 }
@@ -79,6 +89,7 @@ function provenValue(claim: Fields, trust: MachineTrust): Proven {
   const { key, value } = claim;
   const verified = verifyValue(claim as unknown as ProvenValue, trust);
   const facts = { key, value, ...verified };
+  requireProven(claim, facts, ['log', 'now', 'version']);
   const lines = [
     `verified: the state of ${trust.machine} after index ${verified.index}, under rules version ${verified.version}`,
     `  key       ${shown(key)}`,
@@ -87,16 +98,20 @@ function provenValue(claim: Fields, trust: MachineTrust): Proven {
   return { facts, lines };
 }
 
-function provenOutcome({ command, result, refused, receipt }: Fields, trust: MachineTrust): Proven {
+function provenOutcome(claim: Fields, trust: MachineTrust): Proven {
+  const { command, result, refused, receipt } = claim;
   if (typeof receipt !== 'string' || command === undefined)
     throw malformed('it lacks "command" or "receipt"');
   if (refused !== undefined && typeof refused !== 'string') throw malformed('"refused" is no code');
   const claimed = { command, result, ...(refused !== undefined && { refused }) };
   try {
-    const verified = verifyOutcome(receipt, { ...trust, ...claimed });
+    // The verifier compares each of these with the receipt, whatever its type.
+    const { log, client, id, expires, version } = claim as unknown as Required<VerifyOutcomeOptions>;
+    const verified = verifyOutcome(receipt, { ...trust, ...claimed, log, client, id, expires, version });
+    const author = verified.signed === undefined ? verified.from : `the client ${verified.from}`;
     const facts = { ...claimed, ...verified };
     const lines = [
-      `verified: ${verified.from} submitted a command to ${trust.machine}, and it has index ${verified.index}`,
+      `verified: ${author} submitted a command to ${trust.machine}, and it has index ${verified.index}`,
       `  command   ${shown(command)}`,
       refused === undefined
         ? `  result    ${result === undefined ? 'none; it was accepted' : shown(result)}`

@@ -102,6 +102,7 @@ function dev(program: Command, lazily: LoadCommand): void {
     .option('--machine <file>', 'run these rules at every member; implies --ordered; repeatable', collect)
     .option('-p, --port <port>', 'first port for members; default 7400', localPort)
     .option('--http <port>', 'first port for HTTP; default 7480', localPort)
+    .option('--public [port]', 'serve clients, and show them all; first port 7580', localPort)
     .option('-d, --dir <dir>', 'folder to keep and to reuse')
     .option('--keep', 'do not remove the temporary folder')
     .option('--open', 'open the first member in the browser')

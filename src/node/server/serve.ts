@@ -1,7 +1,8 @@
 import { onSettled } from '../../api/index.ts';
 import { checkCall } from '../../base/index.ts';
 import type { Logger, QuorumcastNode } from '../client/api.ts';
-import type { HttpServer } from './http/index.ts';
+import type { HttpServer, PublicServer } from './http/index.ts';
+import { PUBLIC_DEFAULT, type PublicSettings } from './http/public/settings.ts';
 
 /** Options of `serveHttp`. */
 export interface ServeHttpOptions {
@@ -36,6 +37,39 @@ export async function serveHttp(node: QuorumcastNode, options: ServeHttpOptions 
     logger,
     metrics: createMetrics(node),
   });
+  return endingWith(node, server);
+}
+
+/** Options of `servePublic`. */
+export interface ServePublicOptions extends Partial<PublicSettings> {
+  /** `host:port`; port 0 takes a free one. Default `127.0.0.1:7580`. */
+  readonly listen?: string;
+  /** Where log lines are written. Default: nowhere. */
+  readonly logger?: Logger;
+}
+
+/**
+ * Serves clients that sign their commands and verify their answers, for all state machines of the node whose rules have
+ * `clients: true`. It needs no token, and shows no values and no messages unless the options say so. Ends with the node.
+ * @throws QuorumcastError ERR_USAGE, ERR_CONFIG, ERR_ADDRESS_IN_USE, ERR_LISTEN
+ */
+export async function servePublic(
+  node: QuorumcastNode,
+  options: ServePublicOptions = {},
+): Promise<PublicServer> {
+  checkCall('servePublic', options, ['listen', 'logger', ...Object.keys(PUBLIC_DEFAULT)]);
+  const { listen = '127.0.0.1:7580', logger = SILENT } = options;
+  const [{ startPublic }, { createMetrics }] = await Promise.all([
+    import('./http/index.ts'),
+    import('./metrics/index.ts'),
+  ]);
+  return endingWith(
+    node,
+    await startPublic({ ...options, node, listen, logger, metrics: createMetrics(node) }),
+  );
+}
+
+function endingWith<Server extends PublicServer>(node: QuorumcastNode, server: Server): Server {
   const forgetNode = onSettled(node.closed, () => void server.close());
   return {
     ...server,

@@ -1,5 +1,5 @@
 import type { createLogger } from '../client/log/index.ts';
-import type { startHttp, startStudio } from './http/index.ts';
+import type { startHttp, startPublic, startStudio } from './http/index.ts';
 import type { createMetrics } from './metrics/index.ts';
 
 /** The services of a node that runs as a separate program. */
@@ -7,6 +7,7 @@ export interface NodeService {
   readonly createLogger: typeof createLogger;
   readonly createMetrics: typeof createMetrics;
   readonly startHttp: typeof startHttp;
+  readonly startPublic: typeof startPublic;
   readonly startStudio: typeof startStudio;
 }
 
@@ -21,6 +22,7 @@ export async function loadNodeService(): Promise<NodeService> {
     createLogger: log.createLogger,
     createMetrics: metrics.createMetrics,
     startHttp: http.startHttp,
+    startPublic: http.startPublic,
     startStudio: http.startStudio,
   };
 }

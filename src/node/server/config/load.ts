@@ -8,6 +8,7 @@ import type { LogFormat, LogLevel } from '../../client/log/logger.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { readTextFile } from '../../platform/file-kind.ts';
 import { parseStrictJson, StrictJsonError } from '../../platform/strict-json.ts';
+import type { PublicSettings } from '../http/public/settings.ts';
 import { type ConfigFile, configSchema } from './schema.ts';
 import {
   OTHER_VARIABLES,
@@ -51,6 +52,7 @@ export interface Config {
     readonly tokenFile: string | undefined;
     readonly allowedHosts: readonly string[];
   };
+  readonly public: Partial<PublicSettings> & { readonly listen: string | false };
   readonly limits: Partial<NodeLimits>;
   readonly retention: Partial<RetentionLimits>;
   readonly log: { readonly level: LogLevel; readonly format: LogFormat };
@@ -204,6 +206,7 @@ function assemble(settings: readonly EffectiveSetting[]): Config {
       tokenFile: text('http.tokenFile'),
       allowedHosts: list('http.allowedHosts'),
     },
+    public: group('public.') as Config['public'],
     limits: group('limits.') as Partial<NodeLimits>,
     retention: group('retention.') as Partial<RetentionLimits>,
     log: { level: values.get('log.level') as LogLevel, format: values.get('log.format') as LogFormat },

@@ -4,6 +4,7 @@ import { LOG_FORMATS, LOG_LEVELS } from '../../client/log/logger.ts';
 import { RETENTION_RANGE } from '../../client/store-notices.ts';
 import { nameField } from '../../membership/identity/index.ts';
 import { addressProblem } from '../../platform/address.ts';
+import { COMMAND_BYTES_MAX, RATE_MAX } from '../http/public/settings.ts';
 
 const pathField = v.pipe(v.string(), v.minLength(1, 'must not be empty'));
 
@@ -119,6 +120,55 @@ export const configSchema = v.object({
           v.array(hostField),
           v.description('Further names by which the HTTP API may be called, without port. Default none.'),
         ),
+      ),
+    }),
+  ),
+  public: v.optional(
+    v.object({
+      listen: v.optional(
+        v.pipe(
+          v.union([v.literal(false), listenField('127.0.0.1')]),
+          v.description(
+            'Where clients with their own keys are served, without a token. Default false: nowhere.',
+          ),
+        ),
+      ),
+      origins: v.optional(
+        v.pipe(
+          v.array(v.string()),
+          v.description('The web pages that may use it, such as https://shop.example, or "*". Default none.'),
+        ),
+      ),
+      values: v.optional(
+        v.pipe(
+          v.union([v.boolean(), v.array(v.string())]),
+          v.description(
+            'The keys that anybody may read, by their first part; true or "*" shows all. Default false.',
+          ),
+        ),
+      ),
+      record: v.optional(
+        v.pipe(
+          v.union([v.literal(false), v.picklist(['entries', 'payloads'])]),
+          v.description(
+            'What anybody may read of the order: "entries", or "payloads" too. Default false: neither.',
+          ),
+        ),
+      ),
+      proxies: v.optional(
+        v.pipe(
+          v.array(v.string()),
+          v.description('Addresses or networks of proxies whose X-Forwarded-For is believed. Default none.'),
+        ),
+      ),
+      rate: v.optional(
+        v.pipe(whole(1, RATE_MAX), v.description('Requests a second of one address. Default 50.')),
+      ),
+      keyRate: v.optional(
+        v.pipe(whole(1, RATE_MAX), v.description('Commands a second of one key. Default 10.')),
+      ),
+      commandBytes: v.optional(
+        v.pipe(whole(1, COMMAND_BYTES_MAX), v.description('Bytes of the longest command. Default 8192.')),
       ),
     }),
   ),

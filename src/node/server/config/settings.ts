@@ -1,6 +1,7 @@
 import * as v from 'valibot';
 import { NODE_LIMITS_DEFAULT } from '../../client/options.ts';
 import { RETENTION_DEFAULT } from '../../client/store-notices.ts';
+import { PUBLIC_DEFAULT } from '../http/public/settings.ts';
 import { type ConfigFile, configSchema } from './schema.ts';
 
 /** The type of a setting in the config file. */
@@ -46,6 +47,18 @@ export const SETTINGS: readonly Setting[] = [
   { key: 'http.listen', env: 'QUORUMCAST_HTTP_LISTEN', flag: '--http', default: '127.0.0.1:7480' },
   { key: 'http.tokenFile', env: 'QUORUMCAST_TOKEN_FILE', flag: '--token-file', path: true },
   { key: 'http.allowedHosts', env: 'QUORUMCAST_ALLOWED_HOSTS', flag: '--allowed-hosts' },
+  { key: 'public.listen', env: 'QUORUMCAST_PUBLIC_LISTEN', flag: '--public', default: false },
+  { key: 'public.origins', env: 'QUORUMCAST_PUBLIC_ORIGINS', flag: '--public-origins' },
+  { key: 'public.values', env: 'QUORUMCAST_PUBLIC_VALUES', flag: '--public-values', default: false },
+  { key: 'public.record', env: 'QUORUMCAST_PUBLIC_RECORD', flag: '--public-record', default: false },
+  { key: 'public.proxies', env: 'QUORUMCAST_PUBLIC_PROXIES', flag: '--public-proxies' },
+  { key: 'public.rate', env: 'QUORUMCAST_PUBLIC_RATE', default: PUBLIC_DEFAULT.rate },
+  { key: 'public.keyRate', env: 'QUORUMCAST_PUBLIC_KEY_RATE', default: PUBLIC_DEFAULT.keyRate },
+  {
+    key: 'public.commandBytes',
+    env: 'QUORUMCAST_PUBLIC_COMMAND_BYTES',
+    default: PUBLIC_DEFAULT.commandBytes,
+  },
   {
     key: 'limits.bufferedBytesPerPeer',
     env: 'QUORUMCAST_BUFFERED_BYTES_PER_PEER',

@@ -28,6 +28,12 @@ export function guard(incoming: IncomingMessage, options: GuardOptions): void {
   requirePlainTarget(incoming);
 }
 
+/** The part of `guard` that a server for everybody needs too. @throws HttpProblem */
+export function requireTarget(incoming: IncomingMessage): void {
+  takeAbsoluteTarget(incoming);
+  requirePlainTarget(incoming);
+}
+
 /** An absolute target takes precedence over the Host header. */
 function takeAbsoluteTarget(incoming: IncomingMessage): void {
   const match = ABSOLUTE.exec(incoming.url ?? '');
@@ -74,7 +80,8 @@ function requireOwnOrigin({ headers }: IncomingMessage, host: string): void {
   });
 }
 
-function isOwn(origin: string, host: string): boolean {
+/** Whether a page of this origin came from the server with this Host header. */
+export function isOwn(origin: string, host: string): boolean {
   const own = URL.canParse(`http://${host}`) ? new URL(`http://${host}`).host : undefined;
   if (!URL.canParse(origin)) return false;
   const url = new URL(origin);

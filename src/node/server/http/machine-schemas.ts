@@ -32,6 +32,14 @@ export const machineStatus = v.object({
   seal: v.optional(v.object({ index: count, root: v.string() })),
   version: v.pipe(count, v.description('the version of the rules in force')),
   outcomes: v.optional(v.object({ base: count, size: count, certified: count })),
+  clients: v.optional(
+    v.object({
+      idsUsed: v.pipe(
+        v.number(),
+        v.description('of its share of the memory for ids; at 1 it relays no more'),
+      ),
+    }),
+  ),
   pending: v.pipe(count, v.description('calls that wait')),
   progress: v.optional(
     v.pipe(v.object({ pieces: count, of: count }), v.description('of a download; `of` is an estimate')),

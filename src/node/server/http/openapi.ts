@@ -13,7 +13,7 @@ const COMMON_PROBLEMS = [400, 403, 408, 421, 431, 500, 503];
 const PROBLEM_TEXT: Readonly<Record<number, string>> = {
   400: 'The request is invalid',
   401: 'The token is missing or wrong',
-  403: 'The page that sent it belongs to another origin',
+  403: 'The page that sent it belongs to another origin, or the operator does not show this',
   404: 'Nothing is known under this name',
   408: 'The request did not come in time',
   409: 'It conflicts with an earlier or a concurrent request',
@@ -22,15 +22,32 @@ const PROBLEM_TEXT: Readonly<Record<number, string>> = {
   415: 'The body is of another type, or compressed',
   421: 'The Host header names another server',
   422: 'The rules have refused it, or their answer is too long or no JSON',
-  429: 'Too many messages wait; try again after Retry-After seconds',
+  429: 'Too many messages wait, or the client asks too often; try again after Retry-After seconds',
   431: 'The headers are too long',
   500: 'An error in this program',
   503: 'The node is closing, draining or has lost its storage; too many streams are open; or a state machine is not ready',
   504: 'The time was over before it was accepted: it may still be',
 };
 
+/** Which server a document describes. */
+interface About {
+  readonly title: string;
+  readonly description: string;
+  readonly schemas: Readonly<Record<string, v.GenericSchema>>;
+}
+
+const OPERATOR: About = {
+  title: 'quorumcast node',
+  description: 'Local interface of one member of a cluster: broadcast, deliveries, state.',
+  schemas: SCHEMAS,
+};
+
 /** The OpenAPI 3.1 document of these routes. */
-export function describeApi(routes: readonly Route[], version: string): Record<string, unknown> {
+export function describeApi(
+  routes: readonly Route[],
+  version: string,
+  about = OPERATOR,
+): Record<string, unknown> {
   const paths: Record<string, Record<string, unknown>> = {};
   for (const route of routes) {
     paths[route.path] = { ...paths[route.path], [route.method.toLowerCase()]: operationOf(route) };
@@ -38,23 +55,25 @@ export function describeApi(routes: readonly Route[], version: string): Record<s
   return {
     openapi: '3.1.0',
     info: {
-      title: 'quorumcast node',
+      title: about.title,
       version,
-      description: 'Local interface of one member of a cluster: broadcast, deliveries, state.',
+      description: about.description,
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
     servers: [{ url: '/' }],
     paths,
     components: {
-      schemas: componentSchemas(),
-      securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
+      schemas: componentSchemas(about),
+      ...(routes.some(({ open }) => open !== true) && {
+        securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
+      }),
     },
   };
 }
 
 /** Schemas refer to each other by name, so that generated clients have one type for each. */
-function componentSchemas(): Record<string, unknown> {
-  return toJsonSchemaDefs(SCHEMAS, {
+function componentSchemas({ schemas }: About): Record<string, unknown> {
+  return toJsonSchemaDefs(schemas, {
     target: 'draft-2020-12',
     ignoreActions: ['check'],
     // Rules that code checks are given to readers of the document as metadata in JSON Schema.

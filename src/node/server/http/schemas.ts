@@ -4,6 +4,7 @@ import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../codec/index.ts';
 import { FAULT_CODES } from '../../../protocol/index.ts';
 import { ERROR_CODES } from '../../platform/errors.ts';
 import { machineSchemas, machineStatus, refusalFields } from './machine-schemas.ts';
+import { publicSchemas } from './public/schemas.ts';
 
 /** Whether a text is canonical base64. A regular expression would fail for long texts. */
 function isBase64(text: string): boolean {
@@ -497,10 +498,15 @@ export const SCHEMAS = {
   Problem: problem,
 } as const;
 
-/** The name of one of `SCHEMAS`. */
-export type SchemaName = keyof typeof SCHEMAS;
+/** The JSON values of the public listener. */
+export const PUBLIC_SCHEMAS = { ...publicSchemas(problem), Problem: problem } as const;
+
+type AllSchemas = typeof SCHEMAS & Omit<typeof PUBLIC_SCHEMAS, 'Problem'>;
+
+/** The name of one of `SCHEMAS` or `PUBLIC_SCHEMAS`. */
+export type SchemaName = keyof AllSchemas;
 
 type Frozen<T> = T extends object ? { readonly [Key in keyof T]: Frozen<T[Key]> } : T;
 
 /** The type that a schema describes, read-only. */
-export type JsonOf<Name extends SchemaName> = Frozen<v.InferOutput<(typeof SCHEMAS)[Name]>>;
+export type JsonOf<Name extends SchemaName> = Frozen<v.InferOutput<AllSchemas[Name]>>;

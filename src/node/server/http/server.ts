@@ -65,24 +65,14 @@ export interface HttpServer {
 export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   const listen = parseListen(options.listen);
   requireToken(options.token, listen);
-  const limits = limitsOf(options);
   const closing = new AbortController();
-  // Every response in progress has a listener, which may exceed the default limit.
-  setMaxListeners(0, closing.signal);
-  const api: Api = {
-    node: options.node,
-    metrics: options.metrics,
-    limits,
-    logger: options.logger,
-    bodies: new BodyBudget(limits.bodiesBytes, limits.requestTimeoutMs),
-    answers: new ResponseBudget(limits),
-    streams: new Slots(limits.streams),
-    events: new EventHub(options.node),
-    closing: closing.signal,
-    routes: ROUTES,
-  };
+  const api = apiOf(options, ROUTES, closing.signal);
   const check = options.token === undefined ? undefined : new TokenCheck(options.token);
-  const server = serverOf(api, check, guardOf(listen, options.allowedHosts ?? []));
+  const guardOptions = guardOf(listen, options.allowedHosts ?? []);
+  const server = serverOf(api, check, (incoming) => {
+    guard(incoming, guardOptions);
+    return true;
+  });
   const bound = await bind(server, listen);
   if (options.token === undefined && !isLoopback(bound.host)) {
     server.close();
@@ -100,9 +90,28 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
       check.replace(token);
     },
     close: () => {
-      closed ??= shut(server, closing, limits.closeTimeoutMs);
+      closed ??= shut(server, closing, api.limits.closeTimeoutMs);
       return closed;
     },
+  };
+}
+
+/** Makes the context of the handlers of one server. */
+export function apiOf(options: HttpOptions, routes: Api['routes'], closing: AbortSignal): Api {
+  const limits = limitsOf(options);
+  // Every response in progress has a listener, which may exceed the default limit.
+  setMaxListeners(0, closing);
+  return {
+    node: options.node,
+    metrics: options.metrics,
+    limits,
+    logger: options.logger,
+    bodies: new BodyBudget(limits.bodiesBytes, limits.requestTimeoutMs),
+    answers: new ResponseBudget(limits),
+    streams: new Slots(limits.streams),
+    events: new EventHub(options.node),
+    closing,
+    routes,
   };
 }
 
@@ -114,7 +123,12 @@ function takeSamples({ node, metrics, closing }: Api): void {
   closing.addEventListener('abort', () => clearInterval(timer));
 }
 
-function serverOf(api: Api, check: TokenCheck | undefined, guardOptions: GuardOptions): Server {
+/** `admit` sees each request first. It throws a problem, or returns false if it answers by itself. */
+export function serverOf(
+  api: Api,
+  check: TokenCheck | undefined,
+  admit: (incoming: IncomingMessage, outgoing: ServerResponse) => boolean,
+): Server {
   const { limits, logger } = api;
   const app = createApp(api, check);
   const listener = getRequestListener(app.fetch, {
@@ -133,7 +147,7 @@ function serverOf(api: Api, check: TokenCheck | undefined, guardOptions: GuardOp
     stuck.watch(outgoing);
     harden(outgoing);
     try {
-      guard(incoming, guardOptions);
+      if (!admit(incoming, outgoing)) return;
     } catch (error) {
       const problem = problemOf(error);
       logRefusal(logger, problem);
@@ -173,7 +187,7 @@ function badTarget(cause: Error): HttpProblem {
   return new HttpProblem(400, 'the request line names nothing that could be here', { cause });
 }
 
-function parseListen(listen: string): Address {
+export function parseListen(listen: string): Address {
   const address = parseAddress(listen);
   if (address !== undefined) return address;
   throw new QuorumcastError('ERR_CONFIG', `"${listen}" is not an address to listen on`, {
@@ -231,7 +245,7 @@ function limitsOf({ node, limits: given = {} }: HttpOptions): HttpLimits {
   };
 }
 
-function bind(server: Server, { host, port }: Address): Promise<Address> {
+export function bind(server: Server, { host, port }: Address): Promise<Address> {
   return new Promise((resolve, reject) => {
     server.once('error', (cause: NodeJS.ErrnoException) => {
       const at = formatAddress({ host, port });
@@ -258,7 +272,7 @@ function isInfo(address: AddressInfo | string | null): address is AddressInfo {
   return typeof address === 'object' && address !== null;
 }
 
-async function shut(server: Server, closing: AbortController, timeoutMs: number): Promise<void> {
+export async function shut(server: Server, closing: AbortController, timeoutMs: number): Promise<void> {
   const ended = new Promise<void>((resolve) => server.close(() => resolve()));
   closing.abort(new DOMException('the server is closing', 'AbortError'));
   server.closeIdleConnections();

@@ -1,11 +1,13 @@
 import type { Evidence, NodeStatus, OrderView, PeerView, RecordView } from '../../client/api.ts';
 import { MACHINES } from './machines.ts';
+import { PUBLIC, type PublicCounts } from './public.ts';
 
 /** The state of a node at one point in time. */
 export interface NodeReading {
   readonly status: NodeStatus;
   readonly peers: readonly PeerView[];
   readonly evidence: readonly Evidence[];
+  readonly clients: PublicCounts;
 }
 
 /** One line of a metric. */
@@ -322,4 +324,4 @@ const NODE: readonly MetricDefinition[] = [
 ];
 
 /** All metrics of the node, by name. `docs/metrics.md` explains each. */
-export const CATALOG: readonly MetricDefinition[] = [...CLUSTER, ...PEERS, ...PROTOCOL, ...NODE, ...MACHINES];
+export const CATALOG: readonly MetricDefinition[] = [...CLUSTER, ...PEERS, ...PROTOCOL, ...NODE, ...MACHINES, ...PUBLIC];

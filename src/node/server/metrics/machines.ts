@@ -64,6 +64,12 @@ export const MACHINES: readonly MetricDefinition[] = [
     'Commands and syncs of this member that wait',
     ({ pending }) => pending,
   ),
+  perMachine(
+    'quorumcast_machine_client_ids_used',
+    'The used part of its share of the memory for the ids of clients; at 1 it relays no more',
+    [],
+    ({ clients }) => (clients ? [{ value: clients.idsUsed }] : []),
+  ),
   gauge('quorumcast_machine_rules_version', 'The version of the rules in force', ({ version }) => version),
   gauge(
     'quorumcast_machine_repairs',

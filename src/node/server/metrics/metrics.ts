@@ -1,6 +1,7 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from '#prom-client';
 import type { Evidence, NodeStatus, PeerView, QuorumcastNode } from '../../client/api.ts';
 import { CATALOG, type MetricKind, type MetricSample, type NodeReading } from './catalog.ts';
+import { publicCountsOf } from './public.ts';
 import { Samples } from './samples.ts';
 
 /** The metrics of one node. */
@@ -71,7 +72,7 @@ function readingOf(node: Measured): NodeReading {
   const status: NodeStatus = node.status();
   const peers: readonly PeerView[] = node.peers();
   const evidence: readonly Evidence[] = node.evidence();
-  return { status, peers, evidence };
+  return { status, peers, evidence, clients: publicCountsOf(node) };
 }
 
 type Metric = Gauge<string> | Counter<string>;

@@ -22,7 +22,7 @@ const READING = {
   sync: flag('whether to wait until the state includes all that was ordered anywhere before the request'),
   timeout: TIMEOUT,
 };
-const KEY = required('the key, as a JSON list', LIST, '["balance","p0"]');
+export const KEY = required('the key, as a JSON list', LIST, '["balance","p0"]');
 
 const machines = route({
   method: 'GET',
@@ -243,7 +243,7 @@ function listIn(name: string, json: string): unknown[] {
 }
 
 /** @throws HttpProblem 400; RangeError if the list is no key */
-function keyIn(name: string, json: string): Key {
+export function keyIn(name: string, json: string): Key {
   const key = listIn(name, json) as Key;
   encodeKey(key);
   return key;

@@ -1,0 +1,43 @@
+// What the routes of the public listener share: the machines that it offers, and errors that tell strangers nothing of the member.
+import { type AnyMachine, machinesOf } from '../../../replicate/index.ts';
+import type { PublicCounts } from '../../metrics/index.ts';
+import { HttpProblem, problemOf } from '../problem.ts';
+import type { Api } from '../route.ts';
+import type { Gate } from './gate.ts';
+import type { PublicSettings } from './settings.ts';
+
+/** What the routes of one public listener are made from. */
+export interface PublicParts {
+  readonly settings: PublicSettings;
+  readonly gate: Gate;
+  readonly counts: PublicCounts;
+}
+
+/** The machines whose rules take clients. The others do not exist for the public. */
+export function offeredMachines({ node }: Api): AnyMachine[] {
+  return [...machinesOf(node).values()].filter(({ clients }) => clients.accepted);
+}
+
+/** @throws HttpProblem 404 */
+export function offeredMachine(api: Api, name: string): AnyMachine {
+  const machine = offeredMachines(api).find((one) => one.name === name);
+  if (machine !== undefined) return machine;
+  throw new HttpProblem(404, `no state machine "${name}" takes clients at this member`, {
+    code: 'ERR_NOT_FOUND',
+    hint: 'GET / lists those that do. One that is starting is not among them yet',
+    retryable: true,
+  });
+}
+
+/** The errors of a member that is in trouble name files, keys and peers, which are its operator's business. */
+export function publicProblem(error: unknown): HttpProblem {
+  const problem = problemOf(error);
+  if (problem.status !== 503 || problem.code === 'ERR_NOT_READY') return problem;
+  return new HttpProblem(503, 'this member cannot answer at present', {
+    code: 'ERR_NOT_READY',
+    hint: 'ask another member',
+    definite: false,
+    retryable: true,
+    headers: problem.headers,
+  });
+}

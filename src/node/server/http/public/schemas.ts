@@ -1,0 +1,95 @@
+import * as v from 'valibot';
+
+/** Most commands of one request. One message of a machine holds as many. */
+const COMMANDS_MAX = 256;
+
+const described = <Schema extends v.GenericSchema>(schema: Schema, text: string) =>
+  v.pipe(schema, v.description(text));
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const hex = (digits: number, text: string) =>
+  v.pipe(
+    v.string(),
+    v.regex(new RegExp(`^[0-9a-f]{${digits}}$`), `must have ${digits} hexadecimal digits, in lower case`),
+    v.description(text),
+  );
+
+const log = described(v.string(), 'the origin of the outcome log, which names the cluster and the machine');
+const version = described(count, 'the version of the rules');
+const receipt = described(v.string(), 'in the format c2sp.org/tlog-proof');
+
+const unsigned = {
+  log,
+  client: hex(64, 'the Ed25519 key of the client'),
+  id: hex(32, 'random, and used once'),
+  expires: described(count, 'the last agreed time at which it may take effect, in milliseconds since 1970'),
+  version,
+  command: described(v.unknown(), 'JSON of up to 64 levels'),
+};
+
+const signed = v.strictObject({
+  ...unsigned,
+  signature: hex(128, 'over the bytes that docs/public.md describes'),
+});
+
+const outcome = v.object({
+  machine: v.string(),
+  index: described(count, 'the index in the order of this copy of the command'),
+  ...unsigned,
+  result: v.optional(described(v.unknown(), 'absent if there is none')),
+  refused: v.optional(described(v.string(), 'the code of the refusal')),
+  message: v.optional(described(v.string(), 'the refusal in words, which the receipt does not prove')),
+  receipt,
+});
+
+const seal = {
+  machine: v.string(),
+  log,
+  index: described(count, 'the state includes the order up to this index'),
+  now: described(count, 'the agreed time, in milliseconds since 1970'),
+  version,
+  receipt,
+};
+
+/** The JSON values of the public listener. `problem`: the schema of every error. */
+export function publicSchemas<Problem extends v.GenericSchema>(problem: Problem) {
+  return {
+    Offer: v.object({
+      cluster: v.string(),
+      member: v.string(),
+      epoch: count,
+      machines: described(v.array(v.string()), 'those that take the commands of clients'),
+      values: described(
+        v.union([v.boolean(), v.array(v.string())]),
+        'which keys can be read, by their first part',
+      ),
+      record: described(
+        v.union([v.literal(false), v.picklist(['entries', 'payloads'])]),
+        'how much of the order can be read',
+      ),
+      limits: v.object({ rate: count, keyRate: count, commandBytes: count }),
+    }),
+    Serving: v.object({ ready: v.boolean() }),
+    SignedCommand: signed,
+    SignedCommands: v.strictObject({
+      commands: v.pipe(
+        v.array(signed),
+        v.minLength(1, 'must not be empty'),
+        v.maxLength(COMMANDS_MAX, `must be at most ${COMMANDS_MAX}`),
+      ),
+    }),
+    SignedOutcome: outcome,
+    SignedOutcomes: v.object({
+      outcomes: described(
+        v.array(v.union([outcome, v.object({ problem })])),
+        'one for each command, as it would have got alone',
+      ),
+    }),
+    Seal: v.object(seal),
+    SealedValue: v.object({
+      ...seal,
+      key: v.array(v.union([v.string(), v.number(), v.boolean()])),
+      value: v.optional(described(v.unknown(), 'absent if the key has none')),
+      proof: described(v.string(), 'the way from the key to the root of the state, in base64'),
+    }),
+  } as const;
+}

@@ -1,0 +1,242 @@
+import { connect } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import { replicate, serializeClusterDefinition, serveHttp, servePublic } from '../../src/node/index.ts';
+import { Allowance } from '../../src/node/server/http/public/allowance.ts';
+import { ClientAddresses } from '../../src/node/server/http/public/client-address.ts';
+import { audit, verifyOutcome, verifySeal, verifyValue } from '../../src/verify.ts';
+import { TestCluster } from '../node/kit.ts';
+import { ledger, newClient } from '../replica/signing.ts';
+
+const COMMANDS = '/v1/machines/state/commands';
+const PAY = { to: 'bob', amount: 30 };
+
+/** Real members with the ledger and a private machine. */
+async function members(count = 1) {
+  const nodes = await new TestCluster({ members: count, ordered: true }).startAll();
+  const machines = await Promise.all(nodes.map((node) => replicate(node, ledger({ tickMs: 50 }))));
+  await Promise.all(nodes.map((node) => replicate(node, { name: 'private', transact: () => 1 })));
+  const seal = await machines[0].clients.seal({ time: 1 });
+  await Promise.all(machines.map(({ clients }) => clients.seal({ time: 1 })));
+  const trust = { cluster: serializeClusterDefinition(nodes[0].current.definition), machine: 'state' };
+  return { nodes, machines, seal, trust };
+}
+
+async function listen(node, options = {}) {
+  const server = await servePublic(node, { listen: '127.0.0.1:0', ...options });
+  onTestFinished(() => server.close());
+  const ask = async (path, init = {}) => {
+    const response = await fetch(`http://${server.address}${path}`, init);
+    const text = await response.text();
+    const isJson = response.headers.get('content-type')?.includes('json');
+    return { status: response.status, headers: response.headers, body: isJson ? JSON.parse(text) : text };
+  };
+  const post = (path, body, headers = {}) =>
+    ask(path, { method: 'POST', body: JSON.stringify(body), headers });
+  return { address: server.address, ask, post };
+}
+
+const proofOf = (key, more = '') =>
+  `/v1/machines/state/proof?key=${encodeURIComponent(JSON.stringify(key))}${more}`;
+
+test('a client pays through one member, repeats through another, and verifies all that it is told', async () => {
+  const { nodes, trust } = await members(4);
+  const [first, second] = await Promise.all([
+    listen(nodes[0]),
+    listen(nodes[1], { values: ['balance'], record: 'payloads' }),
+  ]);
+  const { body: seal } = await first.ask('/v1/machines/state/seal');
+  const ann = newClient();
+  const signed = ann.sign(verifySeal(seal.receipt, trust), PAY);
+  const result = { left: 70, client: ann.key, via: 'p0' };
+  for (const [at, relay] of [first, second].entries()) {
+    const { body } = await relay.post(COMMANDS, signed);
+    expect(body.result).toEqual(result);
+    expect(verifyOutcome(body.receipt, { ...trust, ...signed, result })).toMatchObject({
+      from: ann.key,
+      repeated: at === 1,
+      signed: { via: `p${at}` },
+    });
+    const { body: proven } = await second.ask(proofOf(['balance', ann.key], `&index=${body.index}`));
+    expect(proven.value).toBe(70);
+    expect(verifyValue(proven, trust).index).toBeGreaterThanOrEqual(body.index);
+  }
+
+  const list = [ann.sign(seal, PAY), { ...signed, command: 1 }, ann.sign(seal, { to: 'bob', amount: 41 })];
+  expect((await first.post(`${COMMANDS}/list`, { commands: list })).body.outcomes).toMatchObject([
+    { result: { left: 40 } },
+    { problem: { status: 400 } },
+    { refused: 'no-funds', message: 'there is not enough' },
+  ]);
+
+  const fetchPath = async (path) => {
+    const response = await fetch(`http://${second.address}/v1/record/${path}`);
+    return response.ok ? new Uint8Array(await response.arrayBuffer()) : undefined;
+  };
+  expect((await audit({ cluster: trust.cluster, fetch: fetchPath })).size).toBeGreaterThan(3);
+});
+
+test('it shows nothing that the operator has not chosen, and none of his routes', async () => {
+  const { nodes, machines, seal } = await members();
+  const [closed, some] = [
+    await listen(nodes[0]),
+    await listen(nodes[0], { values: ['balance'], record: 'entries' }),
+  ];
+  const statuses = (server, paths) => Promise.all(paths.map(async (path) => (await server.ask(path)).status));
+  const chosen = [
+    proofOf(['balance', 'x']),
+    proofOf(['secret']),
+    proofOf([]),
+    '/v1/record/receipts/1',
+    '/v1/record/payloads/000.p/1',
+  ];
+  expect(await statuses(closed, chosen)).toEqual([403, 403, 403, 403, 403]);
+  expect(await statuses(some, chosen)).toEqual([200, 403, 403, 200, 403]);
+  expect(
+    await statuses(closed, ['/readyz', '/v1/record/record.json', '/v1/record/epochs/1/cluster.json']),
+  ).toEqual([200, 200, 200]);
+  const others = [
+    '/v1/status',
+    '/metrics',
+    '/v1/ordered',
+    '/v1/machines/state/entries',
+    '/v1/machines/private/seal',
+  ];
+  expect(await statuses(some, others)).toEqual(others.map(() => 404));
+  expect((await some.post('/v1/broadcasts', { text: 'x' })).status).toBe(404);
+  expect((await some.post(COMMANDS, PAY)).status).toBe(400);
+  expect((await closed.ask('/')).body).toMatchObject({
+    machines: ['state'],
+    values: false,
+    record: false,
+    epoch: 1,
+  });
+
+  const { body: described } = await closed.ask('/openapi.json');
+  const referred = JSON.stringify(described).matchAll(/#\/components\/schemas\/(\w+)/g);
+  expect(new Set([...referred].map(([, name]) => name))).toEqual(
+    new Set(Object.keys(described.components.schemas)),
+  );
+  expect(described.paths['/v1/machines/{machine}/commands'].post.responses).toHaveProperty('429');
+
+  // An exception can quote the state.
+  const { body } = await closed.post(COMMANDS, newClient().sign(seal, null));
+  expect(body.refused).toBe('exception');
+  expect(body).not.toHaveProperty('message');
+  expect(machines[0].failed).toBeUndefined();
+
+  for (const wrong of [
+    { values: 'balance' },
+    { record: true },
+    { origins: ['shop.example'] },
+    { proxies: ['proxy'] },
+    { rate: 0 },
+  ])
+    await expect(servePublic(nodes[0], { listen: '127.0.0.1:0', ...wrong })).rejects.toMatchObject({
+      code: 'ERR_CONFIG',
+    });
+});
+
+test('pages of the allowed origins can read its answers, and others are refused', async () => {
+  const { nodes } = await members();
+  const { ask } = await listen(nodes[0], { origins: ['https://Shop.example/', 'http://localhost:*'] });
+  const from = async (origin, path = '/', method = 'GET') => {
+    const { status, headers } = await ask(path, { method, headers: { origin } });
+    return [status, headers.get('access-control-allow-origin'), headers.get('access-control-allow-headers')];
+  };
+  expect(await from('https://shop.example')).toEqual([200, 'https://shop.example', null]);
+  expect(await from('http://localhost:5173', '/nothing')).toEqual([404, 'http://localhost:5173', null]);
+  expect(await from('https://shop.example', COMMANDS, 'OPTIONS')).toEqual([
+    204,
+    'https://shop.example',
+    'Content-Type',
+  ]);
+  for (const other of [
+    'https://shop.example.evil.example',
+    'https://shop.example:8443',
+    'http://localhost.evil.example',
+    'null',
+  ])
+    expect(await from(other)).toEqual([403, null, null]);
+});
+
+test('size, key and address are limited, and nobody can use up the rate of another', async () => {
+  const { nodes, seal } = await members();
+  const { post, ask } = await listen(nodes[0], {
+    rate: 1,
+    keyRate: 1,
+    commandBytes: 100,
+    proxies: ['127.0.0.0/8'],
+    origins: ['*'],
+  });
+  let count = 0;
+  const stranger = () => ({ 'x-forwarded-for': `192.0.2.${++count}` });
+  const free = { to: 'bob', amount: 0 };
+  const [ann, eve] = [newClient(), newClient()];
+  for (const length of [100, 2_000])
+    expect((await post(COMMANDS, ann.sign(seal, 'x'.repeat(length)), stranger())).status).toBe(413);
+
+  const known = ann.sign(seal, free);
+  const copies = Array.from({ length: 20 }, (_, at) =>
+    at % 2 === 0 ? known : { ...eve.sign(seal, free), client: ann.key },
+  );
+  await post(`${COMMANDS}/list`, { commands: copies }, stranger());
+  expect((await post(COMMANDS, ann.sign(seal, free), stranger())).status).toBe(200);
+
+  // A list of this length leaves its address in debt for minutes, whatever the client writes before its proxy's entry.
+  const flood = Array.from({ length: 200 }, () => eve.sign(seal, free));
+  const { body } = await post(`${COMMANDS}/list`, { commands: flood }, { 'x-forwarded-for': '2001:db8::1' });
+  expect(body.outcomes.filter(({ problem }) => problem?.status === 429).length).toBeGreaterThan(100);
+  const limited = await ask('/', {
+    headers: { 'x-forwarded-for': '192.0.2.200, 2001:db8::2', origin: 'https://a.example' },
+  });
+  expect([limited.status, limited.headers.get('access-control-allow-origin')]).toEqual([429, '*']);
+  expect(Number(limited.headers.get('retry-after'))).toBeGreaterThan(60);
+  expect((await ask('/', { headers: stranger() })).status).toBe(200);
+
+  const operator = await serveHttp(nodes[0], { listen: '127.0.0.1:0' });
+  const metrics = await (await fetch(`http://${operator.address}/metrics`)).text();
+  expect(metrics).toContain('quorumcast_public_limited_total{limit="address"} 1\n');
+  expect(metrics).toContain('quorumcast_public_requests_total{status="413"} 2\n');
+  expect(metrics).toMatch(/quorumcast_machine_client_ids_used\{machine="state"\} 0\.0*[1-9]/);
+});
+
+test('an address with too many connections loses the next', async () => {
+  const { nodes } = await members();
+  const { address } = await listen(nodes[0], { rate: 1 });
+  const sockets = Array.from({ length: 17 }, () =>
+    connect(Number(address.split(':')[1]), '127.0.0.1').on('error', () => undefined),
+  );
+  onTestFinished(() => sockets.map((socket) => socket.destroy()));
+  // The others would be told that their headers are late.
+  const closed = await Promise.race(
+    sockets.map((socket) => new Promise((resolve) => socket.resume().on('close', () => resolve(socket)))),
+  );
+  expect(closed.bytesRead).toBe(0);
+});
+
+test.each([
+  ['198.51.100.7', '192.0.2.1', '198.51.100.7'],
+  ['10.1.1.1', undefined, '10.1.1.1'],
+  ['10.1.1.1', '203.0.113.9, 192.0.2.1, 10.2.2.2', '192.0.2.1'],
+  ['::ffff:10.1.1.1', '192.0.2.1:4711', '192.0.2.1'],
+  ['10.1.1.1', '192.0.2.1, unknown', '10.1.1.1'],
+  ['::1', '[2001:DB8:0:1::5]:443', '2001:db8:0:1::/64'],
+  ['::1', '::ffff:c000:201', '192.0.2.1'],
+  ['fe80::1%eth0', undefined, 'fe80:0:0:0::/64'],
+])('a request from %s for %s counts for %s', (peer, forwardedFor, client) => {
+  expect(new ClientAddresses(['10.0.0.0/8', '::1']).clientOf(peer, forwardedFor)).toBe(client);
+});
+
+test('an allowance gives a burst, then its rate, and collects debts', () => {
+  let nowMs = 0;
+  const allowance = new Allowance(10, () => nowMs);
+  const taken = (name) =>
+    Array.from({ length: 100 }, () => allowance.take(name, 1)).filter((waitMs) => waitMs === 0).length;
+  expect([taken('a'), taken('a'), taken('b')]).toEqual([40, 0, 40]);
+  nowMs = 1_000;
+  expect(taken('a')).toBe(10);
+  allowance.charge('a', 50);
+  expect(allowance.take('a', 1)).toBe(5_100);
+  nowMs = 1_000_000;
+  expect(taken('a')).toBe(40);
+});

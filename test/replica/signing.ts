@@ -1,0 +1,35 @@
+import { randomBytes } from 'node:crypto';
+import { toHex } from '../../src/base/index.ts';
+import { NODE_PLATFORM, Refusal } from '../../src/node/index.ts';
+import { commandBytes } from '../../src/proof/index.ts';
+
+const { keyPair, sha256 } = NODE_PLATFORM.crypto;
+
+/** Every account begins with 100. The result tells what the rules knew of the payer. */
+export const ledger = (more = {}) => ({
+  clients: true,
+  tickMs: 1_000,
+  transact(tx, { to, amount }, { from, client, via }) {
+    const left = (tx.get(['balance', from]) ?? 100) - amount;
+    if (left < 0) throw new Refusal('no-funds', 'there is not enough');
+    tx.put(['balance', from], left);
+    tx.put(['balance', to], (tx.get(['balance', to]) ?? 100) + amount);
+    return { left, client, via };
+  },
+  ...more,
+});
+
+/** A client with a key of its own. */
+export function newClient() {
+  const keys = keyPair(randomBytes(32));
+  const client = toHex(keys.publicKey);
+  return {
+    key: client,
+    /** Signs for the log, time and version of a seal. `fields` replace what it would sign. */
+    sign({ log, now, version }, command, fields = {}) {
+      const id = toHex(randomBytes(16));
+      const unsigned = { log, client, id, expires: now + 60_000, version, command, ...fields };
+      return { ...unsigned, signature: toHex(keys.sign(commandBytes(sha256, unsigned))) };
+    },
+  };
+}
