@@ -1,8 +1,8 @@
 import { assert, QuorumcastError } from '../../base/index.ts';
 import { type Applied, COMMAND_WORK, type Parts } from './applied.ts';
 import type { CheckedRules } from './check-rules.ts';
-import { Debts, type SavedDebts } from './debts.ts';
 import { ClientCommands, type CountSigned, OPENING, turnedAway } from './client-commands.ts';
+import { Debts, type SavedDebts } from './debts.ts';
 import { readText } from './flat-json.ts';
 import { KeyMemory } from './key-memory.ts';
 import { type Call, LeafWriter } from './leaves.ts';
@@ -401,7 +401,9 @@ export class Machine {
         }
         const command = commands[position] as ListedCommand;
         const call: Call = { kind: 'command', index, position, from, signed: command.signed };
-        const applied = applySigned?.(command, call) ?? transactor.apply(command, call, now, version === this.version, isOwn);
+        const applied =
+          applySigned?.(command, call) ??
+          transactor.apply(command, call, now, version === this.version, isOwn);
         const { work, readWork = 0, output } = applied;
         this.#debts.charge(
           from,

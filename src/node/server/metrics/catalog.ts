@@ -324,4 +324,11 @@ const NODE: readonly MetricDefinition[] = [
 ];
 
 /** All metrics of the node, by name. `docs/metrics.md` explains each. */
-export const CATALOG: readonly MetricDefinition[] = [...CLUSTER, ...PEERS, ...PROTOCOL, ...NODE, ...MACHINES, ...PUBLIC];
+export const CATALOG: readonly MetricDefinition[] = [
+  ...CLUSTER,
+  ...PEERS,
+  ...PROTOCOL,
+  ...NODE,
+  ...MACHINES,
+  ...PUBLIC,
+];
