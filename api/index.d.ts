@@ -16,6 +16,7 @@ export {
   BroadcastRange,
   Card,
   ChangingNode,
+  ClientAccess,
   CloseReport,
   ClusterDefinition,
   ClusterInfo,
@@ -63,7 +64,10 @@ export {
   PeerView,
   ProposalView,
   ProposalsView,
+  ProvenSeal,
   ProvenValue,
+  PublicServer,
+  PublicSettings,
   Queries,
   QueriesOf,
   QueryArguments,
@@ -77,6 +81,7 @@ export {
   RecordedMessage,
   RecordedOptions,
   Refusal,
+  RelayOptions,
   ReplicateOptions,
   Replicated,
   ReplicatedKeys,
@@ -84,7 +89,11 @@ export {
   ResultOf,
   RetentionLimits,
   RulesVersion,
+  SealOptions,
   ServeHttpOptions,
+  ServePublicOptions,
+  SignedCommand,
+  SignedOutcome,
   SignedRecordKey,
   StateDifference,
   StateEntry,
@@ -94,6 +103,7 @@ export {
   TransactContext,
   TransactRules,
   Transaction,
+  UnsignedCommand,
   VERSION,
   VersionedRules,
   VoteOptions,
@@ -114,6 +124,7 @@ export {
   requireSuccessor,
   serializeClusterDefinition,
   serveHttp,
+  servePublic,
   signCluster,
   verifyApprovals,
   verifySignatures,
@@ -241,7 +252,7 @@ interface Logger {
 // api/machines
 type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
 interface MachineWait {
-    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'migration' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator';
+    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator';
     readonly members: readonly string[];
     readonly text: string;
 }
@@ -275,6 +286,9 @@ interface MachineStatus {
         readonly base: number;
         readonly size: number;
         readonly certified: number;
+    } | undefined;
+    readonly clients?: {
+        readonly idsUsed: number;
     } | undefined;
     readonly pending: number;
     readonly progress: FetchProgress | undefined;
@@ -1000,6 +1014,23 @@ declare function replicate<Versions extends Readonly<Record<number, RulesVersion
 declare function replicate<State, Command, Result>(node: QuorumcastNode, machine: StateMachine<State, Command, Result>, options?: ReplicateOptions): Promise<ReplicatedMachine<State, Command, Result>>;
 declare function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine>;
 
+// node/server/http/public/server
+interface PublicServer {
+    readonly address: string;
+    close(): Promise<void>;
+}
+
+// node/server/http/public/settings
+interface PublicSettings {
+    readonly origins: readonly string[];
+    readonly values: boolean | readonly string[];
+    readonly record: false | 'entries' | 'payloads';
+    readonly proxies: readonly string[];
+    readonly rate: number;
+    readonly keyRate: number;
+    readonly commandBytes: number;
+}
+
 // node/server/http/server
 interface HttpServer {
     readonly address: string;
@@ -1015,6 +1046,11 @@ interface ServeHttpOptions {
     readonly logger?: Logger;
 }
 declare function serveHttp(node: QuorumcastNode, options?: ServeHttpOptions): Promise<HttpServer>;
+interface ServePublicOptions extends Partial<PublicSettings> {
+    readonly listen?: string;
+    readonly logger?: Logger;
+}
+declare function servePublic(node: QuorumcastNode, options?: ServePublicOptions): Promise<PublicServer>;
 
 // proof/definition
 interface RecordDefinition {
@@ -1070,6 +1106,19 @@ interface Recovery extends RecoveredRecord {
     readonly machines: readonly RecoveredState[];
 }
 
+// proof/signed-command
+interface UnsignedCommand<Command = unknown> {
+    readonly log: string;
+    readonly client: string;
+    readonly id: string;
+    readonly expires: number;
+    readonly version: number;
+    readonly command: Command;
+}
+interface SignedCommand<Command = unknown> extends UnsignedCommand<Command> {
+    readonly signature: string;
+}
+
 // proof/tree
 interface TreeHead {
     readonly size: number;
@@ -1120,6 +1169,9 @@ interface Transaction extends StateView {
     delete(key: Key): void;
 }
 interface TransactContext extends CommandContext {
+    readonly from: string;
+    readonly client?: string | undefined;
+    readonly via?: string | undefined;
     readonly now: number;
     readonly id: () => string;
 }
@@ -1144,6 +1196,7 @@ interface TransactRules<Command = unknown, Result = unknown, Named extends Queri
     readonly queries?: Named;
     readonly tickMs?: number;
     onTick?(tx: Transaction, now: number): void;
+    readonly clients?: boolean;
     readonly fractions?: boolean;
     migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
     readonly fingerprint?: string;
@@ -1217,6 +1270,31 @@ interface StateDifference {
     }[];
     readonly complete: boolean;
 }
+interface SignedOutcome<Result = unknown> extends OutcomeReceipt<Result>, UnsignedCommand {
+    readonly message?: string;
+}
+interface ProvenSeal {
+    readonly log: string;
+    readonly index: number;
+    readonly now: number;
+    readonly version: number;
+    readonly receipt: string;
+}
+interface SealOptions {
+    readonly index?: number;
+    readonly time?: number;
+    readonly signal?: Signal;
+}
+interface RelayOptions {
+    readonly signal?: Signal;
+    readonly onVerified?: () => void;
+}
+interface ClientAccess<Result = unknown> {
+    readonly accepted: boolean;
+    relay(signed: SignedCommand, options?: RelayOptions): Promise<SignedOutcome<Result>>;
+    seal(options?: SealOptions): Promise<ProvenSeal>;
+    prove(key: Key, options?: SealOptions): Promise<ProvenValue & ProvenSeal>;
+}
 interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown> extends Replicated<State, Command, Result> {
     readonly name: string;
     status(): MachineStatus;
@@ -1231,6 +1309,7 @@ interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown
     }): Promise<StateDifference>;
 }
 interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, State = unknown> extends ReplicatedMachine<State, Command, Result> {
+    readonly clients: ClientAccess<Result>;
     readonly queries: readonly string[];
     query<Name extends keyof Named & string>(name: Name, ...args: QueryArguments<Named[Name]>): QueryResult<Named[Name]>;
     get<Value = unknown>(key: Key): Value | undefined;

@@ -77,7 +77,7 @@ interface AgreeingNode {
 // api/machines
 type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
 interface MachineWait {
-    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'migration' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator';
+    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator';
     readonly members: readonly string[];
     readonly text: string;
 }
@@ -111,6 +111,9 @@ interface MachineStatus {
         readonly base: number;
         readonly size: number;
         readonly certified: number;
+    } | undefined;
+    readonly clients?: {
+        readonly idsUsed: number;
     } | undefined;
     readonly pending: number;
     readonly progress: FetchProgress | undefined;
