@@ -63,10 +63,10 @@ const CASES: readonly Case[] = [
     alert: 'QuorumcastMachineWaits',
     what: 'the member that holds up a new version, but none that was ready in time',
     series: {
-      'quorumcast_machine_waiting{instance="a",reason="version",member="p3"}': '1x140',
-      'quorumcast_machine_waiting{instance="a",reason="version",member="p2"}': '1x40 stale',
+      'quorumcast_machine_waiting{instance="a",machine="bank",reason="version",member="p3"}': '1x140',
+      'quorumcast_machine_waiting{instance="a",machine="bank",reason="version",member="p2"}': '1x40 stale',
     },
-    at: { '29m': [], '31m': [{ instance: 'a', reason: 'version', member: 'p3' }] },
+    at: { '29m': [], '31m': [{ instance: 'a', machine: 'bank', reason: 'version', member: 'p3' }] },
   },
   {
     alert: 'QuorumcastDown',
@@ -270,6 +270,13 @@ describe('fires for', () => {
   });
 });
 
+function annotationsFor(alert, labels) {
+  const filled = (text) => text.replaceAll(/\{\{ \$labels\.(\w+) \}\}/g, (_, name) => labels[name]);
+  return Object.fromEntries(
+    Object.entries(ruleOf(alert).annotations).map(([name, text]) => [name, filled(text)]),
+  );
+}
+
 test('promtool confirms the test cases', ({ skip }) => {
   skip(spawnSync('promtool', ['--version']).status !== 0, 'promtool is not installed');
   const tests = CASES.map(({ alert, series, at }) => ({
@@ -280,7 +287,7 @@ test('promtool confirms the test cases', ({ skip }) => {
       alertname: alert,
       exp_alerts: alerts.map((labels) => ({
         exp_labels: { ...ruleOf(alert).labels, ...labels },
-        exp_annotations: ruleOf(alert).annotations,
+        exp_annotations: annotationsFor(alert, labels),
       })),
     })),
   }));
