@@ -13,11 +13,17 @@ function slowest(modules) {
   return `\nThe slowest files:\n${lines.join('\n')}\n`;
 }
 
+/** @param {TestModule} module @param {TestCase} test */
+function failureOf(module, test) {
+  const why = test.result().errors?.[0]?.message ?? 'it has not ended';
+  return `${module.relativeModuleId}: ${test.name}: ${why}`.replace(/\s+/g, ' ').slice(0, 500);
+}
+
 /**
- * A vitest reporter that prints the slowest files, and ends the run with one plain line, `N passed, N failed`, for readers that
+ * A vitest reporter that prints the slowest files and a line for each failure, and ends the run with one plain line, `N passed, N failed`, for readers that
  * know no test runner's summary. A file that does not load and an error outside any test count as failed.
  *
- * @import { Reporter, TestModule } from 'vitest/node'
+ * @import { Reporter, TestCase, TestModule } from 'vitest/node'
  * @implements {Reporter}
  */
 export default class ClosingLine {
@@ -28,17 +34,18 @@ export default class ClosingLine {
   onTestRunEnd(modules, errors) {
     if (modules.length > SLOWEST) process.stdout.write(slowest(modules));
     let passed = 0;
-    let failed = errors.length;
+    const failed = errors.map(() => 'an error outside any test');
     for (const module of modules) {
-      const before = failed;
+      const before = failed.length;
       for (const test of module.children.allTests()) {
         const { state } = test.result();
         if (state === 'passed') passed += 1;
-        if (state === 'failed' || state === 'pending') failed += 1;
+        if (state === 'failed' || state === 'pending') failed.push(failureOf(module, test));
       }
-      if (failed === before && module.state() === 'failed') failed += 1;
+      if (failed.length === before && module.state() === 'failed') failed.push(module.relativeModuleId);
     }
+    const lines = [...failed.map((what) => `failed: ${what}`), `${passed} passed, ${failed.length} failed`];
     // After the default reporter's own summary, which it prints when the run has ended.
-    process.once('exit', () => process.stdout.write(`${passed} passed, ${failed} failed\n`));
+    process.once('exit', () => process.stdout.write(`${lines.join('\n')}\n`));
   }
 }
