@@ -59,6 +59,24 @@ describe('the state in lmdb', { timeout: SLOW_MS }, () => {
     );
   });
 
+  it('commits more writes than one child transaction takes, while a view keeps the old ones', async () => {
+    const dir = temporaryFolder();
+    const store = await open(dir);
+    const first = keys(12_000, (i) => `first ${i}`);
+    await store.commit(first, '');
+    const view = store.view();
+    for (let round = 0; round < 6; round += 1) {
+      const writes = keys(12_000, (i) => (i % 3 === round % 3 ? undefined : `${round}`.repeat(i % 200)));
+      await store.commit(writes, '');
+      expectContents(store, new Map([...writes].filter(([, value]) => value !== undefined)));
+      if (round !== 2) continue;
+      expectContents(view, first);
+      view.release();
+    }
+    await store.close();
+    await check(dir);
+  });
+
   it('holds the longest keys and values, in the deepest trie', async () => {
     const store = await open(temporaryFolder());
     const writes = new Map(

@@ -105,7 +105,7 @@ export class LmdbTable implements WritableTable {
     this.#db.putSync(name, scratch.subarray(0, length));
   }
 
-  /** Commits what `write` sets, durably; or nothing, if it throws. */
+  /** Commits what `write` sets, durably; or nothing, if it throws. A call inside another counts only with that one. */
   transact(write: () => void): void {
     this.#db.transactionSync(write);
   }

@@ -16,6 +16,12 @@ const CHECKED_BYTES_MAX = 64 * 2 ** 20;
 /** A longer one is checked if this many runs have ended without closing it: damage may be what ended them. */
 const UNCLOSED_STARTS_MAX = 2;
 
+/**
+ * A long commit gives this many writes to each of its child transactions. lmdb inserts every page that it changes into a sorted
+ * list, which takes the square of their number, but merges the list of a child in one pass.
+ */
+const CHILD_WRITES = 4_096;
+
 /** Creates, checks and changes a state in lmdb. Its calls block, so it runs in a thread of its own. */
 export class LmdbWriter {
   readonly #folder: string;
@@ -56,9 +62,16 @@ export class LmdbWriter {
 
   /** @throws QuorumcastError */
   commit(writes: Writes, meta: string, partial: boolean): void {
-    const writer = new TrieWriter(this.#table, nativeHashBytes);
+    const table = this.#table;
+    const writer = new TrieWriter(table, nativeHashBytes);
+    const sorted = sortWrites(writes);
     try {
-      this.#table.transact(() => writer.write(sortWrites(writes), meta, partial));
+      table.transact(() => {
+        if (sorted.length <= CHILD_WRITES) writer.write(sorted, meta, partial);
+        else
+          for (let at = 0; at < sorted.length; at += CHILD_WRITES)
+            table.transact(() => writer.write(sorted.slice(at, at + CHILD_WRITES), meta, partial));
+      });
     } catch (error) {
       // lmdb's own errors have a number as their code, which is negative unless it is the system's.
       const code: unknown = (error as { code?: unknown }).code;
