@@ -8,10 +8,12 @@ export const BUCKET_KEYS_MAX = 32;
 /** The digit at which a key has ended. It sorts before the sixteen others. */
 export const KEY_END = '.';
 
+/** All digits, by `nibbleAt`. */
+export const DIGITS = `0123456789abcdef${KEY_END}`;
+
 const LEAF = '\x00';
 const BUCKET = '\x01';
 const BRANCH = '\x02';
-const HEX = '0123456789abcdef';
 /** A child is its digit, its number of keys (u32) and its hash. */
 export const CHILD_BYTES = 1 + 4 + HASH_BYTES;
 
@@ -46,9 +48,14 @@ export interface Leaf {
 
 /** Returns one digit of a key's path. */
 export function digitAt(key: ByteString, position: number): string {
-  if (position >= 2 * key.length) return KEY_END;
+  return DIGITS[nibbleAt(key, position)] as string;
+}
+
+/** Returns the same as a number: 16 stands for the end of the key. */
+export function nibbleAt(key: ByteString, position: number): number {
+  if (position >= 2 * key.length) return 16;
   const byte = key.charCodeAt(position >> 1);
-  return HEX[position & 1 ? byte & 15 : byte >> 4] as string;
+  return position & 1 ? byte & 15 : byte >> 4;
 }
 
 /** Returns the first digits of a key's path. */

@@ -5,9 +5,11 @@ import {
   BUCKET_KEYS_MAX,
   childAt,
   childrenAt,
+  DIGITS,
   decodeBranch,
   digitAt,
   isUnder,
+  nibbleAt,
   type Path,
   pathOf,
   prefixOf,
@@ -18,18 +20,20 @@ import {
 import { type Head, readBranch, readBucket, readHead, readValue, type Table } from './records.ts';
 
 /** A reader keeps at most this many branches in memory, whatever the size of the state. */
-const CACHED_MAX = 4_096;
+const CACHED_MAX = 32_768;
 
 /** A subtree with the path at which its parent has it. */
 export interface Located extends Subtree {
   readonly path: Path;
 }
 
-/** An encoded branch, with those of its children that are kept in memory too, by their digits. */
+/** An encoded branch, with those of its children that are kept in memory too, by `nibbleAt`. */
 interface CachedBranch {
   readonly bytes: ByteString;
   readonly prefix: Path;
-  below: Map<string, CachedBranch> | undefined;
+  /** The length of the prefix. */
+  readonly depth: number;
+  below: (CachedBranch | undefined)[] | undefined;
 }
 
 /** Reads the trie in a table that does not change. */
@@ -49,17 +53,20 @@ export class Trie {
   /** Returns the value of a key as text. */
   get(key: ByteString): string | undefined {
     let subtree: Subtree = this.head;
-    let parent: CachedBranch | undefined;
-    let digit = '';
-    while (subtree.count > BUCKET_KEYS_MAX) {
-      parent =
-        (parent === undefined ? this.#top : parent.below?.get(digit)) ?? this.#load(parent, digit, subtree);
-      digit = digitAt(key, parent.prefix.length);
-      const at = seekChild(parent.bytes, childrenAt(parent.prefix), digit);
-      if (parent.bytes[at] !== digit) return undefined;
-      subtree = childAt(parent.bytes, at);
+    let path = '';
+    let branch = this.#top ?? this.#load(undefined, 0, path, subtree);
+    while (branch !== undefined) {
+      const nibble = nibbleAt(key, branch.depth);
+      const cached = branch.below?.[nibble];
+      if (cached === undefined) {
+        const digit = digitAt(key, branch.depth);
+        const at = seekChild(branch.bytes, childrenAt(branch.prefix), digit);
+        if (branch.bytes[at] !== digit) return undefined;
+        subtree = childAt(branch.bytes, at);
+        path = branch.prefix + digit;
+      }
+      branch = cached ?? this.#load(branch, nibble, path, subtree);
     }
-    const path = (parent?.prefix ?? '') + digit;
     const cursor = new BucketCursor(readBucket(this.#table, path, subtree));
     const leaf = cursor.seek(key, path.length >> 1) ? cursor.take() : undefined;
     // No prefix was compared on the way down, so the key may have reached the bucket of others.
@@ -134,14 +141,25 @@ export class Trie {
     return readValue(this.#table, leaf);
   }
 
-  #load(parent: CachedBranch | undefined, digit: string, subtree: Subtree): CachedBranch {
-    const bytes = readBranch(this.#table, (parent?.prefix ?? '') + digit, subtree);
-    const branch = { bytes, prefix: prefixOf(bytes), below: undefined };
+  /** Returns undefined for a bucket. */
+  #load(
+    parent: CachedBranch | undefined,
+    nibble: number,
+    path: Path,
+    subtree: Subtree,
+  ): CachedBranch | undefined {
+    if (subtree.count <= BUCKET_KEYS_MAX) return undefined;
+    const bytes = readBranch(this.#table, path, subtree);
+    const prefix = prefixOf(bytes);
+    const branch = { bytes, prefix, depth: prefix.length, below: undefined };
     // Large subtrees are few, and most reads pass them.
     if (this.#cached >= CACHED_MAX || subtree.count * CACHED_MAX < 2 * this.head.count) return branch;
     this.#cached += 1;
     if (parent === undefined) this.#top = branch;
-    else parent.below = (parent.below ?? new Map()).set(digit, branch);
+    else {
+      parent.below ??= new Array(DIGITS.length).fill(undefined);
+      parent.below[nibble] = branch;
+    }
     return branch;
   }
 }
