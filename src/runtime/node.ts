@@ -87,7 +87,7 @@ const REPORTED_BY = new WeakMap<ClusterInfo, Node>();
 
 /** Finds the node behind the handle of a test cluster or a program's own wrapper, which pass on its status. */
 export function nodeBehind(node: Pick<QuorumcastNode, 'status'>): Node | undefined {
-  return REPORTED_BY.get(node.status().cluster);
+  return node instanceof Node ? node : REPORTED_BY.get(node.status().cluster);
 }
 
 type WithSignal = { readonly signal?: Signal };

@@ -9,6 +9,9 @@ interface Env {
   Bindings: HttpBindings;
 }
 
+/** Every request ends with this reason. A new one for each would have its stack recorded. */
+const GONE = new DOMException('the request is over', 'AbortError');
+
 /** The routes behind the guard. Every error is returned as a problem document. */
 export function createApp(api: Api, token: TokenCheck | undefined): Hono<Env> {
   const app = new Hono<Env>();
@@ -48,10 +51,10 @@ function run(
   const { incoming, outgoing } = context.env;
   const gone = new AbortController();
   const share = shareOf(api, context.req.path, outgoing);
-  if (outgoing.destroyed) gone.abort();
+  if (outgoing.destroyed) gone.abort(GONE);
   else {
     outgoing.once('close', () => {
-      gone.abort();
+      gone.abort(GONE);
       share.release();
     });
   }

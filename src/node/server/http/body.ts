@@ -153,10 +153,12 @@ export function parseJson(
   }
 }
 
+const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
 /** Decodes UTF-8, keeping a byte order mark; undefined if the bytes are invalid. */
 export function requireUtf8(bytes: Uint8Array): string | undefined {
   try {
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
+    return UTF8.decode(bytes);
   } catch {
     return undefined;
   }
@@ -201,6 +203,7 @@ function endOfString(text: string, at: number): number {
 
 /** Decodes a quoted string; returns it unchanged if it is invalid. */
 function unescaped(quoted: string): string {
+  if (!quoted.includes('\\')) return quoted.slice(1, -1);
   try {
     return String(JSON.parse(quoted));
   } catch {

@@ -1,5 +1,7 @@
 // Answers with values of an application. Unlike the node's own figures they are never rounded, and nothing else limits their size.
+
 import { types } from 'node:util';
+import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { isError, reasonOf } from '../../../base/index.ts';
 import { SLICE_BYTES, sliced } from './body.ts';
 import { HttpProblem } from './problem.ts';
@@ -73,7 +75,12 @@ export async function respondRead<Name extends SchemaName>(
 }
 
 /** Answers with JSON that exists already. It counts against the memory of all responses until it is sent. */
-export function respondText({ share }: HttpConnection, json: string): Response {
+export function respondText({ share, outgoing }: HttpConnection, json: string): Response {
+  const [body, headers] = [`${json}\n`, { 'Content-Type': 'application/json' }];
+  const bytes = Buffer.byteLength(body);
   share.left(json.length);
-  return sliced(`${json}\n`, { headers: { 'Content-Type': 'application/json' }, left: share.left });
+  if (bytes > SLICE_BYTES) return sliced(body, { headers, left: share.left });
+  // A `Response` puts even a short body through a stream, which costs more than a command.
+  outgoing.writeHead(200, { ...headers, 'Content-Length': bytes }).end(body);
+  return RESPONSE_ALREADY_SENT;
 }
