@@ -1,5 +1,6 @@
 import { abortError } from '../api/index.ts';
 import { onAbort, QuorumcastError, type Signal, toHex } from '../base/index.ts';
+import type { NodeClock } from '../runtime/index.ts';
 import type { Machine, Outcome, PreparedCommand } from './machine/index.ts';
 import type { OrderAccess } from './order-access.ts';
 
@@ -37,6 +38,7 @@ interface Message {
 
 export interface CallsOptions {
   readonly order: OrderAccess;
+  readonly clock: NodeClock;
   readonly random: (length: number) => Uint8Array;
   readonly payloadBytes: () => number;
   /** Returns the machine that encodes messages; undefined while calls must be held. */
@@ -87,8 +89,21 @@ export class Calls {
       else if (signal !== undefined) call.forgetSignal = onAbort(signal, () => this.#abort(call, signal));
       if (this.#isScheduled) return;
       this.#isScheduled = true;
-      void Promise.resolve().then(() => this.release());
+      void Promise.resolve().then(() => this.#releaseFirst());
     });
+  }
+
+  /** The first calls of a turn of the event loop leave at once. Later ones, such as those of other HTTP requests, share a list. */
+  #releaseFirst(): void {
+    const { clock } = this.#options;
+    const releaseRest = (): void => {
+      this.#isScheduled = false;
+      this.release();
+    };
+    // A driven clock would not call back unless somebody waits.
+    if (clock.driven === undefined) clock.soon(releaseRest);
+    else this.#isScheduled = false;
+    this.release();
   }
 
   #abort(call: Call, signal: Signal): void {
@@ -98,7 +113,6 @@ export class Calls {
 
   /** Sends the calls that are held, unless they still have to wait. */
   release(): void {
-    this.#isScheduled = false;
     const machine = this.#held.size === 0 ? undefined : this.#options.encoder();
     if (machine === undefined) return;
     const calls = this.#takeHeld();

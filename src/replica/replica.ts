@@ -145,6 +145,7 @@ export class Replica implements HostedMachine {
     this.#disk = new PatientDisk(node, () => this.#review());
     this.calls = new Calls({
       order: this.#order,
+      clock,
       random: node.ports.platform.random,
       payloadBytes: () => node.cluster.payloadBytes,
       encoder: () => this.#encoder(),
