@@ -74,7 +74,7 @@ export class Announcer {
     // The commit that runs may be the seal that the caller needs.
     if (isSealAwaited && follower.isAllCommitted) pacer.want();
     const unsealed = {
-      hasWork: machine.unsealedWork > 0,
+      workBytes: machine.unsealedWork,
       costBytes: machine.sealCost,
       hasAsked: machine.asked.includes(node.name),
     };

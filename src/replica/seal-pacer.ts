@@ -1,5 +1,8 @@
 /** Work stays unsealed for so long before this member asks for a seal, unless somebody waits for one. */
 const UNSEALED_MS = 1_000;
+/** Each so many bytes of work add a millisecond, up to the maximum: the more writes a seal has, the less each of them costs. */
+const WORK_BYTES_PER_MS = 1_000;
+const UNSEALED_MS_MAX = 8_000;
 /** The least time between two asks. */
 const GAP_MS = 200;
 /** Each so many bytes that a seal has to look at add a millisecond to it. */
@@ -9,7 +12,7 @@ const DEMAND_PAUSE_MS_MAX = 60_000;
 
 /** What the machine says about its next seal. */
 export interface Unsealed {
-  readonly hasWork: boolean;
+  readonly workBytes: number;
   readonly costBytes: number;
   /** Whether this member's ask is among those that count for it. */
   readonly hasAsked: boolean;
@@ -58,11 +61,13 @@ export class SealPacer {
   }
 
   /** Returns whether to ask now, and then counts that as done. */
-  isDue({ hasWork, costBytes, hasAsked }: Unsealed, nowMs: number): boolean {
+  isDue({ workBytes, costBytes, hasAsked }: Unsealed, nowMs: number): boolean {
+    const hasWork = workBytes > 0;
     if (hasWork) this.#workSinceMs ??= nowMs;
     if (!hasWork || hasAsked) this.#isEchoDue = false;
     if (hasAsked) this.#isWanted = false;
-    const isOld = hasWork && nowMs - (this.#workSinceMs ?? nowMs) >= UNSEALED_MS;
+    const unsealedMs = Math.min(UNSEALED_MS_MAX, UNSEALED_MS + Math.floor(workBytes / WORK_BYTES_PER_MS));
+    const isOld = hasWork && nowMs - (this.#workSinceMs ?? nowMs) >= unsealedMs;
     if (hasAsked || !(isOld || this.isUrgent)) return false;
     if (nowMs - this.#askedMs < GAP_MS + costBytes / COST_BYTES_PER_MS) return false;
     this.#askedMs = nowMs;

@@ -68,8 +68,8 @@ const STATEMENTS = ownKey('statements');
 const FORMAT = 1;
 /** The format of a machine that is open for clients. Earlier releases refuse to fetch such a state. */
 const FORMAT_OPEN = 2;
-/** About 16,000 small writes, or 4 MiB. Members that differ in this seal in different places. */
-const SEAL_WORK = 4_194_304;
+/** About 100,000 small writes, or 32 MiB. Members that differ in this seal in different places. */
+const SEAL_WORK = 33_554_432;
 const RUNNING: MachineCondition = { kind: 'running' };
 const NO_STEPS: readonly Step[] = [];
 const NOT_READY: Ready = { version: 0, fingerprint: '0'.repeat(ID_DIGITS), force: false };

@@ -9,8 +9,8 @@ export type StoreReader = Pick<StateReader, 'get' | 'range'>;
 export type Before = string | undefined | typeof UNWRITTEN;
 export const UNWRITTEN = null;
 
-/** Up to so many new keys are inserted one by one; more are sorted with the rest. */
-const INSERTS_MAX = 64;
+/** Up to so many new keys are inserted one by one into a list of their own; more are sorted with the rest. */
+const INSERTS_MAX = 1_024;
 /** Most entries in one read of the store. */
 const PAGE_MAX = 1_024;
 /** A range that passes so many deleted keys before its first entry leaves a `Gap`. */
@@ -20,24 +20,28 @@ const GAPS_MAX = 16;
 /** Writes since one batch was frozen, until the next is. */
 class Layer implements Batch {
   readonly writes = new Map<ByteString, string | undefined>();
-  /** Only layers that a range has met keep their keys in order. Both lists may have keys that were rolled back, and twice. */
+  /** Only layers that a range has met keep their keys in order. The lists may have keys that were rolled back, and twice. */
   #sorted: ByteString[] | undefined;
+  #inserted: ByteString[] = [];
   #unsorted: ByteString[] = [];
 
   add(key: ByteString): void {
     if (this.#sorted !== undefined) this.#unsorted.push(key);
   }
 
-  sorted(): readonly ByteString[] {
-    if (this.#sorted === undefined || this.#unsorted.length > INSERTS_MAX)
-      this.#sorted = (this.#sorted?.concat(this.#unsorted) ?? [...this.writes.keys()]).sort();
-    else
+  /** Returns its keys in two sorted lists. */
+  sorted(): (readonly ByteString[])[] {
+    const inserted = this.#inserted;
+    if (this.#sorted === undefined || inserted.length + this.#unsorted.length > INSERTS_MAX) {
+      this.#sorted = (this.#sorted?.concat(inserted, this.#unsorted) ?? [...this.writes.keys()]).sort();
+      this.#inserted = [];
+    } else
       for (const key of this.#unsorted) {
-        const at = firstAfter(this.#sorted, key);
-        if (this.#sorted[at - 1] !== key) this.#sorted.splice(at, 0, key);
+        const at = firstAfter(inserted, key);
+        if (inserted[at - 1] !== key) inserted.splice(at, 0, key);
       }
     this.#unsorted.length = 0;
-    return this.#sorted;
+    return [this.#sorted, this.#inserted];
   }
 }
 
@@ -70,9 +74,10 @@ export class PendingState {
   /** Undefined deletes. Returns what `restore` needs to take it back. */
   set(key: ByteString, value: string | undefined): Before {
     const { writes } = this.#top;
-    const before = writes.has(key) ? writes.get(key) : UNWRITTEN;
+    const { size } = writes;
+    const old = writes.get(key);
+    const before = writes.set(key, value).size > size ? UNWRITTEN : old;
     if (before === UNWRITTEN) this.#top.add(key);
-    writes.set(key, value);
     if (value !== undefined) this.#fill(key);
     return before;
   }
@@ -138,10 +143,9 @@ export class PendingState {
     after: ByteString,
     limit: number,
   ): Generator<[ByteString, string | undefined]> {
-    const cursors = this.#layers.map((layer) => {
-      const keys = layer.sorted();
-      return { keys, at: firstAfter(keys, after) };
-    });
+    const cursors = this.#layers
+      .flatMap((layer) => layer.sorted())
+      .map((keys) => ({ keys, at: firstAfter(keys, after) }));
     let pageSize = Math.min(limit, PAGE_MAX);
     let page = this.#store.range({ prefix, after, limit: pageSize });
     let inPage = 0;

@@ -8,7 +8,10 @@ const COUNTER = { initial: () => ({ n: 0 }), apply: (state) => ({ z: ++state.n, 
 test('a large state is warned of, and is saved only after as much work as that costs', async () => {
   let saves = 0;
   const save = (state) => ++saves && state;
-  const { order, member } = alone({ ...COUNTER, initial: () => ({ text: 'x'.repeat(9 * MIB), n: 0 }), save });
+  const { order, member } = alone(
+    { ...COUNTER, initial: () => ({ text: 'x'.repeat(9 * MIB), n: 0 }), save },
+    { sealWork: 4 * MIB },
+  );
   await order.seal();
   expect(member.of('warning')[0].warning).toMatchObject({ hint: expect.stringContaining('transact') });
   for (let i = 0; i < 8; i += 1) order.submit('y'.repeat(MIB));
