@@ -87,9 +87,7 @@ const perSender = (node: ClusterNode): string =>
     .streams.map(({ delivered }) => delivered)
     .join();
 
-test('a change from four to five members under load, with a new key and address, loses and repeats nothing', {
-  timeout: 60_000,
-}, async () => {
+test('a change from four to five members under load, with a new key and address, loses and repeats nothing', async () => {
   const { stage, next, nodes } = await scene();
   const [p0, p1] = nodes;
   const reader = p0.deliveries({ consumer: 'c' });
@@ -150,9 +148,7 @@ test('a change from four to five members under load, with a new key and address,
   expect(await log(back, sent.length)).toEqual(logs[0]);
 });
 
-test('members that are all started with the next definition switch by themselves', {
-  timeout: 60_000,
-}, async () => {
+test('members that are all started with the next definition switch by themselves', async () => {
   const stage = await EpochCluster.make(NAMES);
   const next = stage.next({ addresses: new Map([['p1', ['127.0.0.1:9', ...addressOf(stage, 'p1')]]]) });
   const before = await Promise.all(NAMES.map((name) => stage.start(name)));
@@ -168,9 +164,7 @@ test('members that are all started with the next definition switch by themselves
     expect((await log(node, 2)).sort()).toEqual(['p0#1 in the first epoch', 'p1#1 in the second']);
 });
 
-test('a leaving member ends its stream, answers until the end, and accepts nothing new; numbers of a name continue', {
-  timeout: 60_000,
-}, async () => {
+test('a leaving member ends its stream, answers until the end, and accepts nothing new; numbers of a name continue', async () => {
   const stage = await EpochCluster.make([...NAMES, 'p4']);
   const next = stage.next({ without: ['p0'] });
   const nodes = await Promise.all([...NAMES, 'p4'].map((name) => stage.start(name)));
@@ -190,9 +184,7 @@ test('a leaving member ends its stream, answers until the end, and accepts nothi
   }
 });
 
-test('a change waits for an absent member and names it; a second definition is refused', {
-  timeout: 60_000,
-}, async () => {
+test('a change waits for an absent member and names it; a second definition is refused', async () => {
   const stage = await EpochCluster.make(NAMES);
   const next = stage.next({ addresses: new Map([['p3', addressOf(stage, 'p3')]]) });
   const nodes = await Promise.all(NAMES.slice(0, 3).map((name) => stage.start(name)));

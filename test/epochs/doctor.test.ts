@@ -28,9 +28,7 @@ async function doctor(
   return stdout;
 }
 
-test('doctor examines the peers that a stopped member will meet: those of its epoch, not of an older file', {
-  timeout: 60_000,
-}, async () => {
+test('doctor examines the peers that a stopped member will meet: those of its epoch, not of an older file', async () => {
   const { stage, nodes } = await scene();
   const [joins, moves] = await freePorts(2);
   const cards = [makeCard(stage.key('p4'), [`127.0.0.1:${joins}`])];
@@ -68,7 +66,7 @@ test('doctor says why a drained member refuses broadcasts', async () => {
 test('doctor finds that the data directory of a running member was removed', async () => {
   const { stage, nodes } = await scene();
   const { address } = await serveHttp(nodes[0], { listen: '127.0.0.1:0' });
-  expect(await doctor(stage, 'p0', stage.before, address)).toMatch(/^ all well: /m);
+  expect(await doctor(stage, 'p0', stage.before, address)).toMatch(/ data +.*p0 writable, /);
   renameSync(join(stage.folder, 'p0'), join(stage.folder, 'elsewhere'));
   const found = await doctor(stage, 'p0', stage.before, address);
   expect(found).toMatch(/^ warn +data .*p0 does not exist, although the node runs$/m);

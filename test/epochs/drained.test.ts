@@ -2,9 +2,7 @@ import { expect, test } from 'vitest';
 import { errorOf, until } from '../node/kit.ts';
 import { moved, scene } from './kit.ts';
 
-test('a drained member changes its epoch like the others, and stays drained until it is resumed', {
-  timeout: 60_000,
-}, async () => {
+test('a drained member changes its epoch like the others, and stays drained until it is resumed', async () => {
   const { stage, nodes } = await scene();
   const [p0, p1] = nodes;
   await p1.drain();

@@ -50,7 +50,7 @@ async function read(node: ClusterNode, how: 'deliveries' | 'ordered'): Promise<r
 const withoutNumbers = (lines: readonly string[]): readonly string[] =>
   lines.map((line) => line.replace(/^\S+ /, '')).toSorted();
 
-test('a new member reads messages of earlier epochs, also after a restart', { timeout: 60_000 }, async () => {
+test('a new member reads messages of earlier epochs, also after a restart', async () => {
   const { stage, next, nodes } = await scene(false);
   const joiner = await stage.start('joiner', { cluster: next, history: true });
   await nodes[0]?.broadcast('new', { waitFor: 'delivered' });
@@ -66,7 +66,7 @@ test('a new member reads messages of earlier epochs, also after a restart', { ti
   expect(await read(again, 'deliveries')).toEqual(lines);
 });
 
-test('a new member reads earlier epochs in their total order', { timeout: 60_000 }, async () => {
+test('a new member reads earlier epochs in their total order', async () => {
   const { stage, next, nodes } = await scene(true);
   const joiner = await stage.start('joiner', { cluster: next, history: true });
   await nodes[0]?.broadcast('new', { waitFor: 'ordered' });
@@ -78,7 +78,7 @@ test('a new member reads earlier epochs in their total order', { timeout: 60_000
   expect((await sent.ordered()).index).toBe(14);
 });
 
-test('a new member reads payloads that were sent in shards, with f = 2', { timeout: 60_000 }, async () => {
+test('a new member reads payloads that were sent in shards, with f = 2', async () => {
   const names = [...NAMES, 'p4', 'p5', 'p6'];
   const { stage, next, nodes } = await scene(false, names, 'x'.repeat(70_000));
   const joiner = await stage.start('joiner', { cluster: next, history: true });
@@ -87,9 +87,7 @@ test('a new member reads payloads that were sent in shards, with f = 2', { timeo
   expect(sent?.text().slice(0, 5)).toBe('p6 3x');
 });
 
-test('members choose which new members may read earlier epochs; the others learn which member refuses, and what to do', {
-  timeout: 60_000,
-}, async () => {
+test('members choose which new members may read earlier epochs; the others learn which member refuses, and what to do', async () => {
   const { stage, next, nodes } = await scene(false, NAMES, '', { historyFor: ['auditor'] });
   await expect(stage.start('joiner', { cluster: next, history: true })).rejects.toMatchObject({
     code: 'ERR_HISTORY_REFUSED',
@@ -103,9 +101,7 @@ test('members choose which new members may read earlier epochs; the others learn
   expect(joiner.store.deliveredCount).toBe(12);
 });
 
-test('an epoch that no member has any more is reported, and the others are read', {
-  timeout: 90_000,
-}, async () => {
+test('an epoch that no member has any more is reported, and the others are read', async () => {
   const stage = await EpochCluster.make(NAMES, true);
   let nodes = await Promise.all(NAMES.map((name) => stage.start(name)));
   const [port] = await freePorts(1);

@@ -38,9 +38,7 @@ async function log(node: ClusterNode): Promise<string[]> {
 const bySender = (seen: readonly string[], name: string): string[] =>
   seen.filter((text) => text.startsWith(`${name}#`));
 
-test('a member that lost its disk is given up and returns with a new key; no message is lost or repeated', {
-  timeout: 90_000,
-}, async () => {
+test('a member that lost its disk is given up and returns with a new key; no message is lost or repeated', async () => {
   const { stage, nodes } = await scene();
   const [p0, p1, p2, p3] = nodes;
   let going = true;
@@ -105,9 +103,7 @@ test('a member that lost its disk is given up and returns with a new key; no mes
   });
 });
 
-test('a member that restarts during the change does not contradict itself, and switches', {
-  timeout: 90_000,
-}, async () => {
+test('a member that restarts during the change does not contradict itself, and switches', async () => {
   const { stage, nodes } = await scene();
   const [p0, p1, p2, p3] = nodes;
   await Promise.all(nodes.map((node) => node.broadcast(`${node.name} was here`, { waitFor: 'delivered' })));
@@ -131,9 +127,7 @@ test('a member that restarts during the change does not contradict itself, and s
   expect(bySender(await log(again), 'p3')).toEqual(['p3#1 p3 was here']);
 });
 
-test('a member that disappears after its END, without confirming that it has everything, is given up as well', {
-  timeout: 90_000,
-}, async () => {
+test('a member that disappears after its END, without confirming that it has everything, is given up as well', async () => {
   const { stage, nodes } = await scene();
   const [p0, p1, p2, p3] = nodes;
   const end = p2.current.end.bind(p2.current);
@@ -159,9 +153,7 @@ test('a member that disappears after its END, without confirming that it has eve
   await p0.broadcast('on we go', { waitFor: 'delivered' });
 });
 
-test('if a member had switched before it was given up, all others follow it', {
-  timeout: 90_000,
-}, async () => {
+test('if a member had switched before it was given up, all others follow it', async () => {
   const { stage, nodes } = await scene();
   const [p0, p1, p2, p3] = nodes;
   // p3 says to p0 alone that it has all, and is gone before it goes over itself.
@@ -184,9 +176,7 @@ test('if a member had switched before it was given up, all others follow it', {
   await p1.broadcast('after it', { waitFor: 'delivered' });
 });
 
-test('a member that received only the later definition says why ENDs wait, and all switch to that one', {
-  timeout: 60_000,
-}, async () => {
+test('a member that received only the later definition says why ENDs wait, and all switch to that one', async () => {
   const { stage, nodes } = await scene();
   const [p0, p1, p2, p3] = nodes;
   const [first, later] = [moved(stage), stage.next({ givenUp: ['p2'] })];
@@ -202,9 +192,7 @@ test('a member that received only the later definition says why ENDs wait, and a
   await until('they switch', () => [p0, p1, p3].every((node) => node.cluster.digest === later.shortDigest));
 });
 
-test('a member that delivered all ENDs and has only the later definition follows the others once it gets the earlier one', {
-  timeout: 90_000,
-}, async () => {
+test('a member that delivered all ENDs and has only the later definition follows the others once it gets the earlier one', async () => {
   // As earlier releases do.
   const { stage, nodes } = await scene({ defersEnds: false });
   const [p0, p1, p2, p3] = nodes;
@@ -225,9 +213,7 @@ test('a member that delivered all ENDs and has only the later definition follows
   await p3.broadcast('here again', { waitFor: 'delivered' });
 });
 
-test('messages of a given-up member after its END, sent to some members only, block no one', {
-  timeout: 60_000,
-}, async () => {
+test('messages of a given-up member after its END, sent to some members only, block no one', async () => {
   const { stage, nodes } = await scene();
   const [p0, p1, p2, p3] = nodes;
   await p2.close();
@@ -277,9 +263,7 @@ test('messages of a given-up member after its END, sent to some members only, bl
   for (const node of all) expect(await log(node)).toEqual(['p2#1 all three go on']);
 });
 
-test('a given-up member learns it when it runs or starts, and refuses a file that gives up others instead', {
-  timeout: 60_000,
-}, async () => {
+test('a given-up member learns it when it runs or starts, and refuses a file that gives up others instead', async () => {
   const { stage, nodes } = await scene();
   const [p0, , , p3] = nodes;
   const next = replacing(stage, generateIdentity('p3'));

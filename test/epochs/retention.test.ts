@@ -3,9 +3,7 @@ import { serveHttp } from '../../src/node/index.ts';
 import { errorOf, until } from '../node/kit.ts';
 import { addressesOf, EpochCluster } from './kit.ts';
 
-test('where an epoch has dropped its beginning, reading begins after it, although earlier epochs are kept', {
-  timeout: 60_000,
-}, async () => {
+test('where an epoch has dropped its beginning, reading begins after it, although earlier epochs are kept', async () => {
   const stage = await EpochCluster.make(['p0']);
   const next = stage.next({ addresses: new Map([['p0', [...addressesOf(stage, 'p0'), '127.0.0.1:9']]]) });
   const node = await stage.start('p0', { retention: { bytes: 8_388_608, laggardBytes: 0 } });

@@ -16,7 +16,7 @@ async function running(stage: EpochCluster, names = NAMES) {
   return nodes;
 }
 
-describe('a change of epoch', { timeout: 60_000 }, () => {
+describe('a change of epoch', () => {
   test('asks a member that left to stop, and redirects one that starts in the wrong folder', async () => {
     const stage = await EpochCluster.make([...NAMES, 'p4']);
     const nodes = await running(stage, [...NAMES, 'p4']);
@@ -77,9 +77,7 @@ describe('a change of epoch', { timeout: 60_000 }, () => {
   });
 });
 
-test('a change of epoch names a node that blocks it because it has no data directory', {
-  timeout: 60_000,
-}, async () => {
+test('a change of epoch names a node that blocks it because it has no data directory', async () => {
   const stage = await EpochCluster.make(NAMES);
   const nodes = await Promise.all(
     NAMES.map((name) => stage.start(name, name === 'p3' ? { dataDir: false } : {})),

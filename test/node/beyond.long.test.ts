@@ -53,9 +53,7 @@ test.each([
 
 const PAYLOAD = Buffer.alloc(900_000, 'x');
 
-test('a member that was away for longer than the others keep messages resumes where they agree, and reports what it skipped', {
-  timeout: 60_000,
-}, async () => {
+test('a member that was away for longer than the others keep messages resumes where they agree, and reports what it skipped', async () => {
   const stage = new TestCluster();
   const options = (index: number): Partial<NodeOptions> => ({
     dataDir: join(stage.folder, `data-${index}`),
@@ -130,15 +128,13 @@ async function withOneHolder() {
   return { sender, dropper, comeBack: () => stage.start(3, options(3)) };
 }
 
-test('a member gets the messages from the one peer that has them', { timeout: 90_000 }, async () => {
+test('a member gets the messages from the one peer that has them', async () => {
   const back = await (await withOneHolder()).comeBack();
   await until(() => back.status().delivered === 25, 30_000);
   expect(back.status().skipped).toBe(0);
 });
 
-test('a member waits for an absent peer that may have the messages, names it, and continues if an operator says so', {
-  timeout: 90_000,
-}, async () => {
+test('a member waits for an absent peer that may have the messages, names it, and continues if an operator says so', async () => {
   const { sender, dropper, comeBack } = await withOneHolder();
   // Like a trimmed log of an earlier release, p1's store cannot vouch for what p0 has.
   Object.assign(dropper.store, { runningHash: () => undefined });

@@ -118,9 +118,7 @@ test.each<readonly [string, (digests: readonly Digest[]) => readonly Question[]]
   expect(payloads).toEqual(lengths.map((length) => encodeBatch([new Uint8Array(length)])));
 });
 
-test('a member that missed many windows catches up from the logs of the others, with long and short payloads', {
-  timeout: 60_000,
-}, async () => {
+test('a member that missed many windows catches up from the logs of the others, with long and short payloads', async () => {
   const stage = new TestCluster({ limits: { window: 4, payloadBytes: 20_000, bytesPerSender: 80_000 } });
   const options = (index: number) => ({ dataDir: join(stage.folder, `data-${index}`) });
   const [first, , , away] = await stage.startAll(options);

@@ -6,9 +6,7 @@ import { connected, errorOf, TestCluster, until } from './kit.ts';
 
 // The change of epoch of docs/operations.md: all stop, a new definition, empty data directories.
 
-test('a new epoch accepts a new key and a member that lost its log, and refuses connections of the old one', {
-  timeout: 60_000,
-}, async () => {
+test('a new epoch accepts a new key and a member that lost its log, and refuses connections of the old one', async () => {
   const stage = new TestCluster();
   const dirOf = (epoch: number, index: number): string => join(stage.folder, `epoch-${epoch}-${index}`);
   const before = await stage.startAll((index) => ({ dataDir: dirOf(1, index) }));

@@ -13,9 +13,7 @@ const COUNTING: StateMachine<{ total: number }, { by: number; text: string }, nu
   },
 };
 
-test('a member that was away for longer than the others keep messages resumes the total order, and its replicated state, with them', {
-  timeout: 90_000,
-}, async () => {
+test('a member that was away for longer than the others keep messages resumes the total order, and its replicated state, with them', async () => {
   const stage = new TestCluster({ ordered: true });
   const options = (index: number): Partial<NodeOptions> => ({
     dataDir: join(stage.folder, `data-${index}`),

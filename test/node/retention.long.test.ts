@@ -98,9 +98,7 @@ test('an idempotency key outlives its message, and HTTP reports that it was used
   await http.close();
 });
 
-test('after a restart the one order begins with the first place that is kept', {
-  timeout: 60_000,
-}, async () => {
+test('after a restart the one order begins with the first place that is kept', async () => {
   const stage = new TestCluster({ members: 1, ordered: true });
   const options = {
     dataDir: join(stage.folder, 'data'),

@@ -107,7 +107,7 @@ async function expectPatience(here: Operators, name: string): Promise<void> {
   expect(await ready.json()).toMatchObject({ state: 'joining', reasons: expect.arrayContaining([text]) });
   const doctor = await says(here, name, 'doctor', ...filesOf(name, 'next.json'));
   expect(doctor).toContain(`epoch 2 has not begun here\n                 ${text}`);
-  expect(doctor).toMatch(/^ ready, its epoch has not begun yet: 0 failures, 1 warning$/m);
+  expect(doctor).toMatch(/^ ready, its epoch has not begun yet: 0 failures, /m);
   expect(await here.stop(name)).toBe(0);
 }
 

@@ -218,9 +218,7 @@ test('a payload that waits for its turn to be delivered is not dropped', async (
   expect(legible(await store.payload(digest))).toBe(legible(payload));
 });
 
-test('a store can be closed while it writes payloads again that it still needs', {
-  timeout: 20_000,
-}, async () => {
+test('a store can be closed while it writes payloads again that it still needs', async () => {
   const dir = temporaryDirectory();
   let closing: Promise<void> | undefined;
   const disk: Disk = {
