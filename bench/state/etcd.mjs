@@ -1,110 +1,78 @@
-// Three members of etcd on this machine, and callers that put two keys in one transaction, over gRPC without TLS.
-import { spawn } from 'node:child_process';
+// Three members of etcd on this machine, and callers in a process of their own that put two keys in one transaction.
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { connect } from 'node:http2';
-import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { freePorts } from '../../dist/cli/ports.js';
+import { measured } from './usage.mjs';
 
+export const ETCD = 'etcd 3.6.5';
 const MEMBERS = [0, 1, 2];
-/** etcd takes at most 128 operations in a transaction. */
-const FILLED = 125;
-const START_TRIES = 100;
+const PROGRAM = fileURLToPath(new URL('../../node_modules/.cache/quorumcast/etcd', import.meta.url));
 
-/** A field of Protocol Buffers with at most 127 bytes. */
-const field = (number, bytes) => String.fromCharCode(8 * number + 2, bytes.length) + bytes;
-/** TxnRequest.success { RequestOp.request_put { key, value } } */
-const put = (account, value) => field(2, field(2, field(1, `account-${account}`) + field(2, value)));
-
-function transact(session, puts) {
-  const body = Buffer.from(`\0\0\0\0\0${puts}`, 'latin1');
-  body.writeUInt32BE(puts.length, 1);
-  const headers = { ':method': 'POST', ':path': '/etcdserverpb.KV/Txn', 'content-type': 'application/grpc' };
-  return new Promise((resolve, reject) => {
-    let status;
-    const stream = session.request(headers).on('error', reject).resume();
-    stream.on('trailers', (trailers) => {
-      status = trailers['grpc-status'];
-    });
-    stream.on('close', () => (status === '0' ? resolve() : reject(new Error('etcd refused a transaction'))));
-    stream.end(body);
-  });
+/** Builds server and callers from etcd's modules. Returns whether that worked. */
+export function buildEtcd() {
+  console.error(`building ${ETCD}, which takes some minutes at first`);
+  const cwd = fileURLToPath(new URL('etcd/', import.meta.url));
+  const isBuilt = spawnSync('go', ['build', '-o', PROGRAM, '.'], { cwd, stdio: 'ignore' }).status === 0;
+  if (!isBuilt) console.error('etcd is left out: it needs Go 1.26 and its module proxy');
+  return isBuilt;
 }
 
-async function freeUrls(count) {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const urls = servers.map((server) => `http://127.0.0.1:${server.address().port}`);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
-  return urls;
-}
+export class Etcd {
+  #processes = [];
+  #ended = [];
+  #callers;
+  #answers;
+  #accounts;
 
-async function readySession(url) {
-  for (let tries = 1; ; tries += 1) {
-    const session = connect(url).on('error', () => undefined);
-    try {
-      await transact(session, put(0, '1000'));
-      return session;
-    } catch (error) {
-      session.destroy();
-      if (tries === START_TRIES) throw error;
-      await sleep(200);
+  /** `server` is another program for the members than the one that was built. */
+  async start(dir, accounts, server) {
+    const urls = (await freePorts(2 * MEMBERS.length)).map((port) => `http://127.0.0.1:${port}`);
+    const peerUrl = (i) => urls[MEMBERS.length + i];
+    for (const i of MEMBERS) {
+      const flags = Object.entries({
+        name: `e${i}`,
+        'data-dir': join(dir, `e${i}`),
+        'listen-client-urls': urls[i],
+        'advertise-client-urls': urls[i],
+        'listen-peer-urls': peerUrl(i),
+        'initial-advertise-peer-urls': peerUrl(i),
+        'initial-cluster': MEMBERS.map((j) => `e${j}=${peerUrl(j)}`).join(),
+        'log-level': 'error',
+        'quota-backend-bytes': 2 ** 33,
+      }).map(([name, value]) => `--${name}=${value}`);
+      this.#spawn(server ?? PROGRAM, server === undefined ? ['serve', ...flags] : flags, 'ignore');
     }
+    const endpoints = urls.slice(0, MEMBERS.length).join();
+    this.#callers = this.#spawn(PROGRAM, ['call', endpoints], ['pipe', 'pipe', 'inherit']);
+    this.#answers = createInterface({ input: this.#callers.stdout })[Symbol.asyncIterator]();
+    this.#accounts = accounts;
+    if ((await this.#ask(`fill ${accounts}`)) !== accounts) throw new Error('etcd lacks some accounts');
   }
-}
 
-/** Returns transfers a second. `program` is the path of etcd. */
-export async function measureEtcd({ program, dir, accounts, callers, warmUpMs, runMs, signal }) {
-  const urls = await freeUrls(2 * MEMBERS.length);
-  const peerUrl = (i) => urls[MEMBERS.length + i];
-  const servers = MEMBERS.map((i) => {
-    const flags = {
-      name: `e${i}`,
-      'data-dir': join(dir, `e${i}`),
-      'listen-client-urls': urls[i],
-      'advertise-client-urls': urls[i],
-      'listen-peer-urls': peerUrl(i),
-      'initial-advertise-peer-urls': peerUrl(i),
-      'initial-cluster': MEMBERS.map((j) => `e${j}=${peerUrl(j)}`).join(),
-    };
-    return spawn(
-      program,
-      Object.entries(flags).map(([name, value]) => `--${name}=${value}`),
-      { stdio: 'ignore' },
-    );
-  });
-  const ended = servers.map((server) => once(server, 'close'));
-  const sessions = [];
-  try {
-    for (const i of MEMBERS) sessions.push(await readySession(urls[i]));
-    const together = (count, work) =>
-      Promise.all(Array.from({ length: count }, (_, i) => work(sessions[i % sessions.length])));
-    let next = 0;
-    await together(16, async (session) => {
-      while (next < accounts && !signal.aborted) {
-        const length = Math.min(FILLED, accounts - next);
-        await transact(session, Array.from({ length }, () => put(next++, '1000')).join(''));
-      }
-    });
-    // One transaction must not put a key twice.
-    const half = Math.floor(accounts / 2);
-    const anyAccount = () => Math.floor(Math.random() * half);
-    const run = async (ms) => {
-      const beganMs = performance.now();
-      let transfers = 0;
-      await together(callers, async (session) => {
-        for (; performance.now() - beganMs < ms && !signal.aborted; transfers += 1) {
-          await transact(session, put(anyAccount(), '999') + put(half + anyAccount(), '1001'));
-        }
-      });
-      signal.throwIfAborted();
-      return (1_000 * transfers) / (performance.now() - beganMs);
-    };
-    await run(warmUpMs);
-    return await run(runMs);
-  } finally {
-    for (const session of sessions) session.destroy();
-    for (const server of servers) server.kill('SIGKILL');
-    await Promise.all(ended);
+  load({ callers, ms }) {
+    const pids = MEMBERS.map((i) => this.#processes[i].pid);
+    return measured(pids, () => this.#ask(`load ${this.#accounts} ${callers} ${ms}`));
+  }
+
+  async stop() {
+    for (const child of this.#processes) child.kill('SIGKILL');
+    await Promise.all(this.#ended);
+  }
+
+  #spawn(program, words, stdio) {
+    const child = spawn(program, words, { stdio });
+    this.#processes.push(child);
+    this.#ended.push(once(child, 'close'));
+    return child;
+  }
+
+  async #ask(line) {
+    this.#callers.stdin.write(`${line}\n`);
+    const { value } = await this.#answers.next();
+    if (value === undefined) throw new Error('the callers of etcd have ended');
+    return JSON.parse(value);
   }
 }

@@ -1,10 +1,16 @@
 // One member of a bank with `transact`, and its callers.
 import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { setImmediate } from 'node:timers/promises';
 import { createNode, replicate } from '../../dist/index.js';
-import { serve, spent } from '../cluster/calls.mjs';
+import { startHttp } from '../../dist/node/server/http/index.js';
+import { createMetrics } from '../../dist/node/server/metrics/index.js';
+import { serve } from '../cluster/calls.mjs';
+import { anyTransfer, keepCalling } from './calling.mjs';
 
 /** One command opens this many accounts. */
 const OPENED = 1_000;
+const BALANCE = 1_000;
+const KIB = new Uint8Array(1_024).fill(0x61);
 
 const keyOf = (account) => [`account-${account}`];
 
@@ -12,7 +18,7 @@ const rules = {
   name: 'bank',
   transact(tx, { open, until, from, to }) {
     if (open !== undefined) {
-      for (let account = open; account < until; account += 1) tx.put(keyOf(account), 1_000);
+      for (let account = open; account < until; account += 1) tx.put(keyOf(account), BALANCE);
       return;
     }
     tx.put(keyOf(from), tx.get(keyOf(from)) - 1);
@@ -20,12 +26,10 @@ const rules = {
   },
 };
 
-const delays = monitorEventLoopDelay({ resolution: 1 });
+const delays = monitorEventLoopDelay({ resolution: 5 });
 let node;
 let bank;
-let transfers = 0;
-let isLoading = false;
-let calling;
+let untilMs = 0;
 
 serve({
   async start({ clusterFile, keyFile, dataDir }) {
@@ -41,8 +45,11 @@ serve({
       },
     });
     await bank.sync();
-    delays.enable();
     return hasFetched;
+  },
+  async listen() {
+    const logger = { debug() {}, info() {}, warn() {}, error: console.error };
+    return (await startHttp({ node, listen: '127.0.0.1:0', logger, metrics: createMetrics(node) })).address;
   },
   async open({ from, until }) {
     const commands = [];
@@ -51,29 +58,46 @@ serve({
     }
     await Promise.all(commands);
   },
+  /** A proof waits for a seal of all that is applied. */
+  async settle() {
+    await bank.sync();
+    await bank.prove(keyOf(0));
+  },
   sync: async () => void (await bank.sync()),
-  /** Each caller submits its next transfer when it has the result of the last. */
-  load({ accounts, callers }) {
-    const anyAccount = () => Math.floor(Math.random() * accounts);
-    const call = async () => {
-      for (; isLoading; transfers += 1) await bank.submit({ from: anyAccount(), to: anyAccount() });
-    };
-    isLoading = true;
-    calling = Promise.all(Array.from({ length: callers }, call));
+  /** Transfers for so long, or until `rest`. Without accounts it broadcasts a kibibyte each time. */
+  load({ accounts, callers, ms }) {
+    untilMs = performance.now() + ms;
+    const call =
+      accounts === undefined
+        ? () => node.broadcast(KIB, { waitFor: 'ordered' })
+        : () => bank.submit(anyTransfer(accounts));
+    return keepCalling(callers, (nowMs) => nowMs < untilMs, call);
   },
-  async rest() {
-    isLoading = false;
-    await calling;
+  rest() {
+    untilMs = 0;
   },
-  /** The longest stall is that since the last call. */
-  counters() {
-    const stallMs = delays.max / 1e6;
+  watchStalls() {
     delays.reset();
-    return { transfers, cpuMs: spent().cpuMs, stallMs };
+    delays.enable();
+  },
+  /** The longest since `watchStalls`. */
+  stallMs() {
+    delays.disable();
+    return delays.max / 1e6;
   },
   heapBytes() {
     globalThis.gc();
     return process.memoryUsage().heapUsed;
+  },
+  /** What the accounts have more than at their opening. */
+  async surplus(accounts) {
+    await bank.sync();
+    let sum = 0;
+    for (let page = bank.list({ limit: 10_000 }); page.length > 0; await setImmediate()) {
+      for (const { value } of page) sum += value;
+      page = bank.list({ after: page.at(-1).key, limit: 10_000 });
+    }
+    return sum - accounts * BALANCE;
   },
   divergence: () => node.status().machines[0].divergence,
 });

@@ -1,0 +1,85 @@
+// How the cost of a state grows with its size. docs/performance says what the figures mean.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { percentile } from '../numbers.mjs';
+import { Bank } from './bank.mjs';
+import { mean, whole } from './text.mjs';
+
+const CALLERS = 512;
+
+/** Measures three members before and while the fourth fetches the whole state. */
+async function measureFetch(bank, { runMs }) {
+  const members = bank.members.slice(0, 3);
+  const callers = (3 * CALLERS) / 4;
+  const before = await bank.load({ members, callers, ms: runMs });
+  await bank.kill();
+  await bank.forgetState();
+  await bank.restart();
+  await bank.all('watchStalls', undefined, members);
+  const fetch = async () => {
+    if (!(await bank.members[3].ask('replicate'))) throw new Error('the member has not fetched its state');
+  };
+  const during = await bank.load({ members, callers, during: fetch });
+  const stallMs = Math.max(...(await bank.all('stallMs', undefined, members)));
+  return { seconds: during.seconds, ratio: during.perSecond / before.perSecond, stallMs };
+}
+
+/** Returns the time from the start of a member that was killed under load until it is current. */
+async function measureRestart(bank, { runMs, signal }) {
+  const kill = () => sleep(runMs / 3, undefined, { signal }).then(() => bank.kill());
+  await bank.load({ members: bank.members.slice(0, 3), callers: (3 * CALLERS) / 4, during: kill });
+  const beganMs = performance.now();
+  await bank.restart();
+  await bank.members[3].ask('replicate');
+  return performance.now() - beganMs;
+}
+
+async function measureSize(dir, accounts, withFetch, options) {
+  const { signal, say, warmUpMs, runMs, rounds } = options;
+  const bank = new Bank(signal);
+  try {
+    await bank.start(dir, accounts);
+    console.error(`${whole(accounts)} accounts are open: load, restarts${withFetch ? ', a fetch' : ''}`);
+    await bank.load({ callers: CALLERS, ms: warmUpMs });
+    await bank.all('watchStalls');
+    const { perSecond, cpuMicros } = await bank.load({ callers: CALLERS, ms: runMs });
+    const stallMs = Math.max(...(await bank.all('stallMs')));
+    const heapBytes = Math.max(...(await bank.all('heapBytes')));
+    const fetch = withFetch ? await measureFetch(bank, options) : undefined;
+    const restarts = [];
+    while (restarts.length < rounds) restarts.push(await measureRestart(bank, options));
+    await bank.check();
+    const restartMs = percentile(restarts, 50);
+    const figures = { perSecond, cpuMicros: mean(cpuMicros), stallMs, heapBytes, restartMs, fetch };
+    say(
+      `${whole(accounts).padStart(10)} accounts: ${whole(perSecond)} transfers/s, ${whole(figures.cpuMicros)} µs a transfer and member, ` +
+        `longest stall ${whole(stallMs)} ms, heap ${whole(heapBytes / 2 ** 20)} MiB, restart ${whole(restartMs)} ms`,
+      { event: 'size', accounts, ...figures },
+    );
+    return figures;
+  } finally {
+    await bank.stop();
+  }
+}
+
+/** Returns the rows of the summary: name, text, value and goal. */
+export async function compareSizes(options) {
+  const { sizes, inFolder } = options;
+  const all = [];
+  for (const [i, accounts] of sizes.entries())
+    all.push(await inFolder((dir) => measureSize(dir, accounts, i === 1, options)));
+  const [small, { fetch }, large] = all;
+  const [few, some, many] = sizes.map(whole);
+  const growth = (name) => large[name] / small[name];
+  return [
+    ['cpu', `processor time of a transfer, ${many} ÷ ${few}`, [growth('cpuMicros')], '≤ 2.5'],
+    [
+      'stall',
+      'longest stall of an event loop, ms',
+      [Math.max(...[...all, fetch].map((one) => one.stallMs))],
+      '≤ 50',
+    ],
+    ['heap', `JavaScript heap, ${many} ÷ ${few}`, [growth('heapBytes')], '≤ 1.5'],
+    ['restart', `restart after kill -9, ${many} ÷ ${few}`, [growth('restartMs')], '≤ 2'],
+    ['fetch', `rate while one fetches ${some} (${whole(fetch.seconds)} s) ÷ before`, [fetch.ratio], '≥ 0.6'],
+  ];
+}

@@ -1,0 +1,50 @@
+// What Linux tells about a process. Elsewhere the figures are NaN.
+import { readFileSync } from 'node:fs';
+
+/** The kernel counts processor time in hundredths of a second. */
+const TICK_MS = 10;
+
+function read(path) {
+  try {
+    return readFileSync(path, 'latin1');
+  } catch {
+    return '';
+  }
+}
+
+/** utime and stime are fields 14 and 15; the name before them may contain spaces. */
+function cpuMsIn(path) {
+  const fields = read(path).split(') ').at(-1).split(' ');
+  return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
+}
+
+/** Processor time of all threads and of the first one, and the resident memory. */
+export function usageOf(pid) {
+  return {
+    cpuMs: cpuMsIn(`/proc/${pid}/stat`),
+    mainMs: cpuMsIn(`/proc/${pid}/task/${pid}/stat`),
+    residentBytes: 1_024 * Number(/^VmRSS:\s+(\d+)/m.exec(read(`/proc/${pid}/status`))?.[1]),
+  };
+}
+
+/**
+ * Runs `work`, which resolves to the milliseconds that each command took, and describes that with what these processes spent.
+ * Processor times are microseconds for one command, by process.
+ */
+export async function measured(pids, work) {
+  const before = pids.map(usageOf);
+  const beganMs = performance.now();
+  const took = Float64Array.from(await work()).sort();
+  const seconds = (performance.now() - beganMs) / 1_000;
+  const after = pids.map(usageOf);
+  const each = (name) => after.map((usage, i) => (1_000 * (usage[name] - before[i][name])) / took.length);
+  return {
+    seconds,
+    perSecond: took.length / seconds,
+    p50: took[took.length >> 1],
+    p99: took[Math.floor(0.99 * took.length)],
+    cpuMicros: each('cpuMs'),
+    mainMicros: each('mainMs'),
+    residentBytes: after.map(({ residentBytes }) => residentBytes),
+  };
+}
