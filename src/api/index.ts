@@ -27,6 +27,13 @@ export type {
 export { EVENT_KINDS, NodeEventTarget, suggestName } from './events.ts';
 export { shownValue } from './explain.ts';
 export {
+  FEED_FORMAT,
+  type FeedCluster,
+  type FeedHead,
+  type OrderPageHead,
+  type StateChanges,
+} from './feed.ts';
+export {
   describeSlowLink,
   Health,
   LimitViolations,

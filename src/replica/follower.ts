@@ -1,11 +1,12 @@
 import type { MachineWait } from '../api/index.ts';
-import { onAbort, type Signal } from '../base/index.ts';
+import { onAbort, type Signal, toHex } from '../base/index.ts';
 import { MESSAGE_BYTES, type Node } from '../runtime/index.ts';
 import type { StateStore } from '../state/index.ts';
 import { type Aborter, aborter } from './abort.ts';
 import { BeginningTally, beginningNoteIn } from './beginning.ts';
 import { Brake, type Pace, pinnedBytesMax } from './brake.ts';
 import type { Calls } from './calls.ts';
+import { ChangeFeed } from './change-feed.ts';
 import { type Commit, Committer, type PatientDisk } from './committer.ts';
 import type { Batch, EpochMembers, Machine, RulesWarning, Step } from './machine/index.ts';
 import { isLostPlace, type OrderAccess, type OrderedRun } from './order-access.ts';
@@ -86,6 +87,7 @@ export class Follower {
   #mayHaveVoted: true | undefined;
   #diverged: Diverged | undefined;
   #isNoteDue = false;
+  #feed: ChangeFeed | undefined;
   #isCrashed = false;
   #sliceEndMs = 0;
 
@@ -141,6 +143,18 @@ export class Follower {
     return this.#committer.isIdle;
   }
 
+  /** The changes of its store. They are remembered from the first call on. */
+  get feed(): ChangeFeed {
+    const { store, node } = this.#options;
+    this.#feed ??= new ChangeFeed({
+      store,
+      index: this.#committed,
+      id: toHex(node.ports.platform.random(8)),
+      nowMs: () => node.ports.clock.nowMs(),
+    });
+    return this.#feed;
+  }
+
   get isUsed(): boolean {
     return this.#isUsed;
   }
@@ -185,6 +199,11 @@ export class Follower {
     this.#isNoteDue = true;
   }
 
+  /** Commits at the next tick, without waiting for a seal. */
+  saveSoon(): void {
+    this.#isNoteDue = true;
+  }
+
   /** Ends it after the present message. A failure outweighs every other reason. */
   end(ending: Ending): void {
     if (this.#ending === undefined || (ending.kind === 'failed' && this.#ending.kind !== 'failed'))
@@ -215,6 +234,7 @@ export class Follower {
     this.brake.release();
     this.#options.node.machines.release();
     await this.#committer.idle();
+    this.#feed?.close();
     this.end({ kind: 'closed' });
     return this.#ending ?? { kind: 'closed' };
   }
@@ -443,6 +463,7 @@ export class Follower {
     const { order, onCommitted } = this.#options;
     this.machine.committed(batch);
     this.#committed = saved.index;
+    this.#feed?.add(saved.index, batch.writes);
     void order.acknowledge(saved.index);
     onCommitted(offer);
   }

@@ -1,4 +1,10 @@
-import { abortError, ignoreUnhandledClose, type MachineStatus, noRecord } from '../api/index.ts';
+import {
+  abortError,
+  ignoreUnhandledClose,
+  type MachineStatus,
+  noRecord,
+  type StateChanges,
+} from '../api/index.ts';
 import {
   assert,
   checkCall,
@@ -244,6 +250,40 @@ export class MachineHandle
       forget?.();
       cancel();
       ending.abort();
+    }
+  }
+
+  /**
+   * Returns what a copy of the state has to write after a cursor, or the plain object. It waits for something new until `patience`
+   * fires. `current`: the page includes all that is applied now. @throws QuorumcastError as `get`; ERR_ABORTED, ERR_TIMEOUT
+   */
+  async changes(
+    cursor: string | undefined,
+    {
+      current,
+      signal,
+      patience,
+    }: { readonly current: boolean; readonly signal: Signal; readonly patience: Signal },
+  ): Promise<StateChanges | { readonly index: number; readonly object: unknown }> {
+    const replica = this.#replica;
+    const indexMin = current ? this.index : 0;
+    const forget = onAbort(patience, () => replica.changed.notify());
+    try {
+      for (;;) {
+        const machine = this.#readable();
+        const served = this.#served;
+        const { index, committed } = served;
+        if (machine.condition.kind === 'migrating') throw this.#notReady('migrates to another version');
+        if (machine.isPlain) {
+          const isKnown = committed <= Number(cursor) && Number(cursor) <= index;
+          if (patience.aborted || !isKnown) return { index, object: machine.state };
+        } else if (committed < indexMin || !machine.hasStoredKeys) served.saveSoon();
+        else if (served.feed.cursor !== undefined && (patience.aborted || served.feed.cursor !== cursor))
+          return served.feed.page(cursor);
+        await replica.nextChange(signal, 'the changes');
+      }
+    } finally {
+      forget();
     }
   }
 

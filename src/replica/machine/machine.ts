@@ -149,6 +149,16 @@ export class Machine {
     return this.#plain?.state;
   }
 
+  get isPlain(): boolean {
+    return this.#plain !== undefined;
+  }
+
+  /** Whether the store's last commit has the keys of the rules: not before the first commit, nor in the middle of a migration. */
+  get hasStoredKeys(): boolean {
+    const head: Head | null = JSON.parse(this.#options.store.get(HEAD) ?? 'null');
+    return head?.migration === null && !head.hasObject;
+  }
+
   /** Why the plain object could not be saved when that was last tried. */
   get unsavable(): QuorumcastError | undefined {
     return this.#plain?.unsavable;

@@ -7,6 +7,7 @@ import { acknowledge, deliveries, deliveriesStream, ordered, orderedStream } fro
 import { drain, resume } from './drain.ts';
 import { changeEpoch, epochs } from './epochs.ts';
 import { events } from './events.ts';
+import { FEEDS } from './feeds.ts';
 import { submit, submitMany } from './machine-commands.ts';
 import { MACHINE_READS } from './machines.ts';
 import { asset, studio } from './pages.ts';
@@ -49,6 +50,7 @@ export const ROUTES: readonly Route[] = [
   submitMany,
   ...MACHINE_READS,
   ...BACKUP_READS,
+  ...FEEDS,
   agree,
   agreements,
   epochs,
