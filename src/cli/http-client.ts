@@ -51,6 +51,11 @@ export class NodeClient {
     return new NodeClient(parseUrl(reachableFrom(listen)), token);
   }
 
+  /** The options with which a bridge reaches the same node. */
+  get reach(): { readonly member: string; readonly token: string | undefined } {
+    return { member: this.url, token: this.#token };
+  }
+
   /** Accesses another node with the same token. */
   other(url: string): NodeClient {
     return new NodeClient(parseUrl(url), this.#token);

@@ -4,6 +4,7 @@ import { visible } from '../base/index.ts';
 import type { Cli, CommandModule } from './cli.ts';
 import { type CommandError, usage } from './command-error.ts';
 import { EXIT, type ExitCode, exitCodeOf } from './exit.ts';
+import { mayHavePassword, withoutPasswords } from './passwords.ts';
 import { clientCommands } from './surface/client.ts';
 import { memberCommands } from './surface/member.ts';
 import { toolCommands } from './surface/tools.ts';
@@ -64,9 +65,8 @@ export async function runCli(args: readonly string[], world: CliEnvironment): Pr
     // A group without a command has shown its help.
     if (error instanceof CommanderError && error.code === 'commander.help') return EXIT.usage;
     const terminal = terminalOf(globalOptions(program, args), world);
-    const { code } = terminal.error(
-      error instanceof CommanderError ? usageError(error, failing ?? program) : error,
-    );
+    const shown = error instanceof CommanderError ? usageError(error, failing ?? program) : error;
+    const { code } = terminal.error(withoutPasswords(shown, args));
     return exitCodeOf(code, error);
   }
 }
@@ -130,7 +130,7 @@ function refuseEmpty(command: Command): void {
 
 /** Node replaces bytes of arguments that are not UTF-8: a message would be another one, and two keys could become the same. */
 function warnOfReplaced(terminal: Terminal, args: readonly string[]): void {
-  const replaced = args.find((arg) => arg.includes('\ufffd'));
+  const replaced = args.find((arg) => arg.includes('\ufffd') && !mayHavePassword(arg));
   if (replaced === undefined) return;
   const shown = visible(cut(replaced, 40));
   terminal.warn(`"${shown}" has U+FFFD: it was probably not in UTF-8. \`send -\` takes bytes as they are`);

@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander';
 import type { LoadCommand } from '../program.ts';
 import { bytes, duration, integer, since } from '../values.ts';
 import { backupCommands } from './backup.ts';
+import { bridgeCommands } from './bridges.ts';
 import { jsonHelp } from './member.ts';
 import { collect, reach } from './options.ts';
 import { recordCommands } from './record.ts';
@@ -17,6 +18,7 @@ export function clientCommands(program: Command, lazily: LoadCommand): void {
   stateCommands(program, lazily);
   recordCommands(program, lazily);
   backupCommands(program, lazily);
+  bridgeCommands(program, lazily);
   agreeing(program, lazily);
   knowledge(program, lazily);
   operation(program, lazily);

@@ -19,7 +19,7 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['record'],
   ['runtime'],
   ['replica'],
-  ['simulator', 'node'],
+  ['simulator', 'node', 'bridges'],
   ['virtual'],
   ['testing'],
   ['cli'],
@@ -45,13 +45,13 @@ export const ROOMS: readonly string[] = [
 const WEB = new Set(['http', 'client']);
 
 /** The folders that touch the world. All others are the core, which runs anywhere and is deterministic. */
-const SHELL = new Set([...WEB, 'node', 'virtual', 'cli']);
+const SHELL = new Set([...WEB, 'node', 'bridges', 'virtual', 'cli']);
 
 /** The folders of the core that stand on a package: portable hashing, a curve with pairings, and the distance of two names. */
 const MAY_USE_PACKAGES = new Set(['crypto', 'bls', 'api']);
 
 /** The entry points that may reach the shell. */
-const SHELL_ENTRIES = new Set(['src/index.ts']);
+const SHELL_ENTRIES = new Set(['src/index.ts', 'src/postgres.ts']);
 
 /** Whether a path under `src/` belongs to the core. */
 export function isCore(path: string): boolean {

@@ -1,0 +1,167 @@
+import { FEED_FORMAT, type FeedHead, type OrderPageHead, type StateChanges } from '../api/index.ts';
+import { ERROR_CODES, QuorumcastError, visible } from '../base/index.ts';
+import { Endpoint, HttpError, type HttpRequest } from '../http/index.ts';
+
+/** How long one request waits for something new. */
+const WAIT = '25s';
+/** How long a broadcast is waited for before the operator hears of it. */
+const BROADCAST_TIMEOUT = '5s';
+/** A member waits at most a minute for its state. */
+const DEADLINE_MS = 70_000;
+const LINE_FEED = 0x0a;
+
+/** Ordered messages. `payloads` has them one after another. */
+export interface OrderPage extends OrderPageHead {
+  readonly payloads: Buffer;
+}
+
+export type StatePage = FeedHead & StateChanges;
+
+/** How far a copy has the order. */
+export interface OrderPlace {
+  readonly index: number;
+  readonly cursor: string | undefined;
+}
+
+/** What a member says about a list that it has accepted. */
+export interface Accepted {
+  readonly messages: readonly { readonly seq: number }[];
+  readonly delivered: boolean;
+}
+
+/** The HTTP interface of the member that a bridge belongs to. Every method throws QuorumcastError. */
+export class Member {
+  readonly #endpoint: Endpoint;
+  readonly #signal: AbortSignal;
+  /** The paths that have been answered. */
+  readonly #served = new Set<string>();
+
+  constructor(url: string, token: string | undefined, signal: AbortSignal) {
+    const parsed = URL.canParse(url) ? new URL(url) : undefined;
+    // The text is not repeated: it may be the URL of the database, with its password.
+    if (parsed?.protocol !== 'http:' && parsed?.protocol !== 'https:')
+      throw new QuorumcastError('ERR_USAGE', '`member` is no URL of an HTTP interface', {
+        hint: 'write it like http://127.0.0.1:7480',
+      });
+    this.#endpoint = new Endpoint(parsed.origin + parsed.pathname.replace(/\/+$/, ''), { token });
+    this.#signal = signal;
+  }
+
+  /** Reads the messages after a place. `skip` goes to the end without any; `wait` waits while there are none. */
+  async order({ index, cursor }: OrderPlace, how?: 'skip' | 'wait'): Promise<OrderPage> {
+    const query = new URLSearchParams({
+      after: String(index),
+      ...(cursor !== undefined && { fingerprint: cursor }),
+      ...(how === 'skip' && { skip: 'true' }),
+      ...(how === 'wait' && { wait: WAIT }),
+    });
+    const bytes = await this.#ask(`/v1/feeds/order?${query}`);
+    const lineEnd = bytes.indexOf(LINE_FEED);
+    const head = this.#head<OrderPageHead>(bytes.subarray(0, lineEnd));
+    const payloads = bytes.subarray(lineEnd + 1);
+    const lengths = head.runs.flatMap((run) => run.lengths);
+    const isWhole = lengths.reduce((sum, length) => sum + length, 0) === payloads.length;
+    if (!isWhole || (how !== 'skip' && index + lengths.length !== head.index)) throw this.#stranger();
+    return { ...head, payloads };
+  }
+
+  /** Reads the changes after a cursor. `current` includes all that the member has applied; `wait` waits while there are none. */
+  async state(machine: string, cursor: string | undefined, how?: 'current' | 'wait'): Promise<StatePage> {
+    const query = new URLSearchParams({
+      ...(cursor !== undefined && { cursor }),
+      ...(how === 'current' && { current: 'true' }),
+      ...(how === 'wait' && { wait: WAIT }),
+    });
+    return this.#head(await this.#ask(`/v1/machines/${encodeURIComponent(machine)}/feed?${query}`));
+  }
+
+  async machines(): Promise<string[]> {
+    const { machines } = this.#json<{ machines: { name: string }[] }>(await this.#ask('/v1/machines'));
+    return machines.map(({ name }) => name);
+  }
+
+  /** Lets the member keep the messages after this index. */
+  async acknowledge(consumer: string, index: number): Promise<void> {
+    await this.#ask(`/v1/consumers/${encodeURIComponent(consumer)}/ack?cursor=o${index}`, { method: 'POST' });
+  }
+
+  /** Broadcasts all or none, and waits a while until they are ordered or delivered. */
+  async broadcast(
+    rows: readonly { readonly key: string; readonly payload: Buffer }[],
+    wait: 'ordered' | 'delivered',
+  ): Promise<Accepted> {
+    const messages = rows.map(({ key, payload }) => ({ key, base64: payload.toString('base64') }));
+    const body = JSON.stringify({ messages });
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body } as const;
+    return this.#json(
+      await this.#ask(`/v1/broadcasts/list?wait=${wait}&timeout=${BROADCAST_TIMEOUT}`, request),
+    );
+  }
+
+  /** Whether the member remembers a broadcast with this idempotency key. */
+  async knows(key: string): Promise<boolean> {
+    const bytes = await this.#ask(`/v1/broadcasts?${new URLSearchParams({ key })}`, { accept: [404] });
+    return this.#json<{ seq?: number }>(bytes).seq !== undefined;
+  }
+
+  async #ask(path: string, request: HttpRequest = {}): Promise<Buffer> {
+    const [route = ''] = path.split('?');
+    try {
+      const { bytes } = await this.#endpoint.bytes(path, {
+        ...request,
+        signal: this.#signal,
+        deadlineMs: DEADLINE_MS,
+      });
+      this.#served.add(route);
+      return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    } catch (error) {
+      throw error instanceof HttpError ? this.#failure(error, route) : error;
+    }
+  }
+
+  #failure({ problem, response, message }: HttpError, route: string): QuorumcastError {
+    const { url } = this.#endpoint;
+    if (problem === undefined)
+      return new QuorumcastError('ERR_UNREACHABLE', `no member answers at ${url}: ${visible(message)}`, {
+        hint: 'start it, or name another with --http URL',
+        // An address that has never answered is more likely wrong than down.
+        retryable: this.#served.size > 0,
+      });
+    const code = ERROR_CODES.find((known) => known === problem.code) ?? 'ERR_INTERNAL';
+    const status = response?.status ?? 0;
+    if (status === 404 && route.startsWith('/v1/feeds/'))
+      return new QuorumcastError('ERR_NOT_FOUND', `the member at ${url} runs a release that has no feeds`, {
+        hint: 'upgrade that member; the others may stay as they are',
+      });
+    if (status === 410 && route.startsWith('/v1/feeds/'))
+      return new QuorumcastError('ERR_GAP', `a gap: ${visible(problem.detail)}`, {
+        hint: 'name a member that still has these messages',
+      });
+    // A program that restarts may serve HTTP before it has started its machine again.
+    const isStarting = status === 404 && this.#served.has(route);
+    return new QuorumcastError(code, visible(problem.detail), {
+      hint: status === 401 ? 'give the token of that member, with --token-file' : visible(problem.hint),
+      retryable: [429, 503, 504].includes(status) || isStarting,
+    });
+  }
+
+  #json<Value>(bytes: Buffer): Value {
+    try {
+      return JSON.parse(bytes.toString('utf8')) as Value;
+    } catch {
+      throw this.#stranger();
+    }
+  }
+
+  #head<Head extends FeedHead>(bytes: Buffer): Head {
+    const head = this.#json<Head | null>(bytes);
+    if (head?.format !== FEED_FORMAT) throw this.#stranger();
+    return head;
+  }
+
+  #stranger(): QuorumcastError {
+    return new QuorumcastError('ERR_UNREACHABLE', `the answer of ${this.#endpoint.url} cannot be read`, {
+      hint: 'another program has that port, or the member runs a later release than this program',
+    });
+  }
+}

@@ -1,0 +1,104 @@
+import { QuorumcastError } from '../base/index.ts';
+import { pause } from '../http/index.ts';
+import { type Bridge, START } from './bridge.ts';
+import { byteaArray } from './database.ts';
+import type { OrderPage } from './member.ts';
+import { MOVE, moveValues, openTable, type Position, readPosition, requireContinuation } from './tables.ts';
+
+/** An acknowledgement costs the member a write, and only serves its retention. */
+const ACKNOWLEDGE_MS = 1_000;
+/** A sink that has caught up lets messages gather for so long, since each transaction has a price of its own. */
+const GATHER_MS = 20;
+
+/** One statement, so the rows are written if and only if the position moves. */
+const WRITE = `
+  with moved as (${MOVE}),
+  written as (
+    insert into quorumcast.messages (index, sender, seq, payload)
+    select $2 + n, sender, seq, payload
+    from unnest($7::text[], $8::bigint[], $9::bytea[]) with ordinality as page (sender, seq, payload, n)
+    where exists (select from moved))
+  select from moved`;
+
+/** Copies the order into `quorumcast.messages`. Resolves to the last index, unless the bridge follows. */
+export function sinkMessages(bridge: Bridge, skipGap: boolean): Promise<number> {
+  const { database, member, follows } = bridge;
+  let end: number | undefined;
+  let maySkip = skipGap;
+  let acknowledged = { index: 0, atMs: Number.NEGATIVE_INFINITY };
+
+  const acknowledge = async ({ consumer, index }: Position, isDue: boolean): Promise<void> => {
+    if (index === acknowledged.index || (!isDue && performance.now() - acknowledged.atMs < ACKNOWLEDGE_MS))
+      return;
+    acknowledged = { index, atMs: performance.now() };
+    // The member may have dropped that message, or another sink acknowledges at this moment. The next one makes up for it.
+    await member.acknowledge(consumer, index).catch(() => undefined);
+  };
+
+  return bridge.persist(async (progressed) => {
+    const head = await member.order(START, 'skip');
+    if (!head.ordered) throw unordered();
+    end ??= follows ? Number.POSITIVE_INFINITY : head.length;
+    let position = await openTable(database, 'messages', head);
+    for (let isIdle = false; ; ) {
+      const page = await member.order(position, isIdle ? 'wait' : undefined);
+      requireContinuation(position, page);
+      const isGap = page.first > position.index + 1 && page.index === position.index;
+      if (isGap || page.index === position.index) {
+        // Another sink may have written what is missing, or the database may have been restored to an earlier time.
+        const stored = await readPosition(database.sql, 'messages');
+        if (stored.index !== position.index) {
+          position = stored;
+          continue;
+        }
+        if (isGap && !maySkip) throw gap(position, page);
+      }
+      const moved = isGap
+        ? { index: page.first - 1, cursor: undefined }
+        : { index: page.index, cursor: page.fingerprint };
+      const next = { ...position, ...moved, cluster: page.cluster };
+      if (next.index > position.index) {
+        const [isOurs] = await database.sql(WRITE, [...moveValues(position, next), ...columnsOf(page)]);
+        if (isOurs !== undefined && isGap)
+          bridge.report({ event: 'skipped', from: position.index + 1, to: next.index });
+        else if (isOurs !== undefined)
+          bridge.report({ event: 'messages', index: next.index, rows: next.index - position.index });
+        position = isOurs === undefined ? await readPosition(database.sql, 'messages') : next;
+      }
+      maySkip &&= isGap;
+      progressed();
+      const isDone = position.index >= end;
+      await acknowledge(position, isDone);
+      if (isDone) return position.index;
+      isIdle = position.index >= page.length;
+      if (isIdle) await pause(GATHER_MS, bridge.signal);
+    }
+  });
+}
+
+function columnsOf({ runs, payloads }: OrderPage): unknown[] {
+  return [
+    runs.flatMap(({ sender, lengths }) => lengths.map(() => sender)),
+    `{${runs.flatMap(({ seq, lengths }) => lengths.map((_, i) => Number(seq) + i)).join()}}`,
+    byteaArray(
+      payloads,
+      runs.flatMap(({ lengths }) => lengths),
+    ),
+  ];
+}
+
+function gap({ index }: Position, { member, first }: OrderPage): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_GAP',
+    `a gap: the database needs the messages ${index + 1} to ${first - 1}, and ${member} does not have them`,
+    {
+      hint: 'name a member that still has them, or do without them for good with --skip-gap',
+    },
+  );
+}
+
+function unordered(): QuorumcastError {
+  return new QuorumcastError('ERR_USAGE', 'this cluster has no order of all messages', {
+    hint: 'a sink needs one: `quorumcast cluster init --ordered`, or `quorumcast dev --ordered`',
+  });
+}

@@ -1,0 +1,194 @@
+// The tables of the schema quorumcast, and the positions that say what they hold: docs/postgres.md.
+import type { FeedCluster, FeedHead } from '../api/index.ts';
+import { QuorumcastError, visible } from '../base/index.ts';
+import type { Database, Sql } from './database.ts';
+
+/** The version of these tables. */
+const FORMAT = 1;
+/** Bridges that start together create the tables one after another. The number spells "quorum". */
+const CREATION_LOCK = 0x71_75_6f_72_75_6d;
+
+const TABLES = {
+  position: `
+    create table quorumcast.position (
+      name text primary key,
+      index bigint not null default 0,
+      cursor text,
+      cluster jsonb not null,
+      consumer text not null default 'postgres-' || left(gen_random_uuid()::text, 8),
+      format integer not null default ${FORMAT},
+      updated_at timestamptz not null default now())`,
+  messages: `
+    create table quorumcast.messages (
+      index bigint primary key,
+      sender text not null,
+      seq bigint not null,
+      payload bytea not null)`,
+  state: `
+    create table quorumcast.state (
+      machine text collate "C" not null,
+      key jsonb not null,
+      value jsonb not null,
+      exact text,
+      id bytea not null,
+      primary key (machine, id)) with (fillfactor = 85)`,
+  outbox: `
+    create table quorumcast.outbox (
+      id bigint generated always as identity primary key,
+      payload bytea not null,
+      key uuid not null default gen_random_uuid(),
+      sender text,
+      claim jsonb,
+      seq bigint,
+      sent_at timestamptz,
+      error text);
+    create index outbox_waiting on quorumcast.outbox (id) where sender is null and sent_at is null and error is null;
+    create index outbox_in_doubt on quorumcast.outbox (id) where sender is not null and sent_at is null and error is null`,
+} as const;
+
+/** Which table a position belongs to, and for a state, which machine. */
+export type PositionName = 'messages' | 'outbox' | `state/${string}`;
+
+/** How far a table has the cluster's data. It moves in the same transaction as they do. */
+export interface Position {
+  readonly name: PositionName;
+  readonly index: number;
+  /** The fingerprint of the order, or the cursor of a state. */
+  readonly cursor: string | undefined;
+  /** As the member has named it at the last move. */
+  readonly cluster: FeedCluster;
+  /** The name under which members keep messages for this table. */
+  readonly consumer: string;
+}
+
+/** Moves the position $1 from the index $2 and the cursor $3 to $4 and $5 of the cluster $6, unless another bridge has moved it. */
+export const MOVE = `
+  update quorumcast.position set index = $4, cursor = $5, cluster = $6, updated_at = now()
+  where name = $1 and index = $2 and cursor is not distinct from $3 returning 1`;
+
+/** The values for `MOVE`. */
+export function moveValues(from: Position, to: Position): unknown[] {
+  return [
+    from.name,
+    from.index,
+    from.cursor ?? null,
+    to.index,
+    to.cursor ?? null,
+    JSON.stringify(to.cluster),
+  ];
+}
+
+/** Creates what is missing, and returns the position. @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CONFIG */
+export function openTable(database: Database, name: PositionName, { cluster }: FeedHead): Promise<Position> {
+  const table = name.replace(/\/.*/, '') as keyof typeof TABLES;
+  return database.transaction(async (sql) => {
+    await sql(`select pg_advisory_xact_lock(${CREATION_LOCK})`);
+    // `if not exists` would need the right to create, also where everything is there.
+    const [schema] = await sql("select from pg_namespace where nspname = 'quorumcast'");
+    if (schema === undefined) await sql('create schema quorumcast');
+    await create(sql, 'position');
+    const all = await sql<{ cluster: string; format: unknown }>(
+      'select cluster::text, format from quorumcast.position',
+    );
+    if (all.some(({ format }) => Number(format) !== FORMAT))
+      throw new QuorumcastError('ERR_CONFIG', 'a later release has written the schema quorumcast', {
+        hint: 'run that release',
+      });
+    for (const other of all) requireCluster(JSON.parse(other.cluster), cluster);
+    // The position of a table that was dropped would leave a hole in the new one.
+    if (await create(sql, table))
+      await sql("delete from quorumcast.position where split_part(name, '/', 1) = $1", [table]);
+    await sql(
+      `insert into quorumcast.position (name, cluster)
+       select $1, $2 where not exists (select from quorumcast.position where name = $1)`,
+      [name, JSON.stringify(cluster)],
+    );
+    return readPosition(sql, name);
+  });
+}
+
+/** Returns whether the table was missing. */
+async function create(sql: Sql, table: keyof typeof TABLES): Promise<boolean> {
+  const [found] = await sql("select from pg_tables where schemaname = 'quorumcast' and tablename = $1", [
+    table,
+  ]);
+  if (found === undefined) await sql(TABLES[table]);
+  return found === undefined;
+}
+
+/** `for update` keeps other bridges from it until the transaction ends. */
+export async function readPosition(
+  sql: Sql,
+  name: PositionName,
+  lock: '' | 'for update' = '',
+): Promise<Position> {
+  // Texts come the same way whatever parsers of types the user has set.
+  const [row] = await sql<{ index: string; cursor: string | null; cluster: string; consumer: string }>(
+    `select index::text, cursor, cluster::text, consumer from quorumcast.position where name = $1 ${lock}`,
+    [name],
+  );
+  if (row === undefined)
+    throw new QuorumcastError('ERR_CONFIG', `the row "${name}" of quorumcast.position was deleted`, {
+      hint: 'start again',
+    });
+  const { index, cursor, cluster, consumer } = row;
+  return { name, index: Number(index), cursor: cursor ?? undefined, cluster: JSON.parse(cluster), consumer };
+}
+
+function requireCluster(ours: FeedCluster, theirs: FeedCluster): void {
+  if (isSameCluster(ours, theirs)) return;
+  const named = ({ name, origin, digest }: FeedCluster): string =>
+    visible(origin ?? `${name} (${digest.slice(0, 16)})`);
+  throw new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `this database belongs to another cluster: ${named(ours)}, not ${named(theirs)}`,
+    { hint: 'name another database or another member, or drop the schema quorumcast to begin anew' },
+  );
+}
+
+/** Without a record only neighbouring epochs can be told apart, and the fingerprint of the order has to do the rest. */
+function isSameCluster(one: FeedCluster, other: FeedCluster): boolean {
+  if (one.origin !== undefined && other.origin !== undefined) return one.origin === other.origin;
+  const [early, late] = one.epoch <= other.epoch ? [one, other] : [other, one];
+  if (early.name !== late.name || early.origin !== undefined) return false;
+  if (early.epoch === late.epoch) return early.digest === late.digest;
+  return late.epoch > early.epoch + 1 || late.previous === early.digest;
+}
+
+/**
+ * Checks that a member can continue a position. `reached`: how far it has what the position counts.
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_DIVERGED; ERR_NOT_READY, which passes, if the member is behind
+ */
+export function requireContinuation(
+  position: Position,
+  head: FeedHead & { readonly matches?: boolean | undefined },
+  reached = head.length,
+): void {
+  const { cluster, length, member } = head;
+  const { index, name } = position;
+  requireCluster(position.cluster, cluster);
+  // A member begins an epoch only with the whole order of the earlier ones.
+  const isLater = cluster.epoch >= position.cluster.epoch && cluster.digest !== position.cluster.digest;
+  const isLost = head.ordered && length < index && isLater;
+  if (isLost || head.matches === false) {
+    const what = isLost
+      ? `the cluster's order ends at ${length}`
+      : `${member} has other messages up to there`;
+    throw new QuorumcastError(
+      'ERR_DIVERGED',
+      `the database has "${name}" up to index ${index}, but ${what}`,
+      {
+        hint: 'was the cluster recovered? Then it has lost messages that the database knows: see docs/postgres.md',
+      },
+    );
+  }
+  if (head.ordered && reached < index)
+    throw new QuorumcastError(
+      'ERR_NOT_READY',
+      `${member} is at index ${reached}, behind the database at ${index}`,
+      {
+        hint: 'wait until it has caught up, or name another member',
+        retryable: true,
+      },
+    );
+}

@@ -1,0 +1,17 @@
+import { relayOutbox } from '../../bridges/index.ts';
+import type { Cli } from '../cli.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { type PostgresOptions, withPostgres } from '../postgres.ts';
+
+/** Broadcasts the rows of the outbox. */
+export async function run(cli: Cli, [url]: readonly string[], options: PostgresOptions): Promise<ExitCode> {
+  const report = await withPostgres(cli, url, options, relayOutbox);
+  const { sent, refused, inDoubt } = report;
+  cli.terminal.emit(
+    { event: 'done', ...report },
+    `rows: ${sent} broadcast, ${refused} refused, ${inDoubt} in doubt`,
+  );
+  if (options.follow) return EXIT.ok;
+  if (refused > 0) return EXIT.failed;
+  return inDoubt > 0 ? EXIT.unknown : EXIT.ok;
+}

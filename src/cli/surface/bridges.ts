@@ -1,0 +1,53 @@
+import type { Command } from 'commander';
+import type { LoadCommand } from '../program.ts';
+import { jsonHelp } from './member.ts';
+import { reach } from './options.ts';
+
+const URL_HELP = 'postgres://USER@HOST/DATABASE; PGPASSWORD or ~/.pgpass can hold the password';
+const WAITING = '{"event":"waiting","code","message","hint"}, {"event":"resumed"}';
+
+/** The commands under `quorumcast sink` and `quorumcast outbox`. */
+export function bridgeCommands(program: Command, lazily: LoadCommand): void {
+  const sink = program
+    .command('sink')
+    .description('copy the order and states into a database')
+    .command('postgres')
+    .summary('copy the order and states into PostgreSQL')
+    .description(
+      'Copies the order into the table quorumcast.messages, exactly once. Needs the package pg. See docs/postgres.md.',
+    )
+    .usage('[options] <url>')
+    .argument('[url]', URL_HELP)
+    .option(
+      '-m, --machine [names]',
+      'also copy these states into quorumcast.state, with commas; without a name, all',
+    )
+    .option('--no-messages', 'copy only states')
+    .option('--no-follow', 'end when the database has all that is there now')
+    .option('--skip-gap', 'if the member lacks the next messages, do without them for good')
+    .addHelpText(
+      'after',
+      jsonHelp(
+        `{"event":"messages","index","rows"}, {"event":"state","machine","index","keys"}, {"event":"copying","machine","keys"}, {"event":"skipped","from","to"}, ${WAITING}; with --no-follow at last {"event":"done","index","machines":{}}`,
+      ),
+    );
+  reach(sink).action(lazily(() => import('../commands/sink-postgres.ts')));
+
+  const outbox = program
+    .command('outbox')
+    .description('broadcast the rows of a table')
+    .command('postgres')
+    .summary('broadcast the rows of a table in PostgreSQL')
+    .description(
+      'Broadcasts each row of the table quorumcast.outbox once. Needs the package pg. With --no-follow, exit code 1: a row was refused; 2: rows are in doubt. See docs/postgres.md.',
+    )
+    .argument('<url>', URL_HELP)
+    .option('--no-follow', 'end when the rows that are there now are broadcast')
+    .addHelpText(
+      'after',
+      jsonHelp(
+        `{"event":"sent","rows"}, {"event":"refused","id","message"}, ${WAITING}; at last {"event":"done","sent","refused","inDoubt"}`,
+      ),
+    );
+  reach(outbox).action(lazily(() => import('../commands/outbox-postgres.ts')));
+}
