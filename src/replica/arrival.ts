@@ -34,6 +34,8 @@ export interface ArrivalOptions {
   readonly speaker: Speaker;
   /** Encodes and decodes notes; undefined if this member knows that the machine exists. */
   readonly newcomer: MachineMessages | undefined;
+  /** Whether it is no newcomer only because it had a state, which is gone. */
+  readonly hadState?: boolean | undefined;
   /** What it has saved with its last vote, before a restart. */
   readonly vote: Saved | undefined;
   /** The seal must be at or after this index, and offered by so many peers or by f+1. */
@@ -113,6 +115,11 @@ export class Arrival {
   /** The members that offer the seal that it fetches; undefined while there is none. */
   get givers(): readonly string[] | undefined {
     return this.#target?.peers;
+  }
+
+  /** The consumer whose deletion would let it vote to begin the machine anew; undefined unless its state is gone. */
+  get formerConsumer(): string | undefined {
+    return this.#options.hadState === true ? this.#options.order.consumer : undefined;
   }
 
   get isNewcomer(): boolean {

@@ -1,5 +1,5 @@
 export { MachineHandle } from './handle.ts';
-export { describeMessage } from './machine/describe.ts';
+export { describeMessage, machineNamedIn } from './machine/describe.ts';
 export {
   type CheckedRules,
   type CommandContext,

@@ -42,6 +42,11 @@ export class OrderAccess {
     this.#platform = platform;
   }
 
+  /** The name under which it reads. */
+  get consumer(): string {
+    return this.#consumer;
+  }
+
   /** The number of ordered messages. */
   get length(): number {
     return this.#node.readers.order?.store.log.length ?? 0;

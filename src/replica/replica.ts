@@ -65,6 +65,7 @@ interface Start {
 /** The state that a replica has to get from its peers. */
 interface Need {
   readonly isNewcomer: boolean;
+  readonly hadState?: boolean;
   readonly vote?: Saved;
   readonly indexMin: number;
   readonly peersMin: number;
@@ -330,7 +331,9 @@ export class Replica implements HostedMachine {
       return { saved: { index: file.index, isUsed: true }, imported: file };
     }
     if (order.first === 1 && !store.partial) return { saved: savedAnew(0) };
-    return { isNewcomer: !store.partial, indexMin: 0, peersMin: 0 };
+    // If all operators move a state away, the machine must not begin anew without a word.
+    const hadState = !store.partial && order.isAcknowledged;
+    return { isNewcomer: !store.partial && !hadState, hadState, indexMin: 0, peersMin: 0 };
   }
 
   /**
@@ -348,7 +351,7 @@ export class Replica implements HostedMachine {
     return decodeSaved(this.#shelf?.store.meta ?? '', this.name, this.node.current.definition);
   }
 
-  async #arrive({ isNewcomer, vote, indexMin, peersMin }: Need): Promise<Start> {
+  async #arrive({ isNewcomer, hadState, vote, indexMin, peersMin }: Need): Promise<Start> {
     const shelf = this.#shelf as Shelf;
     this.#arrival = new Arrival({
       node: this.node,
@@ -359,6 +362,7 @@ export class Replica implements HostedMachine {
       search: this.#search,
       speaker: this.#speaker,
       newcomer: isNewcomer ? this.#messages : undefined,
+      hadState,
       vote,
       indexMin,
       peersMin,

@@ -111,10 +111,15 @@ function arrivalWait(arrival: Arrival, { peers, epoch }: Observed): MachineWait 
   const others = peers.all.filter((name) => !holders.includes(name));
   const anew = isNewcomer ? `, or ${epoch.names.length - epoch.f} that agree that it is new` : '';
   const awaited = holders.length > epoch.f ? holders : others;
+  const { formerConsumer } = arrival;
+  const gone =
+    formerConsumer === undefined || holders.length > 0
+      ? ''
+      : `. Its own state is gone: put it back. Only if no copy is left, \`quorumcast consumers delete ${formerConsumer}\` and a restart at ${epoch.names.length - epoch.f} members BEGIN THE MACHINE ANEW`;
   return wait(
     'state',
     awaited,
-    `it needs ${epoch.f + 1} members that offer one state${anew}; it waits for ${awaited.join(', ')}`,
+    `it needs ${epoch.f + 1} members that offer one state${anew}; it waits for ${awaited.join(', ')}${gone}`,
   );
 }
 

@@ -158,3 +158,27 @@ test.each([4, 7])(
   },
   60_000,
 );
+
+test('a state that is gone at all members is begun anew only when their operators say so', async () => {
+  const scene = await Scene.open();
+  await scene.replicate(scene.ids, counter());
+  await scene.submit(0, 5);
+  await scene.trim(scene.ids);
+  await scene.done(Promise.all(scene.machines.map((machine) => machine.close())));
+  for (const { disk } of scene.servers)
+    for (const path of [...disk.names.keys()]) if (path.includes('state.state')) disk.point(path, undefined);
+  const waiting = new AbortController();
+  const starts = Promise.allSettled(
+    scene.ids.map((id) => scene.begin(id, counter(), { signal: waiting.signal })),
+  );
+  await scene.run(10_000);
+  expect(scene.status(0)).toMatchObject({
+    state: 'fetching',
+    reasons: [expect.stringContaining('consumers delete state-state')],
+  });
+  waiting.abort();
+  await scene.done(starts);
+  await scene.done(Promise.all(scene.ids.map((id) => scene.node(id).deleteConsumer('state-state'))));
+  await scene.replicate(scene.ids, counter());
+  expect(await scene.submit(1, 1)).toBe(1);
+});

@@ -6,6 +6,7 @@ import {
   serializeClusterDefinition,
 } from '../../node/index.ts';
 import { remarkOnMembers } from '../addresses.ts';
+import { requireConsentToBeginAnew } from '../begin-anew.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject, describeCluster, loadCards, remarkOnRecord } from '../cluster-text.ts';
 import { CommandError, usage } from '../command-error.ts';
@@ -19,6 +20,7 @@ export interface ClusterInitOptions extends LimitOptions {
   readonly faulty?: number;
   readonly epoch?: number;
   readonly ordered?: boolean;
+  readonly beginAnew?: boolean;
   readonly out?: string;
 }
 
@@ -27,6 +29,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterIni
   const { terminal, cwd } = cli;
   const cards = await loadCards(args.map((path) => pathFrom(cwd, path)));
   const definition = init(cards, options);
+  await requireConsentToBeginAnew(cli, definition, options.beginAnew === true);
   if (options.out === undefined) {
     terminal.raw(terminal.json ? `${JSON.stringify(definition)}\n` : serializeClusterDefinition(definition));
   } else {

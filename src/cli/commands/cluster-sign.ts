@@ -14,6 +14,7 @@ import {
   verifyApprovals,
   verifySignatures,
 } from '../../node/index.ts';
+import { requireConsentToBeginAnew } from '../begin-anew.ts';
 import type { Cli } from '../cli.ts';
 import { approvalLine, clusterObject, describeCluster, signatureLine } from '../cluster-text.ts';
 import { CommandError } from '../command-error.ts';
@@ -28,6 +29,7 @@ export interface ClusterSignOptions {
   readonly previous?: string;
   readonly instead?: boolean;
   readonly digest?: string;
+  readonly beginAnew?: boolean;
   readonly out?: string;
 }
 
@@ -46,6 +48,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
   const signs = !approves || definition.memberWithKey(identity.publicKey) !== undefined;
   const { name } = approves ? identity : requireMember(definition, identity);
   requireDigest(definition, options.digest);
+  await requireConsentToBeginAnew(cli, definition, options.beginAnew === true);
   terminal.talk(`${describeCluster(definition)}\n`);
   tellReaders(terminal, name, definition, before);
   if (signs && before === undefined)

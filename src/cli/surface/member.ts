@@ -51,6 +51,7 @@ function cluster(program: Command, lazily: LoadCommand): void {
     .action(lazily(() => import('../commands/cluster-show.ts')));
   clusterSign(group, lazily);
   clusterSwitch(group, lazily);
+  clusterRecover(group, lazily);
   group
     .command('merge')
     .summary('join signatures made on copies of one file')
@@ -101,6 +102,8 @@ function clusterCard(group: Command, lazily: LoadCommand): void {
     .action(lazily(() => import('../commands/cluster-card.ts')));
 }
 
+const BEGIN_ANEW = 'accept that a later epoch which follows no other loses the states of this member';
+
 function clusterInit(group: Command, lazily: LoadCommand): void {
   const command = group
     .command('init')
@@ -115,6 +118,7 @@ function clusterInit(group: Command, lazily: LoadCommand): void {
       integer(0, 255),
     )
     .option('--epoch <number>', 'default 1', integer(1, 0xffff_ffff))
+    .option('--begin-anew', BEGIN_ANEW)
     .option('--ordered', 'one order of all messages');
   limitOptions(command, true)
     .option('-o, --out <file>', 'default: stdout')
@@ -163,6 +167,38 @@ function clusterNext(group: Command, lazily: LoadCommand): void {
     .action(lazily(() => import('../commands/cluster-next.ts')));
 }
 
+function clusterRecover(group: Command, lazily: LoadCommand): void {
+  const command = group
+    .command('recover')
+    .summary('go on after the loss of more than f members')
+    .description(
+      'Makes a definition that continues the record and the states of the newest source, and says which messages ' +
+        'may be lost. No old member approves it, so all who verify receipts need its digest.',
+    )
+    .argument('<cards...>', 'the card of every member that goes on; each needs a new key');
+  const from = new Option(
+    '--from <dir>',
+    'a backup, or the data directory of a stopped survivor; repeatable',
+  );
+  needed(command, from.argParser(collect))
+    .option('--cluster <file>', 'a definition of the lost cluster, best its last', 'cluster.json')
+    .option(
+      '-f, --faulty <f>',
+      'how many may be Byzantine; default: the most that n >= 3f+1 allows',
+      integer(0, 255),
+    )
+    .option('--trust-unsigned', "take a survivor's states and last messages on its word")
+    .option('--begin-anew <machine>', 'accept that this machine loses its state; repeatable', collect)
+    .option('-o, --out <file>', 'the new definition', 'recovered.json')
+    .addHelpText(
+      'after',
+      jsonHelp(
+        '{"event":"recovered","file","sources":[],"source","index","mayBeLost":[{"sender","after"}],"begunAnew":[],… as `cluster show`}',
+      ),
+    )
+    .action(lazily(() => import('../commands/cluster-recover.ts')));
+}
+
 function clusterSign(group: Command, lazily: LoadCommand): void {
   const command = group
     .command('sign')
@@ -178,6 +214,7 @@ function clusterSign(group: Command, lazily: LoadCommand): void {
       '--previous <file>',
       'the definition before it, to approve this one; default: the cluster.json in the same folder',
     )
+    .option('--begin-anew', BEGIN_ANEW)
     .option('--instead', 'approve it in place of another one, which no node has received')
     .option('-o, --out <file>', 'default: the file itself')
     .addHelpText(

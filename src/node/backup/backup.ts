@@ -89,8 +89,11 @@ export async function backupOf(files: FetchPath, manifest: Manifest, trust: Back
   const first = await firstDefinition(nativeCrypto, fetch);
   const chain = await links(first.epoch);
   const definitions = chain.map(({ definition }) => parseDefinition(nativeCrypto, definition));
-  requireTrusted(definitions, trust);
-  const record = await openRecord(nativeCrypto, { fetch, digest: first.digest });
+  const vouched = requireTrusted(definitions, trust);
+  // Only a digest that is trusted leads across a recovery.
+  const anchor =
+    definitions.slice(0, vouched + 1).findLast(({ recovered }) => recovered !== undefined) ?? first;
+  const record = await openRecord(nativeCrypto, { fetch, digest: anchor.digest });
   const { checkpoint, report } = record;
   const { epochs, signers, origin } = report;
   const { firstIndex } = epochs;
@@ -140,10 +143,14 @@ function listedFiles(
   return { fetch, links };
 }
 
-/** Each definition names the digest of the one before, so one that is trusted vouches for all earlier ones. */
-function requireTrusted(definitions: readonly SignedDefinition[], trust: BackupTrust): void {
-  const has = (start: string | undefined): boolean =>
-    start !== undefined && definitions.some(({ digest }) => toHex(digest).startsWith(start));
+/** Each definition names the digest of the one before, so one that is trusted vouches for all earlier ones. Returns its position. */
+function requireTrusted(definitions: readonly SignedDefinition[], trust: BackupTrust): number {
+  let vouched = 'origin' in trust ? definitions.length : 0;
+  const has = (start: string | undefined): boolean => {
+    const at = definitions.findIndex(({ digest }) => start !== undefined && toHex(digest).startsWith(start));
+    vouched = Math.max(vouched, at);
+    return at >= 0;
+  };
   const origin = definitions.at(-1)?.record?.origin;
   const foreign = (why: string): ProofError =>
     new ProofError(
@@ -157,13 +164,15 @@ function requireTrusted(definitions: readonly SignedDefinition[], trust: BackupT
     if (trust.digest.length !== 64 || !has(trust.digest.toLowerCase()))
       throw foreign(`none of its definitions has the digest ${trust.digest}`);
   } else {
-    const { digest, epoch, previous, record } = parseDefinition(nativeCrypto, trust.cluster);
-    const isLater = epoch > (definitions.at(-1)?.epoch ?? 0);
+    const { digest, epoch, previous, record, recovered } = parseDefinition(nativeCrypto, trust.cluster);
+    // A recovery may have gone back behind an epoch that had just begun.
+    const isLater = epoch > (definitions.at(-1)?.epoch ?? 0) || recovered !== undefined;
     // The name of a record ends with half the digest of its first definition.
     const isAncestor = isLater && (has(previous && toHex(previous)) || has(record?.origin.slice(-32)));
     if (!has(toHex(digest)) && !isAncestor)
       throw foreign('the definition that you trust is not of that cluster');
   }
+  return vouched;
 }
 
 const FOREIGN_HINT = 'name a backup of this cluster';

@@ -21,5 +21,11 @@ export {
   piecesFolder,
   REPAIR_HINT,
 } from './layout.ts';
+export {
+  type RecoveredCluster,
+  type RecoverOptions,
+  type RecoverySource,
+  recoverCluster,
+} from './recover.ts';
 export { type RestoreOptions, restoreBackup, restoreState, seedStates } from './restore.ts';
 export type { BackupSource, MachineSource } from './source.ts';

@@ -1,46 +1,71 @@
+import { toHex } from '../../base/index.ts';
 import { ProofError } from '../../proof/index.ts';
 import type { Ports } from '../../runtime/index.ts';
-import { type Backup, openBackup, seedStates } from '../backup/index.ts';
+import { type Backup, openBackup, type RestoreOptions, seedStates } from '../backup/index.ts';
 import type { NodeOptions } from '../client/api.ts';
 import { loggerOf, pathOf } from '../client/options.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
+import type { EpochDirectory } from './epoch-directory.ts';
+import { takeSource } from './recovered-source.ts';
 import type { Host } from './surroundings.ts';
 
 const REPORT_MS = 5_000;
 
+/** The member that starts. */
+interface Starting {
+  readonly definition: ClusterDefinition;
+  readonly name: string;
+  readonly directory: EpochDirectory | undefined;
+  /** Whether it has no log yet. */
+  readonly isEmpty: boolean;
+}
+
 /**
- * Gives a member the states of its `fromBackup` before its first start. The record is read from there while it runs.
- * @throws QuorumcastError ERR_CONFIG if the backup is damaged or of another cluster
+ * Gives a member the states of its `fromBackup` before its first start, and in a recovered epoch also at a later one. The record is
+ * read from there while it runs. @throws QuorumcastError ERR_CONFIG if the backup is damaged or of another cluster
  */
 export async function startFromBackup(
   options: NodeOptions,
-  { definition, name }: { readonly definition: ClusterDefinition; readonly name: string },
+  { definition, name, directory, isEmpty }: Starting,
   storage: Ports<ClusterDefinition>['storage'],
   { disk, clock }: Host,
 ): Promise<void> {
-  if (options.fromBackup === undefined) return;
+  const { recovered } = definition;
+  if (options.fromBackup === undefined || (!isEmpty && recovered === undefined)) return;
   const dir = pathOf(options.fromBackup);
   const logger = loggerOf(options);
   let reportedMs = clock.nowMs();
+  const work: RestoreOptions = {
+    storage,
+    definition,
+    signal: options.signal,
+    onProgress: ({ what, done, total }) => {
+      if (clock.nowMs() - reportedMs < REPORT_MS) return;
+      reportedMs = clock.nowMs();
+      logger?.info('backup.loading', { reason: `${done} of ${total} ${what}` });
+    },
+  };
   try {
     const backup = await openBackup(dir, { origin: definition.record?.origin ?? 'none', disk });
-    refuseReturn(backup, definition, name);
-    const machines = await seedStates(backup, {
-      storage,
-      definition,
-      signal: options.signal,
-      onProgress: ({ what, done, total }) => {
-        if (clock.nowMs() - reportedMs < REPORT_MS) return;
-        reportedMs = clock.nowMs();
-        logger?.info('backup.loading', { reason: `${done} of ${total} ${what}` });
-      },
-    });
+    const isEarlier = backup.epochs.epochs.every(({ digest }) => digest !== toHex(definition.digest));
+    let machines: readonly string[] = [];
+    if (recovered !== undefined && directory !== undefined && isEarlier)
+      machines = await takeSource(backup, recovered, { ...work, directory, isEmpty });
+    else if (isEmpty) {
+      refuseReturn(backup, definition, name);
+      machines = await seedStates(backup, work);
+    }
     if (machines.length > 0) logger?.info('backup.loaded', { dir, index: backup.end.index, machines });
   } catch (cause) {
     if (!(cause instanceof ProofError)) throw cause;
+    // A member that has begun needs its backup no more than any archive.
+    if (!isEmpty) return logger?.warn('record.archive-unusable', { dir, message: cause.message });
     throw new QuorumcastError('ERR_CONFIG', `this member cannot start from ${dir}: ${cause.message}`, {
-      hint: 'name another backup of this cluster, or start without one: the peers then give all',
+      hint:
+        recovered === undefined
+          ? 'name another backup of this cluster, or start without one: the peers then give all'
+          : 'name the source that `quorumcast cluster recover` has taken, or start without one if another member has it',
       cause,
     });
   }

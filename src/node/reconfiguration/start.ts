@@ -121,8 +121,8 @@ export async function startNode(
       logger.info('agreement.decided', { ...agreementJson(detail) }),
     );
   try {
-    if (place === undefined || place.joins || directory?.records.length === 0)
-      await startFromBackup(options, { definition: now, name }, node.ports.storage, host);
+    const isEmpty = place === undefined || place.joins || directory?.records.length === 0;
+    await startFromBackup(options, { definition: now, name, directory, isEmpty }, node.ports.storage, host);
     if (directory === undefined || place === undefined) await manager.begin(given, {});
     else {
       for (const log of await pastLogs(directory.dir, place, name, host))

@@ -14,7 +14,7 @@ export function describeMessage(payload: Uint8Array): string | undefined {
   if (payload[0] !== RESERVED_PREFIX[0]) return undefined;
   const decided = decisionIn(payload);
   if (decided !== undefined) return `calls the vote for the definition ${decided}`;
-  const name = decodeUtf8(payload.subarray(NAME_AT, NAME_AT + (payload[NAME_AT - 1] ?? 0)));
+  const name = nameIn(payload);
   const message = new BinaryMessages(name, { textOf: decodeUtf8, bytesOf: encodeUtf8 }).decode(payload);
   return message && `[${name}] ${wordsOf(message)}`;
 }
@@ -41,4 +41,22 @@ function wordsOf(message: Control | CommandList): string {
     case 'note':
       return `notes ${message.text}`;
   }
+}
+
+const MACHINE_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
+/** How the messages of a plain object begin, other than its commands. Every member that runs the machine sends some. */
+const JSON_CONTROL = /^\{"machine":"([^"]*)","(?:sync|format":1,"control)":/;
+const JSON_CONTROL_BYTES = 72;
+
+/** The name of the machine that a payload is for; undefined for the commands of a plain object, and for all other payloads. */
+export function machineNamedIn(payload: Uint8Array): string | undefined {
+  const name =
+    decisionIn(payload) === undefined && describeMessage(payload) !== undefined
+      ? nameIn(payload)
+      : JSON_CONTROL.exec(String.fromCharCode(...payload.subarray(0, JSON_CONTROL_BYTES)))?.[1];
+  return name !== undefined && MACHINE_NAME.test(name) ? name : undefined;
+}
+
+function nameIn(payload: Uint8Array): string {
+  return decodeUtf8(payload.subarray(NAME_AT, NAME_AT + (payload[NAME_AT - 1] ?? 0)));
 }

@@ -1,0 +1,47 @@
+import {
+  type ClusterDefinition,
+  loadClusterDefinition,
+  loadConfig,
+  readEpochsOnDisk,
+  storedMachines,
+} from '../node/index.ts';
+import type { Cli } from './cli.ts';
+import { usage } from './command-error.ts';
+
+const OTHER_WAYS =
+  '`quorumcast cluster propose` changes members and limits, and `quorumcast cluster recover` goes on after a loss: both keep all';
+
+/**
+ * A definition of a later epoch that follows none begins the order anew, and every machine with it. Says so, and demands consent if
+ * the member of this folder has machines. @throws CommandError
+ */
+export async function requireConsentToBeginAnew(
+  cli: Cli,
+  definition: ClusterDefinition,
+  hasConsent: boolean,
+): Promise<void> {
+  if (definition.epoch === 1 || definition.previous !== undefined) return;
+  const machines = await machinesHere(cli, definition);
+  const named = machines.map((name) => `"${name}"`).join(', ');
+  const about = `epoch ${definition.epoch} follows no other: its order begins with index 1`;
+  if (machines.length > 0 && !hasConsent)
+    throw usage(
+      `${about}, and the state ${named} of this member would BEGIN ANEW`,
+      `${OTHER_WAYS}. To lose that state, give --begin-anew`,
+    );
+  if (machines.length > 0) cli.terminal.warn(`${about}, and the state ${named} BEGINS ANEW`);
+  else if (definition.ordered)
+    cli.terminal.warn(`${about}, and every state machine begins anew. ${OTHER_WAYS}`);
+}
+
+/** The machines of this folder's member, unless it is known to belong to another cluster. */
+async function machinesHere({ cwd, env }: Cli, { name, shortDigest }: ClusterDefinition): Promise<string[]> {
+  // A definition can be made in a folder that has no usable node.
+  const loaded = await loadConfig({ cwd, env, flags: {} }).catch(() => undefined);
+  if (loaded === undefined || loaded.config.dataDir === false) return [];
+  const { dataDir, cluster } = loaded.config;
+  const own = await loadClusterDefinition(cluster).catch(() => undefined);
+  if (own !== undefined && own.name !== name) return [];
+  const { present } = await readEpochsOnDisk(dataDir).catch(() => ({ present: undefined }));
+  return present?.digest === shortDigest ? [] : storedMachines(dataDir);
+}

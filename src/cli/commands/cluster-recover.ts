@@ -1,0 +1,175 @@
+import { basename, relative } from 'node:path';
+import { visible } from '../../base/index.ts';
+import {
+  type BackupWork,
+  loadClusterDefinition,
+  MANIFEST_PATH,
+  openStoppedMember,
+  type RecoveredCluster,
+  type RecoverySource,
+  readEpochsOnDisk,
+  recoverCluster,
+  serializeClusterDefinition,
+} from '../../node/index.ts';
+import { remarkOnMembers } from '../addresses.ts';
+import { makeBackup } from '../backup/make.ts';
+import { withProgress } from '../backup/report.ts';
+import type { Cli } from '../cli.ts';
+import { clusterObject, describeCluster, loadCards } from '../cluster-text.ts';
+import { usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { exists, pathFrom, replaceFile } from '../files.ts';
+import { interrupted } from '../http-client.ts';
+import { interruptSignal } from '../interrupt.ts';
+import { refuseRecord } from '../record/passes.ts';
+import { type Terminal, table } from '../terminal.ts';
+
+interface ClusterRecoverOptions {
+  readonly cluster: string;
+  readonly from: readonly string[];
+  readonly faulty?: number;
+  readonly trustUnsigned?: boolean;
+  readonly beginAnew?: readonly string[];
+  readonly out: string;
+}
+
+/** Makes the definition with which a cluster goes on after it has lost more than f members. */
+export async function run(
+  cli: Cli,
+  args: readonly string[],
+  options: ClusterRecoverOptions,
+): Promise<ExitCode> {
+  const { terminal, cwd } = cli;
+  const path = pathFrom(cwd, options.out);
+  if (await exists(path)) throw usage(`${path} exists`, 'name another file, or move the old one away');
+  const trusted = await loadClusterDefinition(pathFrom(cwd, options.cluster));
+  const cards = await loadCards(args.map((card) => pathFrom(cwd, card)));
+  const signal = interruptSignal();
+  const sources: RecoverySource[] = [];
+  const shown = (dir: string): string => visible(relative(cwd, dir) || '.');
+  let result: RecoveredCluster;
+  try {
+    result = await withProgress(terminal, async (onProgress) => {
+      const backups: string[] = [];
+      for (const from of options.from)
+        backups.push(await backupFor(cwd, from, backups, { signal, onProgress }));
+      const { faulty, trustUnsigned, beginAnew } = options;
+      const onSource = (source: RecoverySource): void => void sources.push(source);
+      return recoverCluster(trusted, {
+        backups,
+        cards,
+        faulty,
+        trustUnsigned,
+        beginAnew,
+        signal,
+        onProgress,
+        onSource,
+      });
+    });
+  } catch (error) {
+    if (signal.aborted) throw interrupted();
+    if (sources.length > 0) terminal.talk(`${sourcesText(sources, undefined, shown)}\n`);
+    return refuseRecord(cli, error);
+  }
+  const { definition, source, index, mayBeLost, begunAnew } = result;
+  await replaceFile(path, serializeClusterDefinition(definition));
+  terminal.emit(
+    {
+      event: 'recovered',
+      file: path,
+      sources,
+      source: source.dir,
+      index,
+      mayBeLost,
+      begunAnew,
+      ...clusterObject(definition),
+    },
+    [
+      sourcesText(sources, source, shown),
+      '',
+      `kept: all up to index ${index}, from ${shown(source.dir)}`,
+      'MAY BE LOST, even if it was confirmed: all that was ordered later, which is',
+      ...mayBeLost.map(({ sender, after }) => `  ${sender}#${after + 1} and later messages of ${sender}`),
+      '',
+      path,
+    ].join('\n'),
+  );
+  terminal.talk(`\n${describeCluster(definition)}\n`);
+  remarkOnMembers(terminal, definition);
+  remark(terminal, result, sources, shown);
+  if (trusted.epoch >= definition.epoch)
+    terminal.warn(
+      `no source reaches epoch ${trusted.epoch} of ${options.cluster}: all from epoch ${definition.epoch} on is lost`,
+    );
+  terminal.talk(
+    'next: see that the old members are stopped for good. Each new one compares the digest by telephone',
+  );
+  terminal.talk(
+    `      and runs \`quorumcast cluster sign ${options.out} --key NAME.key\`. Give the digest to all who verify receipts`,
+  );
+  return EXIT.ok;
+}
+
+/** The data directory of a survivor becomes a backup, from which members then start. */
+async function backupFor(
+  cwd: string,
+  from: string,
+  taken: readonly string[],
+  work: BackupWork & { readonly signal: AbortSignal },
+): Promise<string> {
+  const dir = pathFrom(cwd, from);
+  if ((await exists(pathFrom(dir, MANIFEST_PATH))) || (await readEpochsOnDisk(dir)).present === undefined)
+    return dir;
+  const name = `backup-of-${basename(dir).replace(/^\./, '')}`;
+  const backup = pathFrom(cwd, taken.includes(pathFrom(cwd, name)) ? `${name}-${taken.length + 1}` : name);
+  const survivor = await openStoppedMember(dir);
+  await makeBackup(backup, survivor, work).finally(() => survivor.close());
+  return backup;
+}
+
+function sourcesText(
+  sources: readonly RecoverySource[],
+  taken: RecoverySource | undefined,
+  shown: (dir: string) => string,
+): string {
+  const rows = sources.map((source) =>
+    [
+      shown(source.dir),
+      source.epoch,
+      `${source.certifiedIndex}${source.index > source.certifiedIndex ? ` (unsigned to ${source.index})` : ''}`,
+      new Date(source.signedAtMs).toISOString().replace('.000', ''),
+      source.states
+        .map(({ machine, index, isCertified }) => `${machine} at ${index}${isCertified ? '' : ' (unsigned)'}`)
+        .join(', ') || 'none',
+      source === taken ? '<- the newest' : '',
+    ].map(String),
+  );
+  return table([['source', 'epoch', 'signed to index', 'signed at', 'states', ''], ...rows]);
+}
+
+/** Says what rests on one member's word, and what is known to be lost. */
+function remark(
+  terminal: Terminal,
+  { definition, source, index, begunAnew }: RecoveredCluster,
+  sources: readonly RecoverySource[],
+  shown: (dir: string) => string,
+): void {
+  const from = shown(source.dir);
+  if (index > source.certifiedIndex)
+    terminal.warn(
+      `no quorum has signed the indexes ${source.certifiedIndex + 1} to ${index}: they are the word of ${from}`,
+    );
+  for (const { name, index: at } of definition.recovered?.machines ?? []) {
+    if (at === 0)
+      terminal.talk(
+        `"${name}" has no signed state there: members apply all its messages again, and need every version of its rules`,
+      );
+    else if (source.states.some(({ machine, isCertified }) => machine === name && !isCertified))
+      terminal.warn(`no quorum has signed the state "${name}": it is the word of ${from}`);
+  }
+  for (const name of begunAnew) terminal.warn(`the machine "${name}" BEGINS ANEW with its initial state`);
+  for (const other of sources.filter((each) => each.index > index && each.certifiedIndex <= index))
+    terminal.warn(
+      `${shown(other.dir)} has the unsigned indexes ${index + 1} to ${other.index}, which are lost: --trust-unsigned with that source alone keeps them`,
+    );
+}

@@ -1,0 +1,89 @@
+// What a member of a recovered epoch takes from the source of the recovery: docs/protocols/epochs.md, "Recovery".
+import { bytesEqual, fromHex, toBase64 } from '../../base/index.ts';
+import {
+  canonicalDocument,
+  handoverSigners,
+  ProofError,
+  parseHandover,
+  RecordReader,
+  type Recovery,
+} from '../../proof/index.ts';
+import { ownerOfStates } from '../../replica/index.ts';
+import {
+  type Backup,
+  type BackupState,
+  type RestoreOptions,
+  restoreBackup,
+  restoreState,
+} from '../backup/index.ts';
+import { parseClusterDefinition } from '../membership/cluster/index.ts';
+import { verifyBytes } from '../membership/identity/index.ts';
+import { nativeSha256 } from '../platform/sha256.ts';
+import type { EpochDirectory } from './epoch-directory.ts';
+import { chainIn } from './record/record-keeper.ts';
+
+/**
+ * Takes what the definition names and this member lacks, and returns the machines that got their state. It may follow a start without
+ * the source, and can be repeated after a crash. @throws ProofError if this is not the source; QuorumcastError
+ */
+export async function takeSource(
+  backup: Backup,
+  recovered: Recovery,
+  {
+    directory,
+    isEmpty,
+    ...options
+  }: RestoreOptions & { readonly directory: EpochDirectory; readonly isEmpty: boolean },
+): Promise<string[]> {
+  const { size, root, ordered } = recovered;
+  const { previous, name } = options.definition;
+  const last = backup.links.findIndex(
+    ({ definition }) => previous && bytesEqual(parseClusterDefinition(definition, '').digest, previous),
+  );
+  if (last < 0 || backup.end.size < size || !bytesEqual(await backup.reader.rootAt(size), root))
+    throw new ProofError(
+      'other-record',
+      `it ends at index ${backup.end.index}, and lacks the record up to index ${ordered} that was recovered`,
+    );
+  await takeChain(backup.links.slice(0, last + 1), directory);
+  // A running member fills the gaps of its record from the same folder.
+  if (isEmpty && [backup.end.size, backup.checkpoint.size].includes(size)) {
+    const reader = new RecordReader({ sha256: nativeSha256, fetch: backup.fetch, tree: recovered });
+    await restoreBackup({ ...backup, reader, end: { size, root, index: ordered }, states: [] }, options);
+  }
+  const taken: string[] = [];
+  for (const state of backup.states.filter((each) => isNamed(each, recovered))) {
+    const store = await options.storage.openState(state.machine, { owner: ownerOfStates(name) });
+    const hasState = store.meta !== '' && !store.partial;
+    await store.close();
+    if (hasState) continue;
+    await restoreState(backup, state, options);
+    taken.push(state.machine);
+  }
+  return taken;
+}
+
+/** The note of a state is stored with it, so all of it must be what the members have signed. */
+function isNamed({ machine, index, root, log, seal }: BackupState, { machines }: Recovery): boolean {
+  const found = { name: machine, index, root: toBase64(fromHex(root) as Uint8Array), log, seal };
+  return machines.some((named) => canonicalDocument(named) === canonicalDocument(found));
+}
+
+/** Peers blame a member that passes on a wrong signature, so only right ones are kept. */
+async function takeChain(links: Backup['links'], directory: EpochDirectory): Promise<void> {
+  const chain = chainIn(directory, undefined);
+  for (const [at, link] of links.entries()) {
+    const definition = parseClusterDefinition(link.definition, '');
+    chain.addDefinition(definition);
+    const text = links[at - 1]?.handover;
+    const handover = text === undefined ? undefined : parseHandover(text);
+    if (handover === undefined || !bytesEqual(handover.next, definition.digest)) continue;
+    const signers = handoverSigners(verifyBytes, handover, definition.members);
+    chain.addSignatures(
+      definition,
+      handover,
+      new Map([...handover.signatures].filter(([name]) => signers.includes(name))),
+    );
+  }
+  await chain.save();
+}
