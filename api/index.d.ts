@@ -80,6 +80,9 @@ export {
   RecordView,
   RecordedMessage,
   RecordedOptions,
+  RecoverOptions,
+  RecoveredCluster,
+  RecoverySource,
   Refusal,
   RelayOptions,
   ReplicateOptions,
@@ -120,6 +123,7 @@ export {
   makeCard,
   nextCluster,
   parseClusterDefinition,
+  recoverCluster,
   replicate,
   requireSuccessor,
   serializeClusterDefinition,
@@ -748,6 +752,49 @@ interface Quorums {
     readonly marksToAdopt: number;
     readonly marksToDecide: number;
 }
+
+// node/backup/contents
+interface BackupWork {
+    readonly signal?: Signal | undefined;
+    readonly onProgress?: ((progress: {
+        what: string;
+        done: number;
+        total: number;
+    }) => void) | undefined;
+}
+
+// node/backup/recover
+interface RecoverOptions extends BackupWork {
+    readonly backups: readonly string[];
+    readonly cards: readonly Card[];
+    readonly faulty?: number | undefined;
+    readonly trustUnsigned?: boolean | undefined;
+    readonly beginAnew?: readonly string[] | undefined;
+    readonly onSource?: ((source: RecoverySource) => void) | undefined;
+}
+interface RecoverySource {
+    readonly dir: string;
+    readonly epoch: number;
+    readonly certifiedIndex: number;
+    readonly index: number;
+    readonly signedAtMs: number;
+    readonly states: readonly {
+        readonly machine: string;
+        readonly index: number;
+        readonly isCertified: boolean;
+    }[];
+}
+interface RecoveredCluster {
+    readonly definition: ClusterDefinition;
+    readonly source: RecoverySource;
+    readonly index: number;
+    readonly mayBeLost: readonly {
+        readonly sender: string;
+        readonly after: number;
+    }[];
+    readonly begunAnew: readonly string[];
+}
+declare function recoverCluster(trusted: ClusterDefinition, options: RecoverOptions): Promise<RecoveredCluster>;
 
 // node/client/api
 interface BroadcastOptions extends AnyBroadcastOptions {
