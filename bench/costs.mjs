@@ -1,0 +1,152 @@
+// What commands cost, counted at whole nodes in virtual time, so the same on every machine. npm run bench:costs
+import { setImmediate as settled } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { Prng } from '../dist/base/index.js';
+import { Identity, initCluster, makeCard, replicate, signCluster } from '../dist/node/index.js';
+import { VirtualNetwork } from '../dist/virtual/network.js';
+import { VirtualServer } from '../dist/virtual/server.js';
+
+const LINK_MS = 50;
+const STEP_MS = 5;
+/** The last votes and signatures of a command arrive within this time after its result. */
+const AFTERMATH_MS = 4 * LINK_MS;
+const ACCOUNTS = 1_000;
+/** Disks take no time. */
+const DISK_STEPS = 12;
+
+const RULES = {
+  transact(tx, { from, to }) {
+    tx.put([from], (tx.get([from]) ?? 0) - 1);
+    tx.put([to], (tx.get([to]) ?? 0) + 1);
+  },
+};
+
+class CountingIdentity extends Identity {
+  signatures = 0;
+
+  sign(message) {
+    this.signatures += 1;
+    return super.sign(message);
+  }
+
+  cosign(message) {
+    this.signatures += 1;
+    return super.cosign(message);
+  }
+}
+
+class Cluster {
+  nowMs = 0;
+  machines = [];
+  #prng = new Prng(1);
+  #sentBytes = 0;
+  #network;
+  #keys;
+  #servers;
+
+  async start(n) {
+    const nowMs = () => this.nowMs;
+    // The network draws the delay of each packet.
+    this.#network = new VirtualNetwork({ below: () => LINK_MS }, nowMs, ({ length }) => {
+      this.#sentBytes += length;
+    });
+    this.#keys = Array.from({ length: n }, (_, id) => new CountingIdentity(`p${id}`, this.#prng.bytes(32)));
+    this.#servers = this.#keys.map(({ name }) => new VirtualServer(name, this.#prng, this.#network, nowMs));
+    const cards = this.#keys.map((key) => makeCard(key, [`${key.name}.invalid:7400`]));
+    const cluster = this.#keys.reduce(signCluster, initCluster(cards, { name: 'costs', ordered: true }));
+    const starting = this.#keys.map(async (identity, id) => {
+      const node = await this.#servers[id].start().createNode({ cluster, identity, dataDir: '/data' }, {});
+      await node.whenReady();
+      this.machines[id] = await replicate(node, RULES);
+    });
+    await this.done(Promise.all(starting));
+  }
+
+  async #step() {
+    this.#network.dial();
+    this.#network.deliver();
+    for (let steps = 0; steps < DISK_STEPS; steps += 1) {
+      for (const server of this.#servers) server.step();
+      await settled();
+    }
+    this.nowMs += STEP_MS;
+  }
+
+  async run(ms) {
+    for (const untilMs = this.nowMs + ms; this.nowMs < untilMs; ) await this.#step();
+  }
+
+  /** Lets time pass until the promise is settled, and resolves to the one-way delays that it took. */
+  async done(promise) {
+    const beganMs = this.nowMs;
+    let endedMs;
+    const ended = promise.finally(() => {
+      endedMs = this.nowMs;
+    });
+    while (endedMs === undefined) await this.#step();
+    await ended;
+    return (endedMs - beganMs) / LINK_MS;
+  }
+
+  transfer(id) {
+    return this.machines[id].submit({ from: this.#prng.below(ACCOUNTS), to: this.#prng.below(ACCOUNTS) });
+  }
+
+  /** Instances are those of the cluster. All else is summed over its members. */
+  counts() {
+    const epochs = this.#servers.map(({ node }) => node.current);
+    const sum = (list, of) => list.reduce((total, one) => total + of(one), 0);
+    return {
+      instances: sum(epochs[0].member.streams(), ({ base }) => base),
+      syncs: sum(epochs, ({ store }) => store.stats.syncs),
+      signatures: sum(this.#keys, ({ signatures }) => signatures),
+      messages: sum(epochs, ({ driver }) => driver.counters.messagesOut),
+      bytes: this.#sentBytes,
+    };
+  }
+
+  /** Returns the mean costs of `work`, which is done so many times, with the seals that fall between. */
+  async costOf(times, work) {
+    const before = this.counts();
+    const delays = [];
+    while (delays.length < times) {
+      delays.push(await this.done(work()));
+      await this.run(AFTERMATH_MS);
+    }
+    const means = Object.entries(this.counts()).map(([name, count]) => [
+      name,
+      (count - before[name]) / times,
+    ]);
+    delays.sort((a, b) => a - b);
+    return { ...Object.fromEntries(means), medianDelays: delays[times >> 1], mostDelays: delays.at(-1) };
+  }
+
+  stop() {
+    for (const server of this.#servers) server.kill('after', false);
+  }
+}
+
+/** The costs of one command on an idle cluster, and of a thousand that all members submit at once. */
+export async function commandCosts(n) {
+  const cluster = new Cluster();
+  await cluster.start(n);
+  try {
+    // Members learn how long their links take.
+    await cluster.costOf(n, () => cluster.transfer(0));
+    const one = await cluster.costOf(2 * n, () => cluster.transfer(0));
+    const all = () => Promise.all(Array.from({ length: 1_000 }, (_, i) => cluster.transfer(i % n)));
+    return { one, thousand: await cluster.costOf(n, all) };
+  } finally {
+    cluster.stop();
+  }
+}
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) {
+  const rows = {};
+  for (const n of [4, 7, 10])
+    for (const [what, costs] of Object.entries(await commandCosts(n)))
+      rows[`n=${n}, ${what}`] = Object.fromEntries(
+        Object.entries(costs).map(([name, value]) => [name, Math.round(10 * value) / 10]),
+      );
+  console.table(rows);
+}

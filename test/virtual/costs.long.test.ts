@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { commandCosts } from '../../bench/costs.mjs';
+
+/** What `npm run bench:costs` prints, and a tenth more: another moment of a seal shifts the means a little. */
+const CEILINGS = [
+  {
+    n: 4,
+    one: { instances: 8.8, syncs: 32, signatures: 19.3, bytes: 23_700, medianDelays: 4.3 },
+    thousand: { instances: 14.1, syncs: 42, signatures: 23.1, bytes: 137_000 },
+  },
+  {
+    n: 7,
+    one: { instances: 17.7, syncs: 69, signatures: 44, bytes: 135_000 },
+    thousand: { instances: 23.1, syncs: 69, signatures: 38.5, bytes: 359_000 },
+  },
+];
+
+test.each(CEILINGS)(
+  'one command and a thousand cost no more than they did (n=$n)',
+  async ({ n, ...loads }) => {
+    const costs = await commandCosts(n);
+    for (const [load, ceilings] of Object.entries(loads))
+      for (const [name, ceiling] of Object.entries(ceilings)) {
+        expect(costs[load][name], `${name} of ${load}`).toBeLessThanOrEqual(ceiling);
+        expect(costs[load][name], `${name} of ${load}: lower its ceiling`).toBeGreaterThan(ceiling / 2);
+      }
+  },
+);
