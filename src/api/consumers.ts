@@ -138,13 +138,23 @@ export class Consumers {
   async find(ref: InstanceRef): Promise<Delivery | undefined> {
     const found = this.#isDelivered(ref) ? this.#log.find(ref.sender, ref.seq) : undefined;
     if (found === undefined) return undefined;
-    if (found.number === 0) throw this.#notKept(ref);
+    if (found.number === 0) return this.#recall(ref);
     if (this.#ended) throw new QuorumcastError('ERR_CLOSED', 'this node is closed and cannot be read');
     const read = await this.#read(ref.sender, found);
     // Instances of different epochs can have the same number.
     const isIt = read !== undefined && contains(read, found.number);
     const stored = isIt ? read : await this.#log.deliveryAt(found.number);
     return messageOf(stored, found.number, this.#source);
+  }
+
+  /** Finds a message in an old epoch, whose log has to be read first. */
+  async #recall(ref: InstanceRef): Promise<Delivery | undefined> {
+    const recall = this.#log.recall?.(ref.sender, ref.seq);
+    if (recall === undefined) throw this.#notKept(ref);
+    const { name } = this.#cluster.member(ref.sender);
+    await recall();
+    const sender = this.#cluster.memberNamed(name)?.id;
+    return sender === undefined ? undefined : this.find({ sender, seq: ref.seq });
   }
 
   /**

@@ -80,6 +80,9 @@ export interface DeliveryLog {
    */
   find(sender: NodeId, seq: number): { readonly instance: number; readonly number: number } | undefined;
 
+  /** If sender#seq is in the log of an old epoch that is not in memory: returns the call after which `find` knows it. */
+  recall?(sender: NodeId, seq: number): (() => Promise<unknown>) | undefined;
+
   /** When the delivery of this number was made here, milliseconds since 1970, accurate to a second; undefined if unknown. */
   deliveredAtMs(number: number): number | undefined;
 

@@ -294,8 +294,10 @@ export interface NodeStatus {
     readonly first: number;
     /** Upper bound of `bytes`; 0 without a data directory. */
     readonly boundBytes: number;
-    /** Size of the logs of earlier epochs. They are not part of the limit, and remain until an operator removes them. */
+    /** Size of the logs of earlier epochs. They are not part of `boundBytes`. */
     readonly earlierBytes: number;
+    /** Whether those logs fall under retention. Absent if they are kept although the option `pastEpochs` does not ask for it. */
+    readonly dropsEarlier?: boolean;
   };
   readonly agreements: AgreementCounts;
   readonly consumers: {

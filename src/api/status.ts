@@ -42,7 +42,7 @@ export interface Inspectable {
   readonly self: NodeId;
   readonly member: Member;
   readonly links: { peers(): readonly LinkState[] };
-  readonly log: Pick<NodeLog, 'entry' | 'find' | 'gaps'>;
+  readonly log: Pick<NodeLog, 'entry' | 'find' | 'gaps' | 'recall'>;
   /** The number of the last own message submitted since the start; 0 if none was. */
   readonly lastSeq: number;
   /** Which peers went over limits. */
@@ -218,7 +218,8 @@ export function inspectMessage(node: Inspectable, ref: InstanceRef): InstanceVie
         sender === ref.sender && left === undefined && fromSeq <= ref.seq && ref.seq <= toSeq,
     );
     const gone = gap === undefined ? 'was delivered here; it is older than what is kept' : 'was skipped here';
-    const kept = found !== undefined && found.number > 0;
+    const isOld = gap === undefined && log.recall?.(ref.sender, ref.seq) !== undefined;
+    const kept = isOld || (found !== undefined && found.number > 0);
     // Instances are numbered anew in each epoch.
     const where =
       found?.instance === 0 ? 'an earlier epoch' : `instance ${found?.instance} of ${senderName}${inBatch}`;

@@ -1,4 +1,4 @@
-import type { Limits } from '../committee/index.ts';
+import { LIMITS_DEFAULT, type Limits } from '../committee/index.ts';
 import { DIGEST_BYTES, proofHashes, SIGNATURE_BYTES } from '../crypto/index.ts';
 import { ByteReader, type Decoded, refuse } from './byte-reader.ts';
 import { END_BYTES, isEnd } from './end.ts';
@@ -204,6 +204,11 @@ export function decodeBatch(payload: Uint8Array, limits: Limits): Decoded<readon
 export function messagesOf(payload: Uint8Array, limits: Limits): readonly Uint8Array[] {
   const batch = decodeBatch(payload, limits);
   return batch.ok ? batch.value : [];
+}
+
+/** The same for a batch with messages from any epoch. The limits of that epoch have admitted it, and may have been higher. */
+export function deliveredMessages(batch: Uint8Array): readonly Uint8Array[] {
+  return messagesOf(batch, { ...LIMITS_DEFAULT, payloadBytes: batch.length, messagesPerInstance: 0xffff });
 }
 
 function lengthAt(bytes: Uint8Array, at: number): number {

@@ -28,6 +28,7 @@ export {
   copyForBatch,
   countBatch,
   decodeBatch,
+  deliveredMessages,
   encodeBatch,
   encodeGroup,
   GROUP_MAX,

@@ -6,7 +6,7 @@ export interface RecordNote {
   readonly origin: string;
   /** The number of messages that were ordered before the first leaf. */
   readonly before: number | undefined;
-  /** For each epoch that has ended here: the number of messages that were ordered by then. */
+  /** For the last epochs that have ended here: the number of messages that were ordered by then. */
   readonly ends: readonly { readonly epoch: number; readonly ordered: number }[];
   readonly certified: Certified | undefined;
   /** Why this member has stopped for good. */

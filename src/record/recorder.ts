@@ -43,6 +43,8 @@ const READ_BYTES_MAX = 4_194_304;
 const COMING_MS = 10_000;
 /** After this long without a checkpoint the status says whose signatures are missing. */
 const UNSIGNED_MS = 5_000;
+/** The ends of so many epochs are remembered. Handovers have the earlier ones. */
+const ENDS_MAX = 8;
 /** What an entry takes besides the sender's name: its length, 42 bytes, and its share of blocks and hashes. */
 const STORED_ENTRY_BYTES = 44.5;
 
@@ -149,7 +151,7 @@ export class Recorder {
 
   #noteEnd({ over, epoch, ordered }: OrderState): void {
     if (!over || !this.#options.order.log.begun || this.#orderedBy(epoch) !== undefined) return;
-    this.#note = { ...this.#note, ends: [...this.#note.ends, { epoch, ordered }] };
+    this.#note = { ...this.#note, ends: [...this.#note.ends, { epoch, ordered }].slice(-ENDS_MAX) };
   }
 
   #orderedBy(epoch: number): number | undefined {

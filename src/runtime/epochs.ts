@@ -14,6 +14,7 @@ import type { QuorumcastError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { EpochDefinition } from '../engine/index.ts';
 import type { Store } from '../store/index.ts';
+import type { StorageNotices } from './ports.ts';
 
 /** Decides when a node goes from one epoch to the next. A node without it stays in its first epoch. */
 export interface Epochs<Definition extends EpochDefinition> {
@@ -21,10 +22,12 @@ export interface Epochs<Definition extends EpochDefinition> {
   readonly joining: (StatusSource & { refusal(): QuorumcastError }) | undefined;
   /** Whether broadcasts must wait; an error if they would wait for ever. */
   readonly barred: QuorumcastError | boolean;
+  /** Whether the logs of past epochs fall under retention; undefined if they are kept although no setting says so. */
+  readonly dropsPast: boolean | undefined;
   readonly pastEvidence: { readonly list: readonly Evidence[]; readonly total: number };
   readonly votes: Votes;
   /** Returns the logs of all epochs as one store. The node calls it once, with the log of the first epoch that it runs. */
-  reading(store: Store, cluster: Definition): Store;
+  reading(store: Store, cluster: Definition, notices: StorageNotices): Store;
   /** Makes this the present epoch of that store. */
   turn(store: Store, cluster: Definition): void;
   /** Starts the change to a definition that an operator has handed to the node. */

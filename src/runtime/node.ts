@@ -222,7 +222,8 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   ): Coroutine<Readers> {
     const { ports, limits } = this.#setup;
     const isDurable = ports.storage.files !== undefined;
-    const store = this.#readers?.store ?? this.#epochs?.reading(log, cluster) ?? log;
+    const store = this.#readers?.store ?? this.#epochs?.reading(log, cluster, this.#notices()) ?? log;
+    store.pin?.(() => this.#pinned());
     const order = cluster.ordered
       ? yield* wait(ports.storage.openOrder(cluster, joined, { self, log }))
       : undefined;

@@ -347,7 +347,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
   async trim(): Promise<void> {
     // The log keeps all that was ordered after the order's last saved state.
     await this.orderer?.save();
-    await this.store.trim();
+    await this.#context.readers.store.trim();
   }
 
   /** Logs the members that this node waits for: two seconds after the start, then every half minute. */
@@ -403,6 +403,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     const peers = this.peers();
     const node = this.#inspectable();
     const order = this.orderer?.view();
+    const dropsEarlier = this.#context.epochs?.dropsPast;
     const durable = ports.storage.files !== undefined;
     return {
       id: this.id,
@@ -421,6 +422,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
         first: readers.store.firstNumber,
         boundBytes: ports.storage.boundBytes(definition),
         earlierBytes: readers.store.bytesOnDisk - store.bytesOnDisk,
+        ...(dropsEarlier !== undefined && { dropsEarlier }),
       },
       memoryBoundBytes: memoryBoundBytes(definition.committee, definition.limits, limits, durable),
       state: this.state,

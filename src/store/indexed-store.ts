@@ -27,6 +27,7 @@ export abstract class IndexedStore
       | 'gaps'
       | 'deliveredAtMs'
       | 'keyOf'
+      | 'keys'
       | 'peers'
       | 'consumers'
     >
@@ -142,6 +143,10 @@ export abstract class IndexedStore
 
   keyOf(key: string) {
     return this.#logIndex.keyOf(key);
+  }
+
+  keys() {
+    return this.#logIndex.keys;
   }
 
   peers() {

@@ -304,6 +304,11 @@ export class LogIndex {
     return this.#keys.get(key);
   }
 
+  /** See `Store.keys`. */
+  get keys(): ReadonlyMap<string, KeyedMessage> {
+    return this.#keys.all;
+  }
+
   /**
    * Rows below `watermark.firstRow` that are still needed above the watermark, and so must be written again. Drops everything below
    * the watermark. The work is proportional to what is dropped.
@@ -829,6 +834,10 @@ export class IdempotencyKeys {
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
+  }
+
+  get all(): ReadonlyMap<string, KeyedMessage> {
+    return this.#keys;
   }
 
   add(key: string, message: KeyedMessage): void {

@@ -175,6 +175,9 @@ export interface Store extends NodeLog {
    */
   runningHash?(sender: NodeId, instance?: number): Uint8Array | undefined;
 
+  /** All idempotency keys that `keyOf` knows, oldest first. Only the log of one epoch has this method. */
+  keys?(): ReadonlyMap<string, { readonly seq: number; readonly digest: Digest }>;
+
   /** By member: the last `peer` record. */
   peers(): ReadonlyMap<NodeId, { readonly logId: Uint8Array; readonly position: number }>;
 

@@ -388,6 +388,11 @@ export class DiskCalls implements Disk {
     return this.#answer(this.#named(path).content.whole());
   }
 
+  readNow(path: string): Buffer {
+    if (!this.#disk.names.has(path)) throw missing(path);
+    return this.#named(path).content.whole();
+  }
+
   openToRead(path: string): Promise<ReadableFile> {
     if (!this.#disk.names.has(path)) return this.#missing(path);
     const file = this.#named(path);
@@ -417,8 +422,7 @@ export class DiskCalls implements Disk {
   }
 
   #missing(path: string): Promise<never> {
-    const error = Object.assign(new Error(`ENOENT: there is no ${path}`), { code: 'ENOENT' });
-    return this.#ended ? never() : Promise.reject(error);
+    return this.#ended ? never() : Promise.reject(missing(path));
   }
 
   #answer<Value>(value: Value): Promise<Value> {
@@ -431,6 +435,10 @@ export class DiskCalls implements Disk {
       this.#waiting.push({ path: path ?? '', call, resolve, reject });
     });
   }
+}
+
+function missing(path: string): Error {
+  return Object.assign(new Error(`ENOENT: there is no ${path}`), { code: 'ENOENT' });
 }
 
 /** What a process gets that has ended. */

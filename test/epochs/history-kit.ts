@@ -72,11 +72,13 @@ export class Archive {
   /** This member holds these epochs. `refuses`: it lets nobody read them. */
   serve(id: number, past: readonly ClosedEpoch[], bend?: Bend, refuses = false): void {
     const member = this.epochs[2].committee.member(id);
+    const epochOf = (digest: string) =>
+      past.find(({ cluster }) => Buffer.from(cluster.digest).toString('hex') === digest);
     const server = new HistoryServer({
       clock: HOST.clock,
       mayRead: (name) => !refuses || name !== 'q',
-      epochs: () => past,
-      definitions: () => [],
+      epoch: (digest) => epochOf(digest) && { unreadBytes: 0, open: async () => epochOf(digest) },
+      definition: (digest) => epochOf(digest)?.cluster,
       placeOf: () => undefined,
       onError: (error) => {
         throw error;

@@ -100,7 +100,7 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
   } else {
     const epochs = dataDir !== false && (await report.attempt('epoch', () => readEpochsOnDisk(dataDir)));
     if (epochs) {
-      for (const finding of examineStoppedEpoch(epochs, cluster)) report.add(finding);
+      for (const finding of examineStoppedEpoch(epochs, cluster, config.pastEpochs)) report.add(finding);
       if (epochs.left) return report.conclude();
     }
     if (cluster !== undefined && self !== undefined && dataDir !== false) {

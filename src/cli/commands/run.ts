@@ -45,6 +45,7 @@ export interface RunCommandOptions {
   readonly archive?: string;
   readonly machine?: readonly string[];
   readonly retention?: string;
+  readonly pastEpochs?: string;
   readonly listen?: string;
   readonly http?: string | false;
   readonly tokenFile?: string;
@@ -131,6 +132,7 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
       ...(config.archive === undefined ? {} : { archive: config.archive }),
       limits: config.limits,
       retention: config.retention,
+      ...(config.pastEpochs === undefined ? {} : { pastEpochs: config.pastEpochs }),
       logger,
       ...(config.listen === undefined ? {} : { listen: config.listen }),
       ...(config.coin === undefined ? {} : { coin: config.coin }),
@@ -181,6 +183,7 @@ function flagsOf(options: RunCommandOptions): ConfigSources['flags'] {
     archive: options.archive,
     machines: options.machine,
     'retention.bytes': options.retention,
+    pastEpochs: options.pastEpochs,
     listen: options.listen,
     'http.listen': options.http,
     'http.tokenFile': options.tokenFile,

@@ -90,10 +90,11 @@ function machinesOf({ machines = [] }: NodeStatus): string[] {
   ]);
 }
 
-/** The size of earlier epochs, which has no limit. */
+/** The size of earlier epochs, which the ceiling of the log does not include. */
 function earlier({ storage }: NodeStatus): string[] {
   if (!(storage.earlierBytes > 0)) return [];
-  return [`  logs of earlier epochs ${formatBytes(storage.earlierBytes)} in addition, until you remove them`];
+  const until = storage.dropsEarlier === true ? 'retention drops' : 'you remove';
+  return [`  logs of earlier epochs ${formatBytes(storage.earlierBytes)} in addition, until ${until} them`];
 }
 
 function orderOf({ order }: NodeStatus): string[] {

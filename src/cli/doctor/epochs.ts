@@ -1,5 +1,6 @@
 import {
   type ClusterDefinition,
+  type Config,
   type EpochsOnDisk,
   type EpochsView,
   JOIN_HINT,
@@ -13,6 +14,8 @@ const WAITS_HINT =
 const FILE_HINT =
   'put the definition in force in the place of the file; a start with the older one works all the same';
 
+const PAST_HINT =
+  'restart with `--past-epochs drop` to let retention delete them once nobody needs them, or with `--past-epochs keep` to say that you want them';
 const LEFT_HINT = 'stop its node for good; what it delivered remains in its data directory';
 
 /** Whether the node waits for its first epoch, before which it has no streams and its peers do not know it. */
@@ -55,13 +58,14 @@ export function examineRunningEpoch(
       warn('data', text, 'let the others give it up; then start it with a new key and a data directory'),
     );
   }
-  return [...findings, ...earlierLogs(storage.earlierBytes)];
+  return [...findings, ...earlierLogs(storage.earlierBytes, storage.dropsEarlier)];
 }
 
 /** The same for a stopped node, from its data directory. */
 export function examineStoppedEpoch(
-  { present, next, left, earlierBytes }: EpochsOnDisk,
+  { present, next, left, earlierBytes, dropsEarlier }: EpochsOnDisk,
   file: ClusterDefinition | undefined,
+  setting?: Config['pastEpochs'],
 ): readonly DoctorFinding[] {
   if (present === undefined)
     return [
@@ -85,11 +89,17 @@ export function examineStoppedEpoch(
     const text = `the file is of epoch ${file.epoch}, and this member has gone over to epoch ${present.epoch}`;
     findings.push(warn('cluster', text, FILE_HINT));
   }
-  return [...findings, ...earlierLogs(earlierBytes)];
+  return [
+    ...findings,
+    ...earlierLogs(earlierBytes, setting === undefined ? dropsEarlier || undefined : setting === 'drop'),
+  ];
 }
 
-function earlierLogs(bytes: number): readonly DoctorFinding[] {
+/** Suggests retention for past epochs, unless the operator has chosen to keep them. */
+function earlierLogs(bytes: number, drops: boolean | undefined): readonly DoctorFinding[] {
   if (!(bytes > 0)) return [];
-  const text = `logs of earlier epochs take ${formatBytes(bytes)} in addition to the limit, until you remove them`;
-  return [ok('disk', text)];
+  const text = `logs of earlier epochs take ${formatBytes(bytes)} in addition to the limit`;
+  if (drops === true) return [ok('disk', `${text}, until retention drops them`)];
+  const kept = `${text}, until you remove them`;
+  return [drops === false ? ok('disk', kept) : warn('disk', kept, PAST_HINT)];
 }

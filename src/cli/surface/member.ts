@@ -271,6 +271,10 @@ function run(program: Command, lazily: LoadCommand): void {
     .option('--machine <file>', 'run the state machine whose rules this module exports; repeatable', collect)
     .option('--retention <size>', 'size of the log; `all` keeps everything; default 1GiB')
     .option(
+      '--past-epochs <what>',
+      '`drop` their logs under retention, or `keep` them; default: drop in new data directories',
+    )
+    .option(
       '--listen <host:port>',
       'address for peers; default: the port of its first address in the definition',
     )

@@ -133,6 +133,10 @@ export class OrderedStore implements DeliveryLog {
     return { instance: found?.instance ?? 0, number: index };
   }
 
+  recall(sender: NodeId, seq: number): (() => Promise<unknown>) | undefined {
+    return this.#store.recall?.(sender, seq);
+  }
+
   deliveredAtMs(index: number): number | undefined {
     const place = this.log.at(index);
     return place && this.#store.deliveredAtMs(place.number + index - place.index);

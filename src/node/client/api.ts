@@ -120,6 +120,11 @@ export interface NodeOptions {
   readonly limits?: Partial<NodeLimits>;
   /** How much delivered data is kept on disk. A node without a data directory uses `limits` alone. */
   readonly retention?: Partial<RetentionLimits>;
+  /**
+   * `drop`: the logs of past epochs fall under `retention`. `keep`: they stay until an operator deletes them. Default: `keep` in a
+   * data directory that an earlier release has begun, or that has downloaded the history; otherwise `drop`.
+   */
+  readonly pastEpochs?: 'keep' | 'drop';
   /** Where log lines are written. Default: nowhere. */
   readonly logger?: Logger | false;
   /** Aborts the start. Later it closes the node. */

@@ -30,6 +30,7 @@ const OPTIONS: readonly string[] = [
   'validateValue',
   'limits',
   'retention',
+  'pastEpochs',
   'logger',
   'signal',
 ] satisfies (keyof NodeOptions)[];
@@ -77,7 +78,8 @@ export function checkOptions(options: NodeOptions): void {
   if (signal !== undefined && !(isObject(signal) && 'aborted' in signal))
     throw wrong('`signal` is an AbortSignal');
   if (options.limits !== undefined && !isObject(options.limits)) throw wrong('`limits` is an object');
-  const { retention } = options;
+  const { retention, pastEpochs } = options;
+  if (![undefined, 'keep', 'drop'].includes(pastEpochs)) throw wrong("`pastEpochs` is 'keep' or 'drop'");
   if (retention === undefined) return;
   if (!isObject(retention)) throw wrong('`retention` is an object');
   checkNames('retention limit', Object.keys(retention), Object.keys(RETENTION_DEFAULT));

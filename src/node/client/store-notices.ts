@@ -108,6 +108,10 @@ export function passNotice(
       logger?.info('storage.dropped', { upTo: notice.upTo, segments: notice.segments, bytes: notice.bytes });
       dropped(notice.upTo);
       return;
+    case 'epochs-dropped':
+      logger?.info('epoch.dropped', { through: notice.epoch, upTo: notice.upTo, bytes: notice.bytes });
+      dropped(notice.upTo);
+      return;
     case 'consumer-holds-back':
       slow({ consumer: nameOf(notice.consumer), lag: notice.lag });
       return;

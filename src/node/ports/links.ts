@@ -20,8 +20,8 @@ export interface TlsLinksOptions {
   readonly identityIn: (cluster: ClusterDefinition) => Promise<Identity>;
   /** The setting `listen`. */
   readonly listen: string | undefined;
-  /** Returns the definitions that this member has recorded. */
-  readonly known: () => readonly ClusterDefinition[];
+  /** Returns the addresses that this member had before this epoch. */
+  readonly earlierAddresses: (epoch: number) => readonly string[];
   readonly onVisit?: LinksOptions['onVisit'];
   readonly bufferedBytesPerPeer: number;
   readonly logger: Logger | undefined;
@@ -73,15 +73,15 @@ export function tlsLinks(options: TlsLinksOptions): LinkPort<ClusterDefinition> 
 function settingIn(
   cluster: ClusterDefinition,
   name: string,
-  { listen, known }: TlsLinksOptions,
+  { listen, earlierAddresses }: TlsLinksOptions,
 ): string | undefined {
   const setting = listen === undefined ? undefined : parseAddress(listen);
   if (setting === undefined || setting.port === 0) return listen;
-  const portsIn = (definition: ClusterDefinition): readonly (number | undefined)[] =>
-    (definition.memberNamed(name)?.addresses ?? []).map((address) => parseAddress(address)?.port);
-  const [port, ...further] = portsIn(cluster);
+  const portsOf = (addresses: readonly string[] = []): readonly (number | undefined)[] =>
+    addresses.map((address) => parseAddress(address)?.port);
+  const [port, ...further] = portsOf(cluster.memberNamed(name)?.addresses);
   if (port === undefined || port === setting.port || further.includes(setting.port)) return listen;
-  const wasOwn = known().some((one) => one.epoch < cluster.epoch && portsIn(one).includes(setting.port));
+  const wasOwn = portsOf(earlierAddresses(cluster.epoch)).includes(setting.port);
   return wasOwn ? formatAddress({ host: setting.host, port }) : listen;
 }
 

@@ -50,8 +50,8 @@ export interface DiskStorageOptions<Definition extends EpochDefinition> {
   readonly recordOf?: (
     cluster: Definition,
   ) => { readonly dir: string; readonly identity: NewLogIdentity; readonly path?: string } | undefined;
-  /** Lists the epochs that the data directory records. Default: none. */
-  readonly epochs?: () => readonly Definition[];
+  /** Lists the definitions that the data directory records for an epoch. Default: none. */
+  readonly inEpoch?: (epoch: number) => readonly Definition[];
   readonly logger?: Logger | undefined;
 }
 
@@ -94,7 +94,7 @@ export function diskStorage<Definition extends EpochDefinition>(
         dir,
         { cluster, member: cluster.member(self).name, logId: log.logId },
         {
-          epochs: options.epochs?.(),
+          inEpoch: options.inEpoch,
           joined,
           witness: { committee: cluster.committee, log },
           disk,

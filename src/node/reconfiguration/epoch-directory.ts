@@ -20,6 +20,7 @@ import {
   matchesChecksum,
   newLogIdentity,
   readIfThere,
+  readNowIfThere,
 } from '../storage/index.ts';
 import { HOST, type Host } from './surroundings.ts';
 
@@ -53,6 +54,8 @@ const NAME = /^epoch-([1-9][0-9]{0,9})(-[1-9][0-9]{0,2})?\.json$/;
 /** Names the definition without this member, once no other member needs it any more. */
 const LEFT = 'left';
 const PUT_BACK = 'this file is written by the node and not edited; put the right one back';
+/** A node keeps the records of so many epochs in memory. */
+export const RECENT_EPOCHS = 8;
 /** File names of log segments. */
 export const SEGMENT = /^log-[0-9a-f]{16}\.qcl$/;
 
@@ -65,8 +68,15 @@ export const SEGMENT = /^log-[0-9a-f]{16}\.qcl$/;
 export class EpochDirectory {
   readonly dir: string;
   readonly host: Host;
+  /** The first epoch that has a file; infinite if there is none. */
+  oldest: number;
   readonly #member: string | undefined;
-  readonly #records: EpochRecord[];
+  #records: EpochRecord[];
+  /** Epochs below this one are not in `records`. Undefined if all stay there. */
+  #floor: number | undefined;
+  /** By digest: the epochs below the floor, once somebody has looked for one. */
+  readonly #older = new Map<string, number>();
+  #searched = 0;
   /** Files that existed at the start. */
   readonly #found: readonly string[];
   #last: Promise<unknown> = Promise.resolve();
@@ -80,7 +90,10 @@ export class EpochDirectory {
     records: EpochRecord[],
     found: readonly string[],
     left: string,
+    { oldest, floor }: { readonly oldest: number; readonly floor: number | undefined },
   ) {
+    this.oldest = oldest;
+    this.#floor = floor;
     this.dir = dir;
     this.host = host;
     this.#member = member;
@@ -90,14 +103,24 @@ export class EpochDirectory {
   }
 
   /**
-   * A missing directory has no epochs. New files name `member`.
+   * A missing directory has no epochs. New files name `member`. With `recent` only the newest epochs are read and kept in
+   * `records`, and `inEpoch` reads the others.
    * @throws QuorumcastError ERR_DATA_DIR for a file that is damaged, does not belong here or cannot be read
    */
-  static async open(dir: string, host: Host = HOST, member?: string): Promise<EpochDirectory> {
+  static async open(
+    dir: string,
+    host: Host = HOST,
+    member?: string,
+    which: 'all' | 'recent' = 'all',
+  ): Promise<EpochDirectory> {
     const { disk } = host;
-    const names = (await disk.list(dir).catch((error: unknown) => absent(dir, error))).filter((name) =>
+    const all = (await disk.list(dir).catch((error: unknown) => absent(dir, error))).filter((name) =>
       NAME.test(name),
     );
+    const oldest = all.reduce((least, name) => Math.min(least, epochOf(name)), Number.POSITIVE_INFINITY);
+    const newest = all.reduce((most, name) => Math.max(most, epochOf(name)), 0);
+    const floor = which === 'all' ? undefined : newest - RECENT_EPOCHS + 1;
+    const names = all.filter((name) => epochOf(name) >= (floor ?? 0));
     const files = await Promise.all(
       names.map(async (name) => ({ path: join(dir, name), record: await read(dir, name, disk) })),
     );
@@ -107,7 +130,8 @@ export class EpochDirectory {
       .sort(
         (a, b) => a.cluster.epoch - b.cluster.epoch || a.cluster.givenUp.length - b.cluster.givenUp.length,
       );
-    return new EpochDirectory(dir, host, member, records, names, await readLeft(dir, records, disk));
+    const left = await readLeft(dir, records, disk);
+    return new EpochDirectory(dir, host, member, records, names, left, { oldest, floor });
   }
 
   /**
@@ -154,6 +178,32 @@ export class EpochDirectory {
     return this.#records;
   }
 
+  /** The records of one epoch, however old it is. @throws QuorumcastError ERR_DATA_DIR for a damaged file */
+  inEpoch(epoch: number): readonly EpochRecord[] {
+    if (epoch >= (this.#floor ?? 0)) return this.#records.filter(({ cluster }) => cluster.epoch === epoch);
+    const found: EpochRecord[] = [];
+    for (;;) {
+      const name = `${nameOf(epoch, found.length)}.json`;
+      const bytes = readOld(join(this.dir, name), this.host.disk);
+      if (bytes === undefined) return found;
+      found.push(parse(this.dir, name, String(bytes)));
+    }
+  }
+
+  /** The definition with this digest, in hexadecimal. Each old file is searched once. @throws QuorumcastError ERR_DATA_DIR */
+  definition(digest: string): ClusterDefinition | undefined {
+    const among = (records: readonly EpochRecord[]): ClusterDefinition | undefined =>
+      records.find(({ cluster }) => toHex(cluster.digest) === digest)?.cluster;
+    const recent = among(this.#records);
+    if (recent !== undefined) return recent;
+    for (let epoch = Math.max(this.#searched + 1, this.oldest); epoch < (this.#floor ?? 0); epoch += 1) {
+      this.#searched = epoch;
+      for (const { cluster } of this.inEpoch(epoch)) this.#older.set(toHex(cluster.digest), epoch);
+    }
+    const epoch = this.#older.get(digest);
+    return epoch === undefined ? undefined : among(this.inEpoch(epoch));
+  }
+
   /** Records the epoch of this definition durably. Calls run one after another, because each needs its own name. */
   add(cluster: ClusterDefinition): Promise<EpochRecord> {
     const added = this.#last.then(() => this.#add(cluster));
@@ -165,7 +215,7 @@ export class EpochDirectory {
     const known = this.recordOf(cluster);
     if (known !== undefined) return known;
     const earlier = this.#records.filter((record) => record.cluster.epoch === cluster.epoch).length;
-    const name = `epoch-${cluster.epoch}${earlier === 0 ? '' : `-${earlier}`}`;
+    const name = nameOf(cluster.epoch, earlier);
     const folder = this.#records.length === 0 ? '.' : name;
     const identity = newLogIdentity(this.host.random);
     const since = new Date(this.host.clock.wallMs()).toISOString();
@@ -181,13 +231,15 @@ export class EpochDirectory {
     };
     await this.#write(`${name}.json`, checksummedJson(file));
     const record = { cluster, dir: join(this.dir, folder), identity, member: this.#member, since };
-    this.#records.push(record);
+    this.oldest = Math.min(this.oldest, cluster.epoch);
+    if (this.#floor !== undefined) this.#floor = Math.max(this.#floor, cluster.epoch - RECENT_EPOCHS + 1);
+    this.#records = [...this.#records, record].filter((one) => one.cluster.epoch >= (this.#floor ?? 0));
     return record;
   }
 
   /** The record of this definition; undefined if there is none. */
-  recordOf({ digest }: ClusterDefinition): EpochRecord | undefined {
-    return this.#records.find(({ cluster }) => bytesEqual(cluster.digest, digest));
+  recordOf({ epoch, digest }: Pick<ClusterDefinition, 'epoch' | 'digest'>): EpochRecord | undefined {
+    return this.inEpoch(epoch).find(({ cluster }) => bytesEqual(cluster.digest, digest));
   }
 
   /** The possible successors of the epoch of `now`, the present one. */
@@ -207,7 +259,7 @@ export class EpochDirectory {
   }
 
   /** Whether this epoch has begun here. */
-  async hasBegun({ dir }: EpochRecord): Promise<boolean> {
+  async hasBegun({ dir }: Pick<EpochRecord, 'dir'>): Promise<boolean> {
     const names = await this.host.disk.list(dir).catch(() => []);
     return names.some((name) => SEGMENT.test(name));
   }
@@ -233,13 +285,34 @@ function unreadable(path: string, cause: unknown): never {
   });
 }
 
+function epochOf(name: string): number {
+  return Number(NAME.exec(name)?.[1]);
+}
+
+/** The name of the file and folder of a definition, after so many others for the same epoch. */
+function nameOf(epoch: number, earlier: number): string {
+  return `epoch-${epoch}${earlier === 0 ? '' : `-${earlier}`}`;
+}
+
+function readOld(path: string, disk: Disk): Buffer | undefined {
+  try {
+    return readNowIfThere(path, disk);
+  } catch (error) {
+    return unreadable(path, error);
+  }
+}
+
 async function read(dir: string, name: string, disk: Disk): Promise<EpochRecord> {
   const path = join(dir, name);
-  const text = await disk.read(path).then(String, (error: unknown) => unreadable(path, error));
+  return parse(dir, name, await disk.read(path).then(String, (error: unknown) => unreadable(path, error)));
+}
+
+function parse(dir: string, name: string, text: string): EpochRecord {
+  const path = join(dir, name);
   const file = parseStrictJson(text, path, schema, { code: 'ERR_DATA_DIR', hint: PUT_BACK });
   if (!matchesChecksum(file)) throw wrongFile(`${path} does not match its checksum`);
   const cluster = parseClusterDefinition(file.cluster, path);
-  if (cluster.epoch !== Number(NAME.exec(name)?.[1]))
+  if (cluster.epoch !== epochOf(name))
     throw wrongFile(`${path} has the definition of epoch ${cluster.epoch}`);
   if (file.folder !== '.' && `${file.folder}.json` !== name)
     throw wrongFile(`${path} names the folder of another epoch`);

@@ -4,10 +4,18 @@ import { WIRE_VERSION_LIMITS } from '../../codec/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import { PayloadHasher } from '../../crypto/index.ts';
 import { CODED_MEMBERS_MIN } from '../../member/index.ts';
-import type { AnswerLinks, Cancel, EpochStart, Epochs, RunningEpoch } from '../../runtime/index.ts';
+import type {
+  AnswerLinks,
+  Cancel,
+  EpochStart,
+  Epochs,
+  RunningEpoch,
+  StorageNotices,
+} from '../../runtime/index.ts';
 import type { LogSummary, Store } from '../../store/index.ts';
 import type { Evidence, Logger, NodeOptions } from '../client/api.ts';
 import { loggerOf, pathOf } from '../client/options.ts';
+import { passNotice, retentionOf, storeRetention } from '../client/store-notices.ts';
 import { EvidenceBook, ProofFolder } from '../evidence/index.ts';
 import {
   type ClusterDefinition,
@@ -23,6 +31,7 @@ import type { SignedRecordKey } from '../membership/identity/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { nativeProduct } from '../platform/galois.ts';
 import { nativeSha256, nativeSha256Begin } from '../platform/sha256.ts';
+import type { StoreNotice } from '../storage/index.ts';
 import type { EpochsView } from './api.ts';
 import { BootstrapSession } from './bootstrap-session.ts';
 import { DefinitionExchange, fileFrame } from './definition-exchange.ts';
@@ -31,7 +40,8 @@ import type { EpochKeys } from './epoch-keys.ts';
 import { dueOf, EpochTransition } from './epoch-transition.ts';
 import { HistoryServer } from './history/index.ts';
 import type { JoiningNode } from './joining-node.ts';
-import { type ClosedEpoch, MultiEpochStore } from './multi-epoch-store.ts';
+import { MultiEpochStore } from './multi-epoch-store.ts';
+import { type PastShelf, SHORT_LOG_BYTES } from './past-shelf.ts';
 import { Archive } from './record/archive.ts';
 import { chainIn, RecordKeeper } from './record/record-keeper.ts';
 import { RecordKeyExchange } from './record/record-keys.ts';
@@ -49,6 +59,9 @@ const BOOTSTRAP_MS = 6_000;
 /** How long it stays on the old links if it has delivered everything by a definition that another one has replaced. */
 const OLD_MS = 10_000;
 
+/** Entries of evidence from past epochs that stay in memory. */
+const PAST_EVIDENCE_MAX = 1_024;
+
 /** Refusals by members that have already switched. */
 const GONE_OVER: ReadonlySet<string | undefined> = new Set(['wrong-epoch', 'not-a-member']);
 
@@ -59,7 +72,8 @@ export interface EpochManagerOptions {
   readonly keys: EpochKeys;
   /** The recorded epochs; undefined without a data directory. */
   readonly directory: EpochDirectory | undefined;
-  readonly past: readonly ClosedEpoch[];
+  /** The logs of its past epochs; undefined without one, too. */
+  readonly shelf: PastShelf | undefined;
   /** Called with the epoch that is about to begin here, or continues after a failed change. */
   readonly onEpoch?: ((cluster: ClusterDefinition) => void) | undefined;
 }
@@ -76,6 +90,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   readonly votes: Governance;
   readonly #node: ClusterNode;
   readonly #pastEvidence: Evidence[] = [];
+  #forgottenEvidence = 0;
   /** The evidence of the present epoch. */
   #evidence: EvidenceBook | undefined;
   readonly #options: EpochManagerOptions;
@@ -135,12 +150,24 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     const { disk = HOST.disk } = options.internals;
     const folder = archive === undefined ? undefined : new Archive(pathOf(archive), disk, this.#logger);
     const record = new RecordServer(node, chain, mayRead, folder);
+    const { shelf } = options;
+    const rowOf = (digest: string) => shelf?.rows.find((row) => row.digest === digest);
     this.#history = new HistoryServer({
       clock: node.ports.clock,
       mayRead,
       record: (asker, question) => record.answer(asker, question),
-      epochs: () => this.#epochStore?.past ?? [],
-      definitions: () => (options.directory?.records ?? []).map(({ cluster: known }) => known),
+      epoch: (digest) => {
+        const row = rowOf(digest);
+        if (shelf === undefined || row === undefined) return undefined;
+        return {
+          unreadBytes: shelf.peek(row) ? 0 : Math.min(row.bytes, SHORT_LOG_BYTES),
+          open: () => shelf.open(row),
+        };
+      },
+      definition: (digest) => {
+        const row = rowOf(digest);
+        return row === undefined ? options.directory?.definition(digest) : shelf?.definitionOf(row);
+      },
       placeOf: (number) => node.readers.order?.store.log.indexOf(number),
       onError: (cause) => this.#logger?.warn('history.unreadable', { cause }),
     });
@@ -155,9 +182,22 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     if (cluster.ordered) this.keeper = this.#makeKeeper();
   }
 
-  reading(store: Store, cluster: ClusterDefinition): Store {
-    this.#epochStore = new MultiEpochStore(this.#options.past, store, cluster);
+  reading(store: Store, cluster: ClusterDefinition, notices: StorageNotices): Store {
+    const { options, internals, shelf } = this.#options;
+    const dropping = {
+      retention: internals.sizes?.retention ?? storeRetention(retentionOf(options.retention)).retention,
+      nowMs: this.#node.ports.clock.wallMs,
+      onNotice: (notice: StoreNotice) => passNotice(notice, notices, this.#logger),
+    };
+    this.#epochStore = new MultiEpochStore(shelf, { store, cluster }, () =>
+      this.dropsPast ? dropping : undefined,
+    );
     return this.#epochStore;
+  }
+
+  get dropsPast(): boolean | undefined {
+    const { options, shelf } = this.#options;
+    return options.pastEpochs === undefined ? shelf?.drops || undefined : options.pastEpochs === 'drop';
   }
 
   turn(store: Store, cluster: ClusterDefinition): void {
@@ -221,13 +261,20 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       ...entry,
       peer: this.#cluster.memberNamed(entry.name)?.id ?? entry.peer,
     }));
-    return { list, total: list.reduce((sum, { count }) => sum + count, 0) };
+    return { list, total: list.reduce((sum, { count }) => sum + count, this.#forgottenEvidence) };
   }
 
   /** Reads the proofs of an epoch that ended before this start. */
   async recallEvidence(cluster: ClusterDefinition): Promise<void> {
     const book = await this.#evidenceOf(cluster, new PayloadHasher(nativeSha256, cluster.digest));
-    this.#pastEvidence.push(...book.list());
+    this.#keepEvidence(book.list());
+  }
+
+  /** A faulty member can add to the list in every epoch, so the oldest entries go. */
+  #keepEvidence(entries: readonly Evidence[]): void {
+    this.#pastEvidence.push(...entries);
+    for (const { count } of this.#pastEvidence.splice(0, this.#pastEvidence.length - PAST_EVIDENCE_MAX))
+      this.#forgottenEvidence += count;
   }
 
   #evidenceOf(cluster: ClusterDefinition, hasher: PayloadHasher): Promise<EvidenceBook> {
@@ -332,7 +379,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       const coin = await openCoin(cluster, self, coinFile);
       const evidence = await this.#evidenceOf(cluster, hasher);
       await this.#recordKeys.turn(cluster, identity);
-      await this.keeper?.turn(cluster, identity);
+      this.keeper?.turn(cluster, identity);
       await this.#node.begin({
         ...start,
         handover: this.keeper?.start,
@@ -464,7 +511,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     await this.#recordKeys.close();
     await this.keeper?.close();
     await this.#evidence?.written;
-    await this.#epochStore?.close();
+    await this.#options.shelf?.close();
   }
 
   /** Sends a peer the definition that this node switches to. */
@@ -591,7 +638,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     if (this.#closing) return;
     const atMs = this.#node.ports.clock.wallMs();
     await this.begin(cluster, { log: nextLogStart(node, cluster, self, atMs) });
-    this.#pastEvidence.push(...node.evidence());
+    this.#keepEvidence(node.evidence());
     this.#transitions = [];
     this.#drained.clear();
     this.#turning = false;

@@ -2,11 +2,12 @@ import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import type { Identity } from '../membership/identity/index.ts';
-import { checkLog, type LogProgress, refuseForeignLog } from '../storage/index.ts';
+import { checkLog, filesIn, type LogProgress, refuseForeignLog } from '../storage/index.ts';
 import { EpochDirectory, SEGMENT } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
 import { historyFolder } from './history/index.ts';
 import { checkPast, pastLogs } from './past-epochs.ts';
+import { readPastIndex } from './past-index.ts';
 import { startPointOf } from './start.ts';
 import { HOST } from './surroundings.ts';
 
@@ -20,6 +21,8 @@ export interface EpochsOnDisk {
   readonly left: boolean;
   /** Size of the logs of earlier epochs, bytes. */
   readonly earlierBytes: number;
+  /** Whether those logs fall under retention if no setting says otherwise. */
+  readonly dropsEarlier: boolean;
 }
 
 export interface EpochOnDisk {
@@ -47,7 +50,9 @@ export async function readEpochsOnDisk(dataDir: string): Promise<EpochsOnDisk> {
   let earlierBytes = 0;
   for (const { dir } of [...downloaded.records, ...records.slice(0, Math.max(at, 0))])
     earlierBytes += await logBytes(dir);
-  return { present, next, left: after !== undefined && directory.hasLeft(after.cluster), earlierBytes };
+  const index = await readPastIndex(filesIn(dataDir, HOST.disk));
+  const left = after !== undefined && directory.hasLeft(after.cluster);
+  return { present, next, left, earlierBytes, dropsEarlier: typeof index === 'object' && index.drops };
 }
 
 /** What a start begins with. */
@@ -114,7 +119,11 @@ export async function checkLogs(
   const { cluster, dir } = place.now;
   const self = cluster.memberNamed(name)?.id;
   if (self === undefined) return undefined;
-  for (const log of await pastLogs(dataDir, place, name)) await checkPast(log, onProgress);
+  const index = await readPastIndex(filesIn(dataDir, HOST.disk));
+  // A crash may have left a part of these logs, which the next start deletes.
+  const deleting = typeof index === 'object' ? index.deleting : [];
+  for (const log of await pastLogs(dataDir, place, name))
+    if (!deleting.includes(log.cluster.epoch)) await checkPast(log, onProgress);
   return checkLog(dir, { cluster: cluster.digest, committee: cluster.committee, self }, onProgress);
 }
 

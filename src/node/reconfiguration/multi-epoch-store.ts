@@ -1,13 +1,25 @@
 import type { Gap, StoredDelivery } from '../../api/index.ts';
+import { toHex } from '../../base/index.ts';
 import type { NodeId } from '../../committee/index.ts';
 import type { Digest } from '../../crypto/index.ts';
 import { retentionError, type Store, type StoreRecord } from '../../store/index.ts';
-import { type ClusterDefinition, follows } from '../membership/cluster/index.ts';
+import type { ClusterDefinition } from '../membership/cluster/index.ts';
+import type { Retention, StoreNotice } from '../storage/index.ts';
+import { lastSeqIn, type PastRow, planPastDrop } from './past-index.ts';
+import type { PastShelf } from './past-shelf.ts';
 
 /** An epoch that has ended: its log is read-only. */
 export interface ClosedEpoch {
   readonly store: Store;
   readonly cluster: ClusterDefinition;
+}
+
+/** How the logs of past epochs are dropped. */
+export interface PastRetention {
+  readonly retention: Retention;
+  /** The wall clock, milliseconds. */
+  readonly nowMs: () => number;
+  readonly onNotice: (notice: StoreNotice) => void;
 }
 
 /**
@@ -17,26 +29,46 @@ export interface ClosedEpoch {
 export class MultiEpochStore implements Store {
   #store: Store;
   #cluster: ClusterDefinition;
-  /** Oldest first. */
-  readonly #past: ClosedEpoch[];
+  /** Undefined without a data directory. */
+  readonly #shelf: PastShelf | undefined;
+  /** Undefined if past epochs are kept. */
+  readonly #dropping: () => PastRetention | undefined;
+  #pinned = (): number => Number.POSITIVE_INFINITY;
+  /** The consumers that were reported for holding back a past epoch. */
+  #holding: ReadonlySet<string> = new Set();
 
-  constructor(past: readonly ClosedEpoch[], store: Store, cluster: ClusterDefinition) {
-    this.#past = [...past];
+  constructor(
+    shelf: PastShelf | undefined,
+    { store, cluster }: ClosedEpoch,
+    dropping: () => PastRetention | undefined,
+  ) {
+    this.#shelf = shelf;
     this.#store = store;
     this.#cluster = cluster;
-    const before = past.at(-1);
+    this.#dropping = dropping;
+    const before = this.#previous && shelf?.peek(this.#previous);
     // Copied cursors are the first records of a log, so only a log without records can lack them.
-    if (before !== undefined && follows(before.cluster, cluster) && store.position === 0)
-      this.#copyCursors(before.store);
+    if (before !== undefined && store.position === 0) this.#copyCursors(before.store);
   }
 
   /** Makes this the present epoch. */
   turn(store: Store, cluster: ClusterDefinition): void {
-    const before = this.#store;
-    this.#past.push({ store: before, cluster: this.#cluster });
+    const before = { store: this.#store, cluster: this.#cluster };
     this.#store = store;
     this.#cluster = cluster;
-    this.#copyCursors(before);
+    this.#copyCursors(before.store);
+    this.#shelf?.add(before);
+  }
+
+  /** The past epochs with logs, oldest first. */
+  get #rows(): readonly PastRow[] {
+    return this.#shelf?.rows ?? [];
+  }
+
+  /** The epoch just before the present one, if its log is here. */
+  get #previous(): PastRow | undefined {
+    const [row, { previous }] = [this.#rows.at(-1), this.#cluster];
+    return previous !== undefined && row?.digest === toHex(previous) ? row : undefined;
   }
 
   /** Consumers may have acknowledged messages, or been deleted, after the log of the present epoch was made. */
@@ -46,11 +78,6 @@ export class MultiEpochStore implements Store {
       const number = wanted.get(consumer) ?? 0;
       if (present.get(consumer) !== number) this.#store.append({ kind: 'cursor', consumer, number });
     }
-  }
-
-  /** Past epochs, oldest first. */
-  get past(): readonly ClosedEpoch[] {
-    return this.#past;
   }
 
   get logId(): Uint8Array {
@@ -71,17 +98,13 @@ export class MultiEpochStore implements Store {
 
   /** From here on everything is kept: a later epoch can lack its beginning while earlier ones are whole. */
   get firstNumber(): number {
-    let first = this.#store.firstNumber;
-    for (let at = this.#past.length - 1; at >= 0; at -= 1) {
-      const { store } = this.#past[at] as ClosedEpoch;
-      if (store.deliveredCount < first - 1) break;
-      first = store.firstNumber;
-    }
-    return first;
+    const first = this.#store.firstNumber;
+    const joins = (this.#rows.at(-1)?.last ?? -1) >= first - 1;
+    return joins ? (this.#shelf?.firstNumber ?? first) : first;
   }
 
   get bytesOnDisk(): number {
-    return this.#past.reduce((sum, { store }) => sum + store.bytesOnDisk, this.#store.bytesOnDisk);
+    return this.#store.bytesOnDisk + (this.#shelf?.bytes ?? 0);
   }
 
   get stats(): Store['stats'] {
@@ -89,23 +112,14 @@ export class MultiEpochStore implements Store {
   }
 
   get gaps(): readonly Gap[] {
-    if (this.#past.length === 0) return this.#store.gaps;
-    let last = 0;
-    const gaps: Gap[] = [];
-    for (const { store, cluster } of [...this.#past, { store: this.#store, cluster: this.#cluster }]) {
-      for (const gap of store.gaps) {
-        // Each log counts its own gaps, but readers expect increasing numbers. Members may also have had other numbers.
-        const { name } = cluster.member(gap.sender);
-        const sender = this.#cluster.memberNamed(name)?.id;
-        gaps.push({
-          ...gap,
-          id: last + gap.id,
-          ...(sender === undefined ? { senderName: name } : { sender }),
-        });
-      }
-      last = gaps.at(-1)?.id ?? last;
-    }
-    return gaps;
+    const { gaps = [], lastGapId = 0 } = this.#shelf ?? {};
+    if (lastGapId === 0) return this.#store.gaps;
+    // Members may have had other numbers.
+    const past = gaps.map(({ senderName, ...gap }) => {
+      const sender = this.#cluster.memberNamed(senderName)?.id;
+      return sender === undefined ? { ...gap, senderName } : { ...gap, sender };
+    });
+    return [...past, ...this.#store.gaps.map((gap) => ({ ...gap, id: lastGapId + gap.id }))];
   }
 
   append(record: StoreRecord): void {
@@ -144,34 +158,44 @@ export class MultiEpochStore implements Store {
     const { firstNumber } = this;
     if (fromNumber >= 1 && fromNumber < firstNumber)
       throw retentionError(this.#missingFrom(fromNumber), firstNumber);
-    const { store, cluster } = this.#epochOf(fromNumber);
-    const found = await store.deliveries(fromNumber, limitMessages, limitBytes);
-    return found.map((delivery) => this.#asNow(delivery, cluster));
+    return this.#read(fromNumber, (store) => store.deliveries(fromNumber, limitMessages, limitBytes));
   }
 
   /** The first delivery from here on that is not kept. */
   #missingFrom(number: number): number {
-    return this.#past.reduce(
-      (missing, { store }) =>
-        store.firstNumber <= missing && missing <= store.deliveredCount ? store.deliveredCount + 1 : missing,
+    return this.#rows.reduce(
+      (missing, { first, last }) => (first <= missing && missing <= last ? last + 1 : missing),
       number,
     );
   }
 
   async deliveryAt(number: number): Promise<StoredDelivery | undefined> {
-    const { store, cluster } = this.#epochOf(number);
-    const found = await store.deliveryAt(number);
-    return found && this.#asNow(found, cluster);
+    return (await this.#read(number, (store) => store.deliveries(number, 1)))[0];
+  }
+
+  /** Reads from the log that has this delivery. That of a past epoch may be dropped meanwhile. */
+  async #read(number: number, read: (store: Store) => Promise<StoredDelivery[]>): Promise<StoredDelivery[]> {
+    const row = this.#rowOf(number);
+    const epoch =
+      row === undefined ? { store: this.#store, cluster: this.#cluster } : await this.#shelf?.open(row);
+    try {
+      if (epoch !== undefined)
+        return (await read(epoch.store)).map((found) => this.#asNow(found, epoch.cluster));
+    } catch (error) {
+      if (row === undefined || this.#rows.includes(row)) throw error;
+    }
+    throw retentionError(number, this.firstNumber);
   }
 
   clusterOf(number: number): ClusterDefinition {
-    return this.#epochOf(number).cluster;
+    const row = this.#rowOf(number);
+    return (row && this.#shelf?.definitionOf(row)) ?? this.#cluster;
   }
 
-  /** The epoch that delivered this number, past or present. */
-  #epochOf(number: number): ClosedEpoch {
-    const past = this.#past.find(({ store }) => number <= store.deliveredCount);
-    return past ?? { store: this.#store, cluster: this.#cluster };
+  /** The past epoch that delivered this number; undefined for the present one. */
+  #rowOf(number: number): PastRow | undefined {
+    const rows = this.#rows;
+    return number > (rows.at(-1)?.last ?? 0) ? undefined : rows.find(({ last }) => number <= last);
   }
 
   /** A delivery with the name of its sender, and the number that it has now. A member that left keeps its number. */
@@ -186,13 +210,26 @@ export class MultiEpochStore implements Store {
     const found = this.#store.find(sender, seq);
     if (found === undefined || found.number > 0) return found;
     const { name } = this.#cluster.member(sender);
-    for (const { store, cluster } of this.#past.toReversed()) {
-      const member = cluster.memberNamed(name);
-      const earlier = member && store.find(member.id, seq);
-      // Instances are numbered anew in every epoch: the delivery number gives the position.
-      if (earlier !== undefined && earlier.number > 0) return { instance: 0, number: earlier.number };
-    }
-    return found;
+    const row = this.#rowWith(name, seq);
+    const past = row && this.#shelf?.peek(row);
+    const member = past?.cluster.memberNamed(name);
+    const number = (member && past?.store.find(member.id, seq)?.number) ?? 0;
+    // Instances are numbered anew in every epoch: the delivery number gives the position.
+    return { instance: 0, number };
+  }
+
+  recall(sender: NodeId, seq: number): (() => Promise<unknown>) | undefined {
+    const shelf = this.#shelf;
+    const row = this.#rowWith(this.#cluster.member(sender).name, seq);
+    return shelf === undefined || row === undefined || shelf.peek(row) !== undefined
+      ? undefined
+      : () => shelf.open(row);
+  }
+
+  /** The only past epoch whose log can have this message. A name that has left and returned is another sender. */
+  #rowWith(name: string, seq: number): PastRow | undefined {
+    const rows = this.#rows;
+    return rows[rows.findLastIndex((row) => (lastSeqIn(row, name) ?? 0) < seq) + 1];
   }
 
   said(sender: NodeId, instance: number): ReturnType<Store['said']> {
@@ -214,22 +251,17 @@ export class MultiEpochStore implements Store {
 
   /** Where this sender's stream began in the present epoch: where it ended in the previous one, if that log is here. */
   #before(sender: NodeId): number | undefined {
-    const before = this.#past.at(-1);
-    if (before === undefined || !follows(before.cluster, this.#cluster)) return undefined;
-    const earlier = before.cluster.memberNamed(this.#cluster.member(sender).name);
-    return earlier === undefined ? 0 : before.store.messageCount(earlier.id);
+    const previous = this.#previous;
+    return previous && (lastSeqIn(previous, this.#cluster.member(sender).name) ?? 0);
   }
 
   deliveredAtMs(number: number): number | undefined {
-    return this.#epochOf(number).store.deliveredAtMs(number);
+    const row = this.#rowOf(number);
+    return (row === undefined ? this.#store : this.#shelf?.peek(row)?.store)?.deliveredAtMs(number);
   }
 
   keyOf(key: string): ReturnType<Store['keyOf']> {
-    for (const { store } of [{ store: this.#store }, ...this.#past.toReversed()]) {
-      const found = store.keyOf(key);
-      if (found !== undefined) return found;
-    }
-    return undefined;
+    return this.#store.keyOf(key) ?? this.#shelf?.keyOf(key);
   }
 
   peers(): ReturnType<Store['peers']> {
@@ -244,12 +276,71 @@ export class MultiEpochStore implements Store {
     this.#store.holdBack(settled);
   }
 
-  trim(): Promise<void> {
-    return this.#store.trim();
+  pin(needed: () => number): void {
+    this.#pinned = needed;
   }
 
-  /** Closes the logs of past epochs. The present one is closed by its member. */
+  async trim(): Promise<void> {
+    await this.#store.trim();
+    const dropping = this.#dropping();
+    if (dropping !== undefined && this.#rows.length > 0)
+      await this.#shelf?.drop(
+        () => this.#due(dropping),
+        (gone) => this.#tellDropped(gone, dropping),
+      );
+    await this.#shelf?.tidy();
+  }
+
+  /** How many of the oldest logs go now. Reports the consumers that hold back more. */
+  #due({ retention, nowMs, onNotice }: PastRetention): number {
+    if (this.#awaitsNewMember) return 0;
+    const { bytesOnDisk: bytes, deliveredCount } = this.#store;
+    const consumers = [...this.consumers()];
+    const acknowledged = consumers.reduce((least, [, number]) => Math.min(least, number), deliveredCount);
+    const present = {
+      bytes,
+      deliveredCount,
+      acknowledged,
+      firstNumber: this.firstNumber,
+      pinned: this.#pinned(),
+    };
+    const { drop, heldBack } = planPastDrop(this.#rows, present, retention, nowMs());
+    const heldUpTo = heldBack === 0 ? 0 : (this.#rows[drop + heldBack - 1]?.last ?? 0);
+    const holding = consumers.filter(([, number]) => number < heldUpTo);
+    const room = Math.max(0, retention.bytes + retention.laggardBytes - this.bytesOnDisk);
+    for (const [consumer, number] of holding.filter(([name]) => !this.#holding.has(name)))
+      onNotice({ kind: 'consumer-holds-back', consumer, lag: deliveredCount - number, bytes: room });
+    this.#holding = new Set(holding.map(([name]) => name));
+    return drop;
+  }
+
+  /** A member that joins asks where the previous epoch ended, and may download all earlier ones, before it begins its own log. */
+  get #awaitsNewMember(): boolean {
+    const [previous, store, { members, givenUp }] = [this.#previous, this.#store, this.#cluster];
+    if (previous === undefined) return false;
+    return members.some(({ id, name }) => {
+      const isNew = lastSeqIn(previous, name) === undefined || givenUp.includes(name);
+      const hasSpoken = store.firstInstance(id) > 1 || store.entry(id, 1) !== undefined;
+      return (
+        isNew && name !== this.#shelf?.member && !hasSpoken && (store.peers().get(id)?.position ?? 0) === 0
+      );
+    });
+  }
+
+  #tellDropped(gone: readonly PastRow[], { onNotice }: PastRetention): void {
+    for (const [consumer, number] of this.consumers()) {
+      const lost = gone.reduce(
+        (sum, { first, last }) => sum + Math.max(0, last - Math.max(number, first - 1)),
+        0,
+      );
+      if (lost > 0) onNotice({ kind: 'consumer-passed-over', consumer, lost });
+    }
+    const bytes = gone.reduce((sum, row) => sum + row.bytes, 0);
+    onNotice({ kind: 'epochs-dropped', upTo: gone.at(-1)?.last ?? 0, epoch: gone.at(-1)?.epoch ?? 0, bytes });
+  }
+
+  /** Releases what the past epochs hold. The present log is closed by its member. */
   async close(): Promise<void> {
-    for (const { store } of this.#past) await store.close();
+    await this.#shelf?.close();
   }
 }

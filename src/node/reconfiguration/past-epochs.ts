@@ -42,23 +42,26 @@ export async function pastLogs(
   ];
   const found: PastLog[] = [];
   for (const { record, self } of logs) {
-    const { dir, cluster } = record;
     if (self === undefined || !(await history.hasBegun(record))) continue;
-    const next = [...downloaded, ...past, now].find((later) => follows(cluster, later.cluster));
-    const lastNumber =
-      next &&
-      (await deliveredBefore(
-        next.dir,
-        { cluster: next.cluster.digest, committee: next.cluster.committee },
-        host.disk,
-      ));
-    found.push({ dir, cluster, self, lastNumber });
+    const next = [...downloaded, ...past, now].find((later) => follows(record.cluster, later.cluster));
+    found.push(await pastLogOf(record, self, next, host));
   }
   return found;
 }
 
-/** Opens a log for reading. @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED */
-export async function openPast(log: PastLog, { disk, clock }: Host): Promise<ClosedEpoch> {
+/** Describes one log. `next`: the epoch that follows it. */
+export async function pastLogOf(
+  { dir, cluster }: EpochRecord,
+  self: NodeId,
+  next: Pick<EpochRecord, 'cluster' | 'dir'> | undefined,
+  { disk }: Host,
+): Promise<PastLog> {
+  const owner = next && { cluster: next.cluster.digest, committee: next.cluster.committee };
+  return { dir, cluster, self, lastNumber: next && owner && (await deliveredBefore(next.dir, owner, disk)) };
+}
+
+/** Opens a log for reading. `isLocked`: the caller holds the data directory. @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED */
+export async function openPast(log: PastLog, { disk, clock }: Host, isLocked = false): Promise<ClosedEpoch> {
   const { dir, cluster, self } = log;
   const { digest, committee } = cluster;
   const opening = FileStore.open({
@@ -69,6 +72,7 @@ export async function openPast(log: PastLog, { disk, clock }: Host): Promise<Clo
     disk,
     nowMs: clock.wallMs,
     isOver: true,
+    isLocked,
   });
   const store = await opening.catch((error: unknown) => dispensable(error, dir, cluster));
   if (store.deliveredCount >= (log.lastNumber ?? 0)) return { store, cluster };

@@ -22,12 +22,12 @@ import type { ChangingNode } from './api.ts';
 import type { BootstrapSession } from './bootstrap-session.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
-import { EpochManager, firstLogStart, isSameDefinition } from './epoch-manager.ts';
+import { EpochManager, type EpochManagerOptions, firstLogStart, isSameDefinition } from './epoch-manager.ts';
 import { startFromBackup } from './from-backup.ts';
 import { HistoryDownload, hasHistory, logStartBehind, readStarts, saveStarts } from './history/index.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
-import { openPast, pastLogs } from './past-epochs.ts';
+import { PastShelf } from './past-shelf.ts';
 import type { RecordKeeper } from './record/record-keeper.ts';
 import { alreadyJoined, givenUpError, refuseJoiningInMemory, usedBeforeRecovery } from './refusals.ts';
 import { type ClusterNode, HOST, type Host, type NodeInternals } from './surroundings.ts';
@@ -86,7 +86,7 @@ export async function startNode(
   const { clock = HOST.clock, disk = HOST.disk, random = HOST.random } = internals;
   const host = { clock, disk, random };
   const directory =
-    dataDir === false ? undefined : await EpochDirectory.open(dataDir, host, keys.present.name);
+    dataDir === false ? undefined : await EpochDirectory.open(dataDir, host, keys.present.name, 'recent');
   if (directory !== undefined) await refuseOtherMember(directory);
   await directory?.correctSignatures(given);
   const place = directory && (await startPointOf(directory, given, directory.dir));
@@ -96,10 +96,10 @@ export async function startNode(
     throw givenUpError(given, name, directory.dir);
   await directory?.renew();
 
-  const past: ClosedEpoch[] = [];
+  const shelf = directory && new PastShelf(directory, name, logger);
   let manager: EpochManager | undefined;
   const node: ClusterNode = new Node({
-    ports: portsOf(options, internals, { host, keys, directory }, (key, question) =>
+    ports: portsOf(options, internals, { host, keys, directory, shelf }, (key, question) =>
       manager?.votes.visit(key, question),
     ),
     limits,
@@ -109,7 +109,7 @@ export async function startNode(
     epochs: (self) => {
       manager = new EpochManager(
         self,
-        { options, internals, keys, directory, past, onEpoch: hooks.onEpoch },
+        { options, internals, keys, directory, shelf, onEpoch: hooks.onEpoch },
         now,
       );
       return manager;
@@ -123,17 +123,18 @@ export async function startNode(
   try {
     const isEmpty = place === undefined || place.joins || directory?.records.length === 0;
     await startFromBackup(options, { definition: now, name, directory, isEmpty }, node.ports.storage, host);
-    if (directory === undefined || place === undefined) await manager.begin(given, {});
+    if (directory === undefined || place === undefined || shelf === undefined) await manager.begin(given, {});
     else {
-      for (const log of await pastLogs(directory.dir, place, name, host))
-        past.push(await openPast(log, host));
-      for (const { cluster } of place.past) await manager.recallEvidence(cluster);
+      const isNew = !(await directory.hasBegun(place.now));
+      if (!place.joins) await shelf.load(place.now);
+      for (const cluster of shelf.withProofs) await manager.recallEvidence(cluster);
       if (place.joins && given.recovered !== undefined)
         await beginRecovered({ manager, directory, cluster: given, keys });
       else if (place.joins)
-        await join({ manager, node, directory, past, cluster: given, keys, options, hooks });
+        await join({ manager, node, directory, shelf, cluster: given, keys, options, hooks });
       else await manager.begin(now, { next: place.next.at(-1)?.cluster });
       if (directory.records.length === 0) await directory.add(given);
+      await shelf.begin(isNew);
       for (const record of place.next) manager.startTransition(record, record === place.next.at(-1));
     }
     if (follows(now, given)) await manager.accept(given);
@@ -153,7 +154,7 @@ export async function startNode(
     await node.close();
     // The node may have been closed while its epoch was still opening.
     if (node.hasBegun) await node.current.close(0);
-    for (const { store } of past) await store.close();
+    await shelf?.close();
     throw error;
   }
 }
@@ -166,7 +167,8 @@ function portsOf(
     host: { clock, random },
     keys,
     directory,
-  }: { readonly host: Host; readonly keys: EpochKeys; readonly directory: EpochDirectory | undefined },
+    shelf,
+  }: Pick<EpochManagerOptions, 'keys' | 'directory' | 'shelf'> & { readonly host: Host },
   onVisit: Governance['visit'],
 ): Ports<ClusterDefinition> {
   const limits = limitsOf(options.limits);
@@ -177,7 +179,12 @@ function portsOf(
       identityIn: (cluster) => keys.require(cluster),
       listen: options.listen,
       onVisit,
-      known: () => directory?.records.map(({ cluster }) => cluster) ?? [],
+      earlierAddresses: (before) => [
+        ...(shelf?.addresses ?? []),
+        ...(directory?.records ?? []).flatMap(({ cluster }) =>
+          cluster.epoch < before ? (cluster.memberNamed(keys.present.name)?.addresses ?? []) : [],
+        ),
+      ],
       bufferedBytesPerPeer: limits.bufferedBytesPerPeer,
       logger,
       times: internals.linkTimes,
@@ -193,7 +200,7 @@ function portsOf(
           random,
           retention: retentionOf(options.retention),
           sizes: internals.sizes,
-          epochs: () => directory.records.map(({ cluster }) => cluster),
+          inEpoch: (epoch) => directory.inEpoch(epoch).map(({ cluster }) => cluster),
           recordOf: (cluster) => directory.recordOf(cluster),
           logger,
         });
@@ -242,18 +249,16 @@ export async function startPointOf(
     const [first] = records;
     if (first !== undefined && !isSameDefinition(first.cluster, given))
       throw foreign(root, first.cluster, given);
-    const empty = !(await directory.hasBegun({ ...fresh, identity: NO_LOG, since: '' }));
+    const empty = !(await directory.hasBegun(fresh));
     return { past: [], now: fresh, next: [], joins: given.previous !== undefined && empty };
   }
-  const known = records.some(({ cluster }) => isSameDefinition(cluster, given));
+  const known = directory.recordOf(given) !== undefined;
   const next = directory.after(now);
   const last = next.at(-1)?.cluster;
   const taken = last !== undefined && !supersedes(given, last);
   if (!known && (taken || !follows(now.cluster, given))) throw foreign(root, now.cluster, given);
   return { past: records.slice(0, at).filter((_, i) => begun[i]), now, next, joins: false };
 }
-
-const NO_LOG = { logId: new Uint8Array(16), sentinel: 1 };
 
 function foreign(dir: string, found: ClusterDefinition, given: ClusterDefinition): QuorumcastError {
   if (given.recovered !== undefined) return usedBeforeRecovery(dir, found, given);
@@ -272,7 +277,7 @@ interface Joining {
   readonly node: ClusterNode;
   readonly directory: EpochDirectory;
   /** Receives the downloaded epochs. */
-  readonly past: ClosedEpoch[];
+  readonly shelf: PastShelf;
   readonly cluster: ClusterDefinition;
   readonly keys: EpochKeys;
   readonly options: NodeOptions;
@@ -281,7 +286,7 @@ interface Joining {
 
 /** Learns where the streams, the order and the record begin, downloads earlier epochs if requested, then begins the epoch. */
 async function join(parts: Joining): Promise<void> {
-  const { manager, node, directory, past, cluster, keys, options, hooks } = parts;
+  const { manager, node, directory, shelf, cluster, keys, options, hooks } = parts;
   const { host, dir } = directory;
   const identity = await keys.require(cluster);
   const self = requireMember(cluster, identity).id;
@@ -294,7 +299,7 @@ async function join(parts: Joining): Promise<void> {
     hint: 'waiting for members of this epoch to report where its streams begin',
   });
   const { keeper } = manager;
-  await keeper?.turn(cluster, identity);
+  keeper?.turn(cluster, identity);
   const bootstrap = await manager.openBootstrap(record);
   const check = (): void => {
     refuseAborted(options.signal);
@@ -305,6 +310,7 @@ async function join(parts: Joining): Promise<void> {
   const joining = new JoiningNode(cluster, self, bootstrap, options, () => download?.reasons() ?? lacking);
   manager.joining = joining;
   let starts: readonly number[] | undefined;
+  let past: readonly ClosedEpoch[] = [];
   try {
     const wantsHistory = (options.history ?? false) !== false || (await hasHistory(dir, host.disk));
     if (wantsHistory) starts = await readStarts(dir, cluster, host.disk);
@@ -343,11 +349,12 @@ async function join(parts: Joining): Promise<void> {
         lossy,
         check,
       });
-      past.push(...(await download.run()));
+      past = await download.run();
     }
   } finally {
     await bootstrap.close();
   }
+  await shelf.load(record, past);
   const log = logStartBehind(past.at(-1), cluster, starts, self, host.clock.wallMs());
   await manager.begin(cluster, { log, joined: true });
 }

@@ -1,6 +1,6 @@
 // Reads the data directory of a member that does not run, for a backup. It needs no key, and says nothing to anybody.
 import { encodeUtf8 } from '../../base/index.ts';
-import { messagesOf } from '../../codec/index.ts';
+import { deliveredMessages } from '../../codec/index.ts';
 import { OrderedStore } from '../../engine/index.ts';
 import {
   BUNDLED_BYTES_MAX,
@@ -30,7 +30,7 @@ import { readState, storedMachines } from '../state/check.ts';
 import { DiskFolder, FileStore, readOrderLog } from '../storage/index.ts';
 import { EpochDirectory } from './epoch-directory.ts';
 import { MultiEpochStore } from './multi-epoch-store.ts';
-import { openPast, pastLogs } from './past-epochs.ts';
+import { PastShelf } from './past-shelf.ts';
 import { isLack } from './record/record-download.ts';
 import { chainIn, linksIn } from './record/record-keeper.ts';
 import { startPointOf } from './start.ts';
@@ -86,15 +86,14 @@ async function openOrder(
     isOver: true,
   });
   closers.push(() => store.close());
-  const past = [];
-  for (const log of await pastLogs(dir, place, member.name, host)) {
-    const closed = await openPast(log, host);
-    closers.push(() => closed.store.close());
-    past.push(closed);
-  }
+  const shelf = new PastShelf(directory, member.name, undefined);
+  closers.push(() => shelf.close());
+  await shelf.load(present);
   const owner = { cluster, member: member.name, logId: store.logId };
-  const log = await readOrderLog(dir, owner, { epochs: records.map((record) => record.cluster), disk });
-  return { cluster, order: new OrderedStore(log, new MultiEpochStore(past, store, cluster), () => true) };
+  const inEpoch = (epoch: number) => directory.inEpoch(epoch).map((record) => record.cluster);
+  const log = await readOrderLog(dir, owner, { inEpoch, disk });
+  const all = new MultiEpochStore(shelf, { store, cluster }, () => undefined);
+  return { cluster, order: new OrderedStore(log, all, () => true) };
 }
 
 async function openRecordFiles(
@@ -118,10 +117,10 @@ async function openRecordFiles(
   }
   const { size, root, cosignatures } = certified;
   const checkpoint = signedCheckpoint(nativeCrypto, { origin, size, root }, cosignatures);
-  const texts = await epochFiles(directory, cluster);
+  const texts = epochFiles(directory, cluster);
   texts.set(CHECKPOINT_PATH, formatCheckpoint(checkpoint));
   const payloads = (leaf: number, count: number): AsyncIterable<[number, Uint8Array]> =>
-    payloadsIn(order, cluster, Math.max(first, before + leaf + 1), before + leaf + count);
+    payloadsIn(order, Math.max(first, before + leaf + 1), before + leaf + count);
   return async (path) => {
     const [text, tile, bundle, leaf] = [
       texts.get(path),
@@ -140,12 +139,12 @@ async function openRecordFiles(
   };
 }
 
-async function epochFiles(
+function epochFiles(
   directory: EpochDirectory,
   cluster: ClusterDefinition,
-): Promise<Map<string, string>> {
+): Map<string, string> {
   const chain = chainIn(directory, undefined);
-  await chain.turn(cluster);
+  chain.turn(cluster);
   const links = linksIn(chain, cluster.epoch);
   const texts = new Map([[CONTENTS_PATH, formatContents(links[0]?.definition.epoch ?? cluster.epoch)]]);
   for (const { definition, handover } of links) {
@@ -172,7 +171,6 @@ async function firstKept(order: OrderedStore): Promise<number> {
 /** Yields indexes with their payloads, as far as the log has them. */
 async function* payloadsIn(
   order: OrderedStore,
-  { limits }: ClusterDefinition,
   first: number,
   last: number,
 ): AsyncGenerator<[number, Uint8Array]> {
@@ -180,7 +178,7 @@ async function* payloadsIn(
     const page = (await order.deliveries(next, last - next + 1, PAGE_BYTES).catch(ifLacking)) ?? [];
     if (page.length === 0) next += 1;
     for (const { payload: batch, firstNumber } of page)
-      for (const payload of messagesOf(batch, limits).slice(next - firstNumber, last - firstNumber + 1))
+      for (const payload of deliveredMessages(batch).slice(next - firstNumber, last - firstNumber + 1))
         yield [next++, payload];
   }
 }

@@ -1,4 +1,4 @@
-import { close, constants, open, writev, writevSync } from 'node:fs';
+import { close, constants, open, readFileSync, writev, writevSync } from 'node:fs';
 import { open as openHandle, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { makeFolder, syncData, syncFolder } from '../platform/durable-file.ts';
@@ -46,6 +46,8 @@ export interface Disk {
   list(dir: string): Promise<readonly string[]>;
   /** All bytes of a file. */
   read(path: string): Promise<Buffer>;
+  /** The same without waiting, for the short files of old epochs. */
+  readNow(path: string): Buffer;
   openToRead(path: string): Promise<ReadableFile>;
   /** Opens an existing file for writing, or makes a new one (which must not exist) with mode 0600. */
   open(path: string, how: 'existing' | 'new'): Promise<number>;
@@ -72,6 +74,7 @@ export const DISK: Disk = {
   lock: (dir) => DirectoryLock.acquire(dir),
   list: (dir) => readdir(dir),
   read: (path) => readFile(path),
+  readNow: (path) => readFileSync(path),
   async openToRead(path) {
     const file = await openHandle(path, 'r');
     return {

@@ -20,7 +20,14 @@ import { QuorumcastError } from '../platform/errors.ts';
 import { CommitGroup } from './commit-group.ts';
 import { type Disk, type HeldDirectory, LOG_DISK } from './disk.ts';
 import { encodeSummary } from './log-summary.ts';
-import { makeDirectory, type OpenedLog, openLog, type StoreNotice, unusable } from './open-log.ts';
+import {
+  lockDirectory,
+  makeDirectory,
+  type OpenedLog,
+  openLog,
+  type StoreNotice,
+  unusable,
+} from './open-log.ts';
 import { PayloadReader } from './payload-reader.ts';
 import { RecentGroups } from './recent-groups.ts';
 import { payloadOffset, type RecordFormat } from './record.ts';
@@ -50,6 +57,8 @@ export interface FileStoreOptions {
   readonly seed?: LogSummary;
   /** The log is of an epoch that is over: it is read, and nothing more is written to it. */
   readonly isOver?: boolean;
+  /** The caller holds the lock of the data directory, which covers this log. */
+  readonly isLocked?: boolean;
   /** The wall clock, milliseconds: for retention by age. */
   readonly nowMs?: () => number;
 }
@@ -57,6 +66,8 @@ export interface FileStoreOptions {
 const SEGMENT_BYTES = 67_108_864;
 /** The largest part of a segment for idempotency keys whose messages were dropped. */
 const KEYS_SHARE = 16;
+
+const COVERED: HeldDirectory = { release: () => Promise.resolve() };
 
 /** The parts of an opened store, but for its log. */
 interface Parts {
@@ -164,9 +175,7 @@ export class FileStore extends IndexedStore implements Store {
     const dir = resolve(options.dir);
     const disk = options.disk ?? LOG_DISK;
     await makeDirectory(dir, disk);
-    const lock = await disk.lock(dir).catch((error: unknown) => {
-      throw unusable(dir, error);
-    });
+    const lock = options.isLocked === true ? COVERED : await lockDirectory(dir, disk);
     let store: FileStore | undefined;
     try {
       const logIndex = new LogIndex(

@@ -24,6 +24,16 @@ export function readIfThere(path: string, disk: Disk): Promise<Buffer | undefine
   });
 }
 
+/** As `readIfThere`, without waiting. */
+export function readNowIfThere(path: string, disk: Disk): Buffer | undefined {
+  try {
+    return disk.readNow(path);
+  } catch (error) {
+    if (codeOf(error) === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
 /** Replaces a file atomically and durably, and returns it open. @throws QuorumcastError ERR_STORAGE_FAILED */
 export async function replaceFile(path: string, bytes: Uint8Array, disk: Disk): Promise<number> {
   const draft = `${path}.new`;

@@ -4,7 +4,7 @@ import { assert, codeOf, isError } from '../../base/index.ts';
 import { LOG_ID_BYTES } from '../../codec/index.ts';
 import type { LogIndex, LogSummary } from '../../store/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import type { Disk } from './disk.ts';
+import type { Disk, HeldDirectory } from './disk.ts';
 import { encodeSummary } from './log-summary.ts';
 import { type LogEnd, type Owner, recover } from './recovery.ts';
 import type { RetentionNotice } from './retention.ts';
@@ -128,6 +128,27 @@ export async function makeDirectory(dir: string, disk: Disk): Promise<void> {
   } catch (error) {
     throw unusable(dir, error);
   }
+}
+
+/** @throws QuorumcastError ERR_DATA_DIR_LOCKED, ERR_DATA_DIR */
+export function lockDirectory(dir: string, disk: Disk): Promise<HeldDirectory> {
+  return disk.lock(dir).catch((error: unknown) => Promise.reject(unusable(dir, error)));
+}
+
+/** Deletes all files of a log that nobody has open. If this is cut short the rest is no log, and the caller must repeat it. */
+export async function removeLog(dir: string, disk: Disk): Promise<void> {
+  const found = await listSegments(dir, disk).catch((error: unknown) => {
+    if (codeOf(error) === 'ENOENT') return undefined;
+    throw error;
+  });
+  if (found === undefined) return;
+  for (const name of [
+    ...found.unfinished,
+    ...found.trimmed,
+    ...found.segments.map((segment) => segment.name),
+  ])
+    await disk.remove(join(dir, name));
+  await disk.syncDirectory(dir);
 }
 
 /**

@@ -24,8 +24,8 @@ export interface OrderOwner {
 
 /** Options of `openOrderLog`. */
 export interface OrderFileOptions {
-  /** The epochs that the data directory records: the file may have been begun in an earlier one. */
-  readonly epochs?: readonly OrderOwner['cluster'][] | undefined;
+  /** Lists the definitions that the data directory records for an epoch: the file may have been begun in an earlier one. */
+  readonly inEpoch?: ((epoch: number) => readonly OrderOwner['cluster'][]) | undefined;
   /** If so and there is no order yet, the member has to learn where the order stands. */
   readonly joined?: boolean;
   /** A file that does not name its writer is checked against this. */
@@ -201,12 +201,12 @@ async function decoded(
 async function read(
   path: string,
   own: OrderWriter,
-  { epochs = [], witness, disk = DISK, onDamage }: OrderFileOptions,
+  { inEpoch, witness, disk = DISK, onDamage }: OrderFileOptions,
 ): Promise<readonly OrderRecord[]> {
   const found = await decoded(path, disk);
   if (found === undefined) return [];
   const { version, writer, records, damagedAt } = found;
-  const other = writer && otherOwner(writer, own, epochs);
+  const other = writer && otherOwner(writer, own, inEpoch?.(writer.epoch) ?? []);
   if (other !== undefined) throw foreign(`${path} belongs to ${other}`);
   const verdict = version === 1 && witness ? checkUnnamedOrder(records, own.epoch, witness) : { records };
   if ('misfit' in verdict) throw foreign(`${path} does not fit the log of ${own.member}: ${verdict.misfit}`);

@@ -34,6 +34,8 @@ export interface SegmentInfo {
 export type RetentionNotice =
   /** Deliveries up to this number are kept no more. */
   | { readonly kind: 'dropped'; readonly upTo: number; readonly segments: number; readonly bytes: number }
+  /** The logs of the epochs up to this one, which ended with this delivery, are kept no more. */
+  | { readonly kind: 'epochs-dropped'; readonly upTo: number; readonly epoch: number; readonly bytes: number }
   /** A slow consumer blocks trimming: `lag` messages until the end, `bytes` until it is cut off. */
   | {
       readonly kind: 'consumer-holds-back';

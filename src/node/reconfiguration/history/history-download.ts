@@ -141,6 +141,8 @@ export class HistoryDownload {
         await downloadPayloads(manifest, store, epoch, this.#context, (bytes, from) =>
           this.#note(epoch, bytes, from),
         );
+        // A closed store can be read, and holds no file open.
+        await store.close();
       }
       await placeAll(wanted, manifests, this.#options);
       for (const manifest of manifests) await disk.remove(manifest);

@@ -1,4 +1,3 @@
-import { toHex } from '../../../base/index.ts';
 import type { NodeId } from '../../../committee/index.ts';
 import { TokenBucket } from '../../../engine/index.ts';
 import { type AnswerLinks, type Cancel, type NodeClock, pause } from '../../../runtime/index.ts';
@@ -26,6 +25,8 @@ const BYTES_PER_SECOND = 33_554_432;
 const LINK_BYTES_BUSY = 1_048_576;
 /** A question about the record counts as this many bytes: a short answer may take much reading and hashing. */
 const RECORD_QUESTION_BYTES = 1_048_576;
+/** Reading a log into memory counts as sending it so many times. */
+const READING_FACTOR = 4;
 const WAIT_MS = 20;
 /** An unused manifest is closed after this time. */
 const IDLE_MS = 60_000;
@@ -35,10 +36,12 @@ export interface HistoryServerOptions {
   readonly clock: NodeClock;
   /** Whether the member of this name may read earlier epochs. */
   readonly mayRead: (name: string) => boolean;
-  /** Past epochs with logs. */
-  readonly epochs: () => readonly ClosedEpoch[];
-  /** Definitions of all known epochs, also of those whose logs were removed. */
-  readonly definitions: () => readonly ClusterDefinition[];
+  /** Finds the log of the past epoch with this digest. `unreadBytes`: how much `open` has to read. */
+  readonly epoch: (
+    digest: string,
+  ) => { readonly unreadBytes: number; open(): Promise<ClosedEpoch | undefined> } | undefined;
+  /** Finds the definition of a known epoch, also if its log was removed. */
+  readonly definition: (digest: string) => ClusterDefinition | undefined;
   /** The place of a delivery in the total order, if there is one. */
   readonly placeOf: (number: number) => number | undefined;
   /** Answers questions about handovers and the record, and about definitions if it can; undefined refuses. */
@@ -127,9 +130,11 @@ export class HistoryServer {
       else refuse(asked);
       return;
     }
-    const past = this.#options.epochs().find(({ cluster }) => toHex(cluster.digest) === epoch);
+    const log = this.#options.epoch(epoch);
+    if (log !== undefined && log.unreadBytes > 0) await this.#pace(asker, READING_FACTOR * log.unreadBytes);
+    const past = await log?.open();
     if (request.ask === 'summary') {
-      const lacking = this.#definition(epoch) === undefined ? 'unknown' : 'dropped';
+      const lacking = this.#options.definition(epoch) === undefined ? 'unknown' : 'dropped';
       const summary = past === undefined ? { lacking } : await this.#summaryOf(epoch, past);
       await this.#send(asked, [utf8(JSON.stringify(summary))]);
       return;
@@ -141,13 +146,8 @@ export class HistoryServer {
 
   #pastDefinition({ asker, question: { epoch, request } }: Asked): Uint8Array | undefined {
     if (request.ask !== 'definition' || !this.#options.mayRead(asker.name)) return undefined;
-    const definition = this.#definition(epoch);
+    const definition = this.#options.definition(epoch);
     return definition && utf8(serializeClusterDefinition(definition));
-  }
-
-  #definition(epoch: string): ClusterDefinition | undefined {
-    const known = [...this.#options.epochs().map(({ cluster }) => cluster), ...this.#options.definitions()];
-    return known.find(({ digest }) => toHex(digest) === epoch);
   }
 
   async #summaryOf(epoch: string, past: ClosedEpoch): Promise<EpochSummary> {

@@ -103,12 +103,12 @@ export class ChainDownload {
 
   /** A verifier begins with the first definition, and needs the approvals of each later one. */
   #lackingDefinitions(): readonly Uint8Array[] {
-    const { definitions } = this.#options.store;
+    const { definitions, isCut, complete } = this.#options.store;
     if (definitions[0]?.record === undefined) return [];
     return definitions.flatMap((definition, age) => {
       if (definition.previous === undefined) return [];
-      if (age === definitions.length - 1) return [definition.previous];
-      return this.#hasApprovals(definition) ? [] : [definition.digest];
+      if (age === definitions.length - 1) return isCut ? [] : [definition.previous];
+      return definition.epoch <= complete || this.#hasApprovals(definition) ? [] : [definition.digest];
     });
   }
 

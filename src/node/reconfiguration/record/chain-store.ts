@@ -15,6 +15,7 @@ import {
 } from '../../membership/cluster/index.ts';
 import type { Identity } from '../../membership/identity/index.ts';
 import { checksummedJson, matchesChecksum } from '../../storage/index.ts';
+import { RECENT_EPOCHS } from '../epoch-directory.ts';
 
 const fileJson = v.pipe(
   v.string(),
@@ -29,18 +30,34 @@ const fileJson = v.pipe(
   v.transform(({ text }) => text),
 );
 
+/** Names the epoch up to which nothing lacks, and whether the chain had a record then: without one it needs less. */
+const COMPLETE_FILE = 'complete.json';
+const completeJson = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.strictObject({ epoch: v.pipe(v.number(), v.safeInteger()), hasRecord: v.boolean() }),
+);
+/** Old epochs leave memory when nobody has asked for them for this long. */
+const IDLE_MS = 120_000;
+
 /** Options of `ChainStore`. */
 export interface ChainStoreOptions {
-  /** The folder `chain` of the data directory; undefined without one. */
-  readonly files: Files | undefined;
-  /** The definitions that the data directory has elsewhere. */
-  readonly recorded: () => readonly ClusterDefinition[];
+  /** The folder `chain` of the data directory; undefined without one. Its files are short, and are read without waiting. */
+  readonly files: (Pick<Files, 'write'> & { readNow(name: string): string | undefined }) | undefined;
+  /** The definitions that the data directory has elsewhere for an epoch. */
+  readonly recorded: (epoch: number) => readonly ClusterDefinition[];
+  readonly nowMs: () => number;
   /** A file cannot be used. Peers replace it. */
   readonly onDamage: (name: string) => void;
 }
 
-/** Keeps the definitions that lead to the present epoch, and the handovers between them. Its callers verify what they add. */
+/**
+ * Keeps the definitions that lead to the present epoch, and the handovers between them. Its callers verify what they add. Old epochs
+ * of which nothing lacks are in memory only after `recall`.
+ */
 export class ChainStore {
+  /** Called when old epochs were read: a file of them may have turned out to be damaged. */
+  onRecalled = (): void => undefined;
   readonly #options: ChainStoreOptions;
   /** Both by the digest of a definition, in hexadecimal. A handover is under the definition that it leads to. */
   readonly #definitions = new Map<string, ClusterDefinition>();
@@ -49,45 +66,105 @@ export class ChainStore {
   readonly #unsaved = new Map<string, string>();
   #saving: Promise<unknown> = Promise.resolve();
   #present: ClusterDefinition | undefined;
+  #complete = 0;
+  #isCut = false;
+  #recalledMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ChainStoreOptions) {
     this.#options = options;
   }
 
   /** Makes this the present epoch, and reads the files of what leads to it. */
-  async turn(cluster: ClusterDefinition): Promise<void> {
-    const recorded = [...this.#options.recorded(), cluster];
-    for (
-      let [epoch, digest]: [number, Uint8Array | undefined] = [cluster.epoch, cluster.digest];
-      digest;
-      epoch -= 1
-    ) {
+  turn(cluster: ClusterDefinition): void {
+    const complete = this.#read(
+      COMPLETE_FILE,
+      (text) => v.parse(completeJson, text),
+      () => true,
+    );
+    this.#complete = complete?.hasRecord === (cluster.record !== undefined) ? complete.epoch : 0;
+    this.#present = cluster;
+    this.#load(cluster, Math.min(this.#complete, cluster.epoch - RECENT_EPOCHS));
+  }
+
+  /** Reads the epochs above `floor` that are not in memory. */
+  #load(cluster: ClusterDefinition, floor: number): void {
+    let digest: Uint8Array | undefined = cluster.digest;
+    for (let { epoch } = cluster; digest !== undefined; epoch -= 1) {
       const wanted: Uint8Array = digest;
       const key = toHex(wanted);
+      this.#isCut = epoch <= floor && !this.#definitions.has(key);
+      if (this.#isCut) return;
       const isWanted = (definition: ClusterDefinition): boolean => bytesEqual(definition.digest, wanted);
       const definition: ClusterDefinition | undefined =
         this.#definitions.get(key) ??
-        (await this.#read(definitionFile(epoch), (text) => parseClusterDefinition(text, ''), isWanted)) ??
-        recorded.find(isWanted);
-      if (definition === undefined) break;
+        this.#read(definitionFile(epoch), (text) => parseClusterDefinition(text, ''), isWanted) ??
+        [...this.#options.recorded(epoch), cluster].find(isWanted);
+      if (definition === undefined) return;
       this.#definitions.set(key, definition);
       digest = definition.previous;
       if (digest === undefined || this.#handovers.has(key)) continue;
-      const handover = await this.#read(handoverFile(definition), parseHandover, ({ next }) =>
+      const handover = this.#read(handoverFile(definition), parseHandover, ({ next }) =>
         bytesEqual(next, wanted),
       );
       if (handover !== undefined) this.#handovers.set(key, handover);
     }
-    this.#present = cluster;
   }
 
-  async #read<Value>(
+  /** Whether `definitions` ends at an old epoch only because the earlier ones are not in memory. */
+  get isCut(): boolean {
+    return this.#isCut;
+  }
+
+  /** The definitions up to this epoch were verified in the past. */
+  get complete(): number {
+    return this.#complete;
+  }
+
+  /** Brings all epochs into memory, for a while. */
+  recall(): void {
+    this.#recalledMs = this.#options.nowMs();
+    if (!this.#isCut || this.#present === undefined) return;
+    this.#load(this.#present, 0);
+    this.onRecalled();
+  }
+
+  /** Whether `shelve` has something to do. */
+  get hasOld(): boolean {
+    if (this.#definitions.size <= RECENT_EPOCHS || !this.isSaved) return false;
+    return this.#complete < (this.#present?.epoch ?? 0) - RECENT_EPOCHS || this.#isIdle;
+  }
+
+  get #isIdle(): boolean {
+    return this.#options.nowMs() - this.#recalledMs > IDLE_MS;
+  }
+
+  /** Notes that nothing lacks, which the caller has checked, and lets old epochs leave memory. @throws QuorumcastError ERR_STORAGE_FAILED */
+  async shelve(): Promise<void> {
+    const present = this.#present;
+    if (present === undefined) return;
+    const epoch = present.epoch - RECENT_EPOCHS;
+    if (epoch > this.#complete) {
+      this.#unsaved.set(COMPLETE_FILE, JSON.stringify({ epoch, hasRecord: present.record !== undefined }));
+      await this.save();
+      if (present !== this.#present) return;
+      this.#complete = epoch;
+    }
+    if (!this.#isIdle) return;
+    for (const [key, definition] of this.#definitions) {
+      if (definition.epoch > epoch) continue;
+      this.#definitions.delete(key);
+      this.#handovers.delete(key);
+      this.#isCut = true;
+    }
+  }
+
+  #read<Value>(
     name: string,
     parse: (text: string) => Value,
     belongs: (value: Value) => boolean,
-  ): Promise<Value | undefined> {
+  ): Value | undefined {
     try {
-      const text = await this.#options.files?.read(name);
+      const text = this.#options.files?.readNow(name);
       if (text === undefined) return undefined;
       const value = parse(v.parse(fileJson, text));
       if (belongs(value)) return value;

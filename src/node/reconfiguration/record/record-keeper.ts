@@ -8,10 +8,10 @@ import type { Logger } from '../../client/api.ts';
 import type { ClusterDefinition } from '../../membership/cluster/index.ts';
 import type { Identity } from '../../membership/identity/index.ts';
 import { nativeSha256 } from '../../platform/sha256.ts';
-import { filesIn } from '../../storage/index.ts';
+import { filesIn, readNowIfThere } from '../../storage/index.ts';
 import type { EpochDirectory } from '../epoch-directory.ts';
 import { ANSWER_BYTES_MAX, HistoryPeers, type HistoryServer, PAYLOADS_MAX } from '../history/index.ts';
-import type { ClusterNode } from '../surroundings.ts';
+import { type ClusterNode, HOST } from '../surroundings.ts';
 import type { Archive } from './archive.ts';
 import { ChainDownload, isComplete } from './chain-download.ts';
 import { ChainStore } from './chain-store.ts';
@@ -36,13 +36,18 @@ export interface RecordKeeperOptions {
 
 /** Returns the chain of epochs that this data directory keeps. */
 export function chainIn(directory: EpochDirectory | undefined, logger: Logger | undefined): ChainStore {
-  const dir = directory && join(directory.dir, 'chain');
+  const dir = join(directory?.dir ?? '', 'chain');
+  const { disk, clock } = directory?.host ?? HOST;
   return new ChainStore({
-    files: dir === undefined ? undefined : directory && filesIn(dir, directory.host.disk),
-    recorded: () => directory?.records.map(({ cluster }) => cluster) ?? [],
+    files: directory && {
+      ...filesIn(dir, disk),
+      readNow: (name) => readNowIfThere(join(dir, name), disk)?.toString('utf8'),
+    },
+    recorded: (epoch) => directory?.inEpoch(epoch).map(({ cluster }) => cluster) ?? [],
+    nowMs: clock.nowMs,
     onDamage: (name) =>
       logger?.warn('epoch.damaged-file', {
-        file: join(dir ?? '', name),
+        file: join(dir, name),
         hint: 'peers replace it; check the disk',
       }),
   });
@@ -50,6 +55,7 @@ export function chainIn(directory: EpochDirectory | undefined, logger: Logger | 
 
 /** The definitions up to this epoch, the oldest first, each with the complete handover that ends its epoch. */
 export function linksIn(chain: ChainStore, last: number): readonly EpochLink<ClusterDefinition>[] {
+  chain.recall();
   const definitions = chain.definitions.filter(({ epoch }) => epoch <= last).toReversed();
   return definitions.map((definition, at) => {
     const next = definitions[at + 1];
@@ -100,6 +106,7 @@ export class RecordKeeper {
       },
     });
     this.#peers = peers;
+    chain.onRecalled = () => this.#onProgress();
     this.#chainDownload = new ChainDownload({
       store: chain,
       peers,
@@ -125,9 +132,9 @@ export class RecordKeeper {
   }
 
   /** This member is about to begin this epoch, or to join it. */
-  async turn(cluster: ClusterDefinition, identity: Identity): Promise<void> {
+  turn(cluster: ClusterDefinition, identity: Identity): void {
     const { chain, node } = this.#options;
-    await chain.turn(cluster);
+    chain.turn(cluster);
     this.#present = { cluster, identity, sinceMs: node.ports.clock.nowMs() };
     const { recovered, digest } = cluster;
     if (recovered !== undefined) {
@@ -273,6 +280,7 @@ export class RecordKeeper {
     if (record !== undefined && this.#recalled < node.cluster.epoch)
       this.#work('end', () => this.#recallEnd(record));
     if (!chain.isSaved) this.#work('handover', () => chain.save());
+    if (!this.#isChainLacking && chain.hasOld) this.#work('old epochs', () => chain.shelve());
     if (record?.wantedEdge !== undefined) this.#work('edge', () => this.#fetchEdge(record));
     if (record !== undefined && record.log.missing.length > 0)
       this.#work('entries', () => this.#download.fill(record.log));

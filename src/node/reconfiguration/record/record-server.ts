@@ -1,7 +1,6 @@
 import { encodeUtf8 } from '../../../base/index.ts';
-import { messagesOf } from '../../../codec/index.ts';
-import { LIMITS_DEFAULT } from '../../../committee/index.ts';
-import { formatHandover, PAYLOAD_BYTES_MAX } from '../../../proof/index.ts';
+import { deliveredMessages } from '../../../codec/index.ts';
+import { formatHandover } from '../../../proof/index.ts';
 import { serializeClusterDefinition } from '../../membership/cluster/index.ts';
 import { ANSWER_BYTES_MAX, type HistoryQuestion, PAYLOADS_MAX } from '../history/index.ts';
 import type { ClusterNode } from '../surroundings.ts';
@@ -9,9 +8,6 @@ import type { Archive } from './archive.ts';
 import type { ChainStore } from './chain-store.ts';
 import { checkMessages, encodeEdge, encodeMessages, makePiece } from './pieces.ts';
 import { isLack } from './record-download.ts';
-
-/** A delivered batch was checked under the limits of its own epoch, which may have been higher than the present ones. */
-const ANY_EPOCH = { ...LIMITS_DEFAULT, payloadBytes: PAYLOAD_BYTES_MAX, messagesPerInstance: 0xffff };
 
 /** Answers the questions of peers about the record and the chain of epochs. `HistoryServer` queues and paces them. */
 export class RecordServer {
@@ -36,6 +32,8 @@ export class RecordServer {
   /** Returns undefined if this member lacks the answer, or withholds it. @throws QuorumcastError if its disk fails */
   async answer(asker: string, { epoch, request }: HistoryQuestion): Promise<Uint8Array | undefined> {
     const { record } = this.#node;
+    const isAboutChain = request.ask === 'handover' || request.ask === 'definition';
+    if (isAboutChain && this.#chain.definition(epoch) === undefined) this.#chain.recall();
     if (request.ask === 'handover') {
       const handover = this.#chain.handoverTo(epoch);
       return handover && encodeUtf8(formatHandover(handover));
@@ -87,6 +85,7 @@ export class RecordServer {
   /** The first leaf that a member may read. Everybody may read the epochs since it joined. */
   #firstReadable(name: string): number {
     if (this.#mayRead(name)) return 0;
+    this.#chain.recall();
     const { definitions } = this.#chain;
     let first = Number.POSITIVE_INFINITY;
     for (const definition of definitions) {
@@ -108,7 +107,7 @@ export async function keptPayloads(node: ClusterNode, index: number, count: numb
   const payloads: Uint8Array[] = [];
   let bytes = 0;
   for (const { payload: batch, firstNumber } of await order.deliveries(index, most, ANSWER_BYTES_MAX)) {
-    const messages = messagesOf(batch, ANY_EPOCH);
+    const messages = deliveredMessages(batch);
     for (const payload of messages.slice(Math.max(0, index - firstNumber))) {
       bytes += payload.length;
       if (payloads.length >= most || (payloads.length > 0 && bytes > ANSWER_BYTES_MAX)) return payloads;

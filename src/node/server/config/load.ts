@@ -43,6 +43,7 @@ export interface Config {
   readonly history: boolean | 'available';
   readonly historyFor: 'all' | 'none' | readonly string[];
   readonly fromBackup: string | undefined;
+  readonly pastEpochs: 'keep' | 'drop' | undefined;
   readonly archive: string | undefined;
   /** The files with the rules of state machines. */
   readonly machines: readonly string[];
@@ -198,6 +199,7 @@ function assemble(settings: readonly EffectiveSetting[]): Config {
     history: values.get('history') as Config['history'],
     historyFor: values.get('historyFor') as Config['historyFor'],
     fromBackup: text('fromBackup'),
+    pastEpochs: values.get('pastEpochs') as Config['pastEpochs'],
     archive: text('archive'),
     machines: list('machines'),
     listen: text('listen'),

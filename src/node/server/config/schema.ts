@@ -65,6 +65,14 @@ export const configSchema = v.object({
       ),
     ),
   ),
+  pastEpochs: v.optional(
+    v.pipe(
+      v.picklist(['keep', 'drop']),
+      v.description(
+        'Whether the logs of past epochs fall under retention ("drop"). Default "keep" in a data directory of an earlier release or with a downloaded history, else "drop".',
+      ),
+    ),
+  ),
   historyFor: v.optional(
     v.pipe(
       v.union([v.picklist(['all', 'none']), v.array(nameField)]),

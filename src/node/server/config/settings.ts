@@ -41,6 +41,7 @@ export const SETTINGS: readonly Setting[] = [
   { key: 'history', env: 'QUORUMCAST_HISTORY', flag: '--history', default: false },
   { key: 'historyFor', env: 'QUORUMCAST_HISTORY_FOR', flag: '--history-for', default: 'all' },
   { key: 'fromBackup', env: 'QUORUMCAST_FROM_BACKUP', flag: '--from-backup', path: true },
+  { key: 'pastEpochs', env: 'QUORUMCAST_PAST_EPOCHS', flag: '--past-epochs' },
   { key: 'archive', env: 'QUORUMCAST_ARCHIVE', flag: '--archive', path: true },
   { key: 'machines', env: 'QUORUMCAST_MACHINES', flag: '--machine', path: true },
   { key: 'listen', env: 'QUORUMCAST_LISTEN', flag: '--listen' },

@@ -110,6 +110,12 @@ const status = v.object({
     first: v.pipe(count, v.description('the oldest delivery that is kept')),
     boundBytes: v.pipe(count, v.description('ceiling on `bytes`; 0 in memory')),
     earlierBytes: v.pipe(count, v.description('what the logs of earlier epochs take besides')),
+    dropsEarlier: v.optional(
+      v.pipe(
+        v.boolean(),
+        v.description('whether those logs fall under retention; absent if they are kept by default'),
+      ),
+    ),
   }),
   agreements: v.object({ underWay: count, undecided: count, decided: count, dropped: count }),
   consumers: v.object({ named: count, lag: count, lost: count }),

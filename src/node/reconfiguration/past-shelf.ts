@@ -1,0 +1,395 @@
+import { join, relative } from 'node:path';
+import type { Gap } from '../../api/index.ts';
+import { fromHex, QuorumcastError, reasonOf, toHex } from '../../base/index.ts';
+import { asDigest } from '../../crypto/index.ts';
+import type { Files } from '../../runtime/index.ts';
+import type { Store } from '../../store/index.ts';
+import type { Logger } from '../client/api.ts';
+import { type ClusterDefinition, follows } from '../membership/cluster/index.ts';
+import { filesIn, type HeldDirectory, lockDirectory, removeLog } from '../storage/index.ts';
+import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
+import { historyFolder, ownerOf } from './history/index.ts';
+import type { ClosedEpoch } from './multi-epoch-store.ts';
+import { openPast, pastLogOf } from './past-epochs.ts';
+import {
+  keysOf,
+  NO_PAST_INDEX,
+  newestKeys,
+  PAST_INDEX_FILE,
+  type PastIndex,
+  type PastRow,
+  readPastIndex,
+  rowOf,
+  writePastIndex,
+} from './past-index.ts';
+
+/** The logs of so many epochs before the present one are always in memory, and are checked at each start. */
+const RECENT_LOGS = 2;
+/** An older log leaves memory when nobody has read it for this long. */
+const IDLE_MS = 120_000;
+/** Short logs are quickly read again, so only a few stay. Long ones do stay, or two readers would make the node read them in turn. */
+const SHORT_LOGS_MAX = 4;
+export const SHORT_LOG_BYTES = 8_388_608;
+/** The node shows the proofs of so many older epochs. The files of the others stay. */
+const PROOF_EPOCHS_MAX = 16;
+const ADDRESSES_MAX = 64;
+
+/** A gap in a past epoch, where its sender had this name. */
+type PastGap = Gap & { readonly senderName: string };
+
+/**
+ * The logs of the past epochs of a data directory. All but the newest are known only by their rows in `past.json`, and are read when
+ * somebody asks for their messages. None holds a file open.
+ */
+export class PastShelf {
+  /** The name of this member. */
+  readonly member: string;
+  readonly #directory: EpochDirectory;
+  readonly #logger: Logger | undefined;
+  readonly #files: Files;
+  #history: EpochDirectory | undefined;
+  /** Its rows are those of all logs, oldest first. The file lacks those after `through`. */
+  #index = NO_PAST_INDEX;
+  #isSaved = true;
+  /** By epoch: the logs that are in memory. Those that may leave it have the time of their last use, the oldest first. */
+  readonly #resident = new Map<number, ClosedEpoch>();
+  readonly #recalled = new Map<number, ClosedEpoch & { readonly usedMs: number }>();
+  #keys = new Map<string, readonly [string, number, string]>();
+  #lastDefinition: ClusterDefinition | undefined;
+  /** The log of the first epoch locks the data directory while it is written. Afterwards this does. */
+  #lock: HeldDirectory | undefined;
+  /** Reading a log and deleting one never overlap. */
+  #queue: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
+  #wantsLock = false;
+  /** The gaps of all these logs, and the highest number that one has had. */
+  gaps: readonly PastGap[] = [];
+  lastGapId = 0;
+  bytes = 0;
+  /** From this delivery on the logs have everything up to the end of the last one. */
+  firstNumber = 1;
+
+  constructor(directory: EpochDirectory, member: string, logger: Logger | undefined) {
+    this.#directory = directory;
+    this.member = member;
+    this.#logger = logger;
+    this.#files = filesIn(directory.dir, directory.host.disk);
+  }
+
+  get rows(): readonly PastRow[] {
+    return this.#index.rows;
+  }
+
+  /** Whether this data directory was begun by a release that drops past epochs. */
+  get drops(): boolean {
+    return this.#index.drops;
+  }
+
+  /** The addresses that this member had in epochs whose definitions are no longer in memory. */
+  get addresses(): readonly string[] {
+    return this.#index.addresses;
+  }
+
+  /** The past epochs whose proofs the node shows. */
+  get withProofs(): readonly ClusterDefinition[] {
+    const { proofs, through, rows } = this.#index;
+    const epochs = [...proofs, ...rows.flatMap(({ epoch }) => (epoch > through ? epoch : []))];
+    return epochs.flatMap((epoch) => this.#directory.inEpoch(epoch)).map(({ cluster }) => cluster);
+  }
+
+  /** The number of logs in memory. */
+  get loaded(): number {
+    return this.#resident.size + this.#recalled.size;
+  }
+
+  /**
+   * Finds the logs before the epoch `now`, and reads those that the index does not describe. `downloaded` are read already.
+   * @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED
+   */
+  async load(
+    now: Pick<EpochRecord, 'cluster' | 'dir'>,
+    downloaded: readonly ClosedEpoch[] = [],
+  ): Promise<void> {
+    const { dir, host } = this.#directory;
+    if (relative(dir, now.dir) !== '') this.#lock = await lockDirectory(dir, host.disk);
+    this.#history = await EpochDirectory.open(historyFolder(dir), host, undefined, 'recent');
+    const read = await readPastIndex(this.#files);
+    if (read === 'damaged')
+      this.#logger?.warn('epoch.damaged-file', {
+        file: join(dir, PAST_INDEX_FILE),
+        hint: 'it is made again from the logs, which are kept from now on unless `pastEpochs` is `drop`; check the disk',
+      });
+    const index = typeof read === 'object' ? read : NO_PAST_INDEX;
+    const known = index.rows.filter(({ epoch }) => epoch < now.cluster.epoch);
+    // An operator may have deleted the oldest logs.
+    while (known[0] !== undefined && (await this.#recordOf(known[0].epoch)) === undefined) known.shift();
+    const rows = new Map(known.map((row) => [row.epoch, row]));
+    const epochs = [
+      ...known.map(({ epoch }) => epoch),
+      ...(await this.#unlisted(index, known, now.cluster.epoch)),
+    ];
+    this.#index = { ...index, rows: [] };
+    this.#isSaved = read !== 'damaged' && known.length === index.rows.length;
+    for (const epoch of epochs.sort((a, b) => a - b)) {
+      const row = rows.get(epoch);
+      const given = downloaded.find(({ cluster }) => cluster.epoch === epoch);
+      const closed = row?.keys === undefined ? (given ?? (await this.#read(epoch))) : undefined;
+      if (closed !== undefined) this.#add(closed);
+      else if (row?.keys !== undefined) this.#push(row);
+      if (closed !== undefined) await this.#shelve();
+    }
+    this.#derive();
+  }
+
+  /** The epochs with logs that the index lacks: later ones, and older ones that an operator has restored. */
+  async #unlisted(
+    { through, deleting }: PastIndex,
+    known: readonly PastRow[],
+    now: number,
+  ): Promise<number[]> {
+    const listed = new Set([...known.map(({ epoch }) => epoch), ...deleting]);
+    const surely = known[0]?.epoch ?? through + 1;
+    const oldest = Math.min(this.#directory.oldest, this.#history?.oldest ?? now);
+    const found: number[] = [];
+    for (let epoch = now - 1; epoch >= oldest; epoch -= 1) {
+      if (listed.has(epoch)) continue;
+      if ((await this.#recordOf(epoch)) !== undefined) found.push(epoch);
+      else if (epoch < surely) break;
+    }
+    return found;
+  }
+
+  /** The node has begun its epoch, and holds the data directory: the index may be written. `isNew`: it had no log before. */
+  begin(isNew: boolean): Promise<void> {
+    // Whoever downloads the history wants to keep it.
+    if (isNew && this.rows.length === 0) this.#change({ drops: true });
+    return this.tidy();
+  }
+
+  /** An epoch has ended here. */
+  add(closed: ClosedEpoch): void {
+    this.#add(closed);
+    this.#derive();
+    this.#wantsLock = true;
+    void this.#attempt(() => closed.store.close());
+    void this.tidy();
+  }
+
+  #add(closed: ClosedEpoch): void {
+    // The store would keep the member of its epoch in memory.
+    closed.store.holdBack(() => 0);
+    this.#resident.set(closed.cluster.epoch, closed);
+    this.#push(rowOf(closed, this.#directory.host.clock.wallMs()));
+  }
+
+  #push(row: PastRow): void {
+    this.#index.rows.push(row);
+    const base = this.lastGapId;
+    for (const { id, sender, ...range } of row.gaps) {
+      // Each log counts its own gaps, but readers expect increasing numbers.
+      this.lastGapId = base + id;
+      const senderName = row.senders[sender]?.[0] ?? '';
+      this.gaps = [...this.gaps, { ...range, id: base + id, sender: sender as Gap['sender'], senderName }];
+    }
+  }
+
+  #change(changed: Partial<PastIndex>): void {
+    this.#index = { ...this.#index, ...changed };
+    this.#isSaved = false;
+  }
+
+  /** Computes what follows from the rows. */
+  #derive(): void {
+    const { rows, keys } = this.#index;
+    this.bytes = rows.reduce((sum, { bytes }) => sum + bytes, 0);
+    const broken = rows.findLast((row, at) => (rows[at - 1]?.last ?? -1) < row.first - 1);
+    this.firstNumber = broken?.first ?? 1;
+    this.gaps = this.gaps.filter(({ before }) => before >= (rows[0]?.first ?? Number.POSITIVE_INFINITY));
+    const all = [...keys, ...rows.flatMap((row) => row.keys ?? [])];
+    this.#keys = new Map(all.map((used) => [used[0], used]));
+  }
+
+  /** Takes all logs but the newest out of memory. */
+  async #shelve(): Promise<void> {
+    const older = this.rows.slice(0, -RECENT_LOGS);
+    for (const row of older.filter(({ epoch }) => this.#resident.has(epoch))) {
+      if (row.keys === undefined && row.epoch <= this.#index.through) continue;
+      await this.#account(row);
+      if (row.keys !== undefined) this.#resident.delete(row.epoch);
+    }
+  }
+
+  /** Notes what a start needs to know about an epoch, so that it need not look at it again. */
+  async #account({ epoch }: PastRow): Promise<void> {
+    const proofs = new Set(this.#index.proofs);
+    const addresses = new Set(this.addresses);
+    for (const { dir, cluster } of this.#directory.inEpoch(epoch)) {
+      const names = await this.#directory.host.disk.list(join(dir, 'evidence')).catch(() => []);
+      if (names.length > 0) proofs.add(epoch);
+      for (const address of cluster.memberNamed(this.member)?.addresses ?? []) addresses.add(address);
+    }
+    this.#change({
+      through: Math.max(epoch, this.#index.through),
+      proofs: [...proofs].slice(-PROOF_EPOCHS_MAX),
+      addresses: [...addresses].slice(-ADDRESSES_MAX),
+    });
+  }
+
+  /** Lets idle logs leave memory, saves the index, and finishes deletions. Never rejects: the next call tries again. */
+  tidy(): Promise<void> {
+    const { dir, host } = this.#directory;
+    for (const [epoch, { usedMs }] of this.#recalled)
+      if (host.clock.nowMs() - usedMs > IDLE_MS) this.#recalled.delete(epoch);
+    return this.#attempt(async () => {
+      if (this.#isClosed) return;
+      if (this.#wantsLock) this.#lock ??= await lockDirectory(dir, host.disk);
+      await this.#shelve();
+      await this.#save();
+      if (this.#index.deleting.length === 0) return;
+      for (const epoch of this.#index.deleting)
+        for (const record of this.#recordsOf(epoch)) await removeLog(record.dir, host.disk);
+      this.#change({ deleting: [] });
+      await this.#save();
+    });
+  }
+
+  async #save(): Promise<void> {
+    if (this.#isSaved) return;
+    const index = this.#index;
+    await writePastIndex(this.#files, {
+      ...index,
+      rows: index.rows.filter(({ epoch }) => epoch <= index.through),
+    });
+    this.#isSaved = this.#index === index;
+  }
+
+  /**
+   * Gives up the oldest logs, as many as `count` returns at that moment. `tidy` deletes their files, once the index is durable that
+   * has their keys and names them: after a crash the next start finishes that.
+   */
+  drop(count: () => number, onDropped: (rows: readonly PastRow[]) => void): Promise<void> {
+    return this.#attempt(async () => {
+      const due = this.rows.slice(0, count());
+      for (const row of due) if (row.epoch > this.#index.through) await this.#account(row);
+      // A consumer or a machine may have come meanwhile.
+      const gone = due.slice(0, count());
+      if (gone.length === 0) return;
+      const keys = gone.flatMap((row) => {
+        const closed = this.#resident.get(row.epoch);
+        return row.keys ?? (closed === undefined ? [] : keysOf(closed));
+      });
+      this.#forget(gone, {
+        keys: newestKeys([...this.#index.keys, ...keys]),
+        deleting: [...this.#index.deleting, ...gone.map(({ epoch }) => epoch)],
+      });
+      onDropped(gone);
+    });
+  }
+
+  #forget(gone: readonly PastRow[], changed: Partial<PastIndex> = {}): void {
+    for (const { epoch } of gone) for (const logs of [this.#resident, this.#recalled]) logs.delete(epoch);
+    this.#change({ ...changed, rows: this.rows.filter((row) => !gone.includes(row)) });
+    this.#derive();
+  }
+
+  /** The log of this epoch, if it is in memory. */
+  peek({ epoch }: PastRow): ClosedEpoch | undefined {
+    return this.#resident.get(epoch) ?? this.#recalled.get(epoch);
+  }
+
+  /** Returns the log of this epoch, after reading it if need be; undefined if it is gone. @throws QuorumcastError ERR_STORAGE_CORRUPT */
+  async open(row: PastRow): Promise<ClosedEpoch | undefined> {
+    const known = this.peek(row);
+    if (known !== undefined) return this.#use(known);
+    return this.#inTurn(async () => {
+      if (this.#isClosed) throw new QuorumcastError('ERR_CLOSED', 'this node is closed and cannot be read');
+      if (!this.rows.includes(row)) return undefined;
+      const closed = this.peek(row) ?? (await this.#read(row.epoch));
+      if (closed === undefined) this.#forget([row]);
+      return closed && this.#use(closed);
+    });
+  }
+
+  #use(closed: ClosedEpoch): ClosedEpoch {
+    const { epoch } = closed.cluster;
+    if (this.#resident.has(epoch)) return closed;
+    this.#recalled.delete(epoch);
+    this.#recalled.set(epoch, { ...closed, usedMs: this.#directory.host.clock.nowMs() });
+    const short = [...this.#recalled].filter(([, { store }]) => store.bytesOnDisk <= SHORT_LOG_BYTES);
+    for (const [oldest] of short.slice(0, -SHORT_LOGS_MAX)) this.#recalled.delete(oldest);
+    return closed;
+  }
+
+  /** A closed store opens a file only while it reads from it. */
+  async #read(epoch: number): Promise<ClosedEpoch | undefined> {
+    const record = await this.#recordOf(epoch);
+    if (record === undefined) return undefined;
+    const { host } = this.#directory;
+    const { cluster } = record;
+    const isOwn = this.#directory.recordOf(cluster)?.dir === record.dir;
+    const self = isOwn ? cluster.memberNamed(this.member)?.id : ownerOf(cluster);
+    if (self === undefined) return undefined;
+    const next = await this.#recordOf(epoch + 1);
+    const log = await pastLogOf(
+      record,
+      self,
+      next && follows(cluster, next.cluster) ? next : undefined,
+      host,
+    );
+    const closed = await openPast(log, host, true);
+    await closed.store.close();
+    return closed;
+  }
+
+  #recordsOf(epoch: number): readonly EpochRecord[] {
+    return [...this.#directory.inEpoch(epoch), ...(this.#history?.inEpoch(epoch) ?? [])];
+  }
+
+  /** The record of this epoch that has a log. */
+  async #recordOf(epoch: number): Promise<EpochRecord | undefined> {
+    for (const record of this.#recordsOf(epoch)) if (await this.#directory.hasBegun(record)) return record;
+    return undefined;
+  }
+
+  /** The definition of an epoch with a log. @throws QuorumcastError ERR_DATA_DIR if its file is damaged */
+  definitionOf(row: PastRow): ClusterDefinition | undefined {
+    const isIt = (cluster: ClusterDefinition | undefined): boolean =>
+      cluster?.epoch === row.epoch && toHex(cluster.digest) === row.digest;
+    const known = this.peek(row)?.cluster;
+    if (known !== undefined) return known;
+    if (!isIt(this.#lastDefinition))
+      this.#lastDefinition = this.#recordsOf(row.epoch).find(({ cluster }) => isIt(cluster))?.cluster;
+    return this.#lastDefinition;
+  }
+
+  /** This member's message under an idempotency key. */
+  keyOf(key: string): ReturnType<Store['keyOf']> {
+    const used = this.#keys.get(key);
+    const digest = used && asDigest(fromHex(used[2]) ?? new Uint8Array(0));
+    let found = used && digest && { seq: used[1], digest };
+    for (const { store } of this.#resident.values()) found = store.keyOf(key) ?? found;
+    return found;
+  }
+
+  #inTurn<Value>(work: () => Promise<Value>): Promise<Value> {
+    const done = this.#queue.then(work);
+    this.#queue = done.catch(() => undefined);
+    return done;
+  }
+
+  #attempt(work: () => Promise<void>): Promise<void> {
+    return this.#inTurn(work).catch((cause: unknown) =>
+      this.#logger?.warn('storage.not-removed', { reason: reasonOf(cause) }),
+    );
+  }
+
+  /** Waits for the work under way, and releases the data directory. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#inTurn(async () => {
+      const lock = this.#lock;
+      this.#lock = undefined;
+      await lock?.release();
+    });
+  }
+}
