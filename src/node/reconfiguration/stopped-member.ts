@@ -139,10 +139,7 @@ async function openRecordFiles(
   };
 }
 
-function epochFiles(
-  directory: EpochDirectory,
-  cluster: ClusterDefinition,
-): Map<string, string> {
+function epochFiles(directory: EpochDirectory, cluster: ClusterDefinition): Map<string, string> {
   const chain = chainIn(directory, undefined);
   chain.turn(cluster);
   const links = linksIn(chain, cluster.epoch);

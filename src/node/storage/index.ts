@@ -5,7 +5,13 @@ export { FileStore, type FileStoreOptions } from './file-store.ts';
 export { filesIn, readIfThere, readNowIfThere } from './files.ts';
 export { checksumField, checksummedJson, matchesChecksum } from './json-checksum.ts';
 export { openMemoryStore } from './memory-store.ts';
-export { lockDirectory, type NewLogIdentity, newLogIdentity, removeLog, type StoreNotice } from './open-log.ts';
+export {
+  lockDirectory,
+  type NewLogIdentity,
+  newLogIdentity,
+  removeLog,
+  type StoreNotice,
+} from './open-log.ts';
 export { checkOrderFile, type OrderOwner, openOrderLog, readOrderLog } from './order-file.ts';
 export { deliveredBefore, refuseForeignLog } from './recovery.ts';
 export { KEEP_ALL, type Retention } from './retention.ts';

@@ -63,10 +63,11 @@ export class Governance {
     const { node, keys, accepted: pending } = this.#options;
     const cluster = this.#options.cluster();
     const { files } = node.ports.storage;
-    const before = this.#voting;
+    // The closures below live as long as the new voting. If they could reach the old one, no epoch would ever leave memory.
+    const stopped = this.#voting?.stop();
     this.#voting = undefined;
     this.#turning = (async () => {
-      await before?.stop();
+      await stopped;
       if (!cluster.ordered || files === undefined || this.#isStopped) return;
       const identity = await keys.require(cluster);
       const accepted = (): ClusterDefinition | undefined => {
