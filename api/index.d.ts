@@ -503,6 +503,7 @@ interface NodeStatus {
         readonly first: number;
         readonly boundBytes: number;
         readonly earlierBytes: number;
+        readonly dropsEarlier?: boolean;
     };
     readonly agreements: AgreementCounts;
     readonly consumers: {
@@ -830,6 +831,7 @@ interface NodeOptions {
     }) => boolean;
     readonly limits?: Partial<NodeLimits>;
     readonly retention?: Partial<RetentionLimits>;
+    readonly pastEpochs?: 'keep' | 'drop';
     readonly logger?: Logger | false;
     readonly signal?: AbortSignal;
 }

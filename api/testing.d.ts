@@ -324,6 +324,7 @@ interface NodeStatus {
         readonly first: number;
         readonly boundBytes: number;
         readonly earlierBytes: number;
+        readonly dropsEarlier?: boolean;
     };
     readonly agreements: AgreementCounts;
     readonly consumers: {
