@@ -139,6 +139,7 @@ export {
   type NextClusterOptions,
   namesDigest,
   nextCluster,
+  notAMember,
   noteApproval,
   noteVote,
   parseClusterDefinition,

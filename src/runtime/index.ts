@@ -1,7 +1,7 @@
 export { type Channel, type ChannelLink, type ChannelListener, Channels } from './channels.ts';
 export { type Cancel, type DrivenClock, type NodeClock, pause, within } from './clock.ts';
 export type { CosigningHook, Cosignings } from './cosignings.ts';
-export type { AnswerLinks, Epochs, StatusSource } from './epochs.ts';
+export type { AnswerLinks, Epochs, StatusSource, Votes } from './epochs.ts';
 export { EventReporter } from './event-reporter.ts';
 export { type HostedMachine, MESSAGE_BYTES } from './machines.ts';
 export { Node, type NodeSetup, nodeBehind } from './node.ts';

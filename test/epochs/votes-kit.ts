@@ -1,4 +1,6 @@
+import { channelFrame, channelMessageIn, FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/index.ts';
 import { QuorumcastError } from '../../src/node/platform/errors.ts';
+import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import { admit } from '../../src/node/reconfiguration/votes/index.ts';
 import type { VirtualEpochs } from './virtual-kit.ts';
 
@@ -42,4 +44,35 @@ export async function elect(cluster: VirtualEpochs, changes, voters = undefined)
   );
   for (const name of joining) cluster.start(name);
   await cluster.ready();
+}
+
+/** Lets a member change the stances that it sends: `(stance, peerName) => stance | undefined`. Undefined sends none. */
+export function bendStances(cluster: VirtualEpochs, name: string, bend) {
+  cluster.tamper.set(name, (bytes, peer) => {
+    const isChannel = bytes[FRAME_HEADER_BYTES - 1] === FRAME_KIND.channel;
+    const message = isChannel
+      ? channelMessageIn(bytes.subarray(FRAME_HEADER_BYTES), nativeSha256)
+      : undefined;
+    if (message?.topic !== 'votes') return bytes;
+    const bent = bend(JSON.parse(Buffer.from(message.body).toString()), peer);
+    return bent && stanceFrame(bent);
+  });
+}
+
+export function stanceFrame(stance: object | string): Uint8Array {
+  const body = Buffer.from(typeof stance === 'string' ? stance : JSON.stringify(stance));
+  return channelFrame({ topic: 'votes', body }, nativeSha256);
+}
+
+/** Proposes a change at a member, and returns its digest. */
+export async function propose(cluster: VirtualEpochs, name: string, changes): Promise<string> {
+  return (await cluster.settle(cluster.node(name).propose(changes))).digest;
+}
+
+/** What a member shows of a proposal. */
+export function shown(cluster: VirtualEpochs, name: string, digest: string) {
+  return cluster
+    .node(name)
+    ?.proposals()
+    .proposals.find((proposal) => proposal.digest === digest);
 }

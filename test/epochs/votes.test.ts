@@ -1,16 +1,104 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { toHex } from '../../src/base/index.ts';
+import { nextCluster, noteApproval, noteVote, signBallot } from '../../src/node/membership/cluster/index.ts';
+import { temporaryFolder } from '../kit/folder.ts';
 import { VirtualEpochs } from './virtual-kit.ts';
-import { elect } from './votes-kit.ts';
+import { elect, inForce, propose, shown, vote } from './votes-kit.ts';
+
+const windowOf = (window: number) => ({ limits: { window } });
 
 describe('votes', () => {
-  it('add and remove a member without a file, and the first receipt still verifies', async () => {
+  it('add a member without a file, and the first receipt still verifies', async () => {
     const cluster = new VirtualEpochs(4);
     await cluster.run();
     await cluster.order('p0', ['first']);
     await elect(cluster, { cards: [cluster.card('p4')] });
-    await elect(cluster, { without: ['p0'] }, ['p1', 'p2', 'p3', 'p4']);
-    expect(cluster.names).toEqual(['p1', 'p2', 'p3', 'p4']);
+    expect(cluster.names).toEqual(['p0', 'p1', 'p2', 'p3', 'p4']);
     expect(await cluster.verified('p1', 1)).toMatchObject({ index: 1 });
     expect(cluster.events('proposal.trouble')).toEqual([]);
+  });
+
+  it('are not blocked by two rivals with two votes each, and the loser gets no more', async () => {
+    const cluster = new VirtualEpochs(4);
+    await cluster.run();
+    const [first, second] = [
+      await propose(cluster, 'p0', windowOf(64)),
+      await propose(cluster, 'p3', windowOf(32)),
+    ];
+    await vote(cluster, ['p1'], first);
+    await vote(cluster, ['p2'], second);
+    await cluster.pass(1_000);
+    expect(shown(cluster, 'p1', second)).toMatchObject({
+      state: 'open',
+      proposers: ['p3'],
+      votes: ['p2', 'p3'],
+      reasons: ['it needs 1 more vote, of p0, p1'],
+    });
+    await vote(cluster, ['p1'], second);
+    await inForce(cluster, cluster.names, second);
+    expect(cluster.cluster.limits.window).toBe(32);
+    await vote(cluster, ['p0'], second);
+    await expect(vote(cluster, ['p2'], first)).rejects.toMatchObject({ code: 'ERR_NOT_FOUND' });
+  });
+
+  it('take ballots only from the key of the member, and none again after a withdrawal', async () => {
+    const cluster = new VirtualEpochs(4);
+    await cluster.run();
+    const next = nextCluster(cluster.cluster, { without: ['p3'] });
+    const unsigned = {
+      action: 'propose',
+      digest: toHex(next.digest),
+      serial: 0,
+      definition: JSON.stringify(next),
+    };
+    const cast = (ballot) => cluster.settle(cluster.node('p0').votes.cast(ballot));
+    const own = signBallot(unsigned, cluster.key('p0'));
+    const other = JSON.stringify(nextCluster(cluster.cluster, { without: ['p1'] }));
+    await expect(cast(signBallot(unsigned, cluster.key('p1')))).rejects.toMatchObject({
+      code: 'ERR_FORBIDDEN',
+    });
+    await expect(cast({ ...own, action: 'vote' })).rejects.toMatchObject({ code: 'ERR_FORBIDDEN' });
+    await expect(cast({ ...own, definition: other })).rejects.toMatchObject({ code: 'ERR_USAGE' });
+    await cast(own);
+    await cluster.until(() => shown(cluster, 'p1', own.digest) !== undefined);
+    await cluster.settle(cluster.node('p0').vote(next.shortDigest, { withdraw: true }));
+    await expect(cast(own)).rejects.toMatchObject({ code: 'ERR_FORBIDDEN' });
+    await cluster.until(() => shown(cluster, 'p1', own.digest) === undefined);
+  });
+});
+
+describe('a key', () => {
+  const { cluster: present } = new VirtualEpochs(7);
+  const next = (window: number, ...givenUp: string[]) =>
+    nextCluster(present, { ...windowOf(window), givenUp });
+  const refused = { code: 'ERR_CLUSTER_MISMATCH' };
+
+  it('that has voted approves only files that give up more than all its votes', async () => {
+    const key = join(temporaryFolder(), 'p0.key');
+    for (const voted of [next(8), next(16, 'p1'), next(32)]) await noteVote(key, present, voted, false);
+    // Released versions read this, and refuse the same files.
+    expect(readFileSync(`${key}.approved`, 'utf8')).toMatch(/^\{"[0-9a-f]{64}":"0{64} p1"\}\n$/);
+    for (const file of [next(8), next(64), next(64, 'p1'), next(64, 'p2', 'p3')])
+      await expect(noteApproval(key, present, file, false)).rejects.toMatchObject(refused);
+    await noteApproval(key, present, next(64, 'p1', 'p2'), false);
+  });
+
+  it('that has approved a file votes only for that, or for what gives up ever more', async () => {
+    const key = join(temporaryFolder(), 'p0.key');
+    await noteApproval(key, present, next(8), false);
+    await expect(noteVote(key, present, next(16), false)).rejects.toMatchObject(refused);
+    await noteVote(key, present, next(8), false);
+    await noteVote(key, present, next(16, 'p1'), false);
+    await expect(noteVote(key, present, next(32), false)).rejects.toMatchObject(refused);
+    await noteVote(key, present, next(32), true);
+  });
+
+  it('is bound by its vote also under the name that it has after a change of keys', async () => {
+    const key = join(temporaryFolder(), 'p0.key');
+    writeFileSync(`${key}.next`, '');
+    await noteVote(key, present, next(8), false);
+    await expect(noteApproval(`${key}.next`, present, next(16), false)).rejects.toMatchObject(refused);
   });
 });

@@ -7,9 +7,9 @@ import { begin, quorumcast, type Running, temporaryFolder, until } from '../cli/
 const GUIDE = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
 const OLD = ['p1', 'p2', 'p3', 'p4'];
 
-/** The commands in a step of the guide's section on a change of members. */
+/** The commands in a step of the guide's section on a change with files. */
 function step(number: number): string[] {
-  const section = GUIDE.slice(GUIDE.indexOf('## Change members, keys or addresses'));
+  const section = GUIDE.slice(GUIDE.indexOf('### A change with files'));
   const text = section.split(/^\d\. /m)[number];
   return [...text.matchAll(/`quorumcast ([^`]+)`/g)].map(([, command]) => command);
 }

@@ -6,7 +6,7 @@ import type { NodeStatus } from '../../src/api/index.ts';
 import { freePorts } from '../epochs/kit.ts';
 import { Operators, type Told } from './operators.ts';
 
-// The recipe of docs/operations.md, «A member lost its disk», from its first command to its last, under load and `kill -9`.
+// A lost member returns by a change with files, from its first command to its last, under load and `kill -9`.
 
 const NAMES = ['p0', 'p1', 'p2', 'p3'];
 const LEFT = ['p0', 'p1', 'p2'];

@@ -8,6 +8,7 @@ import { Machines } from './machines.tsx';
 import { Members } from './members.tsx';
 import { Messages } from './messages.tsx';
 import { neighboursIn } from './neighbours.ts';
+import { Proposals } from './proposals.tsx';
 import { token } from './server.ts';
 import { Traced } from './traced.tsx';
 import { type Knowledge, type Link, NOTHING, watch } from './watch.ts';
@@ -56,6 +57,7 @@ export function Page() {
           />
           <div class="side">
             <Members knowledge={knowledge} isLive={isLive} />
+            <Proposals view={knowledge.proposals} />
             <Machines machines={status.machines ?? []} isLive={isLive} />
             <Misdeeds evidence={evidence} />
             <Consumers consumers={consumers} />

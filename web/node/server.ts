@@ -8,6 +8,7 @@ const PATHS = {
   '/v1/evidence': 'Evidence',
   '/v1/consumers': 'Consumers',
   '/v1/epochs': 'Epochs',
+  '/v1/proposals': 'Proposals',
   '/v1/samples': 'Samples',
 } as const satisfies Readonly<Record<string, SchemaName>>;
 

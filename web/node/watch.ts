@@ -10,6 +10,7 @@ export interface Knowledge {
   readonly evidence: JsonOf<'Evidence'>['evidence'];
   readonly consumers: JsonOf<'Consumers'>['consumers'];
   readonly epochs: JsonOf<'Epochs'>;
+  readonly proposals: JsonOf<'Proposals'>;
   readonly samples: JsonOf<'Samples'>;
 }
 
@@ -65,13 +66,14 @@ export async function watch(show: (shown: Shown) => void, signal: AbortSignal): 
 }
 
 async function knowledgeOf(signal: AbortSignal): Promise<Knowledge> {
-  const [status, { peers }, { evidence }, { consumers }, epochs, samples] = await Promise.all([
+  const [status, { peers }, { evidence }, { consumers }, epochs, proposals, samples] = await Promise.all([
     read('/v1/status', signal),
     read('/v1/peers', signal),
     read('/v1/evidence', signal),
     read('/v1/consumers', signal),
     read('/v1/epochs', signal),
+    read('/v1/proposals', signal),
     read('/v1/samples', signal),
   ]);
-  return { status, peers, evidence, consumers, epochs, samples };
+  return { status, peers, evidence, consumers, epochs, proposals, samples };
 }

@@ -121,7 +121,7 @@ function refuseStale(
     'ERR_CLUSTER_MISMATCH',
     `${options.cluster} is of epoch ${current.epoch}, and this member is in epoch ${present.epoch} (${present.digest})`,
     {
-      hint: 'replace it with the file of the last `quorumcast cluster switch`, or name that one with --cluster',
+      hint: 'replace it with `quorumcast cluster fetch --out cluster.json`, or name the file of the last `quorumcast cluster switch` with --cluster',
     },
   );
 }

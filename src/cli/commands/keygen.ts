@@ -64,7 +64,7 @@ export async function run(cli: Cli, args: readonly string[], options: KeygenOpti
   );
   terminal.talk(`      and passes that file on; the others run \`quorumcast cluster join ${own}\``);
   terminal.talk(
-    `      to join a cluster that runs, send the card to a member for \`quorumcast cluster next\``,
+    `      to join a cluster that runs, send the card to a member for \`quorumcast cluster propose\``,
   );
   return EXIT.ok;
 }

@@ -16,9 +16,9 @@ import {
   type PublicServer,
   QuorumcastError,
   readToken,
-  requireIdentity,
   startNode,
 } from '../../node/index.ts';
+import { type JoinOptions, joinIfAsked } from '../admission.ts';
 import type { Cli } from '../cli.ts';
 import { quorumText } from '../cluster-text.ts';
 import { describeError } from '../command-error.ts';
@@ -33,7 +33,7 @@ import { count, formatDuration } from '../terminal.ts';
 import { watchToken } from '../token-watch.ts';
 
 /** Options of `run`. */
-export interface RunCommandOptions {
+export interface RunCommandOptions extends JoinOptions {
   readonly config?: string;
   readonly cluster?: string;
   readonly identity?: string;
@@ -102,8 +102,8 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
   const loaded = await loadConfig({ cwd, env, flags: flagsOf(options), file: options.config });
   for (const warning of loaded.warnings) terminal.warn(warning);
   const { config } = loaded;
-  const identityPath = requireIdentity(config);
   const token = await tokenOf(config);
+  const identityPath = await joinIfAsked(cli, config, options, signal);
   const cluster = await loadClusterDefinition(config.cluster);
   const identity = await loadIdentity(identityPath);
   requireTwoPorts(config, cluster, identity);

@@ -10,7 +10,7 @@ import { formatBytes } from '../terminal.ts';
 import { type DoctorFinding, fail, ok, warn } from './finding.ts';
 
 const WAITS_HINT =
-  'bring back whom it waits for; if that cannot be, a file that gives it up takes the place of this one: docs/operations.md, "A member lost its disk"';
+  'bring back whom it waits for; if that cannot be, a definition that gives it up takes the place of this one: docs/operations.md, "A member lost its disk"';
 const FILE_HINT =
   'put the definition in force in the place of the file; a start with the older one works all the same';
 
@@ -43,7 +43,9 @@ export function examineRunningEpoch(
     const text = `epoch ${epoch} runs; switching to epoch ${next.epoch} (${next.digest})${without} since ${next.since}: new broadcasts wait`;
     findings.push(warn('epoch', [text, ...next.reasons].join('\n'), WAITS_HINT));
   }
-  if (file !== undefined && file.shortDigest !== digest && file.shortDigest !== next?.digest) {
+  // Where members vote, nobody replaces the file.
+  const isKept = file?.ordered === true && file.epoch < epoch && file.name === status.cluster.name;
+  if (file !== undefined && !isKept && file.shortDigest !== digest && file.shortDigest !== next?.digest) {
     const text = `the running node has cluster ${digest}, the file is ${file.shortDigest}`;
     findings.push(
       file.epoch < epoch
@@ -85,7 +87,7 @@ export function examineStoppedEpoch(
       warn('epoch', text, 'start the node: it resumes the change, and the others wait for its END'),
     );
   }
-  if (file !== undefined && file.epoch < present.epoch) {
+  if (file?.ordered === false && file.epoch < present.epoch) {
     const text = `the file is of epoch ${file.epoch}, and this member has gone over to epoch ${present.epoch}`;
     findings.push(warn('cluster', text, FILE_HINT));
   }

@@ -3,6 +3,7 @@ import type { LoadCommand } from '../program.ts';
 import { duration, integer } from '../values.ts';
 import { changeOptions, limitOptions } from './definition.ts';
 import { collect, needed, reach } from './options.ts';
+import { voteCommands } from './votes.ts';
 
 /** Commands to create a member and to run it. */
 export function memberCommands(program: Command, lazily: LoadCommand): void {
@@ -28,7 +29,7 @@ function keygen(program: Command, lazily: LoadCommand): void {
 function cluster(program: Command, lazily: LoadCommand): void {
   const group = program
     .command('cluster')
-    .summary('make, sign and compare the cluster definition')
+    .summary('make the cluster definition, and change it by votes')
     .description('Makes and checks the cluster definition, which all members sign.');
   clusterCard(group, lazily);
   clusterInit(group, lazily);
@@ -40,6 +41,7 @@ function cluster(program: Command, lazily: LoadCommand): void {
     .option('--cluster <file>', 'the cluster definition', 'cluster.json')
     .addHelpText('after', jsonHelp(`{"event":"joined","members","file",… as \`cluster show\`}`))
     .action(lazily(() => import('../commands/cluster-join.ts')));
+  voteCommands(group, lazily);
   clusterNext(group, lazily);
   clusterDeal(group, lazily);
   group
@@ -146,9 +148,9 @@ function clusterDeal(group: Command, lazily: LoadCommand): void {
 function clusterNext(group: Command, lazily: LoadCommand): void {
   const command = group
     .command('next')
-    .summary('propose the definition of the next epoch')
+    .summary('make the file of the next epoch')
     .description(
-      'Proposes the next definition, for a change while the cluster runs. Members of both epochs then use ' +
+      'Makes the next definition, for a change by files while the cluster runs. Members of both epochs then use ' +
         '`cluster sign`.',
     )
     .option('--cluster <file>', 'the present definition', 'cluster.json')
@@ -252,6 +254,13 @@ function run(program: Command, lazily: LoadCommand): void {
     .option('-c, --config <file>', 'config file; default quorumcast.json if it exists')
     .option('--cluster <file>', 'the cluster definition; default cluster.json')
     .option('--identity <file>', 'the key file of this member')
+    .option('--join <host:port>', 'get the definition from this member, once it has been voted for')
+    .option('--digest <digest>', 'with --join: of the proposal; with --lost, of the definition in force')
+    .option(
+      '--lost <name>',
+      'with --join: this member lost its disk or key; make a new key and ask to return',
+    )
+    .option('--address <host:port>', 'with --lost: its new address; repeatable', collect)
     .option('--coin <file>', 'share of the common coin, if there is one')
     .option('--data-dir <dir>', 'folder of the log; default .quorumcast')
     .option('--no-data-dir', 'keep everything in memory')
@@ -292,7 +301,7 @@ function run(program: Command, lazily: LoadCommand): void {
     .option('--trace <file>', 'record everything for `quorumcast sim check`; slow')
     .addOption(new Option('--exit-with-parent', 'end when the process that started this one ends').hideHelp())
     .addOption(new Option('--byzantine <kind>', 'lie to the others').hideHelp())
-    .addHelpText('after', jsonHelp('{"event":"listening"|"ready"|"closed",…}'))
+    .addHelpText('after', jsonHelp('{"event":"proposed"|"listening"|"ready"|"closed",…}'))
     .action(lazily(() => import('../commands/run.ts')));
 }
 

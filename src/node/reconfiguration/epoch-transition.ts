@@ -214,7 +214,7 @@ export function reasonsOf(
     );
   }
   const mute = missing.map(({ name }) => name).filter((name) => up.get(name)?.connected === true);
-  if (mute.length > 0 && sinceMs > MUTE_MS) reasons.push(muteReason(mute, next.givenUp, cluster.committee.f));
+  if (mute.length > 0 && sinceMs > MUTE_MS) reasons.push(muteReason(cluster, mute, next.givenUp));
   // A member that has sent its END and refuses this epoch has switched, and is counted there.
   const ahead = (name: string): boolean => up.get(name)?.reasonCode === 'wrong-epoch';
   const away = [...missing, ...late.filter(({ name }) => !ahead(name))]
@@ -222,10 +222,7 @@ export function reasonsOf(
     .filter((name) => up.get(name)?.connected === false);
   const gone = [...next.givenUp, ...away];
   if (away.length > 0 && gone.length <= cluster.committee.f) {
-    const options = gone.map((name) => `--give-up ${name}`).join(' ');
-    reasons.push(
-      `if ${away.join(', ')} will not come back: make a file that gives ${away.length === 1 ? 'it' : 'them'} up, quorumcast cluster next ${options}`,
-    );
+    reasons.push(`if ${away.join(', ')} will not come back: ${howToGiveUp(cluster, away, next.givenUp)}`);
   } else if (away.length > 0) {
     reasons.push(
       `no more than f = ${cluster.committee.f} can be given up, and ${gone.join(', ')} are more: bring one of them back`,
@@ -237,11 +234,27 @@ export function reasonsOf(
 /** A connected member normally ends its stream immediately. After this time it is reported. */
 const MUTE_MS = 10_000;
 
-function muteReason(names: readonly string[], givenUp: readonly string[], f: number): string {
+function howToGiveUp(
+  { ordered }: ClusterDefinition,
+  names: readonly string[],
+  givenUp: readonly string[],
+): string {
   const options = [...givenUp, ...names].map((name) => `--give-up ${name}`).join(' ');
+  const whom = names.length === 1 ? 'it' : 'them';
+  return ordered
+    ? `vote to give ${whom} up, quorumcast cluster propose ${options}`
+    : `make a file that gives ${whom} up, quorumcast cluster next ${options}`;
+}
+
+function muteReason(
+  cluster: ClusterDefinition,
+  names: readonly string[],
+  givenUp: readonly string[],
+): string {
+  const { f } = cluster.committee;
   const way =
     givenUp.length + names.length <= f
-      ? `make a file that gives ${names.length === 1 ? 'it' : 'them'} up, quorumcast cluster next ${options}`
+      ? howToGiveUp(cluster, names, givenUp)
       : `no more than f = ${f} can be given up, so change with a pause: docs/operations.md`;
   // Restarted with an empty directory it would be refused, since the others know its earlier log.
   return `${names.join(', ')} did not follow the change: a node without a data directory cannot, and a restart does not help. Instead ${way}`;

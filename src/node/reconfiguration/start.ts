@@ -139,11 +139,7 @@ export async function startNode(
     }
     if (follows(now, given)) await manager.accept(given);
     else if (!isSameDefinition(given, now)) {
-      logger?.warn('epoch.older-file', {
-        file: given.epoch,
-        epoch: now.epoch,
-        hint: 'this member has already switched: pass the definition of the current epoch, which is in its data directory',
-      });
+      logger?.info('epoch.older-file', { file: given.epoch, epoch: now.epoch });
     }
     refuseAborted(signal);
     if (manager.closing && node.state !== 'closed') throw closedWhileJoining();

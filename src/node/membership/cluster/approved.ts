@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { reasonOf } from '../../../base/index.ts';
@@ -43,13 +44,22 @@ export function noteApproval(
  * an approval. `instead`: even if it has approved another definition.
  * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CONFIG
  */
-export function noteVote(keyPath: string, before: Epoch, next: Successor, instead: boolean): Promise<void> {
-  return note(keyPath, before, (earlier, gone) => {
+export async function noteVote(
+  keyPath: string,
+  before: Epoch,
+  next: Successor,
+  instead: boolean,
+): Promise<void> {
+  const change = (earlier: string | undefined, gone: readonly string[]): readonly string[] => {
     if (earlier === undefined || earlier === VOTED) return [VOTED, ...new Set([...gone, ...next.givenUp])];
     if (instead) return [VOTED, ...next.givenUp];
     refuseRival(before, next, earlier, gone);
     return [hex(next.digest), ...next.givenUp];
-  });
+  };
+  // After a change of its key a member runs with NAME.key.next, and may sign files with it under either name.
+  const old = keyPath.replace(/\.next$/, '');
+  for (const path of [old, `${old}.next`])
+    if (path === keyPath || existsSync(path)) await note(path, before, change);
 }
 
 async function note(

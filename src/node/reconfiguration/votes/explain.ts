@@ -11,6 +11,8 @@ interface Circumstances {
   readonly state: ProposalView['state'];
   /** Why this node cannot take its next step. */
   readonly trouble: string | undefined;
+  /** Whether it has had its votes for longer than nodes need. Nobody is blamed before that. */
+  readonly isOverdue: boolean;
   /** The members whose stance is known. */
   readonly heard: ReadonlySet<string>;
   readonly node: ClusterNode;
@@ -41,10 +43,16 @@ export function proposalView(tally: Tally, circumstances: Circumstances): Propos
   };
 }
 
-function reasonsOf(tally: Tally, { present, state, heard, node }: Circumstances): readonly string[] {
+function reasonsOf(
+  tally: Tally,
+  { present, state, isOverdue, heard, node }: Circumstances,
+): readonly string[] {
   const { definition, remaining, votes } = tally;
   const need = present.committee.quorums.approve;
   const others = remaining.filter((name) => !votes.includes(name)).join(', ');
+  const away = new Set(node.peers().flatMap(({ name, connected }) => (connected ? [] : [name])));
+  const areAllUp = remaining.every((name) => !away.has(name));
+  if (tally.isCarried && areAllUp && !isOverdue) return ['it has enough votes: the nodes are signing it'];
   if (state === 'won') {
     const missing = remaining.filter((name) => !tally.approvers.includes(name)).join(', ');
     return [
@@ -58,7 +66,6 @@ function reasonsOf(tally: Tally, { present, state, heard, node }: Circumstances)
     reasons.push(
       `${name} has to start with \`quorumcast run --join HOST:PORT --digest ${definition.shortDigest}\``,
     );
-  const away = new Set(node.peers().flatMap(({ name, connected }) => (connected ? [] : [name])));
   const unready = tally.isCarried ? tally.unready : [];
   for (const name of remaining) {
     if (away.has(name))

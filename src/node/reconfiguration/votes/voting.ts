@@ -35,6 +35,8 @@ const LOOK_MS = 500;
 const STANCES_PER_SECOND = 2;
 /** Most lines that one peer can cause in the log in one epoch. */
 const LINES_MAX = 16;
+/** A proposal that has had its votes for so long is held up by somebody. */
+const OVERDUE_MS = 3_000;
 /** Interval at which a member that waits for a decision saves how far it has read the order. */
 const SAVE_MS = 60_000;
 
@@ -78,6 +80,8 @@ export class Voting {
   #told: Uint8Array | undefined;
   /** By digest: why this node cannot do its next step. */
   #troubles = new Map<string, string>();
+  /** By digest: since when it has had its votes. */
+  #carriedMs = new Map<string, number>();
   #last: Promise<unknown> = Promise.resolve();
   #isLookDue = false;
   #isStopped = false;
@@ -185,11 +189,13 @@ export class Voting {
 
   viewOf(tally: Tally): ProposalView {
     const { node, accepted } = this.#options;
+    const nowMs = node.ports.clock.nowMs();
     const isAccepted = toHex(accepted()?.digest ?? new Uint8Array(0)) === tally.digest;
     return proposalView(tally, {
       present: this.cluster,
       state: isAccepted ? 'switching' : this.#hasWon(tally) ? 'won' : 'open',
       trouble: this.#troubles.get(tally.digest),
+      isOverdue: nowMs - (this.#carriedMs.get(tally.digest) ?? nowMs) >= OVERDUE_MS,
       heard: new Set(this.#stances.keys()),
       node,
     });
@@ -284,6 +290,9 @@ export class Voting {
   async #step(): Promise<void> {
     this.#readInbox();
     this.#tell();
+    const nowMs = this.#options.node.ports.clock.nowMs();
+    const carried = this.tallies.filter(({ isCarried }) => isCarried);
+    this.#carriedMs = new Map(carried.map(({ digest }) => [digest, this.#carriedMs.get(digest) ?? nowMs]));
     const troubles = new Map<string, string>();
     for (const tally of this.tallies) {
       if (this.#isStopped || !tally.remaining.includes(this.#name)) continue;

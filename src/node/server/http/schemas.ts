@@ -444,6 +444,50 @@ export const SCHEMAS = {
       }),
     ),
   }),
+  PresentEpoch: v.object({
+    definition: v.pipe(v.string(), v.description('the text of the definition in force')),
+    recordKeys: v.pipe(
+      v.array(v.object({ name: v.string(), recordKey: v.string(), recordKeySignature: v.string() })),
+      v.description('without a record: the record keys that members have told this node'),
+    ),
+  }),
+  Proposals: v.object({
+    epoch: count,
+    digest: v.pipe(v.string(), v.description('of the definition in force')),
+    votesNeeded: count,
+    serial: v.pipe(count, v.description('what the next ballot has to name')),
+    proposals: v.array(
+      v.object({
+        digest,
+        shortDigest: v.string(),
+        epoch: count,
+        state: v.picklist(['open', 'won', 'switching']),
+        proposers: v.array(v.string()),
+        requestedAt: v.pipe(
+          v.array(v.string()),
+          v.description('members that were asked for it by somebody who claims to be a lost member'),
+        ),
+        changes: v.pipe(v.array(v.string()), v.description('one sentence each')),
+        givenUp: v.array(v.string()),
+        newKeys: v.array(v.object({ name: v.string(), publicKey: v.string() })),
+        votes: v.array(v.string()),
+        reasons: v.pipe(v.array(v.string()), v.description('what it waits for, one sentence each')),
+      }),
+    ),
+  }),
+  Ballot: v.strictObject({
+    action: v.picklist(['propose', 'vote', 'withdraw']),
+    digest: v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/)),
+    serial: count,
+    signature: v.pipe(
+      v.string(),
+      v.regex(/^[0-9a-f]{128}$/),
+      v.description(
+        "by the member's key, over `quorumcast/ballot/1`, a zero byte, and `ACTION DIGEST SERIAL`",
+      ),
+    ),
+    definition: v.optional(v.pipe(v.string(), v.description('with `propose`: the text of the definition'))),
+  }),
   Definition: v.pipe(
     v.looseObject({
       quorumcast: v.literal('cluster'),

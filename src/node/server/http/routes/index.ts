@@ -12,6 +12,7 @@ import { submit, submitMany } from './machine-commands.ts';
 import { MACHINE_READS } from './machines.ts';
 import { asset, studio } from './pages.ts';
 import { index, livez, metricsText, openApi, readyz } from './process.ts';
+import { castBallot, presentEpoch, proposals } from './proposals.ts';
 import { checkpoint, contents, epochFile, payloads, policy, receipt, tile } from './record.ts';
 import { skip } from './skip.ts';
 import { cluster, evidence, peers, samples, status, trace } from './state.ts';
@@ -55,6 +56,9 @@ export const ROUTES: readonly Route[] = [
   agreements,
   epochs,
   changeEpoch,
+  presentEpoch,
+  proposals,
+  castBallot,
   trace,
   events,
   skip,

@@ -1,0 +1,160 @@
+import { rename } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { reasonOf, toHex } from '../base/index.ts';
+import {
+  awaitAdmission,
+  type ClusterDefinition,
+  type Config,
+  describeChanges,
+  generateIdentity,
+  type Identity,
+  loadClusterDefinition,
+  loadIdentity,
+  namesDigest,
+  plainDigest,
+  QuorumcastError,
+  readEpochsOnDisk,
+  requireIdentity,
+  serializeClusterDefinition,
+  syncFolder,
+  writeIdentity,
+} from '../node/index.ts';
+import { requireAddress } from './addresses.ts';
+import type { Cli } from './cli.ts';
+import { CommandError, usage } from './command-error.ts';
+import { exists, pathFrom, replaceFile } from './files.ts';
+
+/** The options of `run` for a member that has no definition yet. */
+export interface JoinOptions {
+  readonly join?: string;
+  readonly digest?: string;
+  readonly lost?: string;
+  readonly address?: readonly string[];
+}
+
+/**
+ * With `--join`, waits for the votes and writes the definition, unless an earlier start has done so. Returns the path of the key.
+ * @throws QuorumcastError, CommandError
+ */
+export async function joinIfAsked(
+  cli: Cli,
+  config: Config,
+  options: JoinOptions,
+  signal: AbortSignal,
+): Promise<string> {
+  const { join: member, digest, lost, address: addresses } = options;
+  if ([member, digest, lost, addresses].every((option) => option === undefined))
+    return requireIdentity(config);
+  if (member === undefined || digest === undefined)
+    throw usage('joining takes both --join and --digest', 'a member tells you its address and the digest');
+  if (addresses !== undefined && lost === undefined)
+    throw usage('--address is only for --lost', 'the addresses of a new member are in its card');
+  for (const address of [member, ...(addresses ?? [])]) requireAddress(address);
+  const keyPath =
+    lost === undefined ? requireIdentity(config) : (config.identity ?? pathFrom(cli.cwd, `${lost}.key`));
+  // Until the members have voted, the new key of a lost member stays beside the old one, under the name of its epoch.
+  const newPath = lost === undefined ? keyPath : `${keyPath}.new-${plainDigest(digest).slice(0, 12)}`;
+  const found = (await exists(config.cluster)) ? await loadClusterDefinition(config.cluster) : undefined;
+  const saved = await savedKey(newPath, keyPath);
+  const { dataDir } = config;
+  if (dataDir === false)
+    throw usage('a member cannot join without a data directory', 'name one with --data-dir');
+  const { present } = await readEpochsOnDisk(dataDir);
+  const named =
+    lost === undefined ? found?.digest : found?.givenUp.includes(lost) ? found.previous : undefined;
+  const isMember = saved !== undefined && found?.memberWithKey(saved.publicKey) !== undefined;
+  if (!(isMember && named !== undefined && namesDigest(digest, named))) {
+    // A member that has joined may have been given a later definition since.
+    if (present !== undefined && lost === undefined) return keyPath;
+    if (present !== undefined) {
+      throw new CommandError('ERR_DATA_DIR', `${dataDir} has a log of epoch ${present.epoch}`, {
+        hint: 'a member that still has its log starts without --lost; if the log or the key is of no use, move the folder away',
+      });
+    }
+    const identity = lost === undefined ? await loadIdentity(keyPath) : await newKey(newPath, lost, keyPath);
+    const asked = { member, digest, identity, signal };
+    const isLost =
+      lost !== undefined &&
+      (addresses === undefined || { addresses: addresses.map((one) => one.toLowerCase()) });
+    const next = await awaitAdmission({
+      ...asked,
+      lost: isLost,
+      onProposal: (proposal, before) => {
+        refuseOtherFile(config.cluster, found, proposal);
+        tell(cli, proposal, before, lost !== undefined);
+      },
+      onWaiting: (reasons) => cli.terminal.talk(reasons.join('\n')),
+    }).catch((error: unknown) => {
+      throw signal.aborted ? new QuorumcastError('ERR_CLOSED', 'interrupted before the start') : error;
+    });
+    await replaceFile(config.cluster, serializeClusterDefinition(next));
+    await syncFolder(dirname(config.cluster));
+    cli.terminal.talk(`${next.shortDigest} has won, and is saved as ${config.cluster}`);
+  }
+  if (newPath !== keyPath && (await exists(newPath))) await promote(newPath, keyPath);
+  return keyPath;
+}
+
+async function savedKey(...paths: readonly string[]): Promise<Identity | undefined> {
+  // The old key file of a lost member may be damaged.
+  for (const path of paths) if (await exists(path)) return loadIdentity(path).catch(() => undefined);
+  return undefined;
+}
+
+async function newKey(path: string, name: string, oldPath: string): Promise<Identity> {
+  const saved = await savedKey(path, oldPath);
+  if (saved !== undefined && saved.name !== name) {
+    throw new CommandError(
+      'ERR_IDENTITY',
+      `${oldPath} is meant for the key of ${saved.name}, not of ${name}`,
+      {
+        hint: `name the key file of ${name} with --identity`,
+      },
+    );
+  }
+  if (await exists(path)) return loadIdentity(path);
+  const identity = generateIdentity(name);
+  await writeIdentity(identity, path);
+  await syncFolder(dirname(path));
+  return identity;
+}
+
+async function promote(newPath: string, keyPath: string): Promise<void> {
+  try {
+    if (await exists(keyPath)) await rename(keyPath, `${keyPath}.old`);
+    await rename(newPath, keyPath);
+  } catch (cause) {
+    throw new CommandError(
+      'ERR_IDENTITY',
+      `${newPath} cannot take the place of ${keyPath}: ${reasonOf(cause)}`,
+      {
+        hint: 'check the folder, and repeat the command',
+        cause,
+      },
+    );
+  }
+}
+
+function refuseOtherFile(path: string, found: ClusterDefinition | undefined, next: ClusterDefinition): void {
+  if (found === undefined || (found.name === next.name && found.epoch <= next.epoch)) return;
+  throw new CommandError(
+    'ERR_CLUSTER_MISMATCH',
+    `${path} has epoch ${found.epoch} of cluster "${found.name}", and would be replaced`,
+    {
+      hint: 'name another file with --cluster',
+    },
+  );
+}
+
+function tell({ terminal }: Cli, next: ClusterDefinition, before: ClusterDefinition, isLost: boolean): void {
+  const { shortDigest, epoch, name } = next;
+  const changes = describeChanges(before, next);
+  terminal.emit(
+    { event: 'proposed', digest: toHex(next.digest), shortDigest, epoch, changes },
+    [`${shortDigest}  epoch ${epoch} of cluster ${name}`, ...changes].join('\n  '),
+  );
+  if (isLost)
+    terminal.talk(
+      `next: read this to the other operators: \`quorumcast cluster vote ${shortDigest} --key NAME.key\``,
+    );
+}

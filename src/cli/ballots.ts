@@ -1,0 +1,167 @@
+import { fromHex } from '../base/index.ts';
+import {
+  type Ballot,
+  type ClusterDefinition,
+  type Identity,
+  loadIdentity,
+  notAMember,
+  type ProposalsView,
+  type ProposalView,
+  parseClusterDefinition,
+  type SignedRecordKey,
+  shortDigest,
+  signBallot,
+} from '../node/index.ts';
+import type { Cli } from './cli.ts';
+import { CommandError } from './command-error.ts';
+import { EXIT, type ExitCode } from './exit.ts';
+import { exists, pathFrom } from './files.ts';
+import { interrupted, NodeClient } from './http-client.ts';
+import { interruptSignal } from './interrupt.ts';
+import { pause } from './pause.ts';
+import { describeProposal } from './proposal-text.ts';
+import type { ReachOptions } from './surface/client.ts';
+
+/** The options of `cluster propose` and `cluster vote`. */
+export interface BallotOptions extends ReachOptions {
+  readonly key: string;
+  readonly instead?: boolean;
+  readonly wait?: boolean;
+  readonly timeout?: number;
+}
+
+export const POLL_MS = 100;
+
+/** Asks a node for the definition in force. */
+export async function presentAt(
+  client: NodeClient,
+): Promise<{ readonly present: ClusterDefinition; readonly recordKeys: readonly SignedRecordKey[] }> {
+  const { definition, recordKeys } = await client.json<{ definition: string; recordKeys: SignedRecordKey[] }>(
+    '/v1/epochs/present',
+  );
+  return { present: parseClusterDefinition(definition, `the definition of ${client.url}`), recordKeys };
+}
+
+/** An operator with the key of a member, at the node of that member. */
+export class Voter {
+  readonly keyPath: string;
+  readonly present: ClusterDefinition;
+  readonly recordKeys: readonly SignedRecordKey[];
+  readonly signal = interruptSignal();
+  readonly #client: NodeClient;
+  readonly #identity: Identity;
+
+  private constructor(
+    client: NodeClient,
+    keyPath: string,
+    identity: Identity,
+    at: Awaited<ReturnType<typeof presentAt>>,
+  ) {
+    this.#client = client;
+    this.#identity = identity;
+    this.keyPath = keyPath;
+    this.present = at.present;
+    this.recordKeys = at.recordKeys;
+  }
+
+  /** @throws QuorumcastError ERR_IDENTITY, ERR_NOT_A_MEMBER; CommandError */
+  static async of(cli: Cli, options: BallotOptions): Promise<Voter> {
+    const keyPath = pathFrom(cli.cwd, options.key);
+    const given = await loadIdentity(keyPath);
+    const client = await NodeClient.of(cli, options);
+    const at = await presentAt(client);
+    const isInForce = (key: Identity): boolean => at.present.memberWithKey(key.publicKey)?.name === key.name;
+    // After a change of its key a member runs with the file beside the old one.
+    const next = `${keyPath}.next`;
+    const identity = !isInForce(given) && (await exists(next)) ? await loadIdentity(next) : given;
+    if (!isInForce(identity)) throw notAMember(at.present, given);
+    const { name } = await client.json<{ name: string }>('/v1/status');
+    if (name !== identity.name) {
+      throw new CommandError(
+        'ERR_FORBIDDEN',
+        `this is the key of ${identity.name}, and ${client.url} is the node of ${name}`,
+        {
+          hint: 'each member votes at its own node: name it with --http URL',
+        },
+      );
+    }
+    if (!at.present.ordered) {
+      throw new CommandError(
+        'ERR_USAGE',
+        'votes need the one order of all messages, and this cluster has none',
+        {
+          hint: 'make changes with files; `quorumcast cluster next --ordered` takes up the order',
+        },
+      );
+    }
+    return new Voter(client, keyPath, identity, at);
+  }
+
+  view(): Promise<ProposalsView> {
+    return this.#client.json<ProposalsView>('/v1/proposals', { signal: this.signal });
+  }
+
+  async cast(ballot: Omit<Ballot, 'serial' | 'signature'>): Promise<ProposalsView> {
+    const { serial } = await this.view();
+    return this.#client.json<ProposalsView>('/v1/proposals', {
+      method: 'POST',
+      body: Buffer.from(JSON.stringify(signBallot({ ...ballot, serial }, this.#identity))),
+      headers: { 'content-type': 'application/json' },
+      signal: this.signal,
+    });
+  }
+
+  /** Prints the proposal that was just voted for. With `--wait` it first follows it until it is in force. */
+  async report(
+    { terminal }: Cli,
+    options: BallotOptions,
+    event: string,
+    digest: string,
+    answer: ProposalsView,
+  ): Promise<ExitCode> {
+    const short = shortDigest(fromHex(digest) ?? new Uint8Array(0));
+    const find = (view: ProposalsView): ProposalView | undefined =>
+      view.proposals.find((one) => one.digest === digest);
+    const { votesNeeded } = answer;
+    const voted = find(answer);
+    const untilMs = performance.now() + (options.timeout ?? 60_000);
+    let [view, told, hasLeft] = [answer, '', false];
+    if (options.wait === true && voted !== undefined)
+      terminal.talk(describeProposal({ ...voted, reasons: [] }, votesNeeded));
+    while (options.wait === true && find(view) !== undefined && !hasLeft && performance.now() < untilMs) {
+      const reasons = find(view)?.reasons.join('\n') ?? '';
+      // A sentence may say for how long a member has been away.
+      const gist = reasons.replaceAll(/\d+ s\b/g, '');
+      if (gist !== told && reasons !== '') terminal.talk(reasons);
+      told = gist;
+      await pause(POLL_MS, this.signal);
+      if (this.signal.aborted) throw interrupted();
+      view = await this.view();
+      hasLeft = (await this.#client.json<{ left?: boolean }>('/v1/epochs')).left === true;
+    }
+    const open = hasLeft ? undefined : find(view);
+    if (open !== undefined) {
+      terminal.emit({ event, ...open, votesNeeded }, describeProposal(open, votesNeeded));
+      return options.wait === true ? EXIT.unknown : EXIT.ok;
+    }
+    if (!hasLeft && view.digest !== digest) {
+      throw new CommandError(
+        'ERR_CLUSTER_MISMATCH',
+        `${short} is no longer open: another proposal has won, or it was withdrawn`,
+        {
+          hint: '`quorumcast cluster proposals` and `quorumcast status` show the present state',
+        },
+      );
+    }
+    const epoch = voted?.epoch ?? view.epoch;
+    const state = hasLeft ? 'left' : 'in-force';
+    const text = hasLeft
+      ? `this member left the cluster with epoch ${epoch}: stop this node`
+      : `${short} is in force: epoch ${epoch}`;
+    terminal.emit(
+      { event, ...voted, digest, shortDigest: short, epoch, state, reasons: [], votesNeeded },
+      text,
+    );
+    return EXIT.ok;
+  }
+}

@@ -1,0 +1,29 @@
+import { serializeClusterDefinition } from '../../node/index.ts';
+import { presentAt } from '../ballots.ts';
+import type { Cli } from '../cli.ts';
+import { clusterObject } from '../cluster-text.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { pathFrom, replaceFile } from '../files.ts';
+import { NodeClient } from '../http-client.ts';
+import type { ReachOptions } from '../surface/client.ts';
+
+/** Prints or saves the definition that is in force at a node. */
+export async function run(
+  cli: Cli,
+  _args: readonly string[],
+  options: ReachOptions & { readonly out?: string },
+): Promise<ExitCode> {
+  const { terminal, cwd } = cli;
+  const { present } = await presentAt(await NodeClient.of(cli, options));
+  if (options.out === undefined) {
+    terminal.raw(terminal.json ? `${JSON.stringify(present)}\n` : serializeClusterDefinition(present));
+    return EXIT.ok;
+  }
+  const file = pathFrom(cwd, options.out);
+  await replaceFile(file, serializeClusterDefinition(present));
+  terminal.emit(
+    { event: 'fetched', file, ...clusterObject(present) },
+    `${file}  epoch ${present.epoch}  digest ${present.shortDigest}`,
+  );
+  return EXIT.ok;
+}

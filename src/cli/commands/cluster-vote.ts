@@ -1,0 +1,48 @@
+import { fromHex } from '../../base/index.ts';
+import { namesDigest, noteVote, plainDigest, shortDigest, unknownProposal } from '../../node/index.ts';
+import { type BallotOptions, POLL_MS, Voter } from '../ballots.ts';
+import type { Cli } from '../cli.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { pause } from '../pause.ts';
+
+/** Options of `cluster vote`. */
+export interface ClusterVoteOptions extends BallotOptions {
+  readonly withdraw?: boolean;
+}
+
+/** A proposal that was just made may still be on its way to this member. */
+const ARRIVAL_MS = 2_000;
+
+/** Votes for a proposal at this member's node, or takes the vote back. */
+export async function run(cli: Cli, args: readonly string[], options: ClusterVoteOptions): Promise<ExitCode> {
+  const [given = ''] = args;
+  plainDigest(given);
+  const voter = await Voter.of(cli, options);
+  const bytesOf = (hex: string): Uint8Array => fromHex(hex) ?? new Uint8Array(0);
+  const isMeant = ({ digest }: { readonly digest: string }): boolean => namesDigest(given, bytesOf(digest));
+  const untilMs = performance.now() + ARRIVAL_MS;
+  let view = await voter.view();
+  while (![view, ...view.proposals].some(isMeant) && performance.now() < untilMs) {
+    await pause(POLL_MS, voter.signal);
+    view = await voter.view();
+  }
+  if (isMeant(view) && options.withdraw !== true)
+    return voter.report(cli, options, 'voted', view.digest, view);
+  const proposal = view.proposals.find(isMeant);
+  if (proposal === undefined) throw unknownProposal(given, view.epoch);
+  const { digest, givenUp } = proposal;
+  const next = { digest: bytesOf(digest), shortDigest: shortDigest(bytesOf(digest)), givenUp };
+  if (options.withdraw === true) {
+    await voter.cast({ action: 'withdraw', digest });
+    const text = `this member does not vote for ${next.shortDigest}`;
+    cli.terminal.emit({ event: 'withdrawn', digest, shortDigest: next.shortDigest }, text);
+    return EXIT.ok;
+  }
+  await noteVote(
+    voter.keyPath,
+    { digest: bytesOf(view.digest), epoch: view.epoch },
+    next,
+    options.instead === true,
+  );
+  return voter.report(cli, options, 'voted', digest, await voter.cast({ action: 'vote', digest }));
+}
