@@ -1,11 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { EXPLORATIONS, explore, search } from '../../src/simulator/index.ts';
+import { runs } from '../kit/runs.ts';
 import { BcastByz } from './bcast-byz.ts';
 import { holds } from './holds.ts';
 
+const STATES_MAX = runs(400_000);
+
 describe('all reachable states of one broadcast', () => {
-  test.each(EXPLORATIONS.filter(({ long }) => !long))('$name: all properties hold in $states states', holds);
+  test.each(EXPLORATIONS.filter(({ long, states }) => !long && states <= STATES_MAX))(
+    '$name: all properties hold in $states states',
+    holds,
+  );
 });
 
 test('docs/explorer.md names the smallest and the largest of these counts', () => {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { Prng } from '../../src/base/index.ts';
 import { ADVERSARIES } from '../../src/simulator/index.ts';
+import { FULL_SIZE } from '../kit/runs.ts';
 import { TimedCluster } from './timed-cluster.ts';
 import { TIMED_LIARS } from './timed-liars.ts';
 
@@ -13,7 +14,7 @@ function medianWith(liar, options) {
   return cluster.load(COMMANDS);
 }
 
-describe.each([4, 7, 10])('among %d members', (n) => {
+describe.each(FULL_SIZE ? [4, 7, 10] : [4, 7])('among %d members', (n) => {
   let healthy: number | undefined;
   test.each(Object.keys(TIMED_LIARS))('one that %s at most doubles the median latency', (name) => {
     healthy ??= medianWith(() => undefined, { n });
