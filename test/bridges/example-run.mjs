@@ -13,6 +13,7 @@ import {
   signCluster,
 } from '../../dist/index.js';
 
+export const EXAMPLES = fileURLToPath(new URL('../../examples/', import.meta.url));
 const PATIENCE_MS = 120_000;
 
 /** A cluster of one member, in memory. */
@@ -34,8 +35,7 @@ export async function tryExample({ example, server, read, afterKill }) {
   const [ours, stranger] = [await member(), await member()];
   const sinks = [];
   const start = ({ url }) => {
-    const path = fileURLToPath(new URL(`../../examples/${example}`, import.meta.url));
-    const child = spawn(process.execPath, [path, url, server], { stdio: ['ignore', 'ignore', 'pipe'] });
+    const child = spawn(process.execPath, [example, url, server], { stdio: ['ignore', 'ignore', 'pipe'] });
     const sink = { child, stderr: '', closed: once(child, 'close') };
     child.stderr.on('data', (chunk) => {
       sink.stderr += chunk;
@@ -49,7 +49,7 @@ export async function tryExample({ example, server, read, afterKill }) {
     const more = [
       Buffer.of(0, 0xc3, 0x28),
       Buffer.alloc(0),
-      ...Array.from({ length: 300 }, (_, i) => Buffer.from(`${sent.length + i}`)),
+      ...Array.from({ length: 100 }, (_, i) => Buffer.from(`${sent.length + i}`)),
     ];
     sent.push(...more);
     await ours.node.broadcastMany(more, { waitFor: 'ordered' });

@@ -1,12 +1,12 @@
 // npm run test:kafka: tries examples/kafka-sink.mjs against a real broker, which Maven fetches. It needs Java 17 and Maven.
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { Consumer, Producer } from '@platformatic/kafka';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { freePorts } from '../../dist/cli/ports.js';
-import { tryExample } from './example-run.mjs';
+import { fetched } from '../../scripts/fetched.mjs';
+import { EXAMPLES, tryExample } from './example-run.mjs';
 import { startServer } from './servers.mjs';
 
 const VERSION = '4.1.1';
@@ -70,10 +70,17 @@ async function startKafka(folder) {
   return { address: `127.0.0.1:${port}`, stop };
 }
 
+// The client is no development dependency, because two of its helpers would make `npm ci` warn on Node 20. The example runs beside it.
+const client = fetched('kafka-client', { '@platformatic/kafka': '1.35.0' });
+for (const name of ['kafka-sink.mjs', 'order-reader.mjs'])
+  copyFileSync(join(EXAMPLES, name), join(client, name));
+writeFileSync(join(client, 'client.mjs'), "export * from '@platformatic/kafka';\n");
+const { Consumer, Producer } = await import(pathToFileURL(join(client, 'client.mjs')).href);
+
 fetchKafka();
 const folder = mkdtempSync(join(tmpdir(), 'quorumcast-kafka-'));
 process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
-process.on('SIGINT', () => process.exit(130));
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130));
 console.log('starting the broker');
 const broker = await startKafka(folder);
 const kafka = { clientId: 'test', bootstrapBrokers: [broker.address], retries: 30, retryDelay: 500 };
@@ -107,7 +114,12 @@ async function afterKill() {
   await producer.close();
 }
 
-const count = await tryExample({ example: 'kafka-sink.mjs', server: broker.address, read, afterKill });
+const count = await tryExample({
+  example: join(client, 'kafka-sink.mjs'),
+  server: broker.address,
+  read,
+  afterKill,
+});
 console.log(
   `Kafka ${VERSION} has all ${count} messages once, after kill -9, an open transaction and a second sink`,
 );

@@ -1,7 +1,7 @@
 import { jetstreamManager } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import { expect, onTestFinished, test } from 'vitest';
-import { tryExample } from './example-run.mjs';
+import { EXAMPLES, tryExample } from './example-run.mjs';
 import { isInstalled, startNats } from './servers.mjs';
 
 test.runIf(isInstalled('NATS'))('the example for JetStream writes each message once', async () => {
@@ -18,5 +18,7 @@ test.runIf(isInstalled('NATS'))('the example for JetStream writes each message o
       stored.push(Buffer.from(data));
     return stored;
   };
-  expect(await tryExample({ example: 'nats-sink.mjs', server: server.url, read })).toBe(stored.length);
+  expect(await tryExample({ example: `${EXAMPLES}nats-sink.mjs`, server: server.url, read })).toBe(
+    stored.length,
+  );
 });

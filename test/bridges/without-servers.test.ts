@@ -79,7 +79,7 @@ test.each([
   ['sink', 'postgres', 'mysql://app:hunter2\ufffd@127.0.0.1/db'],
   ['outbox', 'postgres', 'host=127.0.0.1 password=hunter2'],
   ['outbox', 'postgres', 'postgres://127.0.0.1/db', '--http', 'postgres://app:hunter2@127.0.0.1/db'],
-])('a password in the wrong place or form is not repeated: %s %s %s', async (...args) => {
+])('a password in the wrong place or form is not repeated: %#', async (...args) => {
   const { code, stdout, stderr } = await quorumcast(args);
   expect(code).toBe(64);
   expect(stdout + stderr).not.toContain('hunter2');
