@@ -1,7 +1,7 @@
 // Copies the order into a topic of Kafka, exactly once for consumers that read only what is committed:
 //   node examples/kafka-sink.mjs http://127.0.0.1:7480 127.0.0.1:9092
 // The key of a record is its index, so the topic is its own position. After an error, start it again.
-import { Admin, Consumer, Producer } from '@platformatic/kafka';
+import { Admin, Consumer, Producer, stringSerializer as text } from '@platformatic/kafka';
 import { orderAfter } from './order-reader.mjs';
 
 const [member, brokers = '', topic = 'quorumcast'] = process.argv.slice(2);
@@ -18,8 +18,10 @@ if (!(await admin.listTopics()).includes(topic))
 await admin.close();
 
 // This fences off any earlier sink and aborts what it has left open. Only then is the position final.
-const producer = new Producer({ ...kafka, idempotent: true, transactionalId: `${topic}-sink` });
-await (await producer.beginTransaction()).cancel();
+const serializers = { key: text, headerKey: text, headerValue: text };
+const producer = new Producer({ ...kafka, serializers, idempotent: true, transactionalId: `${topic}-sink` });
+// The client would otherwise claim to be the producer 0, and be refused.
+await (await producer.beginTransaction({ producerId: -1n, producerEpoch: -1 })).cancel();
 const last = await lastCommitted();
 
 for await (const messages of orderAfter(member, Number(last?.key ?? 0), last?.place)) {
@@ -28,9 +30,9 @@ for await (const messages of orderAfter(member, Number(last?.key ?? 0), last?.pl
     messages: messages.map(({ index, sender, seq, payload, place }) => ({
       topic,
       partition: 0,
-      key: Buffer.from(String(index)),
+      key: String(index),
       value: payload,
-      headers: { sender: Buffer.from(`${sender}#${seq}`), place: Buffer.from(place) },
+      headers: { sender: `${sender}#${seq}`, place },
     })),
   });
   await transaction.commit();

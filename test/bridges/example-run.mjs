@@ -56,7 +56,10 @@ export async function tryExample({ example, server, read, afterKill }) {
   };
   const reach = async (count) => {
     for (const end = performance.now() + PATIENCE_MS; (await read()).length < count; await pause(10))
-      assert.ok(performance.now() < end, `it has not written ${count}: ${sinks.map(({ stderr }) => stderr)}`);
+      assert.ok(
+        performance.now() < end && sinks.some(({ child }) => (child.exitCode ?? child.signalCode) === null),
+        `it has not written ${count}: ${sinks.map(({ stderr }) => stderr)}`,
+      );
   };
   try {
     await send();

@@ -106,7 +106,7 @@ async function read() {
 /** Leaves what a sink leaves that dies between its write and its commit, whenever the kill has really come. */
 async function afterKill() {
   const producer = new Producer({ ...kafka, idempotent: true, transactionalId: `${TOPIC}-sink` });
-  const open = await producer.beginTransaction();
+  const open = await producer.beginTransaction({ producerId: -1n, producerEpoch: -1 });
   await open.send({
     messages: [{ topic: TOPIC, partition: 0, key: Buffer.from('999999'), value: Buffer.from('open') }],
   });

@@ -10,7 +10,8 @@ const WAITING = '{"event":"waiting","code","message","hint"}, {"event":"resumed"
 export function bridgeCommands(program: Command, lazily: LoadCommand): void {
   const sink = program
     .command('sink')
-    .description('copy the order and states into a database')
+    .summary('copy the order and states into a database')
+    .description('Copies the order and states into a database.')
     .command('postgres')
     .summary('copy the order and states into PostgreSQL')
     .description(
@@ -35,7 +36,8 @@ export function bridgeCommands(program: Command, lazily: LoadCommand): void {
 
   const outbox = program
     .command('outbox')
-    .description('broadcast the rows of a table')
+    .summary('broadcast the rows of a table')
+    .description('Broadcasts the rows of a table.')
     .command('postgres')
     .summary('broadcast the rows of a table in PostgreSQL')
     .description(
