@@ -219,7 +219,8 @@ async function contentsOf(source: FetchPath): Promise<ReturnType<typeof parseCon
 /** A source could invent epochs without end, so the search for a digest stops somewhere. */
 const EPOCHS_SEARCHED_MAX = 10_000;
 
-async function trustedDefinition(
+/** The definition that the options trust; a digest is searched among those of the source. @throws ProofError */
+export async function trustedDefinition(
   crypto: ProofCrypto,
   source: FetchPath,
   { cluster, digest }: AuditOptions,
@@ -303,7 +304,8 @@ function requireKept(last: AuditMemory, { size }: SignedCheckpoint, { epochs }: 
   );
 }
 
-async function requireExtends(
+/** @throws ProofError if the second checkpoint is shorter than the first, ForkError if it contradicts it */
+export async function requireExtends(
   crypto: ProofCrypto,
   reader: RecordReader,
   checkpoints: Fork['checkpoints'],

@@ -10,6 +10,8 @@ export {
   type OpenRecord,
   openRecord,
   ownDefinition,
+  requireExtends,
+  trustedDefinition,
 } from './audit.ts';
 export {
   type Checkpoint,
@@ -167,6 +169,8 @@ export {
   type VerifyOutcomeOptions,
   type Vouched,
   verifyOutcomeEntry,
+  verifyOutcomeWith,
+  verifySealWith,
 } from './verify-outcome.ts';
 export {
   type Trust,

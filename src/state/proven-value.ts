@@ -1,5 +1,5 @@
 import { fromBase64 } from '../base/index.ts';
-import { portableCrypto } from '../crypto/index.ts';
+import { type ProofCrypto, portableCrypto } from '../crypto/index.ts';
 import {
   type MachineTrust,
   PROOF_BYTES_MAX,
@@ -39,12 +39,21 @@ export interface VerifiedValue extends Vouched {
  * @throws ProofError
  */
 export function verifyValue(proven: ProvenValue, trust: MachineTrust): VerifiedValue {
+  return verifyValueWith(portableCrypto, proven, trust);
+}
+
+/** `verifyValue` with other cryptography. */
+export function verifyValueWith(
+  crypto: ProofCrypto,
+  proven: ProvenValue,
+  trust: MachineTrust,
+): VerifiedValue {
   const { key, value, proof, receipt } = proven ?? {};
   const bytes =
     typeof proof === 'string' && proof.length <= 4 * PROOF_BYTES_MAX ? fromBase64(proof) : undefined;
   if (bytes === undefined || typeof receipt !== 'string')
     throw new ProofError('malformed', 'this is no proven value: it lacks a valid "proof" or "receipt"');
-  const { entry, ...vouched } = verifyOutcomeEntry(portableCrypto, receipt, trust);
+  const { entry, ...vouched } = verifyOutcomeEntry(crypto, receipt, trust);
   if (entry.kind !== 'seal')
     throw new ProofError('malformed', 'the receipt is for a command, not for a state');
   try {

@@ -19,7 +19,7 @@ export const LAYERS: readonly (readonly string[])[] = [
   ['record'],
   ['runtime'],
   ['replica'],
-  ['simulator', 'node', 'bridges'],
+  ['simulator', 'node', 'client', 'bridges'],
   ['virtual'],
   ['testing'],
   ['cli'],
@@ -51,7 +51,7 @@ const SHELL = new Set([...WEB, 'node', 'bridges', 'virtual', 'cli']);
 const MAY_USE_PACKAGES = new Set(['crypto', 'bls', 'api']);
 
 /** The entry points that may reach the shell. */
-const SHELL_ENTRIES = new Set(['src/index.ts', 'src/postgres.ts']);
+const SHELL_ENTRIES = new Set(['src/client.ts', 'src/index.ts', 'src/postgres.ts']);
 
 /** Whether a path under `src/` belongs to the core. */
 export function isCore(path: string): boolean {

@@ -1,0 +1,91 @@
+// A ledger of four members, one of whom lies, and a page that pays: node examples/payments/main.mjs [FIRST_PORT] [--postgres URL]
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { replicate, serveHttp, servePublic } from 'quorumcast';
+import { fourMembers } from '../four-members.mjs';
+import ledger from './ledger.mjs';
+import { liarBefore } from './liar.mjs';
+import { siteFor } from './site.mjs';
+
+const SQL = `select key->>1 as account, value as balance from quorumcast.state where machine = 'ledger' and key->>0 = 'balance' order by 1`;
+
+/** @param {import('node:http').Server} server @param {number} port */
+async function listen(server, port) {
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  return `http://127.0.0.1:${port}`;
+}
+
+/** Copies the state into PostgreSQL. The sink is a process of the member's operator. @param {string} database @param {string} member */
+function startSink(database, member) {
+  const program = fileURLToPath(new URL('cli/main.js', import.meta.resolve('quorumcast')));
+  const args = [program, 'sink', 'postgres', database, '--machine', 'ledger', '--http', member];
+  return spawn(process.execPath, args, { stdio: 'inherit' }).on('exit', (code) => {
+    if (code)
+      console.error(
+        'The sink has ended, and the ledger goes on. Each run is a new cluster: `drop schema quorumcast cascade` clears an earlier one.',
+      );
+  });
+}
+
+async function main() {
+  const { values, positionals } = parseArgs({
+    options: { postgres: { type: 'string' } },
+    allowPositionals: true,
+  });
+  const port = Number(positionals[0] ?? 7450);
+  if (!Number.isInteger(port) || port < 1 || port > 65_520)
+    throw new Error('the first port is a number up to 65520');
+
+  // Each member runs the rules, and relays the commands of users on its public listener.
+  const nodes = await fourMembers(port + 1);
+  const ledgers = await Promise.all(nodes.map((node) => replicate(node, ledger)));
+  // Commands expire, so users can be served once the members have agreed on a time.
+  await Promise.all(ledgers.map(({ clients }) => clients.seal({ time: 1 })));
+  const listeners = await Promise.all(
+    nodes.map((node, i) =>
+      servePublic(node, {
+        listen: `127.0.0.1:${port + 5 + i}`,
+        origins: ['*'],
+        values: true,
+        record: 'payloads',
+      }),
+    ),
+  );
+  const [acme, globex, initech, umbrella] = listeners.map(({ address }) => `http://${address}`);
+  const digest = Buffer.from(nodes[0].chain()[0].definition.digest).toString('hex');
+
+  // Users reach umbrella only through a proxy that lies.
+  const liar = liarBefore(umbrella);
+  const site = siteFor({ digest, urls: { umbrella: await listen(liar, port + 9), acme, globex, initech } });
+  const page = await listen(site, port);
+
+  const operator = values.postgres
+    ? await serveHttp(nodes[0], { listen: `127.0.0.1:${port + 10}` })
+    : undefined;
+  const sink = operator && startSink(values.postgres, operator.address);
+
+  console.log(`Four members keep a ledger, and umbrella lies to its users. Ctrl-C ends them.
+
+  Pay in a browser   ${page}/
+  Pay from Python    python3 ${fileURLToPath(new URL('pay.py', import.meta.url))} ${acme} bakery 5
+  Trust this digest  ${digest}
+
+${sink ? 'The balances are in PostgreSQL:' : 'For the balances in SQL, start this with --postgres postgres://USER@HOST/DATABASE, and ask:'}
+
+  ${SQL};
+`);
+
+  await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
+  if (sink?.kill('SIGINT')) await once(sink, 'exit');
+  for (const server of [site, liar]) server.close().closeAllConnections();
+  await Promise.all([operator, ...listeners].map((server) => server?.close()));
+  await Promise.all(nodes.map((node) => node.close()));
+}
+
+await main().catch((error) => {
+  console.error(`${error.message}\nusage: node examples/payments/main.mjs [FIRST_PORT] [--postgres URL]`);
+  console.error('It takes eleven ports, from 7450 on unless you name another.');
+  process.exit(1);
+});

@@ -1,0 +1,53 @@
+import { fromHex, QuorumcastError, toHex } from '../base/index.ts';
+import { KEY_BYTES, portableCrypto } from '../crypto/index.ts';
+import { parseObject } from '../proof/index.ts';
+
+/** What signs a user's commands. It may be a key of WebCrypto or of a device, whose secret the program never sees. */
+export interface ClientKey {
+  /** The raw Ed25519 key as 64 hexadecimal digits in lower case. Rules see it as `context.client`. */
+  readonly publicKey: string;
+  sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
+}
+
+/** A key whose secret is in memory. It shows in no log and no JSON. */
+export interface LocalKey extends ClientKey {
+  /** Returns the text that `loadKey` reads. Whoever has that text can sign as this user. */
+  save(): string;
+}
+
+/** Makes a new key from the platform's random bytes. */
+export function generateKey(): LocalKey {
+  return keyOf(randomBytes(KEY_BYTES));
+}
+
+/** Reads what `save` has returned, as text or as the bytes of a file. @throws QuorumcastError ERR_IDENTITY */
+export function loadKey(saved: string | Uint8Array): LocalKey {
+  let file: Readonly<Record<string, unknown>>;
+  try {
+    file = parseObject(saved, 'client-key');
+  } catch (cause) {
+    throw unreadable((cause as Error).message);
+  }
+  const seed = typeof file['seed'] === 'string' ? fromHex(file['seed']) : undefined;
+  const key = seed?.length === KEY_BYTES ? keyOf(seed) : undefined;
+  if (key !== undefined && key.publicKey === file['publicKey']) return key;
+  throw unreadable('the client-key is damaged: its "seed" is not that of its "publicKey"');
+}
+
+export function randomBytes(length: number): Uint8Array {
+  return crypto.getRandomValues(new Uint8Array(length));
+}
+
+function keyOf(seed: Uint8Array): LocalKey {
+  const pair = portableCrypto.keyPair(seed);
+  const publicKey = toHex(pair.publicKey);
+  const save = (): string =>
+    `${JSON.stringify({ quorumcast: 'client-key', version: 1, publicKey, seed: toHex(seed) })}\n`;
+  return { publicKey, sign: pair.sign, save };
+}
+
+function unreadable(message: string): QuorumcastError {
+  return new QuorumcastError('ERR_IDENTITY', message, {
+    hint: 'give the whole text that `key.save()` returned',
+  });
+}

@@ -1,0 +1,97 @@
+import { checkCall, QuorumcastError } from '../base/index.ts';
+import { COMMAND_LIFE_MS_MAX } from '../proof/index.ts';
+import type { MembersOptions } from './members.ts';
+import type { ClientOptions } from './types.ts';
+
+/** The options of a client, checked and with their defaults. */
+export interface Settings extends MembersOptions {
+  readonly digest: string;
+  readonly machine: string;
+  readonly lifetimeMs: number;
+  readonly maxAgeMs: number;
+  readonly clock: () => number;
+}
+
+const DEFAULT_MS = { patienceMs: 2_000, timeoutMs: 30_000, lifetimeMs: 60_000, maxAgeMs: 30_000 };
+const OPTIONS = [
+  'digest',
+  'urls',
+  'machine',
+  'key',
+  'onFault',
+  'memory',
+  'clock',
+  'fetch',
+  ...Object.keys(DEFAULT_MS),
+];
+/** Timers fire at once beyond this. */
+export const TIMER_MS_MAX = 2 ** 31 - 1;
+
+/** @throws QuorumcastError ERR_USAGE */
+export function settingsOf(options: ClientOptions): Settings {
+  checkCall('createClient', options, OPTIONS);
+  const { digest, machine = 'state', key, clock = Date.now, fetch, onFault } = options;
+  if (typeof digest !== 'string' || !/^[0-9a-f]{64}$/i.test(digest))
+    throw usage(
+      'the option digest has 64 hexadecimal digits',
+      '`quorumcast cluster show --json` prints them; the short form is not enough to trust a stranger',
+    );
+  if (typeof machine !== 'string' || !/^[a-z0-9-]{1,32}$/.test(machine))
+    throw usage('the name of a machine has 1 to 32 of a-z, 0-9 and "-"');
+  if (key !== undefined && (typeof key?.sign !== 'function' || !/^[0-9a-f]{64}$/.test(key.publicKey)))
+    throw usage('the option key is no key', 'use `generateKey()` or `loadKey(text)`');
+  const ms = (name: keyof typeof DEFAULT_MS, max: number): number =>
+    duration(name, options[name] ?? DEFAULT_MS[name], max);
+  return {
+    digest: digest.toLowerCase(),
+    urls: urlsOf(options.urls),
+    machine,
+    clock,
+    fetch,
+    onFault,
+    patienceMs: ms('patienceMs', TIMER_MS_MAX),
+    timeoutMs: ms('timeoutMs', TIMER_MS_MAX),
+    lifetimeMs: ms('lifetimeMs', COMMAND_LIFE_MS_MAX),
+    maxAgeMs: ms('maxAgeMs', Number.POSITIVE_INFINITY),
+  };
+}
+
+/** @throws QuorumcastError ERR_USAGE */
+export function duration(name: string, value: unknown, max: number): number {
+  if (typeof value === 'number' && value > 0 && value <= max) return value;
+  throw usage(`the option ${name} is a number of milliseconds above 0, and at most ${max}`);
+}
+
+function urlsOf(given: ClientOptions['urls']): Settings['urls'] {
+  const named = typeof given === 'object' && given !== null ? Object.entries(given) : [];
+  if (named.length === 0)
+    throw usage(
+      'the option urls is a list of URLs, or an object of them by name',
+      'name more than f members',
+    );
+  const urls = named.map(([name, text]) => {
+    const url = baseOf(name, text);
+    return [Array.isArray(given) ? url : name, url] as const;
+  });
+  // A member that is listed twice would have two votes where the client counts what members say.
+  if (new Set(urls.map(([, url]) => url)).size < urls.length) throw usage('the option urls has a URL twice');
+  return urls;
+}
+
+function baseOf(name: string, text: string): string {
+  try {
+    const { protocol, origin, pathname, search, username, password } = new URL(text);
+    if (/^https?:$/.test(protocol) && search + username + password === '')
+      return origin + pathname.replace(/\/$/, '');
+  } catch {
+    // The error below does not quote the text, which may have a password.
+  }
+  throw usage(
+    `urls[${name}] is no URL of a member`,
+    'write it as https://acme.example, without a query or a password',
+  );
+}
+
+export function usage(message: string, hint = ''): QuorumcastError {
+  return new QuorumcastError('ERR_USAGE', message, { hint });
+}

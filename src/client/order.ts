@@ -1,0 +1,180 @@
+import { QuorumcastError, type Signal, toHex } from '../base/index.ts';
+import { pause } from '../http/index.ts';
+import {
+  type BundledPayload,
+  CHECKPOINT_PATH,
+  decodeEntry,
+  type Entry,
+  type EpochChain,
+  ForkError,
+  ProofError,
+  parseCheckpoint,
+  RecordReader,
+  requireExtends,
+  type SignedCheckpoint,
+  TILE_WIDTH,
+  verifyInEpochs,
+} from '../proof/index.ts';
+import { Miss, type Source } from './inquiry.ts';
+import type { Members } from './members.ts';
+import type { Trust } from './trust.ts';
+import type { OrderedMessage, OrderedOptions } from './types.ts';
+
+/** A verified checkpoint, and when it was signed, in seconds. */
+interface Head {
+  readonly checkpoint: SignedCheckpoint;
+  readonly time: number;
+}
+
+/** What one member had from some leaf on, up to the end of that leaf's bundle. */
+interface Page {
+  readonly head: Head | undefined;
+  readonly leaves: readonly (Entry & { readonly payload: BundledPayload | undefined })[];
+}
+
+/** A member whose newest checkpoint was signed this much earlier than another's is named. */
+const BEHIND_S = 10;
+
+/** Follows the record through members that may lie or hide its end. */
+export class OrderReader {
+  readonly #members: Members;
+  readonly #trust: Trust;
+  readonly #options: OrderedOptions;
+  readonly #signal: Signal;
+  #head: Head | undefined;
+
+  constructor(members: Members, trust: Trust, options: OrderedOptions) {
+    this.#members = members;
+    this.#trust = trust;
+    this.#options = options;
+    this.#signal = options.signal ?? new AbortController().signal;
+  }
+
+  async *messages(): AsyncGenerator<OrderedMessage, void> {
+    try {
+      yield* this.#follow();
+    } catch (error) {
+      if (!this.#signal.aborted) throw error;
+    }
+  }
+
+  async *#follow(): AsyncGenerator<OrderedMessage, void> {
+    const signal = this.#signal;
+    const { firstIndex } = await this.#trust.current(signal);
+    if (firstIndex === undefined)
+      throw new QuorumcastError(
+        'ERR_USAGE',
+        'this definition does not tell at which index the record begins',
+        {
+          hint: 'give the digest of an epoch before the present one',
+        },
+      );
+    const { from = firstIndex, pollMs = 500 } = this.#options;
+    let leaf = from === 'now' ? await this.#end() : from - firstIndex;
+    if (leaf < 0)
+      throw new QuorumcastError('ERR_GAP', `the record begins at index ${firstIndex}`, {
+        hint: 'begin there',
+      });
+    for (let isIdle = false; !signal.aborted; ) {
+      const chain = await this.#trust.current(signal);
+      const [at, since] = [leaf, chain.newest.epoch];
+      const what = `the messages from index ${firstIndex + at} on`;
+      const attempt = (source: Source): Promise<Page | ForkError> => this.#page(source, chain, since, at);
+      // A member can hide the end of the record by saying that nothing is new, so its word is good for one turn.
+      const { value: page }: { value: Page | ForkError } = await this.#members.ask(
+        { what, signal, attempt },
+        isIdle,
+      );
+      if (page instanceof ForkError) throw page;
+      this.#head = page.head ?? this.#head;
+      for (const { from, seq, digest, payload } of page.leaves) {
+        const bytes =
+          typeof payload === 'string' ? await this.#longPayload(leaf, firstIndex, digest) : payload;
+        if (signal.aborted) return;
+        yield { index: firstIndex + leaf, from, seq, digest: toHex(digest), payload: bytes };
+        leaf += 1;
+      }
+      isIdle = leaf >= (this.#head?.checkpoint.size ?? 0);
+      if (isIdle) await pause(pollMs, signal);
+    }
+  }
+
+  /** One member could pass off any old checkpoint as the present, so all are asked. */
+  async #end(): Promise<number> {
+    const chain = await this.#trust.current(this.#signal);
+    const attempt = async (source: Source): Promise<void> => {
+      const head = await this.#headOf(source, chain, chain.newest.epoch);
+      if ((head?.checkpoint.size ?? 0) > (this.#head?.checkpoint.size ?? 0)) this.#head = head;
+    };
+    const question = { what: 'the end of the order', signal: this.#signal, attempt };
+    if (!(await this.#members.askAll(question))) await this.#members.ask(question);
+    return this.#head?.checkpoint.size ?? 0;
+  }
+
+  async #page(source: Source, chain: EpochChain, since: number, leaf: number): Promise<Page | ForkError> {
+    const last = this.#head;
+    const head = await this.#headOf(source, chain, since);
+    const [size, known] = [head?.checkpoint.size ?? 0, last?.checkpoint.size ?? 0];
+    if (last !== undefined && size < known) {
+      const isBehind = leaf < known || (head?.time ?? 0) < last.time - BEHIND_S;
+      if (isBehind)
+        throw new Miss('stale', `its record has ${size} entries, and another member's had ${known}`);
+    }
+    if (head === undefined || size < known) return { head: undefined, leaves: [] };
+    const { crypto } = this.#trust;
+    const reader = new RecordReader({ sha256: crypto.sha256, fetch: source.file, tree: head.checkpoint });
+    try {
+      if (last !== undefined) await requireExtends(crypto, reader, [last.checkpoint, head.checkpoint], chain);
+    } catch (error) {
+      // A quorum has signed both, so no other member can settle it.
+      if (error instanceof ForkError) return error;
+      throw error;
+    }
+    return { head, leaves: leaf >= size ? [] : await this.#leaves(reader, leaf) };
+  }
+
+  async #headOf(source: Source, chain: EpochChain, since: number): Promise<Head | undefined> {
+    const text = await source.file(CHECKPOINT_PATH);
+    if (text === undefined) return undefined;
+    const checkpoint = parseCheckpoint(text);
+    const check = (): ReturnType<typeof verifyInEpochs> =>
+      verifyInEpochs(this.#trust.crypto, checkpoint, chain);
+    // A handover fixes where an earlier epoch ended, and a new epoch signs nothing before its first message.
+    const epochOf = ({ epoch }: ReturnType<typeof check>): number =>
+      epoch.end?.size === checkpoint.size ? since : epoch.number;
+    const { signers } = await this.#trust.verify(source, chain, since, check, epochOf);
+    const times = signers.map(({ time }) => time).sort((a, b) => a - b);
+    return { checkpoint, time: times[times.length >> 1] ?? 0 };
+  }
+
+  async #leaves(reader: RecordReader, leaf: number): Promise<Page['leaves']> {
+    const bundle = Math.floor(leaf / TILE_WIDTH);
+    const entries = (await reader.entries(bundle)).map((bytes) => {
+      const entry = decodeEntry(bytes);
+      if (entry.ok) return entry.value;
+      throw new ProofError('unknown-version', 'an entry is of a kind that this version does not know');
+    });
+    const digests = entries.map(({ digest }) => digest);
+    const payloads = this.#options.payloads === false ? [] : await reader.payloads(bundle, digests);
+    const leaves = entries.map((entry, i) => ({ ...entry, payload: payloads[i] })).slice(leaf % TILE_WIDTH);
+    const absent = leaves.findIndex(({ payload }) => payload === 'absent');
+    if (absent === 0) throw lacksPayload();
+    return absent < 0 ? leaves : leaves.slice(0, absent);
+  }
+
+  async #longPayload(leaf: number, firstIndex: number, digest: Uint8Array): Promise<Uint8Array> {
+    const { sha256 } = this.#trust.crypto;
+    const tree = (this.#head as Head).checkpoint;
+    const attempt = async ({ file }: Source): Promise<Uint8Array> => {
+      const payload = await new RecordReader({ sha256, fetch: file, tree }).longPayload(leaf, digest);
+      if (payload === undefined) throw lacksPayload();
+      return payload;
+    };
+    const what = `the payload at index ${firstIndex + leaf}`;
+    return (await this.#members.ask({ what, signal: this.#signal, attempt })).value;
+  }
+}
+
+function lacksPayload(): Miss {
+  return new Miss('withheld', 'it does not show the payload, or has deleted it', true);
+}

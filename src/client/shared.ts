@@ -1,0 +1,34 @@
+import { onAbort, type Signal } from '../base/index.ts';
+import { aborted } from './errors.ts';
+
+/** Work that concurrent calls need only once. It goes on while at least one of them waits for it. */
+export class Shared<Value> {
+  readonly #work: (signal: Signal) => Promise<Value>;
+  #run: { readonly result: Promise<Value>; readonly end: AbortController; waiting: number } | undefined;
+
+  constructor(work: (signal: Signal) => Promise<Value>) {
+    this.#work = work;
+  }
+
+  async join(signal: Signal | undefined): Promise<Value> {
+    if (signal?.aborted === true) throw aborted(signal.reason);
+    const end = new AbortController();
+    this.#run ??= { result: this.#work(end.signal), end, waiting: 0 };
+    const run = this.#run;
+    let forget: (() => void) | undefined;
+    run.waiting += 1;
+    try {
+      return await new Promise((resolve, reject) => {
+        forget = signal && onAbort(signal, () => reject(aborted(signal.reason)));
+        run.result.then(resolve, reject);
+      });
+    } finally {
+      forget?.();
+      run.waiting -= 1;
+      if (run.waiting === 0) {
+        this.#run = undefined;
+        run.end.abort();
+      }
+    }
+  }
+}
