@@ -1,0 +1,253 @@
+// What `quorumcast/client` exports, and what that leads to. Written by `npm run api`.
+
+export {
+  CallOptions,
+  Client,
+  ClientError,
+  ClientKey,
+  ClientOptions,
+  Fault,
+  FaultKind,
+  Fetch,
+  ForkError,
+  Key,
+  LocalKey,
+  OrderedMessage,
+  OrderedOptions,
+  Outcome,
+  ProofError,
+  QuorumcastError,
+  ReadValue,
+  RefusedError,
+  SignedCommand,
+  Signer,
+  UsageError,
+  createClient,
+  generateKey,
+  loadKey,
+};
+
+// base/quorumcast-error
+declare const ERROR_CODES: readonly ['ERR_CONFIG', 'ERR_CLUSTER_INVALID', 'ERR_CLUSTER_UNSIGNED', 'ERR_CLUSTER_MISMATCH', 'ERR_IDENTITY', 'ERR_NOT_A_MEMBER', 'ERR_HISTORY_REFUSED', 'ERR_ADDRESS_IN_USE', 'ERR_LISTEN', 'ERR_DATA_DIR_LOCKED', 'ERR_DATA_DIR', 'ERR_STORAGE_CORRUPT', 'ERR_STORAGE_FAILED', 'ERR_STATE_LOST', 'ERR_STATE_ROLLED_BACK', 'ERR_PAYLOAD_TOO_LARGE', 'ERR_BACKLOG_FULL', 'ERR_RETENTION', 'ERR_GAP', 'ERR_DIVERGED', 'ERR_NOT_READY', 'ERR_UNVERIFIED', 'ERR_REFUSED', 'ERR_IDEMPOTENCY_CONFLICT', 'ERR_CONSUMER_BUSY', 'ERR_CURSOR', 'ERR_TIMEOUT', 'ERR_ABORTED', 'ERR_CLOSED', 'ERR_UNREACHABLE', 'ERR_NOT_FOUND', 'ERR_FORBIDDEN', 'ERR_USAGE', 'ERR_INTERNAL'];
+type QuorumcastErrorCode = (typeof ERROR_CODES)[number];
+interface ErrorDetails {
+    readonly hint?: string;
+    readonly definite?: boolean;
+    readonly retryable?: boolean;
+    readonly cause?: unknown;
+}
+declare class QuorumcastError extends Error {
+    readonly name = "QuorumcastError";
+    readonly code: QuorumcastErrorCode;
+    readonly hint: string;
+    readonly definite: boolean;
+    readonly retryable: boolean;
+    readonly docs: string;
+    constructor(code: QuorumcastErrorCode, message: string, details?: ErrorDetails);
+}
+declare class UsageError extends Error {
+    readonly name = "UsageError";
+}
+
+// base/signal
+interface Signal {
+    readonly aborted: boolean;
+    readonly reason?: unknown;
+    addEventListener(kind: 'abort', listener: () => void, options?: {
+        readonly once?: boolean;
+    }): void;
+    removeEventListener(kind: 'abort', listener: () => void): void;
+}
+
+// client/client
+declare function createClient<Rules = unknown>(options: ClientOptions): Client<Rules>;
+
+// client/errors
+declare class ClientError extends QuorumcastError {
+    readonly faults: readonly Fault[];
+    readonly signed: SignedCommand | undefined;
+    constructor(code: QuorumcastErrorCode, message: string, details: ErrorDetails & {
+        readonly faults?: readonly Fault[];
+        readonly signed?: SignedCommand | undefined;
+    });
+}
+declare class RefusedError extends QuorumcastError {
+    readonly refused: string;
+    readonly outcome: Outcome<undefined>;
+    constructor(refused: string, outcome: Outcome<undefined>);
+}
+
+// client/key
+interface ClientKey {
+    readonly publicKey: string;
+    sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
+}
+interface LocalKey extends ClientKey {
+    save(): string;
+}
+declare function generateKey(): LocalKey;
+declare function loadKey(saved: string | Uint8Array): LocalKey;
+
+// client/types
+interface ClientOptions {
+    readonly digest: string;
+    readonly urls: readonly string[] | Readonly<Record<string, string>>;
+    readonly machine?: string;
+    readonly key?: ClientKey | undefined;
+    readonly onFault?: ((fault: Fault) => void) | undefined;
+    readonly memory?: string | null | undefined;
+    readonly patienceMs?: number;
+    readonly timeoutMs?: number;
+    readonly lifetimeMs?: number;
+    readonly maxAgeMs?: number;
+    readonly clock?: () => number;
+    readonly fetch?: Fetch;
+}
+type FaultKind = 'lied' | 'flooded' | 'stale' | 'withheld' | 'silent' | 'busy' | 'unreachable';
+interface Fault {
+    readonly member: string;
+    readonly kind: FaultKind;
+    readonly detail: string;
+}
+interface CallOptions {
+    readonly signal?: Signal | undefined;
+}
+interface Vouched {
+    readonly machine: string;
+    readonly index: number;
+    readonly epoch: number;
+    readonly signers: readonly Signer[];
+    readonly receipt: string;
+    readonly member: string;
+}
+interface Outcome<Result = unknown, Command = unknown> extends Vouched, SignedCommand<Command> {
+    readonly result: Result;
+    readonly refused?: string;
+}
+interface ReadValue<Value = unknown> extends Vouched {
+    readonly key: Key;
+    readonly value: Value | undefined;
+    readonly now: number;
+    readonly proof: string;
+}
+interface OrderedOptions extends CallOptions {
+    readonly from?: number | 'now';
+    readonly payloads?: boolean;
+    readonly pollMs?: number;
+}
+interface OrderedMessage {
+    readonly index: number;
+    readonly from: string;
+    readonly seq: number;
+    readonly digest: string;
+    readonly payload: Uint8Array | undefined;
+}
+type CommandFor<Rules> = unknown extends Rules ? unknown : CommandOf<Rules>;
+type OutcomeFor<Rules> = Outcome<unknown extends Rules ? unknown : ResultOf<Rules>, CommandFor<Rules>>;
+interface Client<Rules = unknown> {
+    submit(command: CommandFor<Rules>, options?: CallOptions): Promise<OutcomeFor<Rules>>;
+    sign(command: CommandFor<Rules>, options?: CallOptions): Promise<SignedCommand<CommandFor<Rules>>>;
+    send(signed: SignedCommand<CommandFor<Rules>>, options?: CallOptions): Promise<OutcomeFor<Rules>>;
+    get<Value = unknown>(key: Key, options?: CallOptions): Promise<ReadValue<Value>>;
+    ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
+    memory(): string;
+}
+
+// http/endpoint
+interface FetchInit {
+    readonly method: string;
+    readonly headers: Record<string, string>;
+    readonly body?: Uint8Array<ArrayBuffer> | string;
+    readonly signal: AbortSignal;
+    readonly redirect: 'manual';
+}
+interface FetchResponse {
+    readonly status: number;
+    readonly headers: {
+        get(name: string): string | null;
+    };
+    readonly body: {
+        getReader(): {
+            read(): Promise<{
+                readonly done?: boolean;
+                readonly value?: Uint8Array | undefined;
+            }>;
+        };
+    } | null;
+}
+type Fetch = (url: string, init: FetchInit) => Promise<FetchResponse>;
+
+// proof/checkpoint
+interface Signer {
+    readonly name: string;
+    readonly time: number;
+}
+
+// proof/error
+declare const PROOF_REASONS: readonly ['malformed', 'too-large', 'unknown-version', 'missing', 'other-record', 'no-record', 'bad-signature', 'too-few-signatures', 'not-included', 'other-payload', 'broken-chain', 'beyond-epoch', 'damaged', 'rolled-back', 'fork', 'recovered'];
+type ProofReason = (typeof PROOF_REASONS)[number];
+declare class ProofError extends QuorumcastError {
+    readonly reason: ProofReason;
+    constructor(reason: ProofReason, message: string, hint?: string);
+}
+
+// proof/fork
+interface ForkDocument {
+    quorumcast: 'fork';
+    version: 1;
+    checkpoints: [string, string];
+    prefix?: {
+        root: string;
+        proof: string[];
+    } | undefined;
+}
+declare class ForkError extends ProofError {
+    readonly evidence: ForkDocument;
+    readonly accused: readonly string[];
+    constructor(evidence: ForkDocument, accused: readonly string[], size: number);
+}
+
+// proof/signed-command
+interface UnsignedCommand<Command = unknown> {
+    readonly log: string;
+    readonly client: string;
+    readonly id: string;
+    readonly expires: number;
+    readonly version: number;
+    readonly command: Command;
+}
+interface SignedCommand<Command = unknown> extends UnsignedCommand<Command> {
+    readonly signature: string;
+}
+
+// replica/machine/rules
+interface CommandSchema<Input = unknown, Output = Input> {
+    readonly '~standard': {
+        readonly validate: (value: unknown) => unknown;
+        readonly types?: {
+            readonly input: Input;
+            readonly output: Output;
+        } | undefined;
+    };
+}
+type VersionsOf<Rules> = Rules extends {
+    readonly versions: infer All;
+} ? All[keyof All] : Rules;
+type InputOf<One> = One extends {
+    transact(tx: never, command: infer Command, context: never): unknown;
+} ? One extends {
+    readonly command?: CommandSchema<infer Input, unknown>;
+} ? unknown extends Input ? Command : Input : Command : One extends {
+    apply(state: never, command: infer Command, context: never): unknown;
+} ? Command : never;
+type OutputOf<One> = One extends {
+    transact(...args: never[]): infer Result;
+} ? Result : One extends {
+    apply(...args: never[]): infer Result;
+} ? Result : never;
+type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
+type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
+
+// state/key
+type KeyPart = string | number | boolean;
+type Key = readonly KeyPart[];
