@@ -140,7 +140,8 @@ export class ClientDesk implements ClientAccess {
         const receipt = await withSignal(this.#receiptOf(offer), signal, 'the proof');
         return { log: name, index: offer.index, now: offer.now, version: offer.version, ...found, receipt };
       }
-      const change = (): Promise<void> => replica.nextChange(signal, 'the proof');
+      // `nextChange` would wake all waiting strangers whenever one of them leaves.
+      const change = (): Promise<void> => withSignal(replica.changed.wait(), signal, 'the proof');
       // A later time comes with a seal by itself.
       await ((offers[0]?.index ?? -1) < index ? replica.sealing(change) : change());
     }

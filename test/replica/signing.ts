@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { toHex } from '../../src/base/index.ts';
-import { NODE_PLATFORM, Refusal } from '../../src/node/index.ts';
-import { commandBytes } from '../../src/proof/index.ts';
+import { fromHex, toHex } from '../../src/base/index.ts';
+import { MACHINE_PLATFORM, NODE_PLATFORM, Refusal } from '../../src/node/index.ts';
+import { commandBytes, signedFields, sortedJson } from '../../src/proof/index.ts';
+import { BinaryMessages } from '../../src/replica/machine/messages.ts';
+import { encodeSignedPart } from '../../src/replica/machine/signed-list.ts';
 
 const { keyPair, sha256 } = NODE_PLATFORM.crypto;
 
@@ -32,4 +34,10 @@ export function newClient() {
       return { ...unsigned, signature: toHex(keys.sign(commandBytes(sha256, unsigned))) };
     },
   };
+}
+
+/** The message of a relay that checks nothing. */
+export function relayed(commands, machine = 'state') {
+  const parts = commands.map((signed) => encodeSignedPart({ bytes: signedFields(signed, sortedJson(signed.command)), signature: fromHex(signed.signature) }));
+  return new BinaryMessages(machine, MACHINE_PLATFORM).encodeSigned('ab'.repeat(16), parts);
 }
