@@ -254,7 +254,9 @@ export class Follower {
           // A state can be saved only at the end of a message.
           if (!this.machine.isMidway || this.#ending?.kind === 'failed' || this.#isCrashed) return;
         }
-        if (this.#index >= order.length) this.#committer.state();
+        // Clients wait for receipts, and members that verify signatures seldom catch up at the same index.
+        const isAwaited = this.machine.clients !== undefined && this.hasReplayed;
+        if (isAwaited || this.#index >= order.length) this.#committer.state();
         this.#progressed();
       }
     } catch (error) {

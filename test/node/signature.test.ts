@@ -23,6 +23,8 @@ import {
   parseCard,
   serializeCard,
 } from '../../src/node/membership/identity/index.ts';
+import { hasPrimeOrder } from '../../src/node/membership/identity/prime-order.ts';
+import { verifyInPool } from '../../src/node/membership/identity/signature.ts';
 import { temporaryFolder } from '../cli/harness.ts';
 
 // The vectors are of the kinds in "Taming the many EdDSAs" (Chalkias, Garillot and Nikolaenko, 2020).
@@ -113,6 +115,20 @@ describe.each([
     for (const key of [numberToBytesLE(2n, 32), KEY.toBytes().subarray(1), new Uint8Array(0)])
       expect(verifyBytes(key, MESSAGE, good)).toBe(false);
   });
+});
+
+test("Node's pool of threads gives the same verdicts, for any bytes as a key", async () => {
+  const r = NONCE_POINT.toBytes();
+  const random = Array.from({ length: 64 }, (_, at) => createHash('sha256').update(`key ${at}`).digest());
+  const keys = [...SMALL, ...TORSION.map((point) => KEY.add(point).toBytes()), KEY.negate().toBytes(), ...random];
+  expect(keys.map(hasPrimeOrder)).toEqual(keys.map((key) => !isWeakKey(key)));
+  const cases = [
+    ...keys.map((key) => [key, cancelling(r, key), signed(r, NONCE, key, cancelling(r, key))]),
+    ...SMALL.map((point) => [KEY.toBytes(), MESSAGE, signed(point, 0n)]),
+  ];
+  const verdicts = await Promise.all(cases.map((one) => verifyInPool(...one)));
+  expect(verdicts).toEqual(cases.map((one) => portableCrypto.verify(...one)));
+  expect(verdicts.filter(Boolean)).toHaveLength(1);
 });
 
 describe('cards and definitions', () => {

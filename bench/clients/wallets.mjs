@@ -1,0 +1,31 @@
+// Clients with keys of their own, and their requests.
+import { generateKeyPairSync, randomBytes, randomInt, sign } from 'node:crypto';
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { nativeSha256 } from '../../dist/node/platform/sha256.js';
+import { commandBytes } from '../../dist/proof/index.js';
+
+export const COMMANDS = '/v1/machines/ledger/commands';
+
+export function newWallets(count) {
+  return Array.from({ length: count }, () => {
+    const { publicKey, privateKey } = generateKeyPairSync('ed25519');
+    return { client: publicKey.export({ type: 'spki', format: 'der' }).toString('hex', 12), privateKey };
+  });
+}
+
+/** A transfer between two of these wallets, signed for the log, the time and the version of a seal. */
+export function anyTransfer(wallets, { log, now, version }) {
+  const [{ client, privateKey }, to] = [0, 1].map(() => wallets[randomInt(wallets.length)]);
+  const id = randomBytes(16).toString('hex');
+  const unsigned = { log, client, id, expires: now + 300_000, version, command: { to: to.client, amount: 1 } };
+  return { ...unsigned, signature: sign(null, commandBytes(nativeSha256, unsigned), privateKey).toString('hex') };
+}
+
+/** Resolves to the status and the text of an answer. With a body it is a POST. */
+export async function ask(address, path, { body, ...options }) {
+  const call = request(`http://${address}${path}`, { ...options, method: body === undefined ? 'GET' : 'POST' });
+  const [answer] = await once(call.end(body), 'response');
+  return { status: answer.statusCode, text: await text(answer) };
+}
