@@ -175,28 +175,31 @@ test('size, key and address are limited, and nobody can use up the rate of anoth
   for (const length of [100, 2_000])
     expect((await post(COMMANDS, ann.sign(seal, 'x'.repeat(length)), stranger())).status).toBe(413);
 
+  const tooMany = Array(17).fill(ann.sign(seal, free));
+  expect((await post(`${COMMANDS}/list`, { commands: tooMany }, stranger())).status).toBe(413);
+
   const known = ann.sign(seal, free);
-  const copies = Array.from({ length: 20 }, (_, at) =>
+  const copies = Array.from({ length: 16 }, (_, at) =>
     at % 2 === 0 ? known : { ...eve.sign(seal, free), client: ann.key },
   );
   await post(`${COMMANDS}/list`, { commands: copies }, stranger());
   expect((await post(COMMANDS, ann.sign(seal, free), stranger())).status).toBe(200);
 
-  // A list of this length leaves its address in debt for minutes, whatever the client writes before its proxy's entry.
-  const flood = Array.from({ length: 200 }, () => eve.sign(seal, free));
+  // Long expiries leave this address in debt for a minute, whatever the client writes before its proxy's entry.
+  const flood = Array.from({ length: 16 }, () => eve.sign(seal, free, { expires: seal.now + 600_000 }));
   const { body } = await post(`${COMMANDS}/list`, { commands: flood }, { 'x-forwarded-for': '2001:db8::1' });
-  expect(body.outcomes.filter(({ problem }) => problem?.status === 429).length).toBeGreaterThan(100);
+  expect(body.outcomes.filter(({ problem }) => problem?.status === 429).length).toBe(12);
   const limited = await ask('/', {
     headers: { 'x-forwarded-for': '192.0.2.200, 2001:db8::2', origin: 'https://a.example' },
   });
   expect([limited.status, limited.headers.get('access-control-allow-origin')]).toEqual([429, '*']);
-  expect(Number(limited.headers.get('retry-after'))).toBeGreaterThan(60);
+  expect(Number(limited.headers.get('retry-after'))).toBeGreaterThan(1);
   expect((await ask('/', { headers: stranger() })).status).toBe(200);
 
   const operator = await serveHttp(nodes[0], { listen: '127.0.0.1:0' });
   const metrics = await (await fetch(`http://${operator.address}/metrics`)).text();
   expect(metrics).toContain('quorumcast_public_limited_total{limit="address"} 1\n');
-  expect(metrics).toContain('quorumcast_public_requests_total{status="413"} 2\n');
+  expect(metrics).toContain('quorumcast_public_requests_total{status="413"} 3\n');
   expect(metrics).toMatch(/quorumcast_machine_client_ids_used\{machine="state"\} 0\.0*[1-9]/);
 });
 

@@ -11,6 +11,7 @@ import { type HttpConnection, jsonResponse, type Route, route } from '../route.t
 import { PUBLIC_SCHEMAS } from '../schemas.ts';
 import { respondText, STATE_ANSWER_BYTES_MAX } from '../state-json.ts';
 import { offeredMachine, type PublicParts, publicProblem } from './offer.ts';
+import { atOnce } from './settings.ts';
 
 /** A body has so many bytes besides its command. */
 const FIELDS_BYTES = 1_024;
@@ -28,6 +29,7 @@ const PARAMETERS = { path: { machine: MACHINE }, query: { timeout: TIMEOUT } };
 
 export function commandRoutes(parts: PublicParts): Route[] {
   const bodyBytes = parts.settings.commandBytes + FIELDS_BYTES;
+  const listMax = atOnce(parts.settings);
   const one = route({
     method: 'POST',
     path: '/v1/machines/{machine}/commands',
@@ -62,6 +64,8 @@ export function commandRoutes(parts: PublicParts): Route[] {
     problems: [404, 413],
     handle: (call) =>
       withBody(call, LIST_BYTES, PUBLIC_SCHEMAS.SignedCommands, ({ commands }) => {
+        if (commands.length > listMax)
+          throw new HttpProblem(413, `this member takes at most ${listMax} commands in a list`, { code: 'ERR_PAYLOAD_TOO_LARGE', hint: 'send shorter lists' });
         const machine = offeredMachine(call.api, call.path.machine);
         parts.gate.take(
           call.incoming,

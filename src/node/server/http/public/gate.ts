@@ -9,13 +9,12 @@ import { HttpProblem } from '../problem.ts';
 import { writeProblem } from '../server.ts';
 import { Allowance, Recent } from './allowance.ts';
 import { ClientAddresses } from './client-address.ts';
-import type { PublicSettings } from './settings.ts';
+import { atOnce, type PublicSettings } from './settings.ts';
 
-/** A client beyond its rate gets its refusal this late. One that repeats at once then costs a request a second and connection. */
+/** A client beyond its rate gets its refusal about this late. One that repeats at once then costs a request a second and connection. */
 const PENALTY_MS = 1_000;
 /** So many bytes of an answer cost as much as a request. */
 const ANSWER_BYTES_PER_TOKEN = 16_384;
-const OPEN_MIN = 16;
 const WARNING_PAUSE_MS = 60_000;
 
 type Limit = keyof PublicCounts['limited'];
@@ -59,15 +58,16 @@ export class Gate {
   #warnedMs = Number.NEGATIVE_INFINITY;
 
   /** @throws QuorumcastError ERR_CONFIG */
-  constructor({ proxies, rate, keyRate }: PublicSettings, counts: PublicCounts, logger: Logger) {
+  constructor(settings: PublicSettings, counts: PublicCounts, logger: Logger) {
+    const { proxies, rate, keyRate } = settings;
     this.#counts = counts;
     this.#logger = logger;
     this.#addresses = new ClientAddresses(proxies);
     this.#requests = new Allowance(rate, monotonicMs);
-    this.#connects = new Allowance(Math.max(OPEN_MIN, rate), monotonicMs);
+    this.#connects = new Allowance(atOnce(settings), monotonicMs);
     this.#commands = new Allowance(keyRate, monotonicMs);
-    this.#openRequests = new Open(Math.max(OPEN_MIN, rate));
-    this.#openSockets = new Open(Math.max(OPEN_MIN, rate));
+    this.#openRequests = new Open(atOnce(settings));
+    this.#openSockets = new Open(atOnce(settings));
   }
 
   /** Closes a new connection unread if its address has or makes too many. */
@@ -109,8 +109,10 @@ export class Gate {
     }
     const waitMs = this.#requests.take(address, 1);
     if (waitMs === 0) return true;
-    const problem = this.#refusal('address', address, waitMs - PENALTY_MS);
-    const timer = setTimeout(() => writeProblem(outgoing, problem), PENALTY_MS);
+    // With equal delays all its connections would come back at one moment.
+    const penaltyMs = PENALTY_MS * (0.5 + Math.random());
+    const problem = this.#refusal('address', address, waitMs - penaltyMs);
+    const timer = setTimeout(() => writeProblem(outgoing, problem), penaltyMs);
     outgoing.once('close', () => clearTimeout(timer));
     return false;
   }

@@ -31,6 +31,11 @@ export const PUBLIC_DEFAULT = {
 export const RATE_MAX = 1_000_000;
 export const COMMAND_BYTES_MAX = 65_536;
 
+/** So many connections, open requests and commands in one list has an address at once. */
+export function atOnce({ rate }: PublicSettings): number {
+  return Math.max(16, rate);
+}
+
 /** Completes settings, and checks them for callers without types: a slip must not show more than was meant. @throws QuorumcastError ERR_CONFIG */
 export function publicSettings(given: Partial<PublicSettings>): PublicSettings {
   const isList = (value: unknown): boolean =>
