@@ -59,7 +59,9 @@ async function signed(members, count) {
 async function transfer(members, addresses, together, count) {
   const commands = await signed(members, count);
   const bodies = Array.from({ length: count / together }, (_, at) =>
-    JSON.stringify(together === 1 ? commands[at] : { commands: commands.slice(at * together, (at + 1) * together) }),
+    JSON.stringify(
+      together === 1 ? commands[at] : { commands: commands.slice(at * together, (at + 1) * together) },
+    ),
   );
   // A connection that was idle while this process signed may have been closed unnoticed.
   agent.destroy();
@@ -68,13 +70,18 @@ async function transfer(members, addresses, together, count) {
     const took = [];
     const callers = Array.from({ length: UNDER_WAY / together }, async (_, at) => {
       for (let body = bodies.pop(); body !== undefined; body = bodies.pop())
-        took.push(...Array(together).fill(await timed(addresses[at % addresses.length].unlimited, path, { body })));
+        took.push(
+          ...Array(together).fill(await timed(addresses[at % addresses.length].unlimited, path, { body })),
+        );
     });
     await Promise.all(callers);
     await Promise.all(members.map((member) => member.ask('sync')));
     return took;
   };
-  return measured(members.map(({ pid }) => pid), work);
+  return measured(
+    members.map(({ pid }) => pid),
+    work,
+  );
 }
 
 async function transfers(members, addresses) {
@@ -88,7 +95,13 @@ async function transfers(members, addresses) {
       // Each member verifies every transfer, so four that only verify reach what one of them does.
       const verified = median(alone.map((one) => one.perSecond));
       const verifyMicros = median(alone.map((one) => one.cpuMicros));
-      rounds.push({ perSecond, verified, ratio: perSecond / verified, cpuMicros: median(cpuMicros), verifyMicros });
+      rounds.push({
+        perSecond,
+        verified,
+        ratio: perSecond / verified,
+        cpuMicros: median(cpuMicros),
+        verifyMicros,
+      });
     }
     const of = (name) => spread(rounds.map((round) => round[name]));
     say(
@@ -110,7 +123,12 @@ async function reads(members, addresses) {
   }
   const [plainMs, provenMs] = [plain, proven].map((took) => median(took.slice(READS)));
   const ratio = provenMs / plainMs;
-  say(`a proven read, p50: ${short(provenMs)} ms ÷ ${short(plainMs)} ms of a plain one = ${short(ratio)}`, { figure: 'reads', plainMs, provenMs, ratio });
+  say(`a proven read, p50: ${short(provenMs)} ms ÷ ${short(plainMs)} ms of a plain one = ${short(ratio)}`, {
+    figure: 'reads',
+    plainMs,
+    provenMs,
+    ratio,
+  });
 }
 
 /** The others come through a proxy, each from an address of its own. */
@@ -161,9 +179,12 @@ async function measure() {
   const profiling = flags.profile === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', flags.profile];
   const members = cluster.members.map((_, at) => helper('member', at === 0 ? profiling : []));
   const addresses = await Promise.all(
-    cluster.members.map(({ keyFile, dataDir }, at) => members[at].ask('start', { clusterFile: cluster.clusterFile, keyFile, dataDir })),
+    cluster.members.map(({ keyFile, dataDir }, at) =>
+      members[at].ask('start', { clusterFile: cluster.clusterFile, keyFile, dataDir }),
+    ),
   );
-  for (const [name, part] of Object.entries(PARTS)) if ((flags.only ?? name) === name) await part(members, addresses);
+  for (const [name, part] of Object.entries(PARTS))
+    if ((flags.only ?? name) === name) await part(members, addresses);
   return 0;
 }
 

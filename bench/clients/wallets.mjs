@@ -19,13 +19,26 @@ export function newWallets(count) {
 export function anyTransfer(wallets, { log, now, version }) {
   const [{ client, privateKey }, to] = [0, 1].map(() => wallets[randomInt(wallets.length)]);
   const id = randomBytes(16).toString('hex');
-  const unsigned = { log, client, id, expires: now + 300_000, version, command: { to: to.client, amount: 1 } };
-  return { ...unsigned, signature: sign(null, commandBytes(nativeSha256, unsigned), privateKey).toString('hex') };
+  const unsigned = {
+    log,
+    client,
+    id,
+    expires: now + 300_000,
+    version,
+    command: { to: to.client, amount: 1 },
+  };
+  return {
+    ...unsigned,
+    signature: sign(null, commandBytes(nativeSha256, unsigned), privateKey).toString('hex'),
+  };
 }
 
 /** Resolves to the status and the text of an answer. With a body it is a POST. */
 export async function ask(address, path, { body, ...options }) {
-  const call = request(`http://${address}${path}`, { ...options, method: body === undefined ? 'GET' : 'POST' });
+  const call = request(`http://${address}${path}`, {
+    ...options,
+    method: body === undefined ? 'GET' : 'POST',
+  });
   const [answer] = await once(call.end(body), 'response');
   return { status: answer.statusCode, text: await text(answer) };
 }

@@ -120,7 +120,12 @@ describe.each([
 test("Node's pool of threads gives the same verdicts, for any bytes as a key", async () => {
   const r = NONCE_POINT.toBytes();
   const random = Array.from({ length: 64 }, (_, at) => createHash('sha256').update(`key ${at}`).digest());
-  const keys = [...SMALL, ...TORSION.map((point) => KEY.add(point).toBytes()), KEY.negate().toBytes(), ...random];
+  const keys = [
+    ...SMALL,
+    ...TORSION.map((point) => KEY.add(point).toBytes()),
+    KEY.negate().toBytes(),
+    ...random,
+  ];
   expect(keys.map(hasPrimeOrder)).toEqual(keys.map((key) => !isWeakKey(key)));
   const cases = [
     ...keys.map((key) => [key, cancelling(r, key), signed(r, NONCE, key, cancelling(r, key))]),

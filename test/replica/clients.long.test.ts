@@ -18,7 +18,8 @@ async function opened(options = {}, rules = ledger()) {
     ann: newClient(),
     seal: await seal(),
     relay: (id, signed) => scene.done(scene.machines[id].clients.relay(signed)),
-    lie: (...payloads) => scene.done(scene.node(scene.liars[0]).broadcastMany(payloads, { waitFor: 'ordered' })),
+    lie: (...payloads) =>
+      scene.done(scene.node(scene.liars[0]).broadcastMany(payloads, { waitFor: 'ordered' })),
   };
 }
 
@@ -30,33 +31,61 @@ const reasonOf = (verify) => {
   }
 };
 
-test.each([4, 5, 6, 7, 10])('among %i members a relay can neither change nor repeat a command, nor pass off another receipt', async (n) => {
-  const { scene, ann, seal, relay, lie } = await opened({ n });
-  const warnings = [];
-  scene.node(1).addEventListener('warning', ({ detail }) => warnings.push(detail));
-  expect(verifySeal(seal.receipt, scene.trust)).toMatchObject({ log: seal.log, now: seal.now, version: 1 });
-  const [signed, twin] = [ann.sign(seal, PAY), ann.sign(seal, PAY)];
-  const elsewhere = [`${seal.log}2`, `${seal.log}@7`, 'quorumcast/other/state/state'].map((log) => ann.sign(seal, PAY, { log, id: signed.id }));
-  const changed = [{ command: { to: 'eve', amount: 30 } }, { expires: signed.expires + 1 }, { id: twin.id }].map((change) => ({ ...signed, ...change }));
-  await lie(...[...elsewhere, ...changed].map((one) => relayed([one])));
-  for (const one of changed) await expect(relay(0, one)).rejects.toMatchObject({ code: 'ERR_USAGE' });
-  for (const one of elsewhere) await expect(relay(0, one)).rejects.toMatchObject({ code: 'ERR_CLUSTER_MISMATCH' });
+test.each([4, 5, 6, 7, 10])(
+  'among %i members a relay can neither change nor repeat a command, nor pass off another receipt',
+  async (n) => {
+    const { scene, ann, seal, relay, lie } = await opened({ n });
+    const warnings = [];
+    scene.node(1).addEventListener('warning', ({ detail }) => warnings.push(detail));
+    expect(verifySeal(seal.receipt, scene.trust)).toMatchObject({ log: seal.log, now: seal.now, version: 1 });
+    const [signed, twin] = [ann.sign(seal, PAY), ann.sign(seal, PAY)];
+    const elsewhere = [`${seal.log}2`, `${seal.log}@7`, 'quorumcast/other/state/state'].map((log) =>
+      ann.sign(seal, PAY, { log, id: signed.id }),
+    );
+    const changed = [
+      { command: { to: 'eve', amount: 30 } },
+      { expires: signed.expires + 1 },
+      { id: twin.id },
+    ].map((change) => ({ ...signed, ...change }));
+    await lie(...[...elsewhere, ...changed].map((one) => relayed([one])));
+    for (const one of changed) await expect(relay(0, one)).rejects.toMatchObject({ code: 'ERR_USAGE' });
+    for (const one of elsewhere)
+      await expect(relay(0, one)).rejects.toMatchObject({ code: 'ERR_CLUSTER_MISMATCH' });
 
-  // It has the command applied, and tells the client nothing.
-  await lie(relayed([signed, signed]), relayed([signed]));
-  const outcome = await relay(1, signed);
-  const result = { left: 70, client: ann.key, via: `p${scene.liars[0]}` };
-  expect(verifyOutcome(outcome.receipt, { ...scene.trust, ...signed, result })).toMatchObject({ from: ann.key, repeated: true });
-  const others = [{ id: twin.id }, { client: newClient().key }, { expires: 1 }, { version: 2 }, { log: `${seal.log}@7` }];
-  for (const other of others) expect(reasonOf(() => verifyOutcome(outcome.receipt, { ...scene.trust, ...signed, result, ...other }))).toBe('other-payload');
-  const own = await scene.done(scene.machines[0].submitWithReceipt(PAY));
-  expect(reasonOf(() => verifyOutcome(own.receipt, { ...scene.trust, ...signed, result: own.result }))).toBe('other-payload');
-  expect(reasonOf(() => verifySeal(own.receipt, scene.trust))).toBe('malformed');
+    // It has the command applied, and tells the client nothing.
+    await lie(relayed([signed, signed]), relayed([signed]));
+    const outcome = await relay(1, signed);
+    const result = { left: 70, client: ann.key, via: `p${scene.liars[0]}` };
+    expect(verifyOutcome(outcome.receipt, { ...scene.trust, ...signed, result })).toMatchObject({
+      from: ann.key,
+      repeated: true,
+    });
+    const others = [
+      { id: twin.id },
+      { client: newClient().key },
+      { expires: 1 },
+      { version: 2 },
+      { log: `${seal.log}@7` },
+    ];
+    for (const other of others)
+      expect(
+        reasonOf(() => verifyOutcome(outcome.receipt, { ...scene.trust, ...signed, result, ...other })),
+      ).toBe('other-payload');
+    const own = await scene.done(scene.machines[0].submitWithReceipt(PAY));
+    expect(
+      reasonOf(() => verifyOutcome(own.receipt, { ...scene.trust, ...signed, result: own.result })),
+    ).toBe('other-payload');
+    expect(reasonOf(() => verifySeal(own.receipt, scene.trust))).toBe('malformed');
 
-  const proven = await scene.done(scene.machines[2].clients.prove(['balance', ann.key], { index: outcome.index }));
-  expect([proven.value, verifyValue(proven, scene.trust).index >= outcome.index]).toEqual([70, true]);
-  expect(warnings).toMatchObject([{ code: 'machine-forgery', message: expect.stringContaining(`p${scene.liars[0]} has`) }]);
-});
+    const proven = await scene.done(
+      scene.machines[2].clients.prove(['balance', ann.key], { index: outcome.index }),
+    );
+    expect([proven.value, verifyValue(proven, scene.trust).index >= outcome.index]).toEqual([70, true]);
+    expect(warnings).toMatchObject([
+      { code: 'machine-forgery', message: expect.stringContaining(`p${scene.liars[0]} has`) },
+    ]);
+  },
+);
 
 test('a command that a relay holds back expires, and the client gets the proof that it never takes effect', async () => {
   const { scene, ann, seal, relay, lie } = await opened({}, ledger({ tickMs: 5_000 }));
@@ -75,11 +104,18 @@ test('a command that a relay holds back expires, and the client gets the proof t
 
 test('ids outlast a loss of power, a full disk and a transfer of the state', async () => {
   const { scene, ann, seal, relay, lie } = await opened();
-  const commands = Array.from({ length: 80 }, () => ann.sign(seal, { to: 'bob', amount: 1 }, { expires: seal.now + 600_000 }));
-  const relayAll = async (id, some = commands) => (await scene.done(Promise.all(some.map((one) => scene.machines[id].clients.relay(one))))).map(({ result }) => result.left);
+  const commands = Array.from({ length: 80 }, () =>
+    ann.sign(seal, { to: 'bob', amount: 1 }, { expires: seal.now + 600_000 }),
+  );
+  const relayAll = async (id, some = commands) =>
+    (await scene.done(Promise.all(some.map((one) => scene.machines[id].clients.relay(one))))).map(
+      ({ result }) => result.left,
+    );
   const lefts = commands.map((_, at) => 99 - at);
   expect(await relayAll(0, commands.slice(0, 40))).toEqual(lefts.slice(0, 40));
-  await scene.until(() => scene.correct.every((id) => scene.status(id).seal.index >= scene.machines[0].index - 8));
+  await scene.until(() =>
+    scene.correct.every((id) => scene.status(id).seal.index >= scene.machines[0].index - 8),
+  );
   await relayAll(1, commands.slice(40, 60));
   for (const id of scene.correct) scene.servers[id].kill('before', true);
   await scene.start(scene.correct);
@@ -90,7 +126,8 @@ test('ids outlast a loss of power, a full disk and a transfer of the state', asy
   storage.openState = async (...what) => {
     const store = await open(...what);
     const commit = store.commit.bind(store);
-    store.commit = (...writes) => (isFull ? Promise.reject(new QuorumcastError('ERR_STORAGE_FAILED', 'no space left')) : commit(...writes));
+    store.commit = (...writes) =>
+      isFull ? Promise.reject(new QuorumcastError('ERR_STORAGE_FAILED', 'no space left')) : commit(...writes);
     return store;
   };
   await scene.replicate(scene.correct, ledger());
@@ -105,14 +142,19 @@ test('ids outlast a loss of power, a full disk and a transfer of the state', asy
   expect(scene.states[3]).toContain('fetching');
   await scene.sync();
   expect(await relayAll(3)).toEqual(lefts);
-  expect((await relay(3, ann.sign(seal, { to: 'bob', amount: 0 }, { expires: seal.now + 600_000 }))).result.left).toBe(20);
-  expect(scene.ids.map((id) => scene.status(id))).toMatchObject(scene.ids.map(() => ({ state: 'running', repairs: 0, waitsFor: [] })));
+  expect(
+    (await relay(3, ann.sign(seal, { to: 'bob', amount: 0 }, { expires: seal.now + 600_000 }))).result.left,
+  ).toBe(20);
+  expect(scene.ids.map((id) => scene.status(id))).toMatchObject(
+    scene.ids.map(() => ({ state: 'running', repairs: 0, waitsFor: [] })),
+  );
 });
 
 test('a command is applied once across a change of members, also one that is under way', async () => {
   const world = new VirtualEpochs(4);
   await world.run();
-  const start = (names) => world.settle(Promise.all(names.map((name) => replicate(world.node(name), ledger()))));
+  const start = (names) =>
+    world.settle(Promise.all(names.map((name) => replicate(world.node(name), ledger()))));
   const [first] = await start(['p0', 'p1', 'p2']);
   const seal = await world.settle(first.clients.seal({ time: 1 }));
   const ann = newClient();
@@ -130,7 +172,11 @@ test('a command is applied once across a change of members, also one that is und
   const { receipt, result } = await world.settle(joined.clients.relay(before));
   const trust = { cluster: serializeClusterDefinition(world.cluster), machine: 'state' };
   expect(verifyOutcome(receipt, { ...trust, ...before, result })).toMatchObject({ epoch: 2, repeated: true });
-  expect([result.via, joined.get(['balance', ann.key]), first.get(['balance', ann.key])]).toEqual(['p3', 40, 40]);
+  expect([result.via, joined.get(['balance', ann.key]), first.get(['balance', ann.key])]).toEqual([
+    'p3',
+    40,
+    40,
+  ]);
 });
 
 test('a machine that is begun anew takes no command that was signed for another beginning', async () => {
@@ -172,14 +218,22 @@ test('clients wait for a quorum with their rules, and the status says for whom',
   await scene.submit(0, PAY);
   const seal = await scene.done(scene.machines[0].clients.seal({ index: scene.machines[0].index }));
   const signed = newClient().sign(seal, PAY);
-  await expect(scene.done(scene.machines[0].clients.relay(signed))).rejects.toMatchObject({ code: 'ERR_NOT_READY' });
+  await expect(scene.done(scene.machines[0].clients.relay(signed))).rejects.toMatchObject({
+    code: 'ERR_NOT_READY',
+  });
   await scene.done(scene.node(1).broadcast(relayed([signed]), { waitFor: 'ordered' }));
   await scene.run(3_000);
-  expect(scene.status(0)).toMatchObject({ state: 'running', waitsFor: [{ code: 'clients', members: ['p2', 'p3'] }] });
+  expect(scene.status(0)).toMatchObject({
+    state: 'running',
+    waitsFor: [{ code: 'clients', members: ['p2', 'p3'] }],
+  });
 
   await scene.done(scene.machines[2].close());
   await scene.replicate([2], ledger());
   await scene.until(() => scene.status(3).state === 'stopped' && scene.status(0).clients !== undefined);
   expect(scene.machines[3].failed.hint).toContain('clients: true');
-  expect((await scene.done(scene.machines[0].clients.relay(signed))).result).toMatchObject({ left: 70, via: 'p0' });
+  expect((await scene.done(scene.machines[0].clients.relay(signed))).result).toMatchObject({
+    left: 70,
+    via: 'p0',
+  });
 });

@@ -38,6 +38,11 @@ export function newClient() {
 
 /** The message of a relay that checks nothing. */
 export function relayed(commands, machine = 'state') {
-  const parts = commands.map((signed) => encodeSignedPart({ bytes: signedFields(signed, sortedJson(signed.command)), signature: fromHex(signed.signature) }));
+  const parts = commands.map((signed) =>
+    encodeSignedPart({
+      bytes: signedFields(signed, sortedJson(signed.command)),
+      signature: fromHex(signed.signature),
+    }),
+  );
   return new BinaryMessages(machine, MACHINE_PLATFORM).encodeSigned('ab'.repeat(16), parts);
 }

@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest';
 import { concatBytes, fromHex, Prng } from '../../../src/base/index.ts';
 import { MACHINE_PLATFORM, NODE_PLATFORM } from '../../../src/node/index.ts';
-import { COMMAND_GRACE_MS, COMMAND_LIFE_MS_MAX, commandPrefix, decodeOutcomeEntry } from '../../../src/proof/index.ts';
+import {
+  COMMAND_GRACE_MS,
+  COMMAND_LIFE_MS_MAX,
+  commandPrefix,
+  decodeOutcomeEntry,
+} from '../../../src/proof/index.ts';
 import { checkRules } from '../../../src/replica/index.ts';
 import { describeMessage } from '../../../src/replica/machine/describe.ts';
 import { ownKey } from '../../../src/replica/machine/index.ts';
@@ -18,7 +23,10 @@ const messages = new BinaryMessages('state', MACHINE_PLATFORM);
 
 function countSigned({ payload }) {
   const parts = messages.signedPartsIn(payload);
-  const bad = parts.findIndex(({ bytes, signature }) => !verify(bytes.subarray(0, 32), concatBytes(commandPrefix(sha256, LOG), bytes), signature));
+  const bad = parts.findIndex(
+    ({ bytes, signature }) =>
+      !verify(bytes.subarray(0, 32), concatBytes(commandPrefix(sha256, LOG), bytes), signature),
+  );
   return bad < 0 ? parts.length : bad;
 }
 
@@ -61,11 +69,22 @@ test('the rules get the client as `from`, and the entry binds all that it has si
   const signed = desk.sign(PAY);
   const [{ leaf }] = desk.send('p3', relayed([signed]));
   const { client, id, expires, version } = signed;
-  expect(decodeOutcomeEntry(leaf)).toMatchObject({ kind: 'command', from: 'p3', signed: { client, id, expires, version } });
-  expect(desk.members[0].entries).toEqual([[['balance', client], 70], [['balance', 'bob'], 130]].sort(([[, a]], [[, b]]) => (a < b ? -1 : 1)));
+  expect(decodeOutcomeEntry(leaf)).toMatchObject({
+    kind: 'command',
+    from: 'p3',
+    signed: { client, id, expires, version },
+  });
+  expect(desk.members[0].entries).toEqual(
+    [
+      [['balance', client], 70],
+      [['balance', 'bob'], 130],
+    ].sort(([[, a]], [[, b]]) => (a < b ? -1 : 1)),
+  );
   expect(desk.send('p0', relayed([signed]))[1].outcome.result).toEqual({ left: 70, client, via: 'p3' });
   expect(desk.submit(PAY).result).toEqual({ left: 70 });
-  expect(describeMessage(relayed([signed]))).toBe(`[state] for client ${client.slice(0, 8)}…: {"amount":30,"to":"bob"}`);
+  expect(describeMessage(relayed([signed]))).toBe(
+    `[state] for client ${client.slice(0, 8)}…: {"amount":30,"to":"bob"}`,
+  );
 });
 
 test('no changed byte of a message has an effect or uses up the id', () => {
@@ -78,7 +97,11 @@ test('no changed byte of a message has an effect or uses up the id', () => {
     expect(desk.send('p3', payload.subarray(0, at))).toEqual([]);
   }
   const eve = newClient().sign({ log: LOG, now: START, version: 1 }, PAY, { id: signed.id });
-  expect([desk.relay({ ...eve, client: signed.client }), desk.relay(eve), desk.relay(signed)]).toEqual(['(forged)', '70', '70']);
+  expect([desk.relay({ ...eve, client: signed.client }), desk.relay(eve), desk.relay(signed)]).toEqual([
+    '(forged)',
+    '70',
+    '70',
+  ]);
 });
 
 test('every outcome with an entry is final, until the command is forgotten', () => {
@@ -87,7 +110,11 @@ test('every outcome with an entry is final, until the command is forgotten', () 
   const early = desk.sign(PAY, { expires: START + COMMAND_LIFE_MS_MAX + 1 });
   const all = () => [paid, tooMuch, late].map((signed) => desk.relay(signed));
   expect([paid, tooMuch, early].map((signed) => desk.relay(signed))).toEqual(['70', 'no-funds', '(early)']);
-  expect([desk.sign(1, { id: paid.id }), desk.sign(PAY, { id: paid.id, expires: paid.expires + 99_000 })].map((one) => desk.relay(one))).toEqual(['(reused)', '(reused)']);
+  expect(
+    [desk.sign(1, { id: paid.id }), desk.sign(PAY, { id: paid.id, expires: paid.expires + 99_000 })].map(
+      (one) => desk.relay(one),
+    ),
+  ).toEqual(['(reused)', '(reused)']);
   desk.submit({ to: desk.ann.key, amount: 100 });
   desk.at(late.expires);
   expect(desk.relay(desk.sign({ to: 'bob', amount: 0 }, { expires: late.expires }))).toBe('170');
@@ -115,45 +142,74 @@ test('a command counts in the version that it names, and its outcome outlives th
   expect([desk.relay(next), desk.relay(last)]).toEqual(['40 again', '(closed)']);
 });
 
-test.each([4, 5, 6, 7, 10])('among %i members a liar fills only its own share of the memory, which expiry frees', async (n) => {
-  const desk = new Desk(ledger(), { idsBytes: 3_000 * n }, n);
-  const free = () => desk.sign({ to: 'bob', amount: 0 }, { expires: START + 1_000 });
-  const flood = Array.from({ length: 20 }, free);
-  expect(desk.send('p3', relayed(flood))).toHaveLength(11);
-  expect(flood.map((signed) => desk.relay(signed))).toEqual([...Array(11).fill('100 again'), ...Array(9).fill('100')]);
-  expect([free(), free(), free(), flood[0]].map((signed) => desk.relay(signed))).toEqual(['100', '100', '(full)', '100 again']);
-  const stored = async () => {
-    await desk.members[0].save();
-    return desk.members[0].store.range({ prefix: ownKey('client-ids'), limit: 100 }).length;
-  };
-  expect(await stored()).toBe(1);
-  desk.at(START + COMMAND_GRACE_MS + 25_000);
-  expect([await stored(), desk.machine.clients.usedBy('p0', n), desk.relay(desk.sign(PAY))]).toEqual([0, 0, '70']);
-});
+test.each([4, 5, 6, 7, 10])(
+  'among %i members a liar fills only its own share of the memory, which expiry frees',
+  async (n) => {
+    const desk = new Desk(ledger(), { idsBytes: 3_000 * n }, n);
+    const free = () => desk.sign({ to: 'bob', amount: 0 }, { expires: START + 1_000 });
+    const flood = Array.from({ length: 20 }, free);
+    expect(desk.send('p3', relayed(flood))).toHaveLength(11);
+    expect(flood.map((signed) => desk.relay(signed))).toEqual([
+      ...Array(11).fill('100 again'),
+      ...Array(9).fill('100'),
+    ]);
+    expect([free(), free(), free(), flood[0]].map((signed) => desk.relay(signed))).toEqual([
+      '100',
+      '100',
+      '(full)',
+      '100 again',
+    ]);
+    const stored = async () => {
+      await desk.members[0].save();
+      return desk.members[0].store.range({ prefix: ownKey('client-ids'), limit: 100 }).length;
+    };
+    expect(await stored()).toBe(1);
+    desk.at(START + COMMAND_GRACE_MS + 25_000);
+    expect([await stored(), desk.machine.clients.usedBy('p0', n), desk.relay(desk.sign(PAY))]).toEqual([
+      0,
+      0,
+      '70',
+    ]);
+  },
+);
 
-test.each([4, 5, 6, 7, 10])('%i members open a machine by a quorum, and one without `clients` stops there', async (n) => {
-  const [member, without] = [new Member(ledger(), { countSigned }), new Member(ledger({ clients: false }), { countSigned })];
-  const order = new Order(member, without);
-  order.epoch = epochOf(n);
-  const { names, f } = order.epoch;
-  const opening = order.machine.readyMessage(order.epoch);
-  const signed = relayed([newClient().sign({ log: LOG, now: START, version: 1 }, PAY)]);
-  order.tick(START, ...names);
-  const quorum = Math.floor((n + f) / 2) + 1;
-  for (const name of names.slice(0, quorum - 1)) order.send(name, opening);
-  expect(order.send('p3', signed)).toEqual([]);
-  expect(order.machine.upgrade(order.epoch)).toMatchObject({ isOpening: true, waitingFor: names.slice(quorum - 1) });
-  order.send(names[quorum - 1], opening);
-  expect(without.machine.condition.error.hint).toContain('clients: true');
-  await without.restart(ledger());
-  expect(order.send('p3', signed)).toHaveLength(1);
-  const [ours, theirs] = await order.seal();
-  expect([theirs, order.machine.version]).toEqual([ours, 1]);
-});
+test.each([4, 5, 6, 7, 10])(
+  '%i members open a machine by a quorum, and one without `clients` stops there',
+  async (n) => {
+    const [member, without] = [
+      new Member(ledger(), { countSigned }),
+      new Member(ledger({ clients: false }), { countSigned }),
+    ];
+    const order = new Order(member, without);
+    order.epoch = epochOf(n);
+    const { names, f } = order.epoch;
+    const opening = order.machine.readyMessage(order.epoch);
+    const signed = relayed([newClient().sign({ log: LOG, now: START, version: 1 }, PAY)]);
+    order.tick(START, ...names);
+    const quorum = Math.floor((n + f) / 2) + 1;
+    for (const name of names.slice(0, quorum - 1)) order.send(name, opening);
+    expect(order.send('p3', signed)).toEqual([]);
+    expect(order.machine.upgrade(order.epoch)).toMatchObject({
+      isOpening: true,
+      waitingFor: names.slice(quorum - 1),
+    });
+    order.send(names[quorum - 1], opening);
+    expect(without.machine.condition.error.hint).toContain('clients: true');
+    await without.restart(ledger());
+    expect(order.send('p3', signed)).toHaveLength(1);
+    const [ours, theirs] = await order.seal();
+    expect([theirs, order.machine.version]).toEqual([ours, 1]);
+  },
+);
 
 test('rules with `clients` need a time, and differ in their fingerprint', () => {
-  for (const wrong of [{ tickMs: undefined }, { clients: 'yes' }]) expect(thrownBy(() => checkRules(ledger(wrong))).code).toBe('ERR_USAGE');
-  const [open, closed] = [true, false].map((clients) => new Member({ versions: { 1: ledger({ clients: false }), 2: ledger({ clients, fingerprint: 'a' }) } }).machine.readyMessage(epochOf(4)));
+  for (const wrong of [{ tickMs: undefined }, { clients: 'yes' }])
+    expect(thrownBy(() => checkRules(ledger(wrong))).code).toBe('ERR_USAGE');
+  const [open, closed] = [true, false].map((clients) =>
+    new Member({
+      versions: { 1: ledger({ clients: false }), 2: ledger({ clients, fingerprint: 'a' }) },
+    }).machine.readyMessage(epochOf(4)),
+  );
   expect(open).not.toEqual(closed);
 });
 
@@ -179,7 +235,9 @@ test('whatever relays repeat or hold back, and whenever a member restarts, each 
     const [ours, theirs] = await desk.seal();
     expect(theirs).toEqual(ours);
     const entries = ours.map((hex) => decodeOutcomeEntry(fromHex(hex))).filter(({ signed }) => signed);
-    const applied = entries.filter(({ accepted, repeated }) => accepted && !repeated).map(({ signed }) => signed.id);
+    const applied = entries
+      .filter(({ accepted, repeated }) => accepted && !repeated)
+      .map(({ signed }) => signed.id);
     expect([calls, new Set(applied).size]).toEqual([2 * applied.length, applied.length]);
     for (const { signed, accepted } of entries) expect(accepted).toBe(applied.includes(signed.id));
     expect(entries.some(({ accepted }) => !accepted) && entries.some(({ repeated }) => repeated)).toBe(true);

@@ -65,7 +65,10 @@ export function commandRoutes(parts: PublicParts): Route[] {
     handle: (call) =>
       withBody(call, LIST_BYTES, PUBLIC_SCHEMAS.SignedCommands, ({ commands }) => {
         if (commands.length > listMax)
-          throw new HttpProblem(413, `this member takes at most ${listMax} commands in a list`, { code: 'ERR_PAYLOAD_TOO_LARGE', hint: 'send shorter lists' });
+          throw new HttpProblem(413, `this member takes at most ${listMax} commands in a list`, {
+            code: 'ERR_PAYLOAD_TOO_LARGE',
+            hint: 'send shorter lists',
+          });
         const machine = offeredMachine(call.api, call.path.machine);
         parts.gate.take(
           call.incoming,
