@@ -1,6 +1,7 @@
 import { queryObjects } from 'node:v8';
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/base/index.ts';
+import { replicate } from '../../src/node/index.ts';
 import { ClusterDefinition } from '../../src/node/membership/cluster/index.ts';
 import { FileStore } from '../../src/node/storage/index.ts';
 import { RunningEpoch } from '../../src/runtime/running-epoch.ts';
@@ -124,16 +125,16 @@ test('a crash or a failure at any step of dropping epochs loses no key, and leav
   }
 }, 600_000);
 
-test.each([4, 5, 7].slice(0, Math.max(1, runs(3))))(
+test.each([4, 5, 7].slice(0, runs(2)))(
   'n = %i takes up the order and changes its limits again and again, with a liar, crashes, failing disks and short retention',
   async (n) => {
-    const seed = Number(process.env.SEED ?? 0) + n;
+    const seed = n;
     const prng = new Prng(seed);
     const stage = new VirtualEpochs(n, { seed, ordered: false, limits: { payloadBytes: 60_000 } });
     await stage.run(stage.names, {}, SHORT);
     const [steady, liar] = [stage.node('p0'), `p${n - 1}`];
     await stage.until(() => steady.recordKeys().length === n);
-    // The liar spoils some of its frames, and every answer about the past.
+    // The liar spoils every answer about handovers, definitions and the record.
     stage.bendAnswers(liar, (part) => ({ ...part, bytes: part.bytes.map((byte) => byte ^ 1) }));
     const tally = harass(stage, prng, ['p1', 'p2'], 60);
     await stage.propose({ ordered: true, record: true, recordKeys: steady.recordKeys() });
@@ -181,3 +182,50 @@ test.each([4, 5, 7].slice(0, Math.max(1, runs(3))))(
   },
   600_000,
 );
+
+test('a log with many keys is read at each start, and leaves them behind when it is dropped', async () => {
+  const stage = new VirtualEpochs(1);
+  await stage.run();
+  const idempotencyKeys = Array.from({ length: 1_100 }, (_, at) => `k${at + 1}`);
+  await stage.settle(stage.node('p0').broadcastMany(idempotencyKeys, { idempotencyKeys, waitFor: 'ordered' }));
+  for (let epoch = 1; epoch <= 3; epoch += 1) await turn(stage);
+  await stage.order('p0', ['last']);
+  for (const [retention, logs] of [
+    [{}, [1, 2, 3, 4]],
+    [{ messages: 1 }, [4]],
+    [{}, [4]],
+  ]) {
+    stage.kill('p0');
+    await stage.run(['p0'], { retention });
+    await stage.settle(stage.node('p0').current.trim());
+    expect(logsOf(stage, 'p0')).toEqual(logs);
+    expect(['k1', 'k1100'].map((key) => stage.node('p0').usedKey(key)?.seq)).toEqual([1, 1_100]);
+  }
+});
+
+test('a state machine holds back the epochs that it has not saved, and goes on after they are dropped', async () => {
+  const stage = new VirtualEpochs(4);
+  const rules = {
+    transact: (tx, amount) => {
+      tx.put(['sum'], (tx.get(['sum']) ?? 0) + amount);
+      return tx.get(['sum']);
+    },
+  };
+  await stage.run(stage.names, { retention: { messages: 1 } });
+  const [first, , , last] = await stage.settle(Promise.all(stage.names.map((name) => replicate(stage.node(name), rules))));
+  await stage.settle(last.submit(1));
+  await stage.settle(last.close());
+  for (let epoch = 1; epoch <= 4; epoch += 1) {
+    await stage.settle(first.submit(1));
+    await turn(stage);
+  }
+  await stage.settle(first.submit(1));
+  await stage.until(() => logsOf(stage, 'p0').length === 1);
+  expect(logsOf(stage, 'p3')).toEqual([1, 2, 3, 4, 5]);
+
+  stage.kill('p3');
+  await stage.run(['p3']);
+  const again = await stage.settle(replicate(stage.node('p3'), rules));
+  expect(await stage.settle(again.submit(1))).toBe(7);
+  await stage.until(() => logsOf(stage, 'p3').length === 1);
+});

@@ -97,11 +97,6 @@ export class PastShelf {
     return epochs.flatMap((epoch) => this.#directory.inEpoch(epoch)).map(({ cluster }) => cluster);
   }
 
-  /** The number of logs in memory. */
-  get loaded(): number {
-    return this.#resident.size + this.#recalled.size;
-  }
-
   /**
    * Finds the logs before the epoch `now`, and reads those that the index does not describe. `downloaded` are read already.
    * @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED

@@ -98,7 +98,7 @@ export class ChainStore {
       const definition: ClusterDefinition | undefined =
         this.#definitions.get(key) ??
         this.#read(definitionFile(epoch), (text) => parseClusterDefinition(text, ''), isWanted) ??
-        [...this.#options.recorded(epoch), cluster].find(isWanted);
+        [cluster, ...this.#recorded(epoch)].find(isWanted);
       if (definition === undefined) return;
       this.#definitions.set(key, definition);
       digest = definition.previous;
@@ -107,6 +107,16 @@ export class ChainStore {
         bytesEqual(next, wanted),
       );
       if (handover !== undefined) this.#handovers.set(key, handover);
+    }
+  }
+
+  /** The file of an old epoch is read only now. If it is damaged, peers replace the definition. */
+  #recorded(epoch: number): readonly ClusterDefinition[] {
+    try {
+      return this.#options.recorded(epoch);
+    } catch {
+      this.#options.onDamage(`../epoch-${epoch}.json`);
+      return [];
     }
   }
 
