@@ -74,6 +74,10 @@ describe('cluster next', () => {
     expect(stderr).toContain('(window) falls from 256 to 64\n');
     expect(stderr).toContain('  the one order of all messages begins');
     expect(stderr).toContain('gets NO RECORD');
+    const short = await run('cluster', 'next', '--payload-bytes', '2KiB');
+    expect(short.stderr).toContain('too short to give up f lost members');
+    const impossible = await run('cluster', 'next', '--bytes-per-sender', '1KiB');
+    expect(impossible.stderr).toMatch(/^ERR_CLUSTER_INVALID +bytesPerSender must be at least payloadBytes/);
   });
 
   test('the library refuses to remove the order, and an edited file is refused for that cause', async () => {

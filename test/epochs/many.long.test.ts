@@ -187,7 +187,9 @@ test('a log with many keys is read at each start, and leaves them behind when it
   const stage = new VirtualEpochs(1);
   await stage.run();
   const idempotencyKeys = Array.from({ length: 1_100 }, (_, at) => `k${at + 1}`);
-  await stage.settle(stage.node('p0').broadcastMany(idempotencyKeys, { idempotencyKeys, waitFor: 'ordered' }));
+  await stage.settle(
+    stage.node('p0').broadcastMany(idempotencyKeys, { idempotencyKeys, waitFor: 'ordered' }),
+  );
   for (let epoch = 1; epoch <= 3; epoch += 1) await turn(stage);
   await stage.order('p0', ['last']);
   for (const [retention, logs] of [
@@ -212,7 +214,9 @@ test('a state machine holds back the epochs that it has not saved, and goes on a
     },
   };
   await stage.run(stage.names, { retention: { messages: 1 } });
-  const [first, , , last] = await stage.settle(Promise.all(stage.names.map((name) => replicate(stage.node(name), rules))));
+  const [first, , , last] = await stage.settle(
+    Promise.all(stage.names.map((name) => replicate(stage.node(name), rules))),
+  );
   await stage.settle(last.submit(1));
   await stage.settle(last.close());
   for (let epoch = 1; epoch <= 4; epoch += 1) {

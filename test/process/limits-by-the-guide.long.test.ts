@@ -38,13 +38,15 @@ test('a cluster takes up the order, raises a limit and lets past epochs go, as t
   for (const [at, name] of NAMES.entries()) await done(`keygen ${name} --address 127.0.0.1:${ports[at]}`);
   await done('cluster init p0.card.json p1.card.json --name shop --out cluster.json');
   for (const name of NAMES) await done(`cluster sign --key ${name}.key`);
-  const nodes = [];
+  const members = [];
   for (const [at, name] of NAMES.entries()) {
-    const [cluster, identity, dataDir] = ['cluster.json', `${name}.key`, `data-${name}`].map((path) => join(cwd, path));
+    const [cluster, identity, dataDir] = ['cluster.json', `${name}.key`, `data-${name}`].map((path) =>
+      join(cwd, path),
+    );
     const node = await createNode({ cluster, identity, dataDir });
     onTestFinished(() => node.close());
-    await serveHttp(node, { listen: envOf(at).QUORUMCAST_HTTP_LISTEN });
-    nodes.push(node);
+    const server = await serveHttp(node, { listen: envOf(at).QUORUMCAST_HTTP_LISTEN });
+    members.push({ node, server });
   }
   await done('send before');
 
@@ -65,12 +67,14 @@ test('a cluster takes up the order, raises a limit and lets past epochs go, as t
     ).ok;
   const [propose, vote] = recipe('Change limits');
   const { digest } = jsonLines(await done(`${propose} --json`))[0];
-  expect(await done('cluster proposals')).toContain('(payloadBytes) rises from 1 MiB to 8 MiB');
+  const words = '(payloadBytes) rises from 1 MiB to 8 MiB';
+  await until(async () => (await done('cluster proposals', 1)).includes(words));
   await done(vote.replace('DIGEST', digest), 1);
   expect(await post()).toBe(true);
 
   // An earlier release has written no such file.
-  await nodes[0].close();
+  await members[0].server.close();
+  await members[0].node.close();
   rmSync(join(cwd, 'data-p0/past.json'));
   const [doctor, run] = recipe('Let past epochs go');
   expect((await typed(doctor)).stdout).toMatch(/logs of earlier epochs take[\s\S]*--past-epochs drop/);

@@ -99,10 +99,23 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     limits: nextLimits(current.limits, options.limits),
     members,
   };
-  const next = parseClusterDefinition(JSON.stringify(file, undefined, 2), 'cluster');
+  const next = definitionOf(file);
   const wrong = whyNotWithout(current, next);
   if (wrong !== undefined) throw new QuorumcastError('ERR_USAGE', wrong.why, { hint: wrong.hint });
   return next;
+}
+
+/** @throws QuorumcastError ERR_CLUSTER_INVALID, without lines and columns: the caller has seen no file */
+function definitionOf(file: object): ClusterDefinition {
+  try {
+    return parseClusterDefinition(JSON.stringify(file, undefined, 2), 'cluster');
+  } catch (cause) {
+    if (!(cause instanceof QuorumcastError)) throw cause;
+    throw new QuorumcastError(cause.code, cause.message.replaceAll(/^cluster:\d+:\d+ /gm, ''), {
+      hint: 'the next epoch would be impossible with these changes: see `quorumcast cluster next --help`',
+      cause,
+    });
+  }
 }
 
 function nextLimits(now: Limits, changed: NextClusterOptions['limits'] = {}): Limits {
