@@ -8,7 +8,7 @@ import { abortError, Condition } from './wait.ts';
 /** The hint for a log that does not match what the member sent. */
 export const STALE_LOG_HINT =
   'it must not vote again in this epoch: find the right data directory, or have it given up and come back with a new key ' +
-  '(docs/operations.md, "A member lost its disk"); a restored backup would make it contradict itself';
+  '(docs/operations.md, "A member lost its disk"); an earlier copy of the directory would make it contradict itself';
 
 /** Called for every change of state, and of what is wrong. */
 export interface HealthListener {

@@ -15,6 +15,7 @@ import { Calls } from './calls.ts';
 import { appendSeal, PatientDisk } from './committer.ts';
 import { divergedError, divergenceText, type Sources } from './divergence.ts';
 import { type Ending, Follower } from './follower.ts';
+import { noteLastSeal } from './last-seal.ts';
 import {
   type CheckedRules,
   type ImportedState,
@@ -118,6 +119,7 @@ export class Replica implements HostedMachine {
   /** Why the state could not be saved at the end. */
   #unsaved: QuorumcastError | undefined;
   #isClosed = false;
+  #isCrashed = false;
   /** Whether its start waits for the member's own messages. */
   #isReordering = false;
 
@@ -251,6 +253,7 @@ export class Replica implements HostedMachine {
   }
 
   crash(): void {
+    this.#isCrashed = true;
     this.#follower?.crash();
     this.#end();
     this.#leave();
@@ -302,6 +305,8 @@ export class Replica implements HostedMachine {
         this.#failed ??= error;
       });
     this.#peers.close();
+    // Without the note a backup of the data directory is only unsigned.
+    if (!this.#isCrashed && this.#thrown === undefined) await noteLastSeal(this).catch(() => undefined);
     await Promise.allSettled([this.#log?.close(), this.#shelf?.close()]);
   }
 

@@ -10,6 +10,8 @@ import { rootOf } from './shelf.ts';
 
 /** Stands for a backup among the peers that fetch a state. No member can have this name. */
 const BACKUP = '/';
+/** A machine without commands makes no seals. A backup asks for one if it would otherwise have to replay more messages. */
+const REPLAYED_MAX = 1_024;
 
 /** The state of a machine after one index of the order. It is plain JSON. */
 export interface Snapshot {
@@ -39,29 +41,50 @@ export async function takeSnapshot(replica: Replica, patienceMs: number, signal:
     cancel();
     ending.abort();
   }
-  const { log, node, name, sources } = replica;
-  const offer = sources?.shelf.offers.find(({ size }) => size < (log?.certified ?? 0));
-  if (offer !== undefined) return signed(replica, offer, signal);
+  const { node, name, sources } = replica;
+  const offer = signedOffer(replica);
+  if (offer !== undefined) return snapshotOf(replica, offer, signal);
   if (sources === undefined) throw unusable(name, 'is being opened');
   return lastCommit(sources.shelf.store, name, node.current.definition);
+}
+
+/** The newest seal here that a quorum has signed, and whose later messages the log still has. */
+export function signedOffer(replica: Replica): SealOffer | undefined {
+  const { log, sources } = replica;
+  return sources?.shelf.offers.find(
+    ({ size, index }) => size < (log?.certified ?? 0) && index >= dropped(replica),
+  );
+}
+
+/** The index of the last message that retention has deleted. */
+function dropped({ node }: Replica): number {
+  return (node.readers.order?.store.firstNumber ?? 1) - 1;
 }
 
 async function freshSeal(replica: Replica, signal: Signal): Promise<Snapshot> {
   while (!replica.isCurrent) await replica.nextChange(signal, 'the seal');
   if (replica.refusal !== undefined) throw replica.refusal;
-  const { base = 0, outcomes = 0 } = replica.served ?? {};
+  const { base = 0, outcomes = 0, index = 0 } = replica.served ?? {};
+  const indexMin = Math.max(dropped(replica), index - REPLAYED_MAX);
   const recent = (): SealOffer | undefined =>
-    replica.sources?.shelf.offers.find((offer) => offer.base > base || offer.size + 1 >= outcomes);
+    replica.sources?.shelf.offers.find(
+      (offer) => offer.index >= indexMin && (offer.base > base || offer.size + 1 >= outcomes),
+    );
   const offer =
     recent() ??
     (await replica.sealing(async () => {
       while (recent() === undefined) await replica.nextChange(signal, 'the seal');
       return recent() as SealOffer;
     }));
-  return signed(replica, offer, signal);
+  return snapshotOf(replica, offer, signal);
 }
 
-async function signed(replica: Replica, offer: SealOffer, signal: Signal): Promise<Snapshot> {
+/** Waits for the receipt of a seal. @throws QuorumcastError */
+export async function snapshotOf(
+  replica: Replica,
+  offer: SealOffer,
+  signal: Signal | undefined,
+): Promise<Snapshot> {
   const { index, base, size, edge, version, now } = offer;
   const root = rootOf(offer);
   const state = replica.sources?.shelf.transfer.lend(BACKUP, root);

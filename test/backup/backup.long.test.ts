@@ -184,7 +184,10 @@ test('a survivor gives a backup without a quorum, running or stopped', async () 
   await office.json('backup', 'early');
   await office.set(0, 1, 2);
   await office.banks[0].prove(['balance', 0]);
-  await Promise.all(office.nodes.slice(2).map((node) => node.close({ timeoutMs: 0 })));
+  await Promise.all(office.banks.slice(1).map((bank) => bank.close()));
+  // No quorum runs the machine any more, so this command is in no seal.
+  await office.set(50, 100, 'unsealed');
+  await Promise.all(office.nodes.slice(2).map((node) => node.close()));
   expect(await office.json('backup', 'running', '--timeout', '100ms')).toMatchObject({
     exit: 0,
     states: [{ certified: true }],
@@ -195,6 +198,14 @@ test('a survivor gives a backup without a quorum, running or stopped', async () 
   });
   await Promise.all(office.nodes.slice(0, 2).map((node) => node.close()));
 
+  expect(await office.json('backup', 'closed', '--data-dir', 'p0')).toMatchObject({ exit: 0 });
+  expect(await office.json('backup', 'verify', 'closed')).toMatchObject({
+    exit: 0,
+    states: [{ certified: true }],
+  });
+
+  // A member that is killed leaves no note of its last seal.
+  rmSync(join(office.cwd, 'p0/bank.seal.json'));
   const stopped = await office.json('backup', 'stopped', '--data-dir', 'p0');
   expect(stopped).toMatchObject({ exit: 0, states: [{ certified: false }] });
   expect(await office.json('backup', 'verify', 'stopped')).toMatchObject({
@@ -212,4 +223,26 @@ test('a survivor gives a backup without a quorum, running or stopped', async () 
   expect(await office.set(0, 1, 3)).toBe(1);
   await until(() => office.banks.every((bank) => bank.get(['balance', 0]) === 3));
   expect(await office.json('backup', 'stopped')).toMatchObject({ exit: 0, states: [{ certified: true }] });
+});
+
+test('asks an idle machine for a seal, rather than depend on all that was ordered since its last one', async () => {
+  const office = await Office.open(1);
+  await office.set(0, 1, 1);
+  await office.banks[0].prove(['balance', 0]);
+  await office.nodes[0].broadcastMany(Array.from({ length: 1_100 }, String), { waitFor: 'certified' });
+  await office.banks[0].sync();
+  expect((await office.json('backup', 'copy')).states[0].index).toBeGreaterThan(1_100);
+});
+
+test('a member that has run in the epoch of a backup cannot start from it', async () => {
+  const office = await Office.open(1);
+  await office.set(0, 1, 1);
+  await office.json('backup', 'copy');
+  await office.nodes[0].close();
+  const options = { dataDir: join(office.cwd, 'empty'), fromBackup: join(office.cwd, 'copy') };
+  await expect(office.stage.start(0, options)).rejects.toMatchObject({ code: 'ERR_STATE_LOST' });
+  await expect(new Office(1).stage.start(0, options)).rejects.toThrow('the record of this cluster is');
+  await expect(office.stage.start(0, { ...options, fromBackup: office.cwd })).rejects.toThrow(
+    'no finished backup',
+  );
 });

@@ -45,6 +45,9 @@ export class Office {
   }
 
   cli(...args: string[]) {
+    // A slow machine must not turn a signed state into an unsigned one.
+    if (args[0] === 'backup' && args[1] !== 'verify' && !args.includes('--timeout'))
+      args.push('--timeout', '60s');
     return quorumcast(args, { cwd: this.cwd, env: { QUORUMCAST_HTTP: String(this.port) } });
   }
 

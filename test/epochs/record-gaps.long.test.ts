@@ -126,15 +126,7 @@ describe('a member that joins', () => {
     const long = new Uint8Array(20_000).fill(7);
     await stage.order('p3', [long]);
     const files = await exported(stage, 'p0', [...texts(600).map((text) => Buffer.from(text)), long]);
-    const put = async (path, bytes) => {
-      const calls = stage.server('q').disk.open();
-      stage.onStep = () => calls.waiting > 0 && calls.step();
-      const write = async () => {
-        await calls.remove(`/archive/${path}`);
-        await calls.write(await calls.open(`/archive/${path}`, 'new'), [bytes], 0);
-      };
-      await stage.settle(write());
-    };
+    const put = (path, bytes) => putInArchive(stage, path, bytes);
     for (const [path, bytes] of files)
       await put(path, path === 'tile/entries/001' ? bytes.with(100, bytes[100] ^ 1) : bytes);
     await stage.replace('p3', 'q', { archive: '/archive' });
@@ -148,7 +140,38 @@ describe('a member that joins', () => {
     expect(await textAt(stage, 'q', 300)).toBe('m300');
     expect((await stage.settle(stage.node('q').recorded(601)))[0].payload).toEqual(long);
   });
+
+  test('takes from an export all that it has, although it ends inside the gap', async () => {
+    const stage = await withPast(9_000);
+    const files = await exported(
+      stage,
+      'p0',
+      texts(9_000).map((text) => Buffer.from(text)),
+    );
+    for (const [path, bytes] of files) await putInArchive(stage, path, bytes);
+    await stage.order('p3', texts(10, 'later'));
+    let bytesGiven = 0;
+    for (const name of stage.names)
+      stage.bendAnswers(name, (part, ask) => {
+        if (ask === 'entries') bytesGiven += part.bytes?.length ?? 0;
+        return part;
+      });
+    await stage.replace('p3', 'q', { archive: '/archive' });
+    await stage.until(() => missingAt(stage, 'q') === 0);
+    expect(await stage.verified('q', 5_000)).toMatchObject({ index: 5_000 });
+    expect(bytesGiven).toBeLessThan(2_000);
+  });
 });
+
+async function putInArchive(stage, path: string, bytes) {
+  const calls = stage.server('q').disk.open();
+  stage.onStep = () => calls.waiting > 0 && calls.step();
+  const write = async () => {
+    await calls.remove(`/archive/${path}`);
+    await calls.write(await calls.open(`/archive/${path}`, 'new'), [bytes], 0);
+  };
+  await stage.settle(write());
+}
 
 /** The files of an export of a member's record, by their paths. */
 async function exported(stage, name: string, payloads) {

@@ -19,6 +19,9 @@ import { BLOCK_ENTRIES, checkBlock, encodeBlock, type OutcomeBlock } from '../..
 import { CommandError } from '../command-error.ts';
 import type { ExportFolder } from '../record/folder.ts';
 
+/** A member drops a state that nobody has asked for in 30 seconds, and checking the pieces that are here may take longer. */
+const REMIND_MS = 5_000;
+
 /** One state on its way from a member into a folder. */
 export interface StateCopy {
   readonly folder: ExportFolder;
@@ -43,6 +46,7 @@ export interface CopiedState {
 export async function copyState(copy: StateCopy): Promise<CopiedState> {
   const { folder, source, state, work } = copy;
   const tally = { paths: new Set<string>(), bytes: 0 };
+  let askedMs = performance.now();
   await walkState(
     state,
     async (subtree) => {
@@ -52,6 +56,9 @@ export async function copyState(copy: StateCopy): Promise<CopiedState> {
       const known = stored && pieceIn(stored, subtree);
       if (known !== undefined) {
         folder.keep(path);
+        if (performance.now() - askedMs < REMIND_MS) return known;
+        askedMs = performance.now();
+        await source.piece(state.root, '');
         return known;
       }
       const bytes = await source.piece(state.root, subtree.path);

@@ -19,7 +19,7 @@ import {
   TILE_WIDTH,
 } from '../../proof/index.ts';
 import { decodeNote, entriesOf, type Folder, MemoryFolder, MerkleLog } from '../../record/index.ts';
-import { blockBefore, lastCommit } from '../../replica/index.ts';
+import { blockBefore, type LastSeal, lastCommit, readLastSeal } from '../../replica/index.ts';
 import { fromByteString, makePiece, type StateStore } from '../../state/index.ts';
 import type { BackupSource, MachineSource } from '../backup/index.ts';
 import { type ClusterDefinition, serializeClusterDefinition } from '../membership/cluster/index.ts';
@@ -27,7 +27,7 @@ import { nativeCrypto } from '../membership/identity/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { nativeSha256, nativeTextHash } from '../platform/sha256.ts';
 import { readState, storedMachines } from '../state/check.ts';
-import { DiskFolder, FileStore, readOrderLog } from '../storage/index.ts';
+import { DiskFolder, FileStore, filesIn, readOrderLog } from '../storage/index.ts';
 import { EpochDirectory } from './epoch-directory.ts';
 import { MultiEpochStore } from './multi-epoch-store.ts';
 import { PastShelf } from './past-shelf.ts';
@@ -50,9 +50,10 @@ export async function openStoppedMember(dir: string, host: Host = HOST): Promise
   try {
     const directory = await EpochDirectory.open(dir, host);
     const { cluster, order } = await openOrder(directory, closers);
-    const record = await openRecordFiles(directory, cluster, order);
+    const first = await firstKept(order);
+    const record = await openRecordFiles(directory, cluster, order, first);
     const machines = (await storedMachines(dir, host.disk)).map((name) =>
-      machineIn(directory, name, cluster, closers),
+      machineIn(directory, name, { cluster, first }, closers),
     );
     return { record, machines, isStopped: true, close };
   } catch (error) {
@@ -100,13 +101,13 @@ async function openRecordFiles(
   directory: EpochDirectory,
   cluster: ClusterDefinition,
   order: OrderedStore,
+  first: number,
 ): Promise<FetchPath> {
   const log = await openLog(directory, 'record');
   const { origin = '', before, certified, diverged } = log.note === undefined ? {} : decodeNote(log.note);
   if (diverged !== undefined) throw unusable(directory.dir, 'is of a member whose record has diverged');
   if (certified === undefined || before === undefined)
     throw unusable(directory.dir, 'has no checkpoint: a member saves the first one within ten seconds');
-  const first = await firstKept(order);
   // The record is saved less often than the states.
   while (before + log.size + 1 >= first && before + log.size < order.deliveredCount) {
     const next = before + log.size + 1;
@@ -183,18 +184,27 @@ async function* payloadsIn(
 function machineIn(
   directory: EpochDirectory,
   name: string,
-  cluster: ClusterDefinition,
+  { cluster, first }: { readonly cluster: ClusterDefinition; readonly first: number },
   closers: Closer[],
 ): MachineSource {
   let store: StateStore | undefined;
   let log: MerkleLog | undefined;
+  let seal: LastSeal | undefined;
   return {
     name,
     async snapshot() {
       const opened = await readState(directory.dir, name, directory.host.disk);
       closers.push(() => opened.close());
       store = opened;
-      const snapshot = lastCommit(opened, name, cluster);
+      const last = lastCommit(opened, name, cluster);
+      const noted = await readLastSeal(
+        filesIn(directory.dir, directory.host.disk),
+        nativeSha256,
+        name,
+        opened,
+      );
+      if (noted !== undefined && noted.snapshot.index + 1 >= first) seal = noted;
+      const snapshot = seal?.snapshot ?? last;
       const outcomes = await openLog(directory, `${name}.outcomes`);
       // A state may have been copied here from another member, without its log.
       const edge = await outcomes.edgeAt(snapshot.log.size).catch(ifLacking);
@@ -202,7 +212,8 @@ function machineIn(
         log = outcomes;
       return snapshot;
     },
-    piece: async (_, path) => store && fromByteString(makePiece(store.trie, path).bytes),
+    piece: async (_, path) =>
+      seal?.pieces.get(path) ?? (store && fromByteString(makePiece(store.trie, path).bytes)),
     outcomes: async (until) => log && blockBefore(log, until).catch(ifLacking),
   };
 }

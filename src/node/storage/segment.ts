@@ -178,7 +178,7 @@ export function corrupt(path: string, offset: number, what: string): QuorumcastE
     hint:
       'A member must know exactly what it has sent. Keep a copy of the directory, check the disk, and bring the ' +
       'member back in the next epoch with a new key and an empty data directory (docs/operations.md, "A member lost ' +
-      'its disk"); restore no backup in this epoch.',
+      'its disk"); put back no earlier copy of the directory.',
   });
 }
 

@@ -22,6 +22,8 @@ import { encodeMessages, type Holding, makePiece } from './pieces.ts';
  */
 export class Archive {
   readonly dir: string;
+  /** The number of entries that it had when it was last read. */
+  size = 0;
   readonly #disk: Disk;
   readonly #logger: Logger | undefined;
   #complaint = '';
@@ -90,6 +92,7 @@ export class Archive {
         tail === undefined || tail.size <= checkpoint.size
           ? checkpoint
           : { size: tail.size, root: fromHex(tail.root) as Uint8Array };
+      this.size = tree.size;
       return await read(new RecordReader({ sha256: nativeSha256, fetch, tree }), tree.size);
     } catch (error) {
       this.complain(reasonOf(error));

@@ -109,7 +109,17 @@ export class RecordDownload {
   async #fillFrom(holder: string, log: MerkleLog): Promise<boolean> {
     for (const gap of log.missing) {
       if (!this.#holders.includes(holder)) break;
-      const piece = await this.#piece(holder, gap, await headBeyond(log, gap));
+      const trusted = await headBeyond(log, gap);
+      // An archive that ends inside the gap can be checked once a peer has given the edge there.
+      const end = this.#options.archive?.size ?? 0;
+      const isSplit =
+        holder !== ARCHIVE && gap.from < end && end < gap.until && log.missing.length < GAPS_MAX;
+      const behind = isSplit
+        ? await this.#piece(holder, { from: end, until: gap.until }, trusted)
+        : undefined;
+      if (behind !== undefined) this.#backoff.reset(ARCHIVE);
+      else if (!this.#holders.includes(holder)) break;
+      const piece = behind ?? (await this.#piece(holder, gap, trusted));
       if (piece === undefined || (piece.edge.size > gap.from && log.missing.length >= GAPS_MAX)) continue;
       const from = piece.edge.size;
       // Without the edge, entries behind a remaining gap could not be proven.

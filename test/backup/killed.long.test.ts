@@ -1,0 +1,72 @@
+import { setImmediate } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { toHex } from '../../src/base/index.ts';
+import { makeBackup } from '../../src/cli/backup/make.ts';
+import { backupMessages, openBackup, openStoppedMember, verifyBackup } from '../../src/node/index.ts';
+import { temporaryFolder } from '../kit/folder.ts';
+import { bank, counter, Scene } from '../replica/scene.ts';
+
+/** Backs up the virtual disk of a member that is dead, and verifies that. */
+async function backUp(scene, id: number, dir = temporaryFolder()) {
+  const disk = scene.servers[id].disk.open();
+  const host = { disk, clock: { nowMs: () => scene.nowMs, wallMs: () => scene.nowMs } };
+  const work = async () => {
+    const source = await openStoppedMember(`/p${id}`, host);
+    await makeBackup(dir, source, { signal: new AbortController().signal }).finally(() => source.close());
+  };
+  let isDone = false;
+  const done = work().finally(() => {
+    isDone = true;
+  });
+  done.catch(() => undefined);
+  for (; !isDone; await setImmediate()) if (disk.waiting > 0) disk.step();
+  await done;
+  const backup = await openBackup(dir, { digest: toHex(scene.cluster.digest) });
+  return { backup, ...(await verifyBackup(backup)) };
+}
+
+test.each([
+  ['keys', bank(), (amount) => ({ to: 'a', amount }), false],
+  ['a plain object, after a loss of power', counter(), (amount) => amount, true],
+])(
+  'a killed member gives its state of %s with the entries beyond its checkpoint',
+  async (_, rules, command, power) => {
+    const scene = await Scene.open();
+    await scene.replicate(scene.ids, rules);
+    await scene.submit(0, command(1));
+    await scene.trim([0]);
+    const next = scene.next();
+    await scene.done(scene.node(0).changeEpoch(next));
+    await scene.until(() => scene.ids.every((id) => scene.node(id).cluster.epoch === 2));
+    await scene.submit(0, command(2));
+    await scene.run(21_000);
+    // The record is saved every ten seconds, and a state with each seal.
+    let ordered = 0;
+    for (const amount of [3, 4]) {
+      await scene.submit(0, command(amount));
+      ordered = scene.status(0).index;
+      await scene.until(() => scene.status(0).saved >= ordered);
+    }
+    await scene.run(500);
+    const { seal } = scene.status(0);
+    scene.servers[0].kill('after', power);
+
+    const { backup, payloads } = await backUp(scene, 0);
+    expect(backup.states).toMatchObject([{ isCertified: false, index: seal.index, root: seal.root }]);
+    expect(backup.end.index).toBe(seal.index);
+    expect(backup.end.size).toBeGreaterThan(backup.checkpoint.size);
+    expect(backup.definition.epoch).toBe(2);
+    expect(toHex(backup.end.root)).toBe(
+      toHex(await scene.done(scene.node(1).record.log.rootAt(backup.end.size))),
+    );
+    // Retention has deleted the first ones.
+    expect(payloads).toBeLessThan(backup.end.size);
+    const senders = [];
+    for await (const { senderName } of backupMessages(backup, ordered)) senders.push(senderName);
+    expect(senders[0]).toBe('p0');
+
+    await scene.start([0]);
+    await scene.replicate([0], rules);
+    await scene.submit(0, command(5));
+  },
+);
