@@ -1,6 +1,6 @@
 export { MachineHandle } from './handle.ts';
-export { describeMessage, machineNamedIn } from './machine/describe.ts';
 export { type LastSeal, readLastSeal } from './last-seal.ts';
+export { describeMessage, machineNamedIn } from './machine/describe.ts';
 export {
   type CheckedRules,
   type CommandContext,

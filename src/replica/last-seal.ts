@@ -29,6 +29,8 @@ export async function noteLastSeal(replica: Replica): Promise<void> {
   const { storage, platform } = replica.node.ports;
   if (storage.files === undefined || replica.node.current.definition.record === undefined) return;
   const shelf = replica.sources?.shelf;
+  // Signatures from before the cluster had its record make no receipt, and nothing may wait here for new ones.
+  replica.log?.review(false);
   const offer = signedOffer(replica);
   const sealed = offer && shelf?.transfer.offered(rootOf(offer));
   const pieces = sealed && shelf && piecesLacking(shelf.store, sealed);

@@ -212,7 +212,7 @@ test('a survivor gives a backup without a quorum, running or stopped', async () 
     exit: 1,
     reason: 'too-few-signatures',
   });
-  expect(await office.json('backup', 'verify', 'stopped', '--allow-unsigned')).toMatchObject({ exit: 0 });
+  expect(await office.json('backup', 'verify', 'stopped', '--trust-unsigned')).toMatchObject({ exit: 0 });
   expect(await office.json('backup', 'early', '--data-dir', 'p0')).toMatchObject({
     exit: 0,
     states: [{ certified: true }],

@@ -77,7 +77,7 @@ test('the recipe "Back up", and an export as the archive of a new member', { tim
   const survivor = await typed(saveStopped);
   expect(survivor.states[0].index).toBeGreaterThanOrEqual(index);
   expect(survivor.index).toBeGreaterThanOrEqual(survivor.states[0].index);
-  await typed('backup verify survivor --allow-unsigned');
+  await typed('backup verify survivor --trust-unsigned');
 
   rmSync(join(cwd, 'data-p1'), { recursive: true });
   await typed(`keygen p1 --address 127.0.0.1:${ports[1]} --out new`);

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { toHex } from '../../src/base/index.ts';
 import { makeBackup } from '../../src/cli/backup/make.ts';
 import { backupMessages, openBackup, openStoppedMember, verifyBackup } from '../../src/node/index.ts';
+import { decodeNote } from '../../src/record/index.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { bank, counter, Scene } from '../replica/scene.ts';
 
@@ -39,15 +40,15 @@ test.each([
     await scene.done(scene.node(0).changeEpoch(next));
     await scene.until(() => scene.ids.every((id) => scene.node(id).cluster.epoch === 2));
     await scene.submit(0, command(2));
-    await scene.run(21_000);
+    await scene.run(11_000);
     // The record is saved every ten seconds, and a state with each seal.
     let ordered = 0;
-    for (const amount of [3, 4]) {
-      await scene.submit(0, command(amount));
+    while (ordered <= decodeNote(scene.node(0).record.log.note).certified.size) {
+      await scene.submit(0, command(3));
       ordered = scene.status(0).index;
-      await scene.until(() => scene.status(0).saved >= ordered);
+      await scene.until(() => scene.status(0).seal.index >= ordered);
+      await scene.run(500);
     }
-    await scene.run(500);
     const { seal } = scene.status(0);
     scene.servers[0].kill('after', power);
 

@@ -127,8 +127,10 @@ async function copyAll(
     states: states.sort((a, b) => (a.machine < b.machine ? -1 : 1)),
     lacking: failures.map(({ machine }) => machine).filter((name) => !has(states, name)),
   };
-  const backup = await replayable(folder, manifest, options);
-  await folder.commit(MANIFEST_PATH, formatManifest(manifest));
+  // A manifest that no reader takes must not replace the earlier one.
+  const text = formatManifest(manifest);
+  const backup = await replayable(folder, parseManifest(Buffer.from(text)), options);
+  await folder.commit(MANIFEST_PATH, text);
   for (const copy of copies) await removeUnused(dir, copy, beforeOf(copy.state.machine));
   const stateBytes = copies.reduce((sum, { bytes }) => sum + bytes, 0);
   const copied = { entries: exported.entries + entries, payloads: exported.payloads + payloads, stateBytes };

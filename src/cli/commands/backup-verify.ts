@@ -9,7 +9,7 @@ import { interruptSignal } from '../interrupt.ts';
 import { type AnchorOptions, anchorOf, refuse } from '../record/trust.ts';
 
 interface VerifyOptions extends AnchorOptions {
-  readonly allowUnsigned?: boolean;
+  readonly trustUnsigned?: boolean;
 }
 
 /** Checks every file of a backup, without a node. */
@@ -30,7 +30,7 @@ export async function run(
     const { backup, payloads } = await withProgress(terminal, async (onProgress) => {
       const { cluster, digest } = anchor;
       const opened = await openBackup(pathFrom(cwd, dir), cluster === undefined ? { digest } : { cluster });
-      if (isUnsigned(opened) && options.allowUnsigned !== true) throw unsigned();
+      if (isUnsigned(opened) && options.trustUnsigned !== true) throw unsigned();
       return { backup: opened, ...(await verifyBackup(opened, { signal, onProgress })) };
     });
     const but = isUnsigned(backup) ? ', but for what no quorum has signed' : '';
@@ -57,6 +57,6 @@ function unsigned(): ProofError {
   return new ProofError(
     'too-few-signatures',
     'this backup has a state or entries that no quorum has signed',
-    'a member without a quorum gives such a backup, and so would a forger: if you trust who made it, add --allow-unsigned',
+    'a member without a quorum gives such a backup, and so would a forger: if you trust who made it, add --trust-unsigned',
   );
 }

@@ -39,7 +39,7 @@ export function backupCommands(program: Command, lazily: LoadCommand): void {
     .argument('<dir>', 'the folder')
     .option('--cluster <file>', 'the definition that you trust; default cluster.json')
     .option('--digest <hex>', 'or the whole digest of that definition')
-    .option('--allow-unsigned', 'accept states and entries that no quorum has signed')
+    .option('--trust-unsigned', 'accept states and entries that no quorum has signed')
     .addHelpText(
       'after',
       jsonHelp(`{"verified":true,${CONTENTS},"payloads"} or {"verified":false,"reason","complaint"}`),
