@@ -30,7 +30,15 @@ import type { PeerMessage } from './peer-messages.ts';
 import { Peers } from './peers.ts';
 import { type Observed, stateOf, waitsOf } from './report.ts';
 import { Resumption } from './resumption.ts';
-import { decodeSaved, encodeSaved, foreign, readStateFile, type Saved } from './saved.ts';
+import {
+  decodeSaved,
+  encodeSaved,
+  foreign,
+  isRecent,
+  readStateFile,
+  type Saved,
+  savedUnder,
+} from './saved.ts';
 import { SealPacer } from './seal-pacer.ts';
 import { SealSearch } from './seal-search.ts';
 import { rootOf, Shelf } from './shelf.ts';
@@ -316,9 +324,14 @@ export class Replica implements HostedMachine {
     while (order.first === undefined && !this.#ending.signal.aborted) await this.changed.wait();
     await this.#awaitOwnMessages();
     const saved = store.partial ? undefined : this.#saved();
-    const resumption = Resumption.of(this.node, this.name, this.#peers);
+    // Only other states can have to do with a recovery, and looking for one reads the definitions of all epochs.
+    const isCurrent =
+      saved !== undefined &&
+      saved.index >= (order.first ?? 1) &&
+      isRecent(store.meta, this.node.current.definition);
+    const resumption = isCurrent ? undefined : Resumption.of(this.node, this.name, this.#peers);
     this.#resumption = resumption;
-    if (saved !== undefined && resumption?.isSince(store.meta) === false)
+    if (saved !== undefined && resumption?.isSince(savedUnder(store.meta)) === false)
       throw foreign(`the state "${this.name}"`);
     if (saved?.isVoter === true) return { isNewcomer: true, vote: saved, indexMin: 0, peersMin: 0 };
     if (saved !== undefined) return { saved };

@@ -68,9 +68,9 @@ export class Resumption {
     return this.#wait;
   }
 
-  /** Whether a state with this note was saved since the recovery. An earlier one may contain commands that are void. */
-  isSince(meta: string): boolean {
-    return this.#since.includes(JSON.parse(meta).cluster?.digest);
+  /** Whether the definition with this digest is the recovered one, or a later one. A state of another may contain commands that are void. */
+  isSince(digest: string): boolean {
+    return this.#since.includes(digest);
   }
 
   /** Yields the messages after `index` that precede the recovered epoch. It ends early with the signal or the node. */

@@ -59,6 +59,20 @@ export function decodeSaved(meta: string, machine: string, definition: EpochDefi
   return saved;
 }
 
+/** The digest of the definition under which a state with this note was saved, in hexadecimal. */
+export function savedUnder(meta: string): string {
+  return JSON.parse(meta).cluster.digest;
+}
+
+/** Whether it was saved in this epoch, or in one that has led to it without a recovery. */
+export function isRecent(meta: string, { digest, previous, recovered }: EpochDefinition): boolean {
+  const under = savedUnder(meta);
+  return (
+    under === toHex(digest) ||
+    (recovered === undefined && previous !== undefined && under === toHex(previous))
+  );
+}
+
 /** A member that has joined knows no early definitions, so without a record only the last two can be told apart. */
 function isOfOrder(saved: Provenance, { epoch, digest, previous, record }: EpochDefinition): boolean {
   if (saved.origin !== undefined) return saved.origin === record?.origin;

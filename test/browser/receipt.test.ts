@@ -4,6 +4,7 @@ import { replicate, serializeClusterDefinition } from '../../src/index.ts';
 import { verifyReceipt } from '../../src/verify.ts';
 import { serve } from '../http/harness.ts';
 import { TestCluster } from '../node/kit.ts';
+import { firstEpoch, recovery, SampleRecord, textOf } from '../proof/kit.ts';
 import { expectDefused, expectNoSidewaysScrolling, HOSTILE, seriousFindings, useBrowser } from './harness.ts';
 
 const TOKEN = 'correct-horse-battery-staple';
@@ -42,6 +43,19 @@ describe('receipts in the pages', () => {
     const receipt = await readFile(await file.path());
     expect(verifyReceipt(receipt, { cluster, payload: 'invoice 6' })).toMatchObject({ index: 6, from: 'p0' });
     expect(await seriousFindings(page)).toEqual([]);
+  });
+
+  test('the studio says where a recovery has broken the chain, and what it has made void', async () => {
+    const [before, record] = [firstEpoch(), new SampleRecord(12)];
+    const cluster = textOf(recovery(record, before, 8, ['wayne', 'xanadu', 'yoyodyne', 'zorg']));
+    const { page } = await open(`${(await recorded()).url}/studio`);
+    await page.getByRole('button', { name: 'Check a receipt' }).click();
+    await page.getByText('Drop the files').waitFor();
+    await drop(page, { 'cluster.json': cluster, kept: record.receipt(7, record.checkpoint(before)) });
+    await page.getByText('The recovered cluster file keeps this entry').waitFor();
+    await page.getByText('The chain of signatures is broken at epoch 2').waitFor();
+    await drop(page, { lost: record.receipt(8, record.checkpoint(before)) });
+    await page.getByText('what they signed beyond it is void').waitFor();
   });
 
   test('the studio shows the path and who signed, and calls nothing verified without a cluster file', async () => {

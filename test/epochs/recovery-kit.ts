@@ -15,13 +15,15 @@ export class Bank extends VirtualEpochs {
   rules = bank();
   /** By node: its machine, once that has started. */
   readonly #machines = new WeakMap();
+  /** These members run no machine for now. */
+  readonly idle = new Set();
   /** Runs before every step, too. */
   mischief = () => undefined;
 
   onStep = () => {
     for (const name of this.names) {
       const node = this.node(name);
-      if (node === undefined || this.#machines.has(node)) continue;
+      if (node === undefined || this.idle.has(name) || this.#machines.has(node)) continue;
       this.#machines.set(node, undefined);
       replicate(node, this.rules).then(
         (machine) => this.#machines.set(node, machine),
@@ -127,7 +129,8 @@ export class Bank extends VirtualEpochs {
   }
 
   /** Starts these members, and p0 from its backup. */
-  resume(names = this.names) {
-    for (const name of names) this.start(name, name === 'p0' ? { fromBackup: '/backup' } : undefined);
+  resume(names = this.names, internals = undefined) {
+    for (const name of names)
+      this.start(name, name === 'p0' ? { fromBackup: '/backup' } : undefined, internals);
   }
 }

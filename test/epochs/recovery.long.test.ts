@@ -171,8 +171,49 @@ test('a survivor is believed only if the operators say so', async () => {
   expect([result.begunAnew, result.definition.recovered.machines]).toEqual([['state'], []]);
 });
 
+test('the one member with the source keeps its state for the others, and a late one finds its way past short logs', async () => {
+  const { old, backup } = await lostCluster();
+  const { next } = await old.recover(4, 2, { backups: [backup] });
+  const all = Number.POSITIVE_INFINITY;
+  const short = {
+    sizes: { segmentBytes: 65_536, retention: { bytes: all, messages: 8, ageMs: all, laggardBytes: 0 } },
+  };
+  const flood = async () => {
+    for (let round = 0; round < 4; round += 1) {
+      await next.order(
+        'p1',
+        Array.from({ length: 12 }, () => new Uint8Array(8_000)),
+      );
+      await next.pass(4_000);
+    }
+  };
+  next.idle.add('p2');
+  next.resume(['p0', 'p1', 'p2'], short);
+  await next.ready(['p0', 'p1', 'p2']);
+  await next.pass(12_000);
+  expect(next.status('p0')).toMatchObject({ state: 'waiting', waitsFor: [{ members: ['p2', 'p3'] }] });
+  next.kill('p0');
+  next.start('p0');
+  next.idle.clear();
+  await next.running(['p0', 'p1', 'p2']);
+  await flood();
+  await flood();
+  expect(next.node('p0').status().order.first).toBeGreaterThan(next.cluster.recovered.ordered + 1);
+  next.resume(['p3'], short);
+  await next.running();
+  expect(await next.balances('ann')).toEqual([111, 111, 111, 111]);
+});
+
 test('a damaged, forged or foreign source, and an old key, are refused', async () => {
   const { old, backup } = await lostCluster();
+  const { next } = await old.recover(4, 2, { backups: [await old.backUp('p1')] });
+  await next.give('p1', backup);
+  next.start('p1', { fromBackup: '/backup' });
+  await next.until(() => next.events('process.ended').length > 0);
+  expect(next.events('process.ended')).toMatchObject([
+    { code: 'ERR_CONFIG', message: expect.stringMatching(/lacks the record up to/) },
+  ]);
+
   const other = new Bank(4, { seed: 9 });
   const cards = other.names.map((name) => other.card(name));
   const recover = (options, trusted = old.cluster) =>

@@ -9,12 +9,14 @@ import {
   makeCard,
   nativeCrypto,
   nextCluster,
+  parseClusterDefinition,
   serializeClusterDefinition,
   signCluster,
 } from '../../src/node/index.ts';
 import {
   BUNDLED_BYTES_MAX,
   cosign,
+  edgeSubtrees,
   encodeBundle,
   encodeEntry,
   encodePayloads,
@@ -56,6 +58,27 @@ export function firstEpoch({ names = NAMES.slice(0, 4), name = 'settle', record 
 export function nextEpoch(before, { add = [], without = [], approvers = namesOf(before) } = {}) {
   const next = signedByAll(nextCluster(before, { cards: add.map(card), without }));
   return approvers.reduce((approved, name) => approveCluster(before, approved, identity(name)), next);
+}
+
+/** The signed definition with which these members go on from so many entries of a record. */
+export function recovery(lost, before, size, names, keyOf = identity) {
+  const cards = names.map((name) => makeCard(keyOf(name), [`${name}.example:7000`]));
+  const next = nextCluster(before, {
+    cards,
+    without: namesOf(before).filter((name) => !names.includes(name)),
+  });
+  const edge = edgeSubtrees(size).map(({ level, index }) =>
+    lost.root((index + 1) * 2 ** level, index * 2 ** level),
+  );
+  const recovered = {
+    size,
+    ordered: size,
+    edge: Buffer.concat(edge).toString('base64'),
+    streams: [],
+    machines: [],
+  };
+  const definition = parseClusterDefinition(JSON.stringify({ ...next.toJSON(), recovered }), 'recovered');
+  return names.reduce((signed, name) => signCluster(signed, keyOf(name)), definition);
 }
 
 export const textOf = serializeClusterDefinition;

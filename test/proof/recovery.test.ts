@@ -1,27 +1,13 @@
 import { expect, test } from 'vitest';
-import {
-  approveCluster,
-  Identity,
-  makeCard,
-  nativeCrypto,
-  nextCluster,
-  parseClusterDefinition,
-  requireSuccessor,
-  signCluster,
-} from '../../src/node/index.ts';
-import {
-  approvedBytes,
-  auditWith,
-  edgeSubtrees,
-  followEpochs,
-  verifyReceiptWith,
-} from '../../src/proof/index.ts';
+import { approveCluster, Identity, nativeCrypto, requireSuccessor } from '../../src/node/index.ts';
+import { approvedBytes, auditWith, followEpochs, verifyReceiptWith } from '../../src/proof/index.ts';
 import {
   fetchFrom,
   firstEpoch,
   identity,
   namesOf,
   nextEpoch,
+  recovery,
   SampleRecord,
   sha256,
   textOf,
@@ -35,27 +21,7 @@ const first = firstEpoch();
 const second = nextEpoch(first, { add: ['vandelay'] });
 const toSecond = lost.handover(second, 10, namesOf(second));
 
-function recovery(before, size, names, keyOf = identity) {
-  const cards = names.map((name) => makeCard(keyOf(name), [`${name}.example:7000`]));
-  const next = nextCluster(before, {
-    cards,
-    without: namesOf(before).filter((name) => !names.includes(name)),
-  });
-  const edge = edgeSubtrees(size).map(({ level, index }) =>
-    lost.root((index + 1) * 2 ** level, index * 2 ** level),
-  );
-  const recovered = {
-    size,
-    ordered: size,
-    edge: Buffer.concat(edge).toString('base64'),
-    streams: [],
-    machines: [],
-  };
-  const definition = parseClusterDefinition(JSON.stringify({ ...next.toJSON(), recovered }), 'recovered');
-  return names.reduce((signed, name) => signCluster(signed, keyOf(name)), definition);
-}
-
-const third = recovery(second, KEPT, ['wayne', 'xanadu', 'yoyodyne', 'zorg']);
+const third = recovery(lost, second, KEPT, ['wayne', 'xanadu', 'yoyodyne', 'zorg']);
 const fourth = nextEpoch(third);
 const handovers = [
   toSecond,
@@ -136,7 +102,10 @@ test('the recovered file alone proves each kept entry, whichever checkpoint its 
 
 test('a recovery cannot reuse a key, nor cut into an epoch before the last', () => {
   const keyOf = (name) => (name === 'acme' ? identity(name) : new Identity(name, sha256('new', name)));
-  for (const wrong of [recovery(second, KEPT, namesOf(first), keyOf), recovery(second, 9, namesOf(third))])
+  for (const wrong of [
+    recovery(lost, second, KEPT, namesOf(first), keyOf),
+    recovery(lost, second, 9, namesOf(third)),
+  ])
     expect(verdict(() => follow(wrong, [first, second, wrong], [toSecond]))).toBe('broken-chain');
 });
 
