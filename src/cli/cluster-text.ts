@@ -49,11 +49,13 @@ export function describeCluster(definition: ClusterDefinition): string {
 
 function recoveryLines({ epoch, recovered }: ClusterDefinition): string[] {
   if (recovered === undefined) return [];
-  const states = recovered.machines.map(({ name, index }) => `${name} of index ${index}`);
+  const states = recovered.machines.map(
+    ({ name, index }) => `${name} ${index === 0 ? 'from all its messages' : `from index ${index}`}`,
+  );
   return [
     `RECOVERED at index ${recovered.ordered}, root ${toBase64(recovered.root)}: all that was ordered later is void`,
     `no member of epoch ${epoch - 1} has approved it, and anybody can write such a file: trust it only by its digest`,
-    ...(states.length === 0 ? [] : [`goes on with the state ${states.join(', ')}`]),
+    ...(states.length === 0 ? [] : [`machines that go on: ${states.join(', ')}`]),
   ];
 }
 

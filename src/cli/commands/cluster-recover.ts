@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises';
 import { basename, relative } from 'node:path';
 import { visible } from '../../base/index.ts';
 import {
@@ -118,6 +119,8 @@ async function backupFor(
   work: BackupWork & { readonly signal: AbortSignal },
 ): Promise<string> {
   const dir = pathFrom(cwd, from);
+  if ((await stat(dir).catch(() => undefined))?.isDirectory() !== true)
+    throw usage(`${dir} is no folder`, '--from takes a backup, or the data directory of a stopped member');
   if ((await exists(pathFrom(dir, MANIFEST_PATH))) || (await readEpochsOnDisk(dir)).present === undefined)
     return dir;
   const name = `backup-of-${basename(dir).replace(/^\./, '')}`;
@@ -157,7 +160,7 @@ function remark(
   const from = shown(source.dir);
   if (index > source.certifiedIndex)
     terminal.warn(
-      `no quorum has signed the indexes ${source.certifiedIndex + 1} to ${index}: they are the word of ${from}`,
+      `no quorum has signed what follows index ${source.certifiedIndex}: it is the word of ${from}`,
     );
   for (const { name, index: at } of definition.recovered?.machines ?? []) {
     if (at === 0)
@@ -170,6 +173,6 @@ function remark(
   for (const name of begunAnew) terminal.warn(`the machine "${name}" BEGINS ANEW with its initial state`);
   for (const other of sources.filter((each) => each.index > index && each.certifiedIndex <= index))
     terminal.warn(
-      `${shown(other.dir)} has the unsigned indexes ${index + 1} to ${other.index}, which are lost: --trust-unsigned with that source alone keeps them`,
+      `${shown(other.dir)} goes on unsigned up to index ${other.index}, and that part is lost: --trust-unsigned with that source alone keeps it`,
     );
 }

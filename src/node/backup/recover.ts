@@ -181,7 +181,7 @@ async function about<Value>(dir: string, work: () => Promise<Value>): Promise<Va
     if (!(error instanceof ProofError)) throw error;
     throw new ProofError(
       error.reason,
-      `${dir} cannot be used: ${error.message}`,
+      error.message.startsWith(dir) ? error.message : `${dir} cannot be used: ${error.message}`,
       error.reason === 'recovered'
         ? error.hint
         : 'use another copy of it, or leave it out: what only this source has is then lost',

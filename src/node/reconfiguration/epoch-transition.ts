@@ -255,7 +255,7 @@ function muteReason(
   const way =
     givenUp.length + names.length <= f
       ? howToGiveUp(cluster, names, givenUp)
-      : `no more than f = ${f} can be given up, so change with a pause: docs/operations.md`;
+      : `no more than f = ${f} can be given up, so change with a pause, or recover a cluster that has a record: docs/operations.md`;
   // Restarted with an empty directory it would be refused, since the others know its earlier log.
   return `${names.join(', ')} did not follow the change: a node without a data directory cannot, and a restart does not help. Instead ${way}`;
 }

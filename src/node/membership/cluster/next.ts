@@ -197,7 +197,7 @@ export function whyNotWithout(
   if (givenUp.length > f) {
     return {
       why: `${givenUp.length} members are given up (${names}); at most ${f} of ${before.committee.n} may be, since they count as faulty`,
-      hint: 'bring one of them back; if that is impossible, change the epoch with a pause: docs/operations.md',
+      hint: `bring one of them back; if that is impossible, ${before.record ? 'use `quorumcast cluster recover`' : 'change the epoch with a pause'}: docs/operations.md`,
     };
   }
   for (const name of givenUp) {
