@@ -49,7 +49,7 @@ export class PastShelf {
   readonly #files: Files;
   #history: EpochDirectory | undefined;
   /** Its rows are those of all logs, oldest first. The file lacks those after `through`. */
-  #index = NO_PAST_INDEX;
+  #index: PastIndex = { ...NO_PAST_INDEX, rows: [] };
   #isSaved = true;
   /** By epoch: the logs that are in memory. Those that may leave it have the time of their last use, the oldest first. */
   readonly #resident = new Map<number, ClosedEpoch>();

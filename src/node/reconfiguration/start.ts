@@ -126,7 +126,7 @@ export async function startNode(
     if (directory === undefined || place === undefined || shelf === undefined) await manager.begin(given, {});
     else {
       const isNew = !(await directory.hasBegun(place.now));
-      if (!place.joins) await shelf.load(place.now);
+      if (!place.joins || given.recovered !== undefined) await shelf.load(place.now);
       for (const cluster of shelf.withProofs) await manager.recallEvidence(cluster);
       if (place.joins && given.recovered !== undefined)
         await beginRecovered({ manager, directory, cluster: given, keys });
