@@ -238,7 +238,8 @@ test('an allowance gives a burst, then its rate, and collects debts', () => {
   expect([taken('a'), taken('a'), taken('b')]).toEqual([40, 0, 40]);
   nowMs = 1_000;
   expect(taken('a')).toBe(10);
-  allowance.charge('a', 50);
+  // A request that has taken the last token may still overdraw.
+  expect([allowance.take('a', 50, 0), allowance.take('a', 1, 0)]).toEqual([0, 5_000]);
   expect(allowance.take('a', 1)).toBe(5_100);
   nowMs = 1_000_000;
   expect(taken('a')).toBe(40);

@@ -111,7 +111,7 @@ describe('metrics', () => {
         [...inside.matchAll(/(\w+)="/g)].map(([, name]) => name),
       ),
     );
-    expect([...labels].sort()).toEqual(['le', 'peer', 'version']);
+    expect([...labels].sort()).toEqual(['le', 'limit', 'outcome', 'peer', 'version']);
   });
 });
 

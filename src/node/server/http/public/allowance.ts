@@ -32,10 +32,11 @@ export class Allowance {
     this.#nowMs = nowMs;
   }
 
-  /** Takes the tokens and returns 0 if at least one is left. Otherwise returns the milliseconds until then. */
-  take(name: string, tokens: number): number {
+  /** Takes the tokens and returns 0 if at least `needed` are left. Otherwise returns the milliseconds until then. */
+  take(name: string, tokens: number, needed = 1): number {
     const nowMs = this.#nowMs();
-    const waitMs = (this.#fullAtMs.get(name) ?? nowMs) + this.#msPerToken - nowMs - BURST_SECONDS * 1_000;
+    const waitMs =
+      (this.#fullAtMs.get(name) ?? nowMs) + needed * this.#msPerToken - nowMs - BURST_SECONDS * 1_000;
     if (waitMs > 0) return waitMs;
     this.charge(name, tokens);
     return 0;

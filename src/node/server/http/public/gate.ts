@@ -117,10 +117,10 @@ export class Gate {
     return false;
   }
 
-  /** Takes further tokens for a request that was admitted. @throws HttpProblem 429 */
+  /** Takes further tokens for a request that was admitted, unless others have left its address in debt meanwhile. @throws HttpProblem 429 */
   take(incoming: IncomingMessage, tokens: number): void {
     const address = this.#clients.get(incoming) ?? '';
-    const waitMs = tokens > 0 ? this.#requests.take(address, tokens) : 0;
+    const waitMs = tokens > 0 ? this.#requests.take(address, tokens, 0) : 0;
     if (waitMs > 0) throw this.#refusal('address', address, waitMs);
   }
 
