@@ -154,7 +154,7 @@ function followerWaits(follower: Follower, observed: Observed): MachineWait[] {
   const upgrade = machine.upgrade(epoch);
   if (upgrade?.isOpening) {
     const others = [...upgrade.waitingFor, ...upgrade.differing];
-    const why = 'until a quorum runs this release with `clients: true`';
+    const why = 'until a quorum has rules with `clients: true`';
     waits.push(wait('clients', others, `commands of clients wait ${why}; not ready: ${others.join(', ')}`));
   } else if (upgrade !== undefined) {
     const { version, waitingFor, differing } = upgrade;

@@ -12,8 +12,8 @@ import type { OrderedMessage } from './steps.ts';
 import { otherVersion, type Transactor } from './transactor.ts';
 
 /**
- * Members open a machine for clients by a forced `ready` with this fingerprint. Earlier releases take that for a version of the rules
- * that they lack, and so stop at the very index from which on their state would differ.
+ * Members open a machine for clients by a forced `ready` with this fingerprint. So all begin at one index, and a member whose
+ * rules lack `clients` stops at the very index from which on its state would differ.
  */
 export const OPENING = 'c11e0751c11e0751c11e0751c11e0751';
 

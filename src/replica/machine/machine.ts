@@ -48,7 +48,7 @@ export interface MachineOptions {
 
 /** What a machine must know to go on, besides keys and values. It is under the root, so a fetched state is complete. */
 interface Head {
-  format: number;
+  readonly format: number;
   version: number;
   /** The version in which the members opened the machine for clients. */
   openedIn?: number;
@@ -66,8 +66,6 @@ interface Head {
 const HEAD = ownKey('head');
 const STATEMENTS = ownKey('statements');
 const FORMAT = 1;
-/** The format of a machine that is open for clients. Earlier releases refuse to fetch such a state. */
-const FORMAT_OPEN = 2;
 /** About 100,000 small writes, or 32 MiB. Members that differ in this seal in different places. */
 const SEAL_WORK = 33_554_432;
 const RUNNING: MachineCondition = { kind: 'running' };
@@ -534,7 +532,6 @@ export class Machine {
   }
 
   #open(index: number): void {
-    this.#head.format = FORMAT_OPEN;
     this.#head.openedIn ??= this.version;
     this.#clients ??= new ClientCommands(this.#parts, this.#options.idsBytes);
     this.#seal(index);
@@ -618,7 +615,7 @@ export class Machine {
   #checkHead(): void {
     const { format, version, hasObject } = this.#head;
     const { name, versions } = this.#options.rules;
-    if (format !== FORMAT && format !== FORMAT_OPEN)
+    if (format !== FORMAT)
       throw new QuorumcastError(
         'ERR_DATA_DIR',
         `the state of "${name}" has format ${format}, which is unknown here`,
@@ -643,11 +640,9 @@ export class Machine {
   }
 
   #lacking(version: number): MachineCondition {
-    const mayHaveMissedOpening = this.#options.rules.hasClients && this.#clients === undefined;
-    const otherwise = `. If there is no such version, an earlier release stopped here when the others began to take clients: move ${this.#parts.name}.state out of the data directory`;
     const error = this.#usage(
       `needs version ${version} of its rules, which this program lacks`,
-      `start the program with that version in \`versions\`: it goes on where it stopped${mayHaveMissedOpening ? otherwise : ''}`,
+      'start the program with that version in `versions`: it goes on where it stopped',
     );
     return { kind: 'lacking', version, error };
   }
