@@ -99,6 +99,18 @@ describe('an open proposal', () => {
     expect(cluster.events('stream.skipped', 'p3')).not.toEqual([]);
   });
 
+  it('wins for a member that is away at that moment, and has missed the call', async () => {
+    const cluster = await running();
+    const digest = await propose(cluster, 'p0', windowOf(16));
+    await vote(cluster, ['p1', 'p2'], digest);
+    await cluster.until(() => cluster.node('p0').current.publisher.lastSeq > 0);
+    cluster.server('p3').kill('before', true);
+    await waitsFor(cluster, 'p1', digest, 'the END of p3 is missing');
+    expect(cluster.events('proposal.won', 'p3')).toEqual([]);
+    cluster.start('p3');
+    await inForce(cluster, cluster.names, digest);
+  });
+
   it('cannot win without its new member, and does not keep another from winning', async () => {
     const cluster = await running();
     const digest = await propose(cluster, 'p0', { cards: [cluster.card('p4')] });

@@ -98,7 +98,10 @@ test('the recipes with votes work as the guide has them, each typed in the folde
   await at('p3', 'state submit 42');
 
   // A vote is taken back, and bad ones change nothing.
-  const mistake = digestIn((await at('p2', 'cluster propose --without p1 --key NAME.key')).stdout);
+  const moved = { 'HOST:PORT': 'elsewhere.invalid:7400' };
+  const { stdout: moving } = await at('p2', commands(CHANGE, '| move')[0], moved);
+  expect(moving).toContain(`p2 moves from ${peer('p2')} to elsewhere.invalid:7400`);
+  const mistake = digestIn(moving);
   const { digest } = JSON.parse((await at('p2', 'cluster proposals --json')).stdout).proposals[0];
   const forged = JSON.stringify({ action: 'vote', digest, serial: 0, signature: '0'.repeat(128) });
   const post = { method: 'POST', headers: { 'content-type': 'application/json' }, body: forged };
@@ -141,11 +144,6 @@ test('the recipes with votes work as the guide has them, each typed in the folde
   expect(readFileSync(file('p2', 'cluster.json'), 'utf8')).toBe(founded);
   await inForce(leaving, staying);
 
-  // p5 moves.
-  const moved = { p2: 'p5', 'HOST:PORT': `127.0.0.1:${ports[0]}` };
-  const moving = digestIn((await at('p1', commands(CHANGE, '| move')[0], moved)).stdout);
-  await elect(moving, ['p2', 'p5'], staying);
-
   // p3 loses everything, and interrupts its first try.
   await stop('p3');
   rmSync(join(root, 'p3'), { recursive: true });
@@ -180,6 +178,6 @@ test('the recipes with votes work as the guide has them, each typed in the folde
   );
   await at('p2', vote, { DIGEST: last.digest });
   expect((await at('p5', `${vote} --wait`, { DIGEST: last.digest })).stdout).toContain(
-    'is in force: epoch 7',
+    'is in force: epoch 6',
   );
 });

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { reasonOf } from '../../../base/index.ts';
+import { codeOf, reasonOf } from '../../../base/index.ts';
 import { syncFile, syncFolder } from '../../platform/durable-file.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { type ClusterDefinition, shortDigest } from './definition.ts';
@@ -126,7 +126,7 @@ async function readApproved(path: string): Promise<Map<string, string>> {
   try {
     text = await readFile(path, 'utf8');
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return new Map();
+    if (codeOf(error) === 'ENOENT') return new Map();
     throw unreadable(path, error);
   }
   const pairs = /^\{(.*)\}\n?$/.exec(text)?.[1]?.split(',') ?? [''];

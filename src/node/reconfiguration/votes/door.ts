@@ -79,7 +79,7 @@ export class Door {
     if (complete !== undefined) {
       this.#admit();
       const before = node.chain().find(({ definition }) => follows(definition, complete))?.definition;
-      if (before === undefined) throw notReady('it has just joined itself');
+      if (before === undefined) throw notReady('it lacks the definition before that one');
       return { before: proposalText(before), next: JSON.stringify(complete) };
     }
     if (question.isLost && !namesDigest(question.digest, present.digest)) {

@@ -365,7 +365,10 @@ export class Voting {
         isAlone || decisions.position?.hasGap === true || !this.#stances.get(caller)?.winner?.isOrdered;
       return followers.includes(caller) && isTold;
     }
-    if (!tally.isCarried || tally.unready.length > 0) return false;
+    // A change that has begun holds all broadcasts until every remaining member is back.
+    const peers = this.#options.node.peers();
+    const isAway = peers.some(({ name, connected }) => !connected && tally.remaining.includes(name));
+    if (!tally.isCarried || tally.unready.length > 0 || isAway) return false;
     if (isAlone || decisions.isRefused) return true;
     if (decisions.first === undefined) decisions.call(tally.definition);
     return false;
