@@ -2,6 +2,7 @@ import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { EpochCluster } from '../epochs/kit.ts';
 import { four } from '../http/four.ts';
 import { ask, serve, stand, until } from '../http/harness.ts';
 import { TestCluster } from '../node/kit.ts';
@@ -55,6 +56,21 @@ describe('the page of a node', () => {
     await page.locator('li', { hasText: 'from the page' }).waitFor();
     expect(complaints).toEqual([]);
     expect(strangers).toEqual([]);
+  });
+
+  test('shows a proposal with its changes and votes, until it is withdrawn', async () => {
+    const stage = await EpochCluster.make(['p0', 'p1', 'p2', 'p3'], true);
+    const node = await stage.start('p0');
+    const { url } = await serve(node);
+    const { shortDigest } = await node.propose({ cards: [stage.card('p4', '127.0.0.1:9')] });
+    const { page, complaints } = await open(url);
+    const proposal = page.locator('.proposal', { hasText: shortDigest });
+    await proposal.getByText('p4 joins at 127.0.0.1:9').waitFor();
+    await proposal.getByText('1 of 3 votes: p0').waitFor();
+    expect(await seriousFindings(page)).toEqual([]);
+    await node.vote(shortDigest, { withdraw: true });
+    await proposal.waitFor({ state: 'detached' });
+    expect(complaints).toEqual([]);
   });
 
   test('reconnects after the server was away, and misses nothing', async () => {

@@ -132,6 +132,13 @@ describe('an open proposal', () => {
     expect(winners(cluster).size).toBe(0);
   });
 
+  it('gives an ordered cluster of an earlier release its record', async () => {
+    const cluster = await running(4, { record: false });
+    await cluster.until(() => cluster.node('p0').recordKeys().length === 4);
+    await elect(cluster, { record: true });
+    expect(cluster.cluster.record.since).toBe(2);
+  });
+
   it('wins although `validate` refuses the call', async () => {
     const cluster = await running(4, {}, { validate: ({ payload }) => payload[0] !== 0xff });
     await elect(cluster, windowOf(8));

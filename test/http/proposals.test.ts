@@ -1,0 +1,58 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { toHex } from '../../src/base/index.ts';
+import { nextCluster, noteApproval, signBallot } from '../../src/node/membership/cluster/index.ts';
+import { writeIdentity } from '../../src/node/membership/identity/index.ts';
+import { visit } from '../../src/node/transport/index.ts';
+import { EpochCluster } from '../epochs/kit.ts';
+import { ask, serve } from './harness.ts';
+
+test('the token alone changes nothing: a ballot needs the key of the member', async () => {
+  const stage = await EpochCluster.make(['p0', 'p1'], true);
+  const { port } = await serve(await stage.start('p0'));
+  const next = nextCluster(stage.before, { without: ['p1'] });
+  const ballot = {
+    action: 'propose',
+    digest: toHex(next.digest),
+    serial: 0,
+    definition: JSON.stringify(next),
+  };
+  const post = (body: unknown) =>
+    ask(port, '/v1/proposals', {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    });
+  const own = (changes = {}) => signBallot({ ...ballot, ...changes }, stage.key('p0'));
+
+  expect((await post(ballot)).status).toBe(400);
+  expect((await post(null)).status).toBe(400);
+  expect((await post(signBallot(ballot, stage.key('p1')))).status).toBe(403);
+  expect((await post(own({ action: 'vote' }))).status).toBe(404);
+  expect((await post(own({ definition: '{' }))).status).toBe(400);
+  expect((await post(own({ definition: JSON.stringify(stage.before) }))).status).toBe(409);
+  expect((await ask(port, '/v1/proposals')).json().proposals).toEqual([]);
+  expect((await post(own())).json().proposals).toMatchObject([{ changes: ['p1 leaves'], votes: ['p0'] }]);
+});
+
+test('a node that has the path of its key notes its vote there', async () => {
+  const stage = await EpochCluster.make(['p0', 'p1'], true);
+  const identity = join(stage.folder, 'p0.key');
+  await writeIdentity(stage.key('p0'), identity);
+  await (await stage.start('p0', { identity })).propose({ without: ['p1'] });
+  const file = nextCluster(stage.before, {});
+  await expect(noteApproval(identity, stage.before, file, false)).rejects.toThrow('this key has voted');
+});
+
+test('a visitor gets no answer to garbage or a long question, and no definition without its digest', async () => {
+  const stage = await EpochCluster.make(['p0'], true);
+  const node = await stage.start('p0');
+  const say = (text: string) =>
+    visit(node.address, stage.key('stranger'), Buffer.from(text), undefined).then(String);
+  const question = (digest: string) => JSON.stringify({ version: 1, digest, isLost: true });
+  for (const text of ['', '[[[', question(node.cluster.digest) + ' '.repeat(9_000)])
+    await expect(say(text)).rejects.toMatchObject({ code: 'ERR_UNREACHABLE' });
+  for (const digest of ['0000-0000-0000', ''])
+    expect(Object.keys(JSON.parse(await say(question(digest))))).toEqual(['version', 'refusal']);
+  expect(JSON.parse(await say(question(node.cluster.digest))).before).toContain('"stage"');
+});
