@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_CHANNELS } from '../../src/codec/index.ts';
+import { WIRE_VERSION_CLOSING } from '../../src/codec/index.ts';
 import { replicate, serveHttp } from '../../src/node/index.ts';
 import { VirtualEpochs } from './virtual-kit.ts';
 
@@ -113,7 +113,7 @@ test('a state begins with the order, and goes on under other limits', async () =
 
 test('a member of an earlier release is named, and the same definition works after its upgrade', async () => {
   const stage = new VirtualEpochs(4);
-  stage.wireVersions.set('p3', WIRE_VERSION_CHANNELS);
+  stage.wireVersions.set('p3', WIRE_VERSION_CLOSING);
   await stage.run();
   await stage.until(() =>
     stage
