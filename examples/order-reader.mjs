@@ -24,7 +24,7 @@ export async function* orderAfter(member, index, place) {
     origin ??= page.cluster.origin;
     if (origin !== page.cluster.origin || page.matches === false)
       throw new Error('the copy is of another order');
-    if (page.first > after + 1)
+    if (page.first > after + 1 && page.runs.length === 0)
       throw new Error(`a gap: the member has only the messages from ${page.first} on`);
     if (page.length < Math.max(index, after)) throw new Error('the member is behind the copy');
     const [before, end] = [

@@ -76,16 +76,16 @@ export function steadily(step: (count: number) => Promise<unknown>): () => Promi
   return stop;
 }
 
-/** The order at a node from an index on, as the table of messages has it. */
-export async function orderAt(node, first = 1) {
+/** The whole order at a node, as the table of messages has it. */
+export async function orderAt(node) {
   const { ordered } = node.status().order;
   const all = [];
   if (ordered === 0) return all;
-  for await (const { index, senderName, seq, payload } of node.ordered({ from: `o${first - 1}` })) {
+  for await (const { index, senderName, seq, payload } of node.ordered()) {
     all.push([index, senderName, seq, Buffer.from(payload).toString('hex')]);
     if (index === ordered) break;
   }
-  expect(all).toHaveLength(ordered - first + 1);
+  expect(all).toHaveLength(ordered);
   return all;
 }
 

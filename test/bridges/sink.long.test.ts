@@ -1,8 +1,8 @@
-import { cpSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
 import { describe, expect, test } from 'vitest';
-import { replicate } from '../../src/index.ts';
+import { generateIdentity, makeCard, recoverCluster, replicate, signCluster } from '../../src/index.ts';
 import { sinkToPostgres } from '../../src/postgres.ts';
 import { begin, jsonLines, quorumcast } from '../cli/harness.ts';
 import { EpochCluster, freePorts, moved, NAMES } from '../epochs/kit.ts';
@@ -121,10 +121,9 @@ describe.runIf(postgres.isThere)('the sink', () => {
 
     while (node.status().storage.first < 20)
       await node.broadcastMany(Array(8).fill('lost'), { waitFor: 'ordered' });
-    const { first } = node.status().storage;
     const stopped = await quorumcast(['sink', 'postgres', url, '--http', member]);
     expect(stopped.code).toBe(1);
-    expect(stopped.stderr).toContain(`ERR_GAP  a gap: the database needs the messages 2 to ${first - 1}`);
+    expect(stopped.stderr).toContain('ERR_GAP  a gap: the database needs the messages 2 to');
     expect(await rows(MESSAGES)).toHaveLength(1);
     const skipped = await quorumcast([
       'sink',
@@ -135,8 +134,10 @@ describe.runIf(postgres.isThere)('the sink', () => {
       '--no-follow',
       '--skip-gap',
     ]);
-    expect(skipped.stderr).toContain(`the messages 2 to ${first - 1} are left out`);
-    expect((await rows(MESSAGES)).slice(1)).toEqual(await orderAt(node, first));
+    const [, last] = /.* to (\d+) are left out/s.exec(skipped.stderr);
+    const indexes = (await rows(MESSAGES)).map(([index]) => index);
+    expect([indexes[0], indexes.at(-1)]).toEqual([1, node.status().order.ordered]);
+    expect(indexes.filter((index) => index > last)).toHaveLength(indexes.at(-1) - last);
   });
 
   test('lets sinks that start together write each page once', async () => {
@@ -151,33 +152,49 @@ describe.runIf(postgres.isThere)('the sink', () => {
     expect([written, await rows('select count(*)::int from quorumcast.messages')]).toEqual([40, [[40]]]);
   });
 
-  test('notices a cluster that has lost the end of its order, also if the last message is the same again', async () => {
-    const { pool, rows } = await postgres.database();
+  test('goes on across a recovery, unless it has what the cluster lost: then the guide mends it', async () => {
+    const [ahead, behind] = [await postgres.database(), await postgres.database()];
     const stage = await EpochCluster.make(['p0'], true);
-    const life = async (dataDir: string, texts: readonly string[], work = async (_node, _member) => {}) => {
-      const node = await stage.start('p0', { dataDir: join(stage.folder, dataDir) });
-      await node.broadcastMany(texts, { waitFor: 'ordered' });
-      await work(node, await served(node));
-      await node.close();
-    };
-    await life('old', ['common']);
-    cpSync(join(stage.folder, 'old'), join(stage.folder, 'new'), { recursive: true });
-    await life(
-      'old',
-      ['pay', 'lost', 'same'],
-      async (_, member) => void (await sinkToPostgres(pool, { member, follow: false })),
+    const backup = join(stage.folder, 'backup');
+    const old = await stage.start('p0');
+    let member = await served(old);
+    const copy = ({ pool }) => sinkToPostgres(pool, { member, follow: false });
+    await old.broadcast('first', { waitFor: 'certified' });
+    await copy(behind);
+    await old.broadcast('kept', { waitFor: 'certified' });
+    expect(await quorumcast(['backup', backup, '--http', member])).toMatchObject({ code: 0 });
+    await old.broadcastMany(['lost', 'same'], { waitFor: 'ordered' });
+    await copy(ahead);
+    await old.close();
+
+    const identity = generateIdentity('p0');
+    const cards = [makeCard(identity, [`127.0.0.1:${(await freePorts(1))[0]}`])];
+    const cluster = signCluster(
+      (await recoverCluster(stage.before, { backups: [backup], cards })).definition,
+      identity,
     );
-    await life('new', ['pay'], async (node, member) => {
-      await node.changeEpoch(
-        stage.next({ cards: [stage.card('p0', `127.0.0.1:${(await freePorts(1))[0]}`)] }),
-      );
-      await until(() => node.cluster.epoch === 2);
-      const diverged = (text: string) => ({ code: 'ERR_DIVERGED', message: expect.stringContaining(text) });
-      await expect(sinkToPostgres(pool, { member })).rejects.toMatchObject(diverged('order ends at 2'));
-      await node.broadcastMany(['other', 'same', 'more'], { waitFor: 'ordered' });
-      await expect(sinkToPostgres(pool, { member })).rejects.toMatchObject(diverged('other messages'));
+    const node = await stage.start('p0', {
+      cluster,
+      identity,
+      dataDir: join(stage.folder, 'new'),
+      fromBackup: backup,
     });
-    expect(await rows(MESSAGES)).toHaveLength(4);
+    member = await served(node);
+    const diverged = (text: string) => ({ code: 'ERR_DIVERGED', message: expect.stringContaining(text) });
+    await expect(copy(ahead)).rejects.toMatchObject(diverged('order ends at 2'));
+    // The last message that the database has is the same again.
+    await node.broadcastMany(['other', 'same', 'more'], { waitFor: 'ordered' });
+    await expect(copy(ahead)).rejects.toMatchObject(diverged('other messages'));
+
+    const guide = readFileSync(new URL('../../docs/postgres.md', import.meta.url), 'utf8');
+    await ahead.pool.query(/begin;\ncreate table lost[^`]*/.exec(guide)[0].replaceAll('5000', '2'));
+    for (const database of [ahead, behind]) {
+      await copy(database);
+      const texts = await database.rows(
+        "select convert_from(payload, 'UTF8') from quorumcast.messages order by index",
+      );
+      expect(texts.flat()).toEqual(['first', 'kept', 'other', 'same', 'more']);
+    }
   });
 
   test('shows a state at one index at any moment, and then writes only what changes', async () => {

@@ -17,8 +17,16 @@ const BYTES = 'application/octet-stream';
 const PAGE_BYTES = 2_097_152;
 const MESSAGE_BYTES = 64;
 const KEY_BYTES_SHOWN = 8;
-/** A change of state that has not come in this time is no longer waited for, whatever `wait` says. */
+/** The longest wait for a state to be saved. */
 const STATE_TIMEOUT_MS = 60_000;
+
+/** Peers may be asked for messages that the log lacks. */
+const RECORDED_TIMEOUT_MS = 50_000;
+const RECORDED_MAX = 256;
+
+type Page = Pick<OrderPageHead, 'runs'> & { readonly payloads: readonly Uint8Array[] };
+
+const NOTHING: Page = { runs: [], payloads: [] };
 
 const WAIT = duration('how long to wait while there is nothing new', 30_000, '0s');
 
@@ -28,7 +36,7 @@ const orderFeed = route({
   operationId: 'getOrderFeed',
   summary: 'Ordered messages in bulk, for a program that keeps a copy of them',
   description:
-    'A page has no messages if the index after `after` cannot be read here: compare `first` and `length`.',
+    'A page has no messages if the index after `after` cannot be had here: compare `first` and `length`.',
   parameters: {
     query: {
       after: whole('the last index that the copy has', 0, Number.MAX_SAFE_INTEGER, 0),
@@ -40,7 +48,7 @@ const orderFeed = route({
   answers: {
     200: { description: 'A line of JSON, and the payloads: docs/http.md', content: { [BYTES]: 'bytes' } },
   },
-  problems: [410],
+  problems: [410, 504],
   handle: async (call) => {
     const node = call.api.node as ClusterNode;
     const { after, fingerprint, skip, wait } = call.query;
@@ -48,10 +56,9 @@ const orderFeed = route({
     const isInside = ordered && after <= length;
     const own = isInside && fingerprint ? await fingerprintAt(node, after, fingerprint[0]) : undefined;
     const matches = own === undefined ? undefined : own === fingerprint;
-    const isReadable = isInside && !skip && after >= first - 1 && matches !== false;
-    const { runs, payloads } = isReadable
-      ? await pageAfter(call, node, after, wait)
-      : { runs: [], payloads: [] };
+    const read = after >= first - 1 ? pageAfter : recordedAfter;
+    const { runs, payloads } =
+      isInside && !skip && matches !== false ? await read(call, node, after, wait) : NOTHING;
     const head = headOf(node);
     const index = skip ? head.length : after + payloads.length;
     const isNew = ordered && (skip || index > after);
@@ -165,11 +172,11 @@ async function pageAfter(
   node: ClusterNode,
   after: number,
   waitMs: number,
-): Promise<Pick<OrderPageHead, 'runs'> & { readonly payloads: readonly Uint8Array[] }> {
+): Promise<Page> {
   const runs: OrderPageHead['runs'][number][] = [];
   const payloads: Uint8Array[] = [];
   const isThere = (): boolean => after + payloads.length < (node.readers.order?.store.log.length ?? 0);
-  if (!isThere() && waitMs === 0) return { runs, payloads };
+  if (!isThere() && waitMs === 0) return NOTHING;
   const deadline = new Deadline([gone, api.closing], isThere() ? undefined : waitMs);
   try {
     let bytes = 0;
@@ -187,6 +194,25 @@ async function pageAfter(
     deadline.release();
   }
   return { runs, payloads };
+}
+
+/** What the log lacks may be in the archive or at a peer: after a recovery, and at a member that has joined. The record checks it. */
+async function recordedAfter(call: HttpConnection, node: ClusterNode, after: number): Promise<Page> {
+  if (node.record === undefined) return NOTHING;
+  const messages = await within(call, RECORDED_TIMEOUT_MS, (signal) =>
+    node.recorded(after + 1, { limit: RECORDED_MAX, signal }).catch((error: unknown) => {
+      if (isLack(error)) return [];
+      throw error;
+    }),
+  );
+  return {
+    runs: messages.map(({ senderName, seq, payload }) => ({
+      sender: senderName,
+      seq,
+      lengths: [payload.length],
+    })),
+    payloads: messages.map(({ payload }) => payload),
+  };
 }
 
 /** A plain object is the value of the empty key. @throws HttpProblem 422 if it is too long, or no JSON */
