@@ -40,8 +40,13 @@ export function sinkMessages(bridge: Bridge, skipGap: boolean): Promise<number> 
     if (!head.ordered) throw unordered();
     end ??= follows ? Number.POSITIVE_INFINITY : head.length;
     let position = await openTable(database, 'messages', head);
+    /** The next page is fetched while the database writes this one. */
+    let ahead: { readonly of: Position; readonly page: Promise<OrderPage> } | undefined;
     for (let isIdle = false; ; ) {
-      const page = await member.order(position, isIdle ? 'wait' : undefined);
+      const page: OrderPage = await (ahead?.of === position
+        ? ahead.page
+        : member.order(position, isIdle ? 'wait' : undefined));
+      ahead = undefined;
       requireContinuation(position, page);
       const isGap = page.first > position.index + 1 && page.index === position.index;
       if (isGap || page.index === position.index) {
@@ -56,8 +61,10 @@ export function sinkMessages(bridge: Bridge, skipGap: boolean): Promise<number> 
       const moved = isGap
         ? { index: page.first - 1, cursor: undefined }
         : { index: page.index, cursor: page.fingerprint };
-      const next = { ...position, ...moved, cluster: page.cluster };
+      const next: Position = { ...position, ...moved, cluster: page.cluster };
       if (next.index > position.index) {
+        if (next.index < Math.min(page.length, end)) ahead = { of: next, page: member.order(next) };
+        ahead?.page.catch(() => undefined);
         const [isOurs] = await database.sql(WRITE, [...moveValues(position, next), ...columnsOf(page)]);
         if (isOurs !== undefined && isGap)
           bridge.report({ event: 'skipped', from: position.index + 1, to: next.index });

@@ -1,4 +1,5 @@
 // What `sink postgres` and `outbox postgres` share: the user's own `pg`, and the words for what a bridge does.
+import { existsSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { BridgeEvent, BridgeOptions, PostgresPool } from '../bridges/index.ts';
@@ -68,15 +69,15 @@ function checkedUrl(text = ''): string {
 
 /** Looks in the present folder first, and then beside this program. */
 function poolClass(cwd: string): PoolClass {
-  // In a bundle there may be no URL.
-  for (const from of [join(cwd, 'index.js'), import.meta.url ?? process.execPath]) {
-    const load = createRequire(from);
+  for (const from of [join(cwd, 'index.js'), process.argv[1] ?? process.execPath]) {
+    let path: string;
     try {
-      load.resolve('pg');
+      // The program is usually started through a link.
+      path = createRequire(existsSync(from) ? realpathSync(from) : from).resolve('pg');
     } catch {
       continue;
     }
-    return load('pg').Pool;
+    return createRequire(path)(path).Pool;
   }
   throw new CommandError('ERR_CONFIG', 'this command needs the package pg, which is not installed here', {
     hint: 'run `npm install pg` in this folder, or `npm install --global pg` if quorumcast is installed that way',
