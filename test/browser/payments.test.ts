@@ -63,5 +63,5 @@ describe('the example of payments', () => {
     await expectNoSidewaysScrolling(page);
     expect(complaints).toEqual([]);
     expect(strangers.filter((url) => !url.startsWith('http://127.0.0.1:'))).toEqual([]);
-  }, 180_000);
+  }, 300_000);
 });

@@ -21,6 +21,13 @@ import { until } from '../kit/until.ts';
 /** No test waits this long: it stands for a limit that must not play a part. */
 export const NEVER_MS = 600_000;
 
+/** A `fetch` with which a slow machine changes nothing: members wait as long as they can, and no connection expires while idle. */
+export function patientFetch(text: string, init: RequestInit = {}): Promise<Response> {
+  const url = new URL(text);
+  if (url.pathname.startsWith('/v1/machines/')) url.searchParams.set('timeout', '60s');
+  return fetch(url, { ...init, headers: { ...init.headers, connection: 'close' } });
+}
+
 /** Each client has a counter, which cannot fall below zero. */
 export const COUNTER = {
   name: 'counter',
@@ -46,8 +53,8 @@ export async function openToPublic(node) {
     ...UNLIMITED,
   });
   const url = `http://${listener.address}`;
-  await fetch(`${url}/v1/machines/counter/seal?time=1&timeout=60s`);
-  await until(async () => (await fetch(`${url}/readyz`)).ok);
+  await patientFetch(`${url}/v1/machines/counter/seal?time=1`);
+  await until(async () => (await patientFetch(`${url}/readyz`)).ok);
   return { url, close: listener.close };
 }
 
@@ -84,6 +91,7 @@ export function user(options: Pick<ClientOptions, 'digest' | 'urls'> & Partial<C
     timeoutMs: NEVER_MS,
     lifetimeMs: NEVER_MS / 2,
     maxAgeMs: NEVER_MS,
+    fetch: patientFetch,
     onFault: (fault) => faults.push(fault),
     ...options,
   });
@@ -111,7 +119,7 @@ export async function liarBefore(member: string, lies: Record<string, Lie>) {
       const url = new URL(member + request.url);
       const body = Buffer.concat(await request.toArray()).toString();
       const forward = (path = request.url, sent = body) =>
-        fetch(member + path, sent === '' ? {} : { method: 'POST', body: sent });
+        patientFetch(member + path, sent === '' ? {} : { method: 'POST', body: sent });
       const truth = async (path, sent) => (await forward(path, sent)).json();
       const route = url.pathname.split('/').at(-1);
       asked.push(route);

@@ -3,7 +3,16 @@ import { ClientError, RefusedError } from '../../src/client.ts';
 import { serializeClusterDefinition } from '../../src/index.ts';
 import { verifyOutcome, verifyValue } from '../../src/verify.ts';
 import { firstEpoch, textOf } from '../proof/kit.ts';
-import { type Lie, liarBefore, NEVER_MS, problem, rejection, startCluster, user } from './kit.ts';
+import {
+  type Lie,
+  liarBefore,
+  NEVER_MS,
+  patientFetch,
+  problem,
+  rejection,
+  startCluster,
+  user,
+} from './kit.ts';
 
 let stage: Awaited<ReturnType<typeof startCluster>>;
 beforeAll(async () => {
@@ -126,7 +135,7 @@ describe('a command takes effect once, and its relay is named and passed over, i
     let first: string | undefined;
     const diverted = (url, init) => {
       if (init.method === 'POST') first ??= new URL(url).origin;
-      return fetch(init.method === 'POST' ? url.replace(`${first}/`, `${liar.url}/`) : url, init);
+      return patientFetch(init.method === 'POST' ? url.replace(`${first}/`, `${liar.url}/`) : url, init);
     };
     const urls = Object.values(stage.urls);
     const { client, named } = user({ digest: stage.digest, urls, patienceMs: 30, fetch: diverted });
@@ -243,7 +252,7 @@ describe('whether a command had an effect', () => {
   test('is known once it has expired', async () => {
     const { client, own } = user({ digest: stage.digest, urls: stage.urls, lifetimeMs: 1 });
     const signed = await client.sign({ add: 5 });
-    await fetch(`${stage.urls.p0}/v1/machines/counter/seal?time=${signed.expires + 1}&timeout=60s`);
+    await patientFetch(`${stage.urls.p0}/v1/machines/counter/seal?time=${signed.expires + 1}`);
     const error = await rejection(client.send(signed));
     expect(error).toMatchObject({ refused: 'expired', definite: true, retryable: true });
     expect((await client.get(own)).value).toBeUndefined();
@@ -280,10 +289,10 @@ test('calls that begin together share the first requests, and one that is aborte
 test('at most 16 calls are under way at once', async () => {
   let [open, most] = [0, 0];
   const counting = async (url, init) => {
-    if (!url.includes('/proof')) return fetch(url, init);
+    if (!url.includes('/proof')) return patientFetch(url, init);
     open += 1;
     most = Math.max(most, open);
-    return fetch(url, init).finally(() => {
+    return patientFetch(url, init).finally(() => {
       open -= 1;
     });
   };
