@@ -67,11 +67,17 @@ function reasonsOf(
       `${name} has to start with \`quorumcast run --join HOST:PORT --digest ${definition.shortDigest}\``,
     );
   const unready = tally.isCarried ? tally.unready : [];
-  for (const name of remaining) {
-    if (away.has(name))
-      reasons.push(`${name} is away: bring it back, or propose this again with --give-up ${name}`);
-    else if (!unready.includes(name) || name === node.name) continue;
-    else if (heard.has(name))
+  const absent = remaining.filter((name) => away.has(name));
+  if (absent.length > 0) {
+    const gone = [...definition.givenUp, ...absent].map((name) => `--give-up ${name}`);
+    const [verb, whom] = absent.length === 1 ? ['is', 'it'] : ['are', 'them'];
+    const otherwise =
+      gone.length <= present.committee.f ? `, or propose this again with ${gone.join(' ')}` : '';
+    reasons.push(`${absent.join(', ')} ${verb} away: bring ${whom} back${otherwise}`);
+  }
+  for (const name of unready) {
+    if (away.has(name) || name === node.name) continue;
+    if (heard.has(name))
       reasons.push(`the node of ${name} has not signed: \`quorumcast cluster proposals\` there says why`);
     else
       reasons.push(`the node of ${name} takes no part in votes: it needs this release and a data directory`);
