@@ -174,6 +174,7 @@ describe('docs/http.md', () => {
     await until(() => nodes.every((node) => node.peers().every(({ rttMs }) => rttMs !== undefined)));
     const [p0, ...others] = nodes;
     if (p0 === undefined) throw new Error('no members');
+    await until(() => p0.recordKeys().length === nodes.length);
     const agreed = 'release 7 goes out';
     await Promise.all(others.map((node) => node.agree(agreed, 1)));
     await until(() => p0.agreement(agreed)?.state === 'settled');
