@@ -26,7 +26,7 @@ const { values: flags } = parseArgs({
 const ROUNDS = flags.quick ? 1 : 3;
 const TRANSFERS = flags.quick ? 6_144 : 20_480;
 const VERIFY_MS = flags.quick ? 1_000 : 3_000;
-const READS = flags.quick ? 500 : 3_000;
+const READS = flags.quick ? 200 : 3_000;
 const PACE = { perSecond: 50, count: flags.quick ? 150 : 1_000 };
 const UNDER_WAY = 512;
 
@@ -63,8 +63,6 @@ async function transfer(members, addresses, together, count) {
       together === 1 ? commands[at] : { commands: commands.slice(at * together, (at + 1) * together) },
     ),
   );
-  // A connection that was idle while this process signed may have been closed unnoticed.
-  agent.destroy();
   const path = `${COMMANDS}${together === 1 ? '' : '/list'}?timeout=60s`;
   const work = async () => {
     const took = [];
@@ -113,7 +111,7 @@ async function transfers(members, addresses) {
 }
 
 async function reads(members, addresses) {
-  await transfer(members, addresses, 64, 2_048);
+  await transfer(members, addresses, 64, flags.quick ? 512 : 4_096);
   await sleep(2_000);
   const [plain, proven] = [[], []];
   for (let at = 0; at < 2 * READS; at += 1) {
@@ -137,7 +135,7 @@ async function othersP99(members, address) {
   const calls = [];
   await steadily(PACE, (at) => {
     const headers = { 'x-forwarded-for': `192.0.2.${at % 250}` };
-    calls.push(timed(address, COMMANDS, { headers, body: JSON.stringify(commands[at]) }));
+    calls.push(timed(address, `${COMMANDS}?timeout=60s`, { headers, body: JSON.stringify(commands[at]) }));
     // The failure is reported below.
     calls.at(-1).catch(() => undefined);
   });

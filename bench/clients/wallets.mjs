@@ -39,6 +39,11 @@ export async function ask(address, path, { body, ...options }) {
     ...options,
     method: body === undefined ? 'GET' : 'POST',
   });
-  const [answer] = await once(call.end(body), 'response');
+  const [answer] = await once(call.end(body), 'response').catch((error) => {
+    // The server has closed an idle connection just as it was used again. A repetition is harmless.
+    if (call.reusedSocket && error.code === 'ECONNRESET') return [];
+    throw error;
+  });
+  if (answer === undefined) return ask(address, path, { body, ...options });
   return { status: answer.statusCode, text: await text(answer) };
 }
