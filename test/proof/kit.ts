@@ -122,12 +122,13 @@ export class SampleRecord {
     definition,
     size = this.entries.length,
     signers = namesOf(definition).slice(0, definition.committee.quorums.approve),
+    time = TIME,
   ) {
     const checkpoint = { origin: definition.record.origin, size, root: this.root(size) };
     const lines = signers.map(identity).map((member) => ({
       name: member.name,
       publicKey: member.recordKey,
-      ...cosign((message) => member.cosign(message), checkpoint, TIME),
+      ...cosign((message) => member.cosign(message), checkpoint, time),
     }));
     return signedCheckpoint(nativeCrypto, checkpoint, lines);
   }

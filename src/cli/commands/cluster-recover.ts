@@ -22,7 +22,7 @@ import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
 import { interrupted } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
-import { refuseRecord } from '../record/passes.ts';
+import { refuseRecord, timeText } from '../record/passes.ts';
 import { type Terminal, table } from '../terminal.ts';
 
 interface ClusterRecoverOptions {
@@ -140,7 +140,7 @@ function sourcesText(
       shown(source.dir),
       source.epoch,
       `${source.certifiedIndex}${source.index > source.certifiedIndex ? ` (unsigned to ${source.index})` : ''}`,
-      new Date(source.signedAtMs).toISOString().replace('.000', ''),
+      timeText(source.signedAtMs / 1_000),
       source.states
         .map(({ machine, index, isCertified }) => `${machine} at ${index}${isCertified ? '' : ' (unsigned)'}`)
         .join(', ') || 'none',

@@ -81,7 +81,7 @@ export function signersText(signers: readonly Signer[]): string {
 }
 
 /** A member may sign a time that no calendar has. */
-function timeText(seconds: number): string {
+export function timeText(seconds: number): string {
   const date = new Date(seconds * 1_000);
   return Number.isNaN(date.getTime()) ? `second ${seconds}` : date.toISOString().replace('.000', '');
 }

@@ -20,13 +20,22 @@ import {
   type TreeHead,
   type VerifiedEpochs,
   verifyOutcomeEntry,
+  whyNotNext,
 } from '../../proof/index.ts';
 import { type ClusterDefinition, parseClusterDefinition } from '../membership/cluster/index.ts';
 import { nativeCrypto } from '../membership/identity/index.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import type { Disk } from '../storage/index.ts';
 import { folderSource } from './folder-source.ts';
-import { absent, damaged, type ListedState, MANIFEST_PATH, type Manifest, parseManifest } from './layout.ts';
+import {
+  absent,
+  damaged,
+  type ListedState,
+  MANIFEST_PATH,
+  type Manifest,
+  parseManifest,
+  REPAIR_HINT,
+} from './layout.ts';
 
 /** Whose backup it must be. */
 export type BackupTrust =
@@ -89,6 +98,7 @@ export async function backupOf(files: FetchPath, manifest: Manifest, trust: Back
   const first = await firstDefinition(nativeCrypto, fetch);
   const chain = await links(first.epoch);
   const definitions = chain.map(({ definition }) => parseDefinition(nativeCrypto, definition));
+  requireLinked(first, definitions);
   const vouched = requireTrusted(definitions, trust);
   // Only a digest that is trusted leads across a recovery.
   const anchor =
@@ -141,6 +151,20 @@ function listedFiles(
     return found;
   };
   return { fetch, links };
+}
+
+/** Otherwise a forger could lay a copy of the trusted definition beside one of its own, from which the checks would begin. */
+function requireLinked(first: SignedDefinition, definitions: readonly SignedDefinition[]): void {
+  for (const [at, definition] of definitions.entries()) {
+    const before = definitions[at - 1];
+    const isLinked =
+      before === undefined
+        ? bytesEqual(definition.digest, first.digest)
+        : whyNotNext(before, definition) === undefined;
+    if (isLinked) continue;
+    const path = epochPath(first.epoch + at, 'cluster.json');
+    throw new ProofError('broken-chain', `${path} does not continue the definitions before it`, REPAIR_HINT);
+  }
 }
 
 /** Each definition names the digest of the one before, so one that is trusted vouches for all earlier ones. Returns its position. */
