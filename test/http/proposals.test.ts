@@ -4,6 +4,7 @@ import { toHex } from '../../src/base/index.ts';
 import { nextCluster, noteApproval, signBallot } from '../../src/node/membership/cluster/index.ts';
 import { writeIdentity } from '../../src/node/membership/identity/index.ts';
 import { visit } from '../../src/node/transport/index.ts';
+import { quorumcast } from '../cli/harness.ts';
 import { EpochCluster } from '../epochs/kit.ts';
 import { ask, serve } from './harness.ts';
 
@@ -33,6 +34,15 @@ test('the token alone changes nothing: a ballot needs the key of the member', as
   expect((await post(own({ definition: JSON.stringify(stage.before) }))).status).toBe(409);
   expect((await ask(port, '/v1/proposals')).json().proposals).toEqual([]);
   expect((await post(own())).json().proposals).toMatchObject([{ changes: ['p1 leaves'], votes: ['p0'] }]);
+});
+
+test('the command to agree names the whole digest, since a proposer can give two proposals one short digest', async () => {
+  const stage = await EpochCluster.make(['p0', 'p1'], true);
+  const node = await stage.start('p0');
+  const { port } = await serve(node);
+  const { digest } = await node.propose({ without: ['p1'] });
+  const { stdout } = await quorumcast(['cluster', 'proposals', '--http', String(port)]);
+  expect(stdout).toContain(`quorumcast cluster vote ${digest} --key`);
 });
 
 test('a node that has the path of its key notes its vote there', async () => {

@@ -40,7 +40,7 @@ export function Proposals({ view: { proposals, votesNeeded } }: { readonly view:
           ))}
           {state === 'open' && (
             <p class="quiet">
-              To agree: <code>quorumcast cluster vote {shortDigest} --key NAME.key</code>
+              To agree: <code>quorumcast cluster vote {digest} --key NAME.key</code>
             </p>
           )}
         </article>

@@ -1,3 +1,4 @@
+import { visible } from '../../base/index.ts';
 import type { ProposalsView } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
@@ -9,9 +10,12 @@ import type { ReachOptions } from '../surface/client.ts';
 export async function run(cli: Cli, _args: readonly string[], options: ReachOptions): Promise<ExitCode> {
   const client = await NodeClient.of(cli, options);
   const view = await client.json<ProposalsView>('/v1/proposals');
-  const texts = view.proposals.map((proposal) => describeProposal(proposal, view.votesNeeded));
+  const texts = view.proposals.map((proposal) => {
+    const text = describeProposal(proposal, view.votesNeeded);
+    // A proposer can make two proposals with one short digest, and exchange them before the vote.
+    const command = `quorumcast cluster vote ${visible(proposal.digest)} --key NAME.key`;
+    return proposal.state === 'open' ? `${text}\n  to agree: ${command}` : text;
+  });
   cli.terminal.emit(view, texts.join('\n\n') || `no proposal is open in epoch ${view.epoch}`);
-  if (view.proposals.some(({ state }) => state === 'open'))
-    cli.terminal.talk('\nto agree: `quorumcast cluster vote DIGEST --key NAME.key`');
   return EXIT.ok;
 }

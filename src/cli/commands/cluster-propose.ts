@@ -30,7 +30,7 @@ export async function run(
     terminal.warn(
       `epoch ${next.epoch} gets NO RECORD and no receipts: the record key of ${keyless.join(', ')} is missing`,
     );
-  const advice = `next: other members run \`quorumcast cluster vote ${next.shortDigest} --key NAME.key\``;
+  const advice = `next: other members run \`quorumcast cluster vote ${digest} --key NAME.key\``;
   if (options.wait === true) terminal.talk(advice);
   const code = await voter.report(cli, options, 'proposed', digest, answer);
   if (options.wait !== true && answer.votesNeeded > 1) terminal.talk(advice);
