@@ -81,7 +81,11 @@ export class Bank extends VirtualEpochs {
         piece: async (_, path) => signed.pieces.get(path),
       });
       const machines = signed ? source.machines.map(withSigned) : source.machines;
-      await makeBackup(dir, { ...source, machines }, { signal: new AbortController().signal });
+      await makeBackup(
+        dir,
+        { ...source, machines },
+        { signal: new AbortController().signal, withTail: signed === undefined },
+      );
       await source.close();
     });
     return dir;

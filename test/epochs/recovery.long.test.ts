@@ -145,7 +145,7 @@ test('a survivor is believed only if the operators say so', async () => {
   const careful = await totals({ backups: [survivor] });
   expect(careful).toMatchObject({
     totals: [1, 1, 1, 1],
-    result: { definition: { recovered: { machines: [{ index: 0 }] } } },
+    result: { source: { states: [{ isCertified: true }] } },
   });
   expect(careful.result.source.index).toBeGreaterThan(careful.result.index);
   expect(await totals({ backups: [early, survivor], trustUnsigned: true })).toMatchObject({
@@ -156,6 +156,13 @@ test('a survivor is believed only if the operators say so', async () => {
   forge(early, () => ({ states: [] }));
   const { next } = await old.recover(4, 2, { backups: [early] });
   expect(next.cluster.recovered.machines).toEqual([{ name: 'state', index: 0 }]);
+
+  // The state of a member that was killed is on no seal.
+  forge(survivor, ({ states }) => ({ states: states.map((state) => ({ ...state, receipt: undefined })) }));
+  expect(await totals({ backups: [survivor] })).toMatchObject({
+    totals: [1, 1, 1, 1],
+    result: { definition: { recovered: { machines: [{ index: 0 }] } } },
+  });
 
   // Without its first message the machine can be had only on the survivor's word.
   const bundle = join(survivor, 'payloads/000.p');

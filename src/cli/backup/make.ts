@@ -51,6 +51,8 @@ export interface MakeOptions extends BackupWork {
   readonly signal: AbortSignal;
   /** Whether to go through the record and the outcome logs again. */
   readonly isRepair?: boolean | undefined;
+  /** Whether to add all messages that a stopped member has applied, also those that no quorum has signed. */
+  readonly withTail?: boolean | undefined;
 }
 
 /** What a backup has done. */
@@ -114,10 +116,11 @@ async function copyAll(
   const has = (list: readonly ListedState[], name: string): boolean =>
     list.some(({ machine }) => machine === name);
   const states = [...fresh, ...(earlier?.states ?? []).filter(({ machine }) => !has(fresh, machine))];
+  const applied = options.withTail === true ? source.machines.map((one) => one.appliedIndex?.() ?? 0) : [];
   const { record, tail, entries, payloads } = await exportForStates(
     { ...pass, isRepair: false },
     fresh,
-    states,
+    [...states, ...applied.map((index) => ({ index }))],
     exported.record,
   );
   const manifest: Manifest = {
@@ -181,10 +184,11 @@ async function snapshotOf(machine: MachineSource): Promise<ListedState | string>
 async function exportForStates(
   pass: Pass,
   fresh: readonly ListedState[],
-  states: readonly ListedState[],
+  states: readonly Pick<ListedState, 'index'>[],
   { report }: OpenRecord,
 ): Promise<{ record: OpenRecord; tail: TreeHead | undefined; entries: number; payloads: number }> {
-  const sizeAt = ({ index }: ListedState): number => Math.max(0, index + 1 - (report.epochs.firstIndex ?? 1));
+  const sizeAt = ({ index }: Pick<ListedState, 'index'>): number =>
+    Math.max(0, index + 1 - (report.epochs.firstIndex ?? 1));
   const signed = Math.max(0, ...fresh.filter(({ receipt }) => receipt !== undefined).map(sizeAt));
   // An earlier export may lack payloads that these states need.
   const again = Math.min(...fresh.map(sizeAt));

@@ -126,7 +126,7 @@ async function backupFor(
   const name = `backup-of-${basename(dir).replace(/^\./, '')}`;
   const backup = pathFrom(cwd, taken.includes(pathFrom(cwd, name)) ? `${name}-${taken.length + 1}` : name);
   const survivor = await openStoppedMember(dir);
-  await makeBackup(backup, survivor, work).finally(() => survivor.close());
+  await makeBackup(backup, survivor, { ...work, withTail: true }).finally(() => survivor.close());
   return backup;
 }
 

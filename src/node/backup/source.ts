@@ -15,6 +15,8 @@ export interface MachineSource {
   readonly name: string;
   /** Resolves to a `Snapshot`. @throws an error with a code if the member has no state to give */
   snapshot(): Promise<unknown>;
+  /** After `snapshot`, for a member that is stopped: the index of its last commit, which may be beyond the snapshot. */
+  appliedIndex?(): number;
   /** `root` is in hexadecimal. Resolves to undefined if the member has dropped that state. */
   piece(root: string, path: string): Promise<Uint8Array | undefined>;
   /** As `blockBefore`. */

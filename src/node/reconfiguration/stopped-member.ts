@@ -190,6 +190,7 @@ function machineIn(
   let store: StateStore | undefined;
   let log: MerkleLog | undefined;
   let seal: LastSeal | undefined;
+  let applied = 0;
   return {
     name,
     async snapshot() {
@@ -197,6 +198,7 @@ function machineIn(
       closers.push(() => opened.close());
       store = opened;
       const last = lastCommit(opened, name, cluster);
+      applied = last.index;
       const noted = await readLastSeal(
         filesIn(directory.dir, directory.host.disk),
         nativeSha256,
@@ -212,6 +214,7 @@ function machineIn(
         log = outcomes;
       return snapshot;
     },
+    appliedIndex: () => applied,
     piece: async (_, path) =>
       seal?.pieces.get(path) ?? (store && fromByteString(makePiece(store.trie, path).bytes)),
     outcomes: async (until) => log && blockBefore(log, until).catch(ifLacking),
