@@ -137,6 +137,12 @@ export class Member {
       return new QuorumcastError('ERR_GAP', `a gap: ${visible(problem.detail)}`, {
         hint: 'name a member that still has these messages',
       });
+    // Its code is that of a mistake in the request, for which the outbox would give up a row.
+    if (status === 408)
+      return new QuorumcastError('ERR_TIMEOUT', `the request took too long to reach ${url}`, {
+        hint: 'check the network between the bridge and its member',
+        retryable: true,
+      });
     // A program that restarts may serve HTTP before it has started its machine again.
     const isStarting = status === 404 && this.#served.has(route);
     return new QuorumcastError(code, visible(problem.detail), {

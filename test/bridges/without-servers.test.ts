@@ -1,6 +1,10 @@
-import { expect, test } from 'vitest';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { expect, onTestFinished, test } from 'vitest';
 import { Prng } from '../../src/base/index.ts';
+import { Member } from '../../src/bridges/member.ts';
 import { nativeHashBytes } from '../../src/node/platform/sha256.ts';
+import { HttpProblem } from '../../src/node/server/http/problem.ts';
 import { ChangeFeed } from '../../src/replica/change-feed.ts';
 import { encodeKey, MemoryStates, USER_SPACE } from '../../src/state/index.ts';
 import { quorumcast } from '../cli/harness.ts';
@@ -67,6 +71,22 @@ test('a copy gets only what has changed, and all keys once that is forgotten', a
   await commit(1_000);
   expect(read().range?.after).toBeNull();
   while (!read().complete);
+});
+
+test('a body that came too late is sent again, and is no fault of its rows', async () => {
+  const late = new HttpProblem(408, 'the body did not come in time');
+  const server = createServer((_, response) => response.writeHead(408).end(JSON.stringify(late)));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const member = new Member(
+    `http://127.0.0.1:${server.address().port}`,
+    undefined,
+    new AbortController().signal,
+  );
+  await expect(member.broadcast([{ key: 'k', payload: Buffer.of(1) }], 'ordered')).rejects.toMatchObject({
+    code: 'ERR_TIMEOUT',
+    retryable: true,
+  });
 });
 
 test.each([
