@@ -198,17 +198,21 @@ class VerifyingClient implements Client {
   }
 
   async #askForSeal(signal: Signal): Promise<{ readonly seal: VerifiedSeal; readonly at: number }> {
-    const { machine, clock } = this.#settings;
+    const { machine, clock, maxAgeMs } = this.#settings;
     const epochs = await this.#trust.current(signal);
     const [since, least] = [epochs.newest.epoch, this.#index];
-    const attempt = async (source: Source): Promise<VerifiedSeal> => {
+    const seals: VerifiedSeal[] = [];
+    const attempt = async (source: Source): Promise<void> => {
       const { receipt } = await source.json(`/v1/machines/${machine}/seal?index=${least}`);
       const check = (): VerifiedSeal =>
         verifySealWith(this.#trust.crypto, String(receipt), { epochs, machine });
-      return this.#recentSeal(source, epochs, since, least, check);
+      seals.push(await this.#recentSeal(source, epochs, since, least, check));
     };
-    const { value: seal } = await this.#members.ask({ what: 'the agreed time', attempt, signal });
-    this.#seal = { seal, at: clock() };
+    const question = { what: 'the agreed time', attempt, signal };
+    // Without a limit of age one member could give so old a time that every command is forgotten before it is sent.
+    if (maxAgeMs < Number.POSITIVE_INFINITY || !(await this.#members.askAll(question)))
+      await this.#members.ask(question);
+    this.#seal = { seal: seals.reduce((a, b) => (b.index > a.index ? b : a)), at: clock() };
     return this.#seal;
   }
 

@@ -226,6 +226,19 @@ describe('a read gives the true value if the first member', () => {
   });
 });
 
+test('a client without a limit of age does not sign with the old time of a liar', async () => {
+  const path = '/v1/machines/counter/seal';
+  const sealAt = async (url: string, time: number) =>
+    (await patientFetch(`${url}${path}?time=${time}`)).json();
+  const old = await sealAt(stage.urls.p0, 1);
+  await Promise.all(Object.values(stage.urls).map((url) => sealAt(url, old.now + 1)));
+  const { client } = await deceived(
+    { seal: () => old },
+    { maxAgeMs: Infinity, clock: () => 0, lifetimeMs: 1 },
+  );
+  expect((await client.sign({ add: 1 })).expires).toBeGreaterThan(old.now + 1);
+});
+
 describe('whether a command had an effect', () => {
   test('is unknown if all swear that it had none, and `send` finds out', async () => {
     const { client, key } = await surrounded({
