@@ -72,7 +72,9 @@ export class ClientDesk implements ClientAccess {
       throw withEffect(obstacleError('forged'), 'none');
     options.onVerified?.();
     this.#served();
-    const { index, outcome, entry } = await replica.calls.add(prepareSigned(part), signal);
+    const { index, outcome, entry } = await replica.calls
+      .add(prepareSigned(part), signal)
+      .catch(this.#unknown);
     assert(outcome !== undefined, 'a command has an outcome');
     if (entry === undefined || replica.log === undefined)
       throw outcome.accepted ? this.#notReady() : outcome.error;
@@ -80,12 +82,17 @@ export class ClientDesk implements ClientAccess {
       ? { result: outcome.result }
       : { refused: outcome.code, ...messageOf(outcome.error) };
     try {
-      const receipt = await replica.log.receipt(entry.base, entry.leaf, signal);
+      const receipt = await replica.log.receipt(entry.base, entry.leaf, signal).catch(this.#unknown);
       return { index, log, client, id, expires, version, command: JSON.parse(json), ...claim, receipt };
     } catch (error) {
       throw error instanceof QuorumcastError ? withEffect(error, 'unknown') : error;
     }
   }
+
+  /** To a client ERR_RETENTION says that all have forgotten its command. What only this member has missed, a repetition tells. */
+  readonly #unknown = (error: unknown): never => {
+    throw error instanceof QuorumcastError && error.code === 'ERR_RETENTION' ? this.#notReady(error) : error;
+  };
 
   /** The commands of one turn keep their order, and leave in one message. */
   async #together(check: Promise<boolean>): Promise<boolean> {
@@ -187,19 +194,25 @@ export class ClientDesk implements ClientAccess {
       );
   }
 
-  #notReady(): QuorumcastError {
+  #notReady(cause?: unknown): QuorumcastError {
     return new QuorumcastError(
       'ERR_NOT_READY',
       `the state machine "${this.#replica.name}" has no current state here`,
       {
         hint: 'try again, or ask another member',
         retryable: true,
+        ...(cause !== undefined && { cause, definite: false }),
       },
     );
   }
 
   /** A test cluster moves its time for the caller, and says so if that is in vain. */
-  #driven<Value>(work: Promise<Value>, what: string): Promise<Value> {
+  #driven<Value>(call: Promise<Value>, what: string): Promise<Value> {
+    const work = call.catch((error: unknown) => {
+      // What has stopped the machine can quote an exception of the rules, and is no mistake of the client.
+      const isFailure = error instanceof QuorumcastError && error.code === this.#replica.failed?.code;
+      throw isFailure && error.code !== 'ERR_CLOSED' ? this.#notReady(error) : error;
+    });
     const why = (): string => 'A quorum of members must run this state machine.';
     return this.#replica.node.ports.clock.driven?.call(work, what, why) ?? ignoreUnhandledClose(work);
   }

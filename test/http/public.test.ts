@@ -4,7 +4,7 @@ import { replicate, serializeClusterDefinition, serveHttp, servePublic } from '.
 import { Allowance } from '../../src/node/server/http/public/allowance.ts';
 import { ClientAddresses } from '../../src/node/server/http/public/client-address.ts';
 import { audit, verifyOutcome, verifySeal, verifyValue } from '../../src/verify.ts';
-import { TestCluster } from '../node/kit.ts';
+import { TestCluster, until } from '../node/kit.ts';
 import { ledger, newClient } from '../replica/signing.ts';
 
 const COMMANDS = '/v1/machines/state/commands';
@@ -201,6 +201,29 @@ test('size, key and address are limited, and nobody can use up the rate of anoth
   expect(metrics).toContain('quorumcast_public_limited_total{limit="address"} 1\n');
   expect(metrics).toContain('quorumcast_public_requests_total{status="413"} 3\n');
   expect(metrics).toMatch(/quorumcast_machine_client_ids_used\{machine="state"\} 0\.0*[1-9]/);
+});
+
+test('a long result is paid for, however short the client wants to wait', async () => {
+  const [node] = await new TestCluster({ members: 1, ordered: true }).startAll();
+  const machine = await replicate(node, ledger({ tickMs: 50, transact: () => 'x'.repeat(60_000) }));
+  const signed = newClient().sign(await machine.clients.seal({ time: 1 }), PAY);
+  const { post, ask } = await listen(node, { rate: 1 });
+  await post(`${COMMANDS}?timeout=1ms`, signed);
+  expect((await ask('/')).status).toBe(429);
+});
+
+test('strangers do not learn what has stopped a machine', async () => {
+  const [node] = await new TestCluster({ members: 1, ordered: true }).startAll();
+  const migrate = () => {
+    throw new Error('the secret of ann');
+  };
+  const first = ledger({ tickMs: 50 });
+  const machine = await replicate(node, { versions: { 1: first, 2: { ...first, migrate } } });
+  await until('it has stopped', () => machine.failed !== undefined);
+  expect(machine.failed.message).toContain('secret');
+  const { status, body } = await (await listen(node)).ask('/v1/machines/state/seal');
+  expect(JSON.stringify(body)).not.toContain('secret');
+  expect(status).toBe(503);
 });
 
 test('an address with too many connections loses the next', async () => {

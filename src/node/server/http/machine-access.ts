@@ -52,7 +52,7 @@ export function machineOf(api: Api, name: string): AnyMachine {
 
 /** Runs `work` with a signal that fires after the time, when the client is gone, or when the server closes. */
 export async function within<Value>(
-  { api, gone }: HttpConnection,
+  { api, gone }: Pick<HttpConnection, 'api' | 'gone'>,
   timeoutMs: number,
   work: (signal: AbortSignal) => Promise<Value>,
 ): Promise<Value> {

@@ -24,6 +24,7 @@ const REMEMBERED_MS_PER_TOKEN = 180_000;
 const COMMAND_BYTES_PER_TOKEN = 1_024;
 const RESULT_BYTES_PER_TOKEN = 256;
 const REMEMBERED_TOKENS_MAX = 4;
+const TIMEOUT_MS_MIN = 10_000;
 
 const PARAMETERS = { path: { machine: MACHINE }, query: { timeout: TIMEOUT } };
 
@@ -46,7 +47,7 @@ export function commandRoutes(parts: PublicParts): Route[] {
       withBody(call, bodyBytes, PUBLIC_SCHEMAS.SignedCommand, (signed) => {
         const machine = offeredMachine(call.api, call.path.machine);
         parts.gate.take(call.incoming, costOf(signed, parts) - 1);
-        return within(call, call.query.timeout, async (signal) =>
+        return untilOutcome(call, call.query.timeout, async (signal) =>
           respondText(call, await relay(parts, call, machine, signed, signal)),
         );
       }),
@@ -74,7 +75,7 @@ export function commandRoutes(parts: PublicParts): Route[] {
           call.incoming,
           commands.reduce((sum, signed) => sum + costOf(signed, parts), -1),
         );
-        return within(call, call.query.timeout, async (signal) => {
+        return untilOutcome(call, call.query.timeout, async (signal) => {
           let room = STATE_ANSWER_BYTES_MAX;
           const outcomes = commands.map(async (signed) => {
             try {
@@ -116,6 +117,15 @@ async function withBody<Body>(
   } finally {
     share.release();
   }
+}
+
+/** A result is paid for when it is known, so neither a short timeout nor hanging up ends the wait for it. */
+function untilOutcome(
+  { api }: HttpConnection,
+  timeoutMs: number,
+  work: (signal: AbortSignal) => Promise<Response>,
+): Promise<Response> {
+  return within({ api, gone: api.closing }, Math.max(timeoutMs, TIMEOUT_MS_MIN), work);
 }
 
 /** The tokens that a command takes from its address. @throws HttpProblem 413 */
