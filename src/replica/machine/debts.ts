@@ -5,7 +5,7 @@ const WORK_PER_BYTE = 32;
 /** A member that owes more is paused. That is about 32,000 writes. */
 const DEBT_MAX = 8_388_608;
 
-/** `Debts` as JSON, with members in the order of their names. Empty lists are left out, so they do not change the root. */
+/** `Debts` as JSON, with members in the order of their names. Empty lists are left out. */
 export interface SavedDebts {
   readonly debts?: readonly (readonly [string, number])[];
   readonly paused?: readonly string[];

@@ -549,7 +549,7 @@ export class Machine {
     head.work = 0;
     head.cost = head.version === 1 ? (this.#plain?.length ?? 0) : 0;
     this.#statements.asked.clear();
-    // Small debts stay out of the root, which then is that of a release without them. Half of a seal's work is still paid for.
+    // A member cannot shed its debt by a seal that its own unpaid writes have caused.
     this.#debts.forgive((this.#options.sealWork ?? SEAL_WORK) / 2);
     if (canSave)
       this.#steps.push({
