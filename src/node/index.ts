@@ -199,6 +199,7 @@ export { coinToss, NODE_PLATFORM } from './ports/platform.ts';
 export { diskBoundOf, diskStorage } from './ports/storage.ts';
 export {
   type AdmissionOptions,
+  admit,
   awaitAdmission,
   type ChangingNode,
   type ClusterNode,

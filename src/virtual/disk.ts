@@ -269,6 +269,9 @@ export class VirtualDisk {
 export class DiskCalls implements Disk {
   /** Calls carried out so far that change something. */
   done = 0;
+  /** How often a file was read or opened for that. */
+  reads = 0;
+  #reading = 0;
   readonly #disk: VirtualDisk;
   readonly #files = new Map<number, File>();
   readonly #paths = new Map<number, string>();
@@ -287,6 +290,10 @@ export class DiskCalls implements Disk {
   /** Calls that wait to be carried out. */
   get waiting(): number {
     return this.#ended ? 0 : this.#waiting.length;
+  }
+
+  get openFiles(): number {
+    return this.#files.size + this.#reading;
   }
 
   /** Whether the oldest call needs room on the disk. */
@@ -384,11 +391,13 @@ export class DiskCalls implements Disk {
   }
 
   read(path: string): Promise<Buffer> {
+    this.reads += 1;
     if (!this.#disk.names.has(path)) return this.#missing(path);
     return this.#answer(this.#named(path).content.whole());
   }
 
   readNow(path: string): Buffer {
+    this.reads += 1;
     if (!this.#disk.names.has(path)) throw missing(path);
     return this.#named(path).content.whole();
   }
@@ -396,9 +405,14 @@ export class DiskCalls implements Disk {
   openToRead(path: string): Promise<ReadableFile> {
     if (!this.#disk.names.has(path)) return this.#missing(path);
     const file = this.#named(path);
+    this.reads += 1;
+    this.#reading += 1;
     return this.#answer({
       read: (into, position) => this.#answer(file.content.read(into, position)),
-      close: () => this.#answer(undefined),
+      close: () => {
+        this.#reading -= 1;
+        return this.#answer(undefined);
+      },
     });
   }
 

@@ -57,6 +57,12 @@ export class VirtualServer {
     return (this.#running?.calls.waiting ?? 0) > 0;
   }
 
+  /** The files that its process has open, and how often it has begun to read one. */
+  get files(): { readonly open: number; readonly reads: number } {
+    const { openFiles = 0, reads = 0 } = this.#running?.calls ?? {};
+    return { open: openFiles, reads };
+  }
+
   start(): ServerProcess {
     const nowMs = this.#nowMs;
     const running: Running = {
