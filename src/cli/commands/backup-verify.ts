@@ -1,3 +1,4 @@
+import { visible } from '../../base/index.ts';
 import { openBackup, verifyBackup } from '../../node/index.ts';
 import { ProofError } from '../../proof/index.ts';
 import { backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
@@ -37,7 +38,7 @@ export async function run(
     terminal.emit(
       { verified: true, ...backupJson(backup), payloads },
       [
-        `verified${but}: ${dir} is whole up to index ${backup.end.index}`,
+        `verified${but}: ${visible(dir)} is whole up to index ${backup.end.index}`,
         ...backupLines(backup),
         `  payloads  ${payloads} of ${backup.end.size}, with all that the states have yet to apply`,
       ].join('\n'),

@@ -1,3 +1,4 @@
+import { visible } from '../../base/index.ts';
 import { openStoppedMember } from '../../node/index.ts';
 import { makeBackup } from '../backup/make.ts';
 import { backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
@@ -45,7 +46,7 @@ export async function run(
     terminal.emit(
       { event: 'saved', ...backupJson(backup), copied, failures },
       [
-        `saved: ${dir} reaches to index ${backup.end.index}`,
+        `saved: ${visible(dir)} reaches to index ${backup.end.index}`,
         ...backupLines(backup),
         `  copied    ${entries} entries, ${payloads} payloads, ${formatBytes(stateBytes)} of states`,
       ].join('\n'),

@@ -1,9 +1,11 @@
-import { serializeClusterDefinition } from '../../node/index.ts';
+import { visible } from '../../base/index.ts';
+import { loadClusterDefinition, serializeClusterDefinition } from '../../node/index.ts';
 import { presentAt } from '../ballots.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject } from '../cluster-text.ts';
+import { usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
-import { pathFrom, replaceFile } from '../files.ts';
+import { exists, pathFrom, replaceFile } from '../files.ts';
 import { NodeClient } from '../http-client.ts';
 import type { ReachOptions } from '../surface/client.ts';
 
@@ -20,10 +22,14 @@ export async function run(
     return EXIT.ok;
   }
   const file = pathFrom(cwd, options.out);
+  if (await exists(file))
+    await loadClusterDefinition(file).catch(() => {
+      throw usage(`${file} exists, and is no cluster definition`, 'name another file, or move this one away');
+    });
   await replaceFile(file, serializeClusterDefinition(present));
   terminal.emit(
     { event: 'fetched', file, ...clusterObject(present) },
-    `${file}  epoch ${present.epoch}  digest ${present.shortDigest}`,
+    `${visible(file)}  epoch ${present.epoch}  digest ${present.shortDigest}`,
   );
   return EXIT.ok;
 }

@@ -1,3 +1,4 @@
+import { visible } from '../../base/index.ts';
 import type { Cli } from '../cli.ts';
 import type { ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
@@ -39,7 +40,7 @@ export async function run(
       );
     return {
       json: { event: 'exported', ...done },
-      text: `${dir}: ${done.origin} at size ${done.size}; entries copied: ${done.entries}, payloads: ${done.payloads}`,
+      text: `${visible(dir)}: ${done.origin} at size ${done.size}; entries copied: ${done.entries}, payloads: ${done.payloads}`,
     };
   });
 }
