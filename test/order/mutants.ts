@@ -27,8 +27,8 @@ export const ORDER_MUTANTS: readonly (Mutant & { readonly killedBy: OrderKill })
   {
     name: 'order-early-at-2f',
     file: ORDER,
-    find: '.length >= deliver;',
-    replace: '.length >= deliver - 1;',
+    find: '.length + lost >= deliver;',
+    replace: '.length + lost >= deliver - 1;',
     wrong: 'of 2f marks that were heard only f need to be delivered as heard',
     killedBy: { seed: 18 },
   },

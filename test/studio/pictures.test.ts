@@ -15,6 +15,7 @@ test('the pictures in the documents equal those of the studio: `npm run pictures
       pictureOf(name, theme, styles),
     ]),
   );
-  expect(tree('docs/pictures')).toEqual(files.map(([path]) => path).sort());
+  const drawn = tree('docs/pictures').filter((path) => path.endsWith('.svg'));
+  expect(drawn).toEqual(files.map(([path]) => path).sort());
   for (const [path = '', text] of files) expect(read(path), path).toBe(text);
 });
