@@ -283,6 +283,9 @@ test('liars, crashes and failing disks during a recovery lose nothing', { timeou
     expect(await next.balances('ann', correct), `seed ${seed}`).toEqual(correct.map(() => 111));
     await next.until(() => correct.every((name) => next.node(name).status().record.missing === 0), 700_000);
     expect(mishaps).toBeGreaterThan(0);
-    expect(next.events('process.ended').filter(({ code }) => code !== 'ERR_STORAGE_FAILED')).toEqual([]);
+    // A disk that is full at the start is reported as a data directory that cannot be used.
+    const isOfDisk = ({ code, message }) =>
+      code === 'ERR_STORAGE_FAILED' || message.endsWith('the disk refuses');
+    expect(next.events('process.ended').filter((ended) => !isOfDisk(ended))).toEqual([]);
   }
 });

@@ -21,7 +21,7 @@ const entries = Object.keys(manifest.exports)
   .filter((subpath) => typeof manifest.exports[subpath] === 'object')
   .map((subpath) => `quorumcast${subpath.slice(1)}`);
 /** The entry points whose types must not need those of Node. */
-const portable = entries.filter((entry) => entry !== 'quorumcast');
+const portable = entries.filter((entry) => entry !== 'quorumcast' && entry !== 'quorumcast/postgres');
 
 /** What `attw` brings along. */
 const OLDER_TYPESCRIPT = join(ROOT, 'node_modules/@arethetypeswrong/core/node_modules/typescript/bin/tsc');
