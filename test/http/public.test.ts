@@ -1,8 +1,10 @@
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { replicate, serializeClusterDefinition, serveHttp, servePublic } from '../../src/node/index.ts';
+import { hostMachine } from '../../src/node/replicate/index.ts';
 import { Allowance } from '../../src/node/server/http/public/allowance.ts';
 import { ClientAddresses } from '../../src/node/server/http/public/client-address.ts';
+import { checkRules } from '../../src/replica/index.ts';
 import { audit, verifyOutcome, verifySeal, verifyValue } from '../../src/verify.ts';
 import { TestCluster, until } from '../node/kit.ts';
 import { ledger, newClient } from '../replica/signing.ts';
@@ -266,4 +268,15 @@ test('an allowance gives a burst, then its rate, and collects debts', () => {
   expect(allowance.take('a', 1)).toBe(5_100);
   nowMs = 1_000_000;
   expect(taken('a')).toBe(40);
+});
+
+test('a machine that has no state yet is busy, and one that does not exist is not found', async () => {
+  const [node] = await new TestCluster({ members: 1, ordered: true }).startAll();
+  const { ask } = await listen(node);
+  const initial = () => {
+    throw new Error('this member never gets a state');
+  };
+  await hostMachine(node, checkRules({ ...ledger({ tickMs: 50 }), initial }));
+  expect((await ask('/v1/machines/state/seal')).status).toBe(503);
+  expect((await ask('/v1/machines/other/seal')).status).toBe(404);
 });

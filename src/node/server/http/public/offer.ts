@@ -18,13 +18,16 @@ export function offeredMachines({ node }: Api): AnyMachine[] {
   return [...machinesOf(node).values()].filter(({ clients }) => clients.accepted);
 }
 
-/** @throws HttpProblem 404 */
+/** @throws HttpProblem 404; 503 while the member or this machine starts, since a client gives up if all members answer 404 */
 export function offeredMachine(api: Api, name: string): AnyMachine {
   const machine = offeredMachines(api).find((one) => one.name === name);
   if (machine !== undefined) return machine;
+  const { streams, machines = [] } = api.node.status();
+  const isStarting = machines.some((one) => one.name === name) && !machinesOf(api.node).has(name);
+  if (isStarting || streams.length === 0) throw notAtPresent();
   throw new HttpProblem(404, `no state machine "${name}" takes clients at this member`, {
     code: 'ERR_NOT_FOUND',
-    hint: 'GET / lists those that do. One that is starting is not among them yet',
+    hint: 'GET / lists those that do',
     retryable: true,
   });
 }
@@ -33,11 +36,15 @@ export function offeredMachine(api: Api, name: string): AnyMachine {
 export function publicProblem(error: unknown): HttpProblem {
   const problem = problemOf(error);
   if (problem.status !== 503 || problem.code === 'ERR_NOT_READY') return problem;
+  return notAtPresent(problem.headers);
+}
+
+function notAtPresent(headers: HttpProblem['headers'] = {}): HttpProblem {
   return new HttpProblem(503, 'this member cannot answer at present', {
     code: 'ERR_NOT_READY',
     hint: 'ask another member',
     definite: false,
     retryable: true,
-    headers: problem.headers,
+    headers,
   });
 }
