@@ -131,7 +131,9 @@ describe('hostile commands', () => {
     const found = ['README.md', ...files]
       .filter((path) => /\.(md|mjs)$/.test(path))
       .filter((path) => /^import .*\breplicate\b/m.test(readFileSync(join(ROOT, path), 'utf8')));
-    expect(found.sort()).toEqual(Object.keys(PROMISES));
+    // Its ledger takes only signed commands, which payments.long.test.ts sends.
+    const signed = 'examples/payments/main.mjs';
+    expect(found.sort()).toEqual([...Object.keys(PROMISES), signed].sort());
   });
 
   test.each(Object.entries(PROMISES))('%s withstands them', async (path, promises) => {

@@ -43,7 +43,8 @@ const MUTANTS = [
     find: 'Math.max(peersMin, epoch.f + 1)',
     replace: 'Math.max(peersMin, epoch.f)',
     plan: { ...FETCHING, lies: ['false seal', 'false edge'] },
-    checker: /^(divergence|outcomes|confirmed):/,
+    // A joiner that believes a false root may wait for its pieces for ever.
+    checker: /^(divergence|outcomes|confirmed|progress):/,
   },
   {
     name: 'the time is that of the highest clock',
