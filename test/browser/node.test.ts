@@ -153,7 +153,7 @@ describe('the page of a node', () => {
     await page.keyboard.press('Enter');
     await page.locator('.waiting').waitFor();
     await page.route('**/v1/broadcasts', (route) =>
-      route.fulfill({ status: 400, json: { detail: HOSTILE } }),
+      route.fulfill({ status: 400, json: { code: 'ERR_USAGE', detail: HOSTILE } }),
     );
     await page.getByLabel('A message of p0').fill('refused');
     await page.keyboard.press('Enter');
