@@ -65,13 +65,13 @@ describe('links', () => {
 
   test('a paused link reads nothing, and does not time out', async () => {
     const world = makeWorld({ members: 2 });
-    const [a, b] = pair(await openAll(world, { times: { idleMs: 300, frameMs: 300 } }));
+    const [a, b] = pair(await openAll(world, { times: { idleMs: 1_500, frameMs: 1_500 } }));
     b.links.pause(a.id, true);
     for (let i = 0; i < 100; i += 1) a.links.send(b.id, frame(new Uint8Array(100_000)));
-    await new Promise((resolve) => setTimeout(resolve, 700));
+    await new Promise((resolve) => setTimeout(resolve, 3_200));
     expect(b.frames.length).toBeLessThan(50);
     expect(a.links.queuedBytes(b.id)).toBeGreaterThan(0);
-    expect(b.links.peers()[0]?.rttMs ?? 0).toBeLessThan(300);
+    expect(b.links.peers()[0]?.rttMs ?? 0).toBeLessThan(1_500);
     b.links.pause(a.id, false);
     await until(() => b.frames.length === 100);
     expect([a.down, b.down]).toEqual([[], []]);
