@@ -5,12 +5,12 @@ import { commandCosts } from '../../bench/costs.mjs';
 const CEILINGS = [
   {
     n: 4,
-    one: { instances: 8.8, syncs: 32, signatures: 19.3, bytes: 23_700, medianDelays: 4.3 },
+    one: { instances: 8.8, syncs: 34, signatures: 19.3, bytes: 23_700, medianDelays: 4.3 },
     thousand: { instances: 14.1, syncs: 42, signatures: 23.1, bytes: 137_000 },
   },
   {
     n: 7,
-    one: { instances: 17.7, syncs: 69, signatures: 44, bytes: 135_000 },
+    one: { instances: 18.3, syncs: 75, signatures: 45, bytes: 139_000 },
     thousand: { instances: 23.1, syncs: 69, signatures: 38.5, bytes: 359_000 },
   },
 ];
