@@ -69,8 +69,8 @@ describe('a durable consumer', () => {
     await reader.kill();
     await reader.start();
     expect(await consume(40, 40)).toEqual(everything.slice(35, 75));
-    // Killed while it waits for more, having acknowledged up to here.
-    const waiting = consume(50, 50);
+    // Killed while it waits for more. It acknowledges the remaining 25 and "one more", but not the last, which it may still read.
+    const waiting = consume(50, 26);
     const refused = expect(waiting).rejects.toThrow('the process ended');
     await cluster.member(0).broadcast('one more');
     await cluster.until('the consumer acknowledges it', () =>
