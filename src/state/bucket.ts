@@ -1,14 +1,14 @@
 // How the keys and short values of a bucket are stored. Most reads and writes concern one of its keys, so they step over the
 // others without decoding them.
 import { type ByteString, u16, u16At } from './byte-string.ts';
-import { HASH_BYTES, type Leaf } from './nodes.ts';
+import { HASH_BYTES, type Leaf, type Path } from './nodes.ts';
 
 /** Longer values stay out of their bucket, which is written anew whenever one of its keys changes. */
 export const INLINE_BYTES_MAX = 128;
 
 /** Stands for the length of a value that is not in the bucket. */
 const OUTSIDE = 255;
-/** An entry begins with the lengths of its key (u16) and its value (u8). */
+/** An entry begins with the lengths of its key without the stem (u16) and its value (u8). */
 const HEAD_BYTES = 3;
 
 /** Leaves in the order of their keys. */
@@ -16,6 +16,8 @@ export interface Bucket {
   /** Their hashes, one after another. */
   readonly hashes: ByteString;
   readonly entries: ByteString;
+  /** Its path gives the first bytes of all its keys, their stem. Entries leave out so many. */
+  readonly stemBytes: number;
 }
 
 /** A key as it lies in a bucket. */
@@ -40,15 +42,15 @@ export class BucketCursor {
     return this.hashAt >= this.#bucket.hashes.length;
   }
 
-  /** Moves to the first leaf whose key is not less, and tells whether it is this one. The first `known` bytes are taken as equal. */
-  seek(key: ByteString, known: number): boolean {
-    const { entries } = this.#bucket;
+  /** Moves to the first leaf whose key is not less, and tells whether it is this one. The key must have the stem. */
+  seek(key: ByteString): boolean {
+    const { entries, stemBytes } = this.#bucket;
     for (; !this.isAtEnd; this.#skip()) {
-      const keyBytes = u16At(entries, this.entryAt);
-      const keyAt = this.entryAt + HEAD_BYTES;
+      const keyBytes = stemBytes + u16At(entries, this.entryAt);
+      const keyAt = this.entryAt + HEAD_BYTES - stemBytes;
       const shorter = Math.min(keyBytes, key.length);
       let order = 0;
-      for (let i = known; order === 0 && i < shorter; i += 1)
+      for (let i = stemBytes; order === 0 && i < shorter; i += 1)
         order = entries.charCodeAt(keyAt + i) - key.charCodeAt(i);
       order ||= keyBytes - key.length;
       if (order >= 0) return order === 0;
@@ -56,14 +58,14 @@ export class BucketCursor {
     return false;
   }
 
-  /** Returns the present leaf, and moves to the next. */
-  take(): StoredLeaf {
+  /** Returns the present leaf, and moves to the next. `stem` is that of the bucket. */
+  take(stem: ByteString): StoredLeaf {
     const { hashAt, entryAt } = this;
     const { hashes, entries } = this.#bucket;
     const keyEnd = entryAt + HEAD_BYTES + u16At(entries, entryAt);
     this.#skip();
     return {
-      key: entries.slice(entryAt + HEAD_BYTES, keyEnd),
+      key: stem + entries.slice(entryAt + HEAD_BYTES, keyEnd),
       hash: hashes.slice(hashAt, this.hashAt),
       value: entries.charCodeAt(entryAt + 2) === OUTSIDE ? undefined : entries.slice(keyEnd, this.entryAt),
     };
@@ -77,19 +79,31 @@ export class BucketCursor {
   }
 }
 
-/** Decodes all leaves of a bucket. */
-export function leavesOf(bucket: Bucket): StoredLeaf[] {
+/** Returns the leaf of a key that lies under the bucket's path. */
+export function findLeaf(bucket: Bucket, key: ByteString): StoredLeaf | undefined {
+  const cursor = new BucketCursor(bucket);
+  return cursor.seek(key) ? cursor.take(key.slice(0, bucket.stemBytes)) : undefined;
+}
+
+/** Decodes all leaves of the bucket at `path`. */
+export function leavesOf(bucket: Bucket, path: Path): StoredLeaf[] {
+  let stem = '';
+  for (let i = 0; i < bucket.stemBytes; i += 1)
+    stem += String.fromCharCode(Number.parseInt(path.slice(2 * i, 2 * i + 2), 16));
   const leaves: StoredLeaf[] = [];
-  for (const cursor = new BucketCursor(bucket); !cursor.isAtEnd; ) leaves.push(cursor.take());
+  for (const cursor = new BucketCursor(bucket); !cursor.isAtEnd; ) leaves.push(cursor.take(stem));
   return leaves;
 }
 
-/** Encodes leaves, which are sorted by key. */
-export function bucketOf(leaves: readonly StoredLeaf[]): Bucket {
-  return { hashes: leaves.map((leaf) => leaf.hash).join(''), entries: leaves.map(encodeEntry).join('') };
+/** Encodes leaves, which are sorted by key and lie under `path`. */
+export function bucketOf(leaves: readonly StoredLeaf[], path: Path): Bucket {
+  const stemBytes = path.length >> 1;
+  const entries = leaves.map((leaf) => encodeEntry(leaf, stemBytes)).join('');
+  return { hashes: leaves.map((leaf) => leaf.hash).join(''), entries, stemBytes };
 }
 
 /** Returns the entry of a leaf. */
-export function encodeEntry({ key, value }: StoredLeaf): ByteString {
-  return u16(key.length) + String.fromCharCode(value?.length ?? OUTSIDE) + key + (value ?? '');
+export function encodeEntry({ key, value }: StoredLeaf, stemBytes: number): ByteString {
+  const rest = key.slice(stemBytes);
+  return u16(rest.length) + String.fromCharCode(value?.length ?? OUTSIDE) + rest + (value ?? '');
 }

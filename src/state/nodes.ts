@@ -11,6 +11,8 @@ export const KEY_END = '.';
 /** All digits, by `nibbleAt`. */
 export const DIGITS = `0123456789abcdef${KEY_END}`;
 
+const DIGITS_OF_BYTE = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'));
+
 const LEAF = '\x00';
 const BUCKET = '\x01';
 const BRANCH = '\x02';
@@ -61,7 +63,9 @@ export function nibbleAt(key: ByteString, position: number): number {
 /** Returns the first digits of a key's path. */
 export function pathOf(key: ByteString, digits = 2 * key.length + 1): Path {
   let path = '';
-  for (let i = 0; i < digits; i += 1) path += digitAt(key, i);
+  const wholeBytes = Math.min(key.length, digits >> 1);
+  for (let i = 0; i < wholeBytes; i += 1) path += DIGITS_OF_BYTE[key.charCodeAt(i)];
+  for (let i = 2 * wholeBytes; i < digits; i += 1) path += digitAt(key, i);
   return path;
 }
 

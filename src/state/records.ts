@@ -62,10 +62,17 @@ export function readBranch(table: Table, path: Path, subtree: Subtree): ByteStri
 
 /** Reads the bucket that its parent has at `path`. */
 export function readBucket(table: Table, path: Path, { hash, count }: Subtree): Bucket {
-  if (count === 0) return { hashes: '', entries: '' };
-  const record = read(table, nodeName(path, count), hash);
+  return bucketIn(count === 0 ? '' : read(table, nodeName(path, count), hash), count, path.length);
+}
+
+/** Parts the record of a bucket with so many keys, whose path has so many digits. */
+export function bucketIn(record: ByteString, count: number, digits: number): Bucket {
   const entriesAt = HASH_BYTES * (count + 1);
-  return { hashes: record.slice(HASH_BYTES, entriesAt), entries: record.slice(entriesAt) };
+  return {
+    hashes: record.slice(HASH_BYTES, entriesAt),
+    entries: record.slice(entriesAt),
+    stemBytes: digits >> 1,
+  };
 }
 
 /** Returns the value of a leaf, wherever it lies. */

@@ -1,39 +1,21 @@
-import { BucketCursor, leavesOf, type StoredLeaf } from './bucket.ts';
+import { BranchCache } from './branch-cache.ts';
+import { findLeaf, leavesOf, type StoredLeaf } from './bucket.ts';
 import { type ByteString, type HashBytes, textOf } from './byte-string.ts';
 import {
   type Branch,
   BUCKET_KEYS_MAX,
-  childAt,
-  childrenAt,
-  DIGITS,
   decodeBranch,
-  digitAt,
   isUnder,
-  nibbleAt,
   type Path,
   pathOf,
-  prefixOf,
   type Subtree,
-  seekChild,
   subtreeHash,
 } from './nodes.ts';
 import { type Head, readBranch, readBucket, readHead, readValue, type Table } from './records.ts';
 
-/** A reader keeps at most this many branches in memory, whatever the size of the state. */
-const CACHED_MAX = 32_768;
-
 /** A subtree with the path at which its parent has it. */
 export interface Located extends Subtree {
   readonly path: Path;
-}
-
-/** An encoded branch, with those of its children that are kept in memory too, by `nibbleAt`. */
-interface CachedBranch {
-  readonly bytes: ByteString;
-  readonly prefix: Path;
-  /** The length of the prefix. */
-  readonly depth: number;
-  below: (CachedBranch | undefined)[] | undefined;
 }
 
 /** Reads the trie in a table that does not change. */
@@ -41,8 +23,7 @@ export class Trie {
   readonly head: Head;
   readonly hash: HashBytes;
   readonly #table: Table;
-  #top: CachedBranch | undefined;
-  #cached = 0;
+  #cache: BranchCache | undefined;
 
   constructor(table: Table, hash: HashBytes) {
     this.#table = table;
@@ -52,31 +33,21 @@ export class Trie {
 
   /** Returns the value of a key as text. */
   get(key: ByteString): string | undefined {
-    let subtree: Subtree = this.head;
-    let path = '';
-    let branch = this.#top ?? this.#load(undefined, 0, path, subtree);
-    while (branch !== undefined) {
-      const nibble = nibbleAt(key, branch.depth);
-      const cached = branch.below?.[nibble];
-      if (cached === undefined) {
-        const digit = digitAt(key, branch.depth);
-        const at = seekChild(branch.bytes, childrenAt(branch.prefix), digit);
-        if (branch.bytes[at] !== digit) return undefined;
-        subtree = childAt(branch.bytes, at);
-        path = branch.prefix + digit;
-      }
-      branch = cached ?? this.#load(branch, nibble, path, subtree);
-    }
-    const cursor = new BucketCursor(readBucket(this.#table, path, subtree));
-    const leaf = cursor.seek(key, path.length >> 1) ? cursor.take() : undefined;
-    // No prefix was compared on the way down, so the key may have reached the bucket of others.
-    return leaf?.key === key ? textOf(this.value(leaf)) : undefined;
+    this.#cache ??= new BranchCache(this.#table, this.head);
+    const bucket = this.#cache.bucketOf(key);
+    const leaf = bucket === undefined ? this.#search(key) : findLeaf(bucket, key);
+    return leaf && textOf(this.value(leaf));
+  }
+
+  /** Comes down from the root and compares every prefix, which tells an absent key from a missing record. */
+  #search(key: ByteString): StoredLeaf | undefined {
+    const node = this.locate(pathOf(key));
+    return node && findLeaf(readBucket(this.#table, node.path, node), key);
   }
 
   /** Frees the branches that it keeps in memory. */
   forget(): void {
-    this.#top = undefined;
-    this.#cached = 0;
+    this.#cache = undefined;
   }
 
   /** Yields the leaves under `path` in order; with `after` only those with a greater key; none under `except`. */
@@ -133,34 +104,12 @@ export class Trie {
   }
 
   bucket(node: Located): StoredLeaf[] {
-    return leavesOf(readBucket(this.#table, node.path, node));
+    return leavesOf(readBucket(this.#table, node.path, node), node.path);
   }
 
   /** Returns the value of a leaf in UTF-8. */
   value(leaf: StoredLeaf): ByteString {
     return readValue(this.#table, leaf);
-  }
-
-  /** Returns undefined for a bucket. */
-  #load(
-    parent: CachedBranch | undefined,
-    nibble: number,
-    path: Path,
-    subtree: Subtree,
-  ): CachedBranch | undefined {
-    if (subtree.count <= BUCKET_KEYS_MAX) return undefined;
-    const bytes = readBranch(this.#table, path, subtree);
-    const prefix = prefixOf(bytes);
-    const branch = { bytes, prefix, depth: prefix.length, below: undefined };
-    // Large subtrees are few, and most reads pass them.
-    if (this.#cached >= CACHED_MAX || subtree.count * CACHED_MAX < 2 * this.head.count) return branch;
-    this.#cached += 1;
-    if (parent === undefined) this.#top = branch;
-    else {
-      parent.below ??= new Array(DIGITS.length).fill(undefined);
-      parent.below[nibble] = branch;
-    }
-    return branch;
   }
 }
 

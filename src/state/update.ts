@@ -82,7 +82,7 @@ export class TrieWriter {
     const now =
       old.count > BUCKET_KEYS_MAX
         ? this.#updateBranch(path, old, writes)
-        : this.#putBucket(path, this.#merge(path, readBucket(this.#table, path, old), writes));
+        : this.#putBucket(path, this.#merge(readBucket(this.#table, path, old), writes));
     const wasReplaced = now.count > 0 && now.count > BUCKET_KEYS_MAX === old.count > BUCKET_KEYS_MAX;
     if (old.count > 0 && !wasReplaced) this.#table.set(nodeName(path, old.count), undefined);
     return now;
@@ -130,27 +130,30 @@ export class TrieWriter {
       return node;
     };
     if (total > BUCKET_KEYS_MAX) return this.#putBranch(path, take(children[0] as Child, readBranch), total);
-    return this.#putBucket(path, bucketOf(children.flatMap((child) => leavesOf(take(child, readBucket)))));
+    const leaves = children.flatMap((child) => leavesOf(take(child, readBucket), prefix + child.digit));
+    return this.#putBucket(path, bucketOf(leaves, path));
   }
 
-  #merge(path: Path, before: Bucket, writes: readonly Write[]): Bucket {
+  #merge(before: Bucket, writes: readonly Write[]): Bucket {
+    const { stemBytes } = before;
     const cursor = new BucketCursor(before);
     let hashes = '';
     let entries = '';
     for (const { key, value } of writes) {
       const { hashAt, entryAt } = cursor;
-      const isThere = cursor.seek(key, path.length >> 1);
+      const isThere = cursor.seek(key);
       hashes += before.hashes.slice(hashAt, cursor.hashAt);
       entries += before.entries.slice(entryAt, cursor.entryAt);
-      if (isThere && cursor.take().value === undefined) this.#table.set(valueName(key), undefined);
+      if (isThere && cursor.take('').value === undefined) this.#table.set(valueName(key), undefined);
       if (value === undefined) continue;
       const leaf = this.#leaf(key, utf8Of(value));
       hashes += leaf.hash;
-      entries += encodeEntry(leaf);
+      entries += encodeEntry(leaf, stemBytes);
     }
     return {
       hashes: hashes + before.hashes.slice(cursor.hashAt),
       entries: entries + before.entries.slice(cursor.entryAt),
+      stemBytes,
     };
   }
 
@@ -166,14 +169,14 @@ export class TrieWriter {
   #putBucket(path: Path, bucket: Bucket): Subtree {
     const count = bucket.hashes.length / HASH_BYTES;
     if (count === 0) return NOTHING;
-    if (count > BUCKET_KEYS_MAX) return this.#build(path, leavesOf(bucket));
+    if (count > BUCKET_KEYS_MAX) return this.#build(path, leavesOf(bucket, path));
     const hash = bucketHash(this.#hash, bucket.hashes);
     this.#table.set(nodeName(path, count), hash + bucket.hashes + bucket.entries);
     return { hash, count };
   }
 
   #build(path: Path, leaves: readonly StoredLeaf[]): Subtree {
-    if (leaves.length <= BUCKET_KEYS_MAX) return this.#putBucket(path, bucketOf(leaves));
+    if (leaves.length <= BUCKET_KEYS_MAX) return this.#putBucket(path, bucketOf(leaves, path));
     const prefix = commonPath((leaves[0] as StoredLeaf).key, (leaves.at(-1) as StoredLeaf).key);
     const children = byDigit(leaves, prefix.length).map(([digit, group]) => ({
       digit,

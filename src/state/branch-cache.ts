@@ -1,0 +1,94 @@
+import type { Bucket } from './bucket.ts';
+import { type ByteString, u32At } from './byte-string.ts';
+import {
+  BUCKET_KEYS_MAX,
+  CHILD_BYTES,
+  childrenAt,
+  DIGITS,
+  HASH_BYTES,
+  nibbleAt,
+  pathOf,
+  prefixOf,
+  type Subtree,
+} from './nodes.ts';
+import { bucketIn, nodeName, type Table } from './records.ts';
+
+/** At most this many branches are kept, whatever the size of the state. They take 4.4 MiB. */
+const BRANCHES_MAX = 32_768;
+/** A place for a subtree has two cells: its number of keys, or minus its row once that is kept; and the first bytes of its hash. */
+const PLACE_CELLS = 2;
+/** A row is a branch: the length of its prefix, and a place for each digit. */
+const ROW_CELLS = 1 + PLACE_CELLS * DIGITS.length;
+/** The root's place comes first, then a row for the branch that is being passed without being kept. */
+const ROOT_PLACE = 0;
+const PASSING_ROW = PLACE_CELLS;
+
+/**
+ * Leads from a key to its bucket, mostly with one read of the table. It keeps what it needs of the branches in one array of
+ * numbers: objects would cost a miss of the processor's cache each, and work for the garbage collector.
+ */
+export class BranchCache {
+  readonly #table: Table;
+  /** Large subtrees are few, and most reads pass them. */
+  readonly #keptKeysMin: number;
+  #cells = new Int32Array(PASSING_ROW + ROW_CELLS);
+  #used = this.#cells.length;
+
+  constructor(table: Table, root: Subtree) {
+    this.#table = table;
+    this.#keptKeysMin = (2 * root.count) / BRANCHES_MAX;
+    this.#cells.set([root.count, tagAt(root.hash, 0)], ROOT_PLACE);
+  }
+
+  /**
+   * Returns the bucket that would hold the key, which may be empty. It compares no prefixes, so a record that it does not find
+   * means either damage or a key that has left the trie on the way. It then returns undefined.
+   */
+  bucketOf(key: ByteString): Bucket | undefined {
+    let place = ROOT_PLACE;
+    for (let digits = 0; ; ) {
+      const count = this.#cells[place] as number;
+      let row = -count;
+      if (count === 0) return bucketIn('', 0, 0);
+      if (count > 0) {
+        const record = this.#table.get(nodeName(pathOf(key, digits), count));
+        if (record === undefined || tagAt(record, 0) !== this.#cells[place + 1]) return undefined;
+        if (count <= BUCKET_KEYS_MAX) return bucketIn(record, count, digits);
+        row = count < this.#keptKeysMin ? PASSING_ROW : this.#newRow();
+        this.#fill(row, record.slice(HASH_BYTES));
+        if (row !== PASSING_ROW) this.#cells[place] = -row;
+      }
+      const depth = this.#cells[row] as number;
+      place = row + 1 + PLACE_CELLS * nibbleAt(key, depth);
+      digits = depth + 1;
+    }
+  }
+
+  #newRow(): number {
+    const row = this.#used;
+    if (row > BRANCHES_MAX * ROW_CELLS) return PASSING_ROW;
+    this.#used += ROW_CELLS;
+    if (this.#used > this.#cells.length) {
+      const cells = new Int32Array(Math.min(2 * this.#used, PASSING_ROW + (BRANCHES_MAX + 1) * ROW_CELLS));
+      cells.set(this.#cells);
+      this.#cells = cells;
+    }
+    return row;
+  }
+
+  #fill(row: number, branch: ByteString): void {
+    const cells = this.#cells.fill(0, row, row + ROW_CELLS);
+    const prefix = prefixOf(branch);
+    cells[row] = prefix.length;
+    for (let at = childrenAt(prefix); at < branch.length; at += CHILD_BYTES) {
+      const place = row + 1 + PLACE_CELLS * DIGITS.indexOf(branch[at] as string);
+      cells[place] = u32At(branch, at + 1);
+      cells[place + 1] = tagAt(branch, at + CHILD_BYTES - HASH_BYTES);
+    }
+  }
+}
+
+/** Four bytes of a hash tell a stale record as surely as its checksum tells a damaged one. */
+function tagAt(bytes: ByteString, at: number): number {
+  return u32At(bytes, at) | 0;
+}
