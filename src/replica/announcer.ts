@@ -70,12 +70,13 @@ export class Announcer {
   #ask(isSealAwaited: boolean): void {
     const { node, follower, speaker, pacer } = this.#options;
     const { machine } = follower;
-    if (!speaker.isFree('ask', follower.index)) return;
-    // The commit that runs may be the seal that the caller needs.
-    if (isSealAwaited && follower.isAllCommitted) pacer.want();
+    // The commit that runs may be the seal that is needed. And seals that line up behind a long one would stop all applying.
+    if (!speaker.isFree('ask', follower.index) || !follower.isAllCommitted) return;
+    if (isSealAwaited) pacer.want();
     const unsealed = {
       workBytes: machine.unsealedWork,
       costBytes: machine.sealCost,
+      isPlain: machine.isPlain,
       hasAsked: machine.asked.includes(node.name),
     };
     if (pacer.isDue(unsealed, node.ports.clock.nowMs())) speaker.say('ask', machine.askMessage());

@@ -14,7 +14,7 @@ import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
 import type { Resumption } from './resumption.ts';
 import type { Diverged, Saved } from './saved.ts';
-import type { SealPacer } from './seal-pacer.ts';
+import { type SealPacer, UNSEALED_MS_MAX } from './seal-pacer.ts';
 
 /** Applying gives way to the event loop after this time. */
 const SLICE_MS = 8;
@@ -416,7 +416,10 @@ export class Follower {
   /** Saves the state if that is due. */
   tick(nowMs: number): void {
     this.#pace();
-    const isOld = nowMs - this.#saving.atMs >= SAVE_MS + this.machine.sealCost / COST_BYTES_PER_MS;
+    const { sealCost, unsealedWork, isPlain } = this.machine;
+    // Many writes are about to be sealed, and would be written twice. Readers of the feed should not wait for that.
+    const sealMs = isPlain || this.#feed ? 0 : Math.min(UNSEALED_MS_MAX, unsealedWork / COST_BYTES_PER_MS);
+    const isOld = nowMs - this.#saving.atMs >= SAVE_MS + sealCost / COST_BYTES_PER_MS + sealMs;
     try {
       if (isOld || this.#isNoteDue) this.#saveIfIdle();
     } catch (error) {

@@ -22,6 +22,7 @@ export {
   Refusal,
   type ResultOf,
   type RulesVersion,
+  SEAL_NUMBERS,
   type StateEntry,
   type StateMachine,
   type StateView,

@@ -1,8 +1,10 @@
 /** Work stays unsealed for so long before this member asks for a seal, unless somebody waits for one. */
 const UNSEALED_MS = 1_000;
-/** Each so many bytes of work add a millisecond, up to the maximum: the more writes a seal has, the less each of them costs. */
-const WORK_BYTES_PER_MS = 1_000;
-const UNSEALED_MS_MAX = 8_000;
+/** While work goes on, each so many bytes of it add a millisecond: the more writes a seal has, the less each of them costs. */
+const WORK_BYTES_PER_MS = 100;
+export const UNSEALED_MS_MAX = 20_000;
+/** Members find out that their plain objects differ only at a seal. */
+const PLAIN_UNSEALED_MS_MAX = 8_000;
 /** The least time between two asks. */
 const GAP_MS = 200;
 /** Each so many bytes that a seal has to look at add a millisecond to it. */
@@ -14,6 +16,7 @@ const DEMAND_PAUSE_MS_MAX = 60_000;
 export interface Unsealed {
   readonly workBytes: number;
   readonly costBytes: number;
+  readonly isPlain: boolean;
   /** Whether this member's ask is among those that count for it. */
   readonly hasAsked: boolean;
 }
@@ -24,7 +27,8 @@ export interface Unsealed {
  */
 export class SealPacer {
   readonly #demands = new Map<string, { readonly atMs: number; readonly pauseMs: number }>();
-  #workSinceMs: number | undefined;
+  /** Since when there is unsealed work, how much it was at the last look, and since when. */
+  #work: { readonly sinceMs: number; readonly bytes: number; readonly grewMs: number } | undefined;
   #askedMs = Number.NEGATIVE_INFINITY;
   #isWanted = false;
   #isEchoDue = false;
@@ -55,22 +59,31 @@ export class SealPacer {
   }
 
   sealed(): void {
-    this.#workSinceMs = undefined;
+    this.#work = undefined;
     this.#isWanted = false;
     this.#isEchoDue = false;
   }
 
   /** Returns whether to ask now, and then counts that as done. */
-  isDue({ workBytes, costBytes, hasAsked }: Unsealed, nowMs: number): boolean {
+  isDue({ workBytes, costBytes, isPlain, hasAsked }: Unsealed, nowMs: number): boolean {
     const hasWork = workBytes > 0;
-    if (hasWork) this.#workSinceMs ??= nowMs;
     if (!hasWork || hasAsked) this.#isEchoDue = false;
     if (hasAsked) this.#isWanted = false;
-    const unsealedMs = Math.min(UNSEALED_MS_MAX, UNSEALED_MS + Math.floor(workBytes / WORK_BYTES_PER_MS));
-    const isOld = hasWork && nowMs - (this.#workSinceMs ?? nowMs) >= unsealedMs;
+    const isOld = hasWork && this.#isOld(workBytes, isPlain, nowMs);
     if (hasAsked || !(isOld || this.isUrgent)) return false;
     if (nowMs - this.#askedMs < GAP_MS + costBytes / COST_BYTES_PER_MS) return false;
     this.#askedMs = nowMs;
     return true;
+  }
+
+  #isOld(bytes: number, isPlain: boolean, nowMs: number): boolean {
+    if (this.#work?.bytes !== bytes)
+      this.#work = { sinceMs: this.#work?.sinceMs ?? nowMs, bytes, grewMs: nowMs };
+    const { sinceMs, grewMs } = this.#work;
+    const unsealedMs = Math.min(
+      isPlain ? PLAIN_UNSEALED_MS_MAX : UNSEALED_MS_MAX,
+      UNSEALED_MS + Math.floor(bytes / WORK_BYTES_PER_MS),
+    );
+    return nowMs - sinceMs >= unsealedMs || nowMs - grewMs >= UNSEALED_MS;
   }
 }

@@ -347,7 +347,7 @@ export class Machine {
   }
 
   askMessage(): Uint8Array {
-    return this.#encode({ kind: 'ask' });
+    return this.#encode({ kind: 'ask', seal: this.#statements.seal });
   }
 
   resumeMessage(bytesMax: number): Uint8Array {
@@ -473,7 +473,7 @@ export class Machine {
     else if (epoch.names.includes(from)) {
       const statements = this.#statements;
       statements.enter(epoch);
-      if (control.kind === 'ask') this.#ask(from, index, epoch);
+      if (control.kind === 'ask') this.#ask(from, control.seal, index, epoch);
       else if (control.kind === 'ready') {
         if (!statements.ready(from, control, this.version + 1, epoch)) return;
         if (control.fingerprint === OPENING) this.#open(index);
@@ -487,12 +487,10 @@ export class Machine {
   }
 
   /** One of f+1 members is correct, so faulty ones cannot force a seal. */
-  #ask(from: string, index: number, { f, names }: EpochMembers): void {
-    const { asked } = this.#statements;
-    if (asked.has(from)) return;
-    asked.add(from);
+  #ask(from: string, seal: number, index: number, { f, names }: EpochMembers): void {
+    if (!this.#statements.ask(from, seal)) return;
     this.#steps.push({ kind: 'ask', from });
-    if (asked.size <= f) return;
+    if (this.#statements.asked.size <= f) return;
     // A correct member asks only when it has applied its last ask, so nobody can line up many of these seals.
     this.#debts.forgive();
     this.#debts.keepOnly(names);
@@ -548,7 +546,7 @@ export class Machine {
     const canSave = this.#plain?.save() ?? true;
     head.work = 0;
     head.cost = head.version === 1 ? (this.#plain?.length ?? 0) : 0;
-    this.#statements.asked.clear();
+    this.#statements.sealed();
     // A member cannot shed its debt by a seal that its own unpaid writes have caused.
     this.#debts.forgive((this.#options.sealWork ?? SEAL_WORK) / 2);
     if (canSave)

@@ -11,8 +11,8 @@ import { readSignedParts, type Signed, type SignedPart, signedOf } from './signe
 export type Control =
   /** Has no effect: its sender learns that it has applied everything before it. */
   | { readonly kind: 'sync'; readonly id: string }
-  /** Asks for a seal. */
-  | { readonly kind: 'ask' }
+  /** Asks for the seal with this number, modulo `SEAL_NUMBERS`. */
+  | { readonly kind: 'ask'; readonly seal: number }
   /** Pays for the work of the sender's commands with so many zeros, and asks for the end of its pause. */
   | { readonly kind: 'resume'; readonly padding: number }
   /** The sender's clock, in milliseconds since 1970. */
@@ -62,6 +62,8 @@ export const COMMAND_BYTES_MIN = 32;
 export const PLAIN_DEPTH_MAX = 1_000;
 /** Ids, fingerprints and digests of keys have 16 bytes. */
 export const ID_DIGITS = 32;
+/** An ask that is late by so many seals counts again, which does no harm. */
+export const SEAL_NUMBERS = 8;
 const NOTE_LENGTH_MAX = 1_024;
 /** The end of the range of `Date`. */
 const CLOCK_MS_MAX = 8_640_000_000_000_000;
@@ -90,6 +92,7 @@ export class BinaryMessages {
   encode(message: Control): Uint8Array {
     const writer = new ByteWriter().raw(this.#head).u8(KINDS[message.kind]);
     if (message.kind === 'sync') writer.raw(bytesOfId(message.id));
+    else if (message.kind === 'ask') writer.u8(message.seal);
     else if (message.kind === 'tick') writer.u64(message.ms);
     else if (message.kind === 'resume') writer.raw(new Uint8Array(message.padding));
     else if (message.kind === 'note') writer.raw(this.#platform.bytesOf(message.text));
@@ -150,7 +153,7 @@ export class BinaryMessages {
       case KINDS.sync:
         return { kind: 'sync', id: id() };
       case KINDS.ask:
-        return { kind: 'ask' };
+        return controlOf({ kind: 'ask', seal: reader.u8() });
       case KINDS.resume:
         return { kind: 'resume', padding: reader.view(reader.remaining).length };
       case KINDS.tick:
@@ -254,8 +257,8 @@ export class JsonMessages {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function controlOf({ kind, ms, version, fingerprint, force, text }: Fields): Control | undefined {
-  if (kind === 'ask') return { kind };
+function controlOf({ kind, seal, ms, version, fingerprint, force, text }: Fields): Control | undefined {
+  if (kind === 'ask' && isCount(seal, SEAL_NUMBERS - 1)) return { kind, seal };
   if (kind === 'tick' && isCount(ms, CLOCK_MS_MAX)) return { kind, ms };
   if (kind === 'note' && typeof text === 'string' && text.length <= NOTE_LENGTH_MAX) return { kind, text };
   if (kind === 'ready' && isCount(version, 0xffff) && isId(fingerprint))

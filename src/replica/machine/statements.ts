@@ -1,4 +1,4 @@
-import type { Control } from './messages.ts';
+import { type Control, SEAL_NUMBERS } from './messages.ts';
 import type { EpochMembers } from './steps.ts';
 
 export type Ready = Omit<Extract<Control, { kind: 'ready' }>, 'kind'>;
@@ -6,6 +6,7 @@ export type Ready = Omit<Extract<Control, { kind: 'ready' }>, 'kind'>;
 /** `Statements` as JSON, with members in the order of their names. */
 export interface SavedStatements {
   readonly epoch: number;
+  readonly seal: number;
   readonly asked: readonly string[];
   readonly clocks: readonly (readonly [string, number])[];
   readonly readies: readonly (readonly [string, Ready])[];
@@ -17,13 +18,15 @@ export interface SavedStatements {
  */
 export class Statements {
   #epoch: number;
-  /** Those that have asked for a seal since the last one. */
+  #seal: number;
+  /** Those that have asked for the next seal. */
   readonly asked: Set<string>;
   readonly #clocks: Map<string, number>;
   readonly #readies: Map<string, Ready>;
 
   constructor(saved?: SavedStatements) {
     this.#epoch = saved?.epoch ?? 0;
+    this.#seal = saved?.seal ?? 0;
     this.asked = new Set(saved?.asked);
     this.#clocks = new Map(saved?.clocks);
     this.#readies = new Map(saved?.readies);
@@ -32,6 +35,7 @@ export class Statements {
   save(): SavedStatements {
     return {
       epoch: this.#epoch,
+      seal: this.#seal,
       asked: [...this.asked].sort(),
       clocks: byName(this.#clocks),
       readies: byName(this.#readies),
@@ -45,6 +49,26 @@ export class Statements {
     this.asked.clear();
     this.#clocks.clear();
     this.#readies.clear();
+  }
+
+  /** The number of the next seal. */
+  get seal(): number {
+    return this.#seal;
+  }
+
+  /**
+   * Returns whether the ask counts. All members ask at about the same time, and f+1 suffice. If the others counted for the next
+   * seal, each seal would cause another for as long as commands come.
+   */
+  ask(from: string, seal: number): boolean {
+    if (seal !== this.#seal || this.asked.has(from)) return false;
+    this.asked.add(from);
+    return true;
+  }
+
+  sealed(): void {
+    this.#seal = (this.#seal + 1) % SEAL_NUMBERS;
+    this.asked.clear();
   }
 
   /** Returns the (f+1)-th highest clock, or 0. A correct member's clock has shown at least that. */

@@ -10,6 +10,7 @@ import {
   encodeTransferMessage,
   MachineMessages,
   type PeerMessage,
+  SEAL_NUMBERS,
   type SealOffer,
 } from '../../replica/index.ts';
 import { toByteString } from '../../state/index.ts';
@@ -182,7 +183,8 @@ export class MachineLiar {
       for (const note of notes.filter(() => prng.chance(1, 2)))
         payloads.push(say({ kind: 'note', text: JSON.stringify(note) }));
     }
-    if (this.#tells('flood of asks')) for (let at = 0; at < 8; at += 1) payloads.push(say({ kind: 'ask' }));
+    if (this.#tells('flood of asks'))
+      for (let seal = 0; seal < SEAL_NUMBERS; seal += 1) payloads.push(say({ kind: 'ask', seal }));
     if (this.#tells('flood of commands')) {
       const payment = (at: number): Payment => ({ to: 'p0', id: `${at}`, amount: 1 + at, memo: '' });
       payloads.push(

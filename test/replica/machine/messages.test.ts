@@ -14,7 +14,7 @@ test('the bytes of the messages are fixed', () => {
   expect([list, machine.syncMessage(ID), machine.askMessage(), machine.tickMessage(258)].map(toHex)).toEqual([
     `${HEAD}01${ID}0001${toHex(Buffer.from('{"a":2,"b":1}'))}`,
     `${HEAD}02${ID}`,
-    `${HEAD}03`,
+    `${HEAD}0300`,
     `${HEAD}040000000000000102`,
   ]);
 });
@@ -99,5 +99,20 @@ test.each([1, 2, 3].flatMap((f) => [1, 2, 3].map((more) => [3 * f + more, f])))(
     ask(0);
     ask(0);
     expect(member.of('seal')).toHaveLength(1);
+  },
+);
+
+test.each([1, 2, 3].flatMap((f) => [1, 2, 3].map((more) => [3 * f + more, f])))(
+  'if all %i members ask at once there is one seal, and no ask is left for the next',
+  (n, f) => {
+    for (const rules of [ECHO, { initial: () => ({}), apply() {} }]) {
+      const { order, member } = alone(rules);
+      order.epoch = epochOf(n, f);
+      for (let seals = 1; seals <= 10; seals += 1) {
+        const ask = order.machine.askMessage();
+        for (const name of order.epoch.names) order.send(name, ask);
+        expect([member.of('seal').length, order.machine.asked]).toEqual([seals, []]);
+      }
+    }
   },
 );
