@@ -44,13 +44,17 @@ export class Bank {
     return Promise.all(members.map((member) => member.ask(name, argument)));
   }
 
-  /** Spreads the callers over the members. They work for `ms`, or while `during` runs. */
-  load({ callers, ms = Number.POSITIVE_INFINITY, during, members = this.members }) {
+  /**
+   * Spreads the callers over the members. They work for `ms`, or while `during` runs. With `after` the measured time goes on until that
+   * has run.
+   */
+  load({ callers, ms = Number.POSITIVE_INFINITY, during, after, members = this.members }) {
     const calling = members.slice(0, callers);
     const each = { accounts: this.#accounts, callers: Math.round(callers / calling.length), ms };
     return measured(this.#pids(members), async () => {
       const ending = during?.().finally(() => this.all('rest', undefined, calling));
       const [took] = await Promise.all([this.all('load', each, calling), ending]);
+      await after?.();
       return took.flat();
     });
   }

@@ -22,7 +22,10 @@ async function start(dir, accounts, isFirst, { signal, members, callers, beside,
     return system;
   };
   const bank = await started(new Bank(signal), 'bank', accounts, members);
-  const runs = { ours: (ms) => bank.load({ callers, ms }) };
+  // A large state is sealed seldom, so its runs are longer. Each run pays for the seal of its last commands.
+  const runs = {
+    ours: (ms) => bank.load({ callers, ms: isFirst ? ms : 3 * ms, after: () => bank.settle() }),
+  };
   if (isFirst) {
     const order = await started(new Bank(signal), 'order', undefined, members);
     runs['ours, one caller'] = (ms) => bank.load({ callers: 1, ms: ms / 3 });
@@ -74,7 +77,7 @@ async function measureSize(dir, accounts, isFirst, options) {
       );
       for (const [name, run] of Object.entries(runs)) {
         signal.throwIfAborted();
-        const result = await run(round === 0 && name === 'ours' ? warmUpMs : runMs);
+        const result = await run(round === 0 && name === 'ours' && isFirst ? warmUpMs : runMs);
         // The next system must not pay for a commit of this one.
         await bank.settle();
         if (round > 0) results[name].push(result);

@@ -1,11 +1,11 @@
 // One member of a bank with `transact`, and its callers.
-import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setImmediate } from 'node:timers/promises';
 import { createNode, replicate } from '../../dist/index.js';
 import { startHttp } from '../../dist/node/server/http/index.js';
 import { createMetrics } from '../../dist/node/server/metrics/index.js';
 import { serve } from '../cluster/calls.mjs';
 import { anyTransfer, keepCalling } from './calling.mjs';
+import { watchStalls } from './stalls.mjs';
 
 /** One command opens this many accounts. */
 const OPENED = 1_000;
@@ -26,10 +26,10 @@ const rules = {
   },
 };
 
-const delays = monitorEventLoopDelay({ resolution: 5 });
 let node;
 let bank;
 let untilMs = 0;
+let endWatch;
 
 serve({
   async start({ clusterFile, keyFile, dataDir }) {
@@ -77,14 +77,10 @@ serve({
     untilMs = 0;
   },
   watchStalls() {
-    delays.reset();
-    delays.enable();
+    endWatch = watchStalls();
   },
   /** The longest since `watchStalls`. */
-  stallMs() {
-    delays.disable();
-    return delays.max / 1e6;
-  },
+  stalls: () => endWatch(),
   heapBytes() {
     globalThis.gc();
     return process.memoryUsage().heapUsed;

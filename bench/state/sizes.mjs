@@ -6,11 +6,17 @@ import { mean, whole } from './text.mjs';
 
 const CALLERS = 512;
 
+async function longestStalls(bank, members) {
+  const all = await bank.all('stalls', undefined, members);
+  const longest = (name) => Math.max(...all.map((one) => one[name]));
+  return { stallMs: longest('stallMs'), ownStallMs: longest('ownStallMs') };
+}
+
 /** Measures three members before and while the fourth fetches the whole state. */
 async function measureFetch(bank, { runMs }) {
   const members = bank.members.slice(0, 3);
   const callers = (3 * CALLERS) / 4;
-  const before = await bank.load({ members, callers, ms: runMs });
+  const before = await bank.load({ members, callers, ms: 3 * runMs });
   await bank.kill();
   await bank.forgetState();
   await bank.restart();
@@ -19,8 +25,8 @@ async function measureFetch(bank, { runMs }) {
     if (!(await bank.members[3].ask('replicate'))) throw new Error('the member has not fetched its state');
   };
   const during = await bank.load({ members, callers, during: fetch });
-  const stallMs = Math.max(...(await bank.all('stallMs', undefined, members)));
-  return { seconds: during.seconds, ratio: during.perSecond / before.perSecond, stallMs };
+  const stalls = await longestStalls(bank, members);
+  return { seconds: during.seconds, ratio: during.perSecond / before.perSecond, ...stalls };
 }
 
 /** Returns the time from the start of a member that was killed under load until it is current. */
@@ -39,20 +45,24 @@ async function measureSize(dir, accounts, withFetch, options) {
   try {
     await bank.start(dir, accounts);
     console.error(`${whole(accounts)} accounts are open: load, restarts${withFetch ? ', a fetch' : ''}`);
-    await bank.load({ callers: CALLERS, ms: warmUpMs });
+    await bank.load({ callers: CALLERS, ms: warmUpMs, after: () => bank.settle() });
     await bank.all('watchStalls');
-    const { perSecond, cpuMicros } = await bank.load({ callers: CALLERS, ms: runMs });
-    const stallMs = Math.max(...(await bank.all('stallMs')));
+    const { perSecond, cpuMicros } = await bank.load({
+      callers: CALLERS,
+      ms: 3 * runMs,
+      after: () => bank.settle(),
+    });
+    const stalls = await longestStalls(bank);
     const heapBytes = Math.max(...(await bank.all('heapBytes')));
     const fetch = withFetch ? await measureFetch(bank, options) : undefined;
     const restarts = [];
     while (restarts.length < rounds) restarts.push(await measureRestart(bank, options));
     await bank.check();
     const restartMs = percentile(restarts, 50);
-    const figures = { perSecond, cpuMicros: mean(cpuMicros), stallMs, heapBytes, restartMs, fetch };
+    const figures = { perSecond, cpuMicros: mean(cpuMicros), ...stalls, heapBytes, restartMs, fetch };
     say(
       `${whole(accounts).padStart(10)} accounts: ${whole(perSecond)} transfers/s, ${whole(figures.cpuMicros)} µs a transfer and member, ` +
-        `longest stall ${whole(stallMs)} ms, heap ${whole(heapBytes / 2 ** 20)} MiB, restart ${whole(restartMs)} ms`,
+        `longest stall ${whole(stalls.stallMs)} ms (own ${whole(stalls.ownStallMs)}), heap ${whole(heapBytes / 2 ** 20)} MiB, restart ${whole(restartMs)} ms`,
       { event: 'size', accounts, ...figures },
     );
     return figures;
@@ -70,14 +80,11 @@ export async function compareSizes(options) {
   const [small, { fetch }, large] = all;
   const [few, some, many] = sizes.map(whole);
   const growth = (name) => large[name] / small[name];
+  const longest = (name) => Math.max(...[...all, fetch].map((one) => one[name]));
   return [
     ['cpu', `processor time of a transfer, ${many} ÷ ${few}`, [growth('cpuMicros')], '≤ 2.5'],
-    [
-      'stall',
-      'longest stall of an event loop, ms',
-      [Math.max(...[...all, fetch].map((one) => one.stallMs))],
-      '≤ 50',
-    ],
+    ['stall', 'longest stall of an event loop, ms', [longest('stallMs')], '≤ 50'],
+    ['own-stall', 'the same without waiting for a core', [longest('ownStallMs')], '≤ 50'],
     ['heap', `JavaScript heap, ${many} ÷ ${few}`, [growth('heapBytes')], '≤ 1.5'],
     ['restart', `restart after kill -9, ${many} ÷ ${few}`, [growth('restartMs')], '≤ 2'],
     ['fetch', `rate while one fetches ${some} (${whole(fetch.seconds)} s) ÷ before`, [fetch.ratio], '≥ 0.6'],
