@@ -11,6 +11,8 @@ import { encodeSaved, type Saved } from './saved.ts';
 /** So many commits may wait before applying does. */
 const COMMITS_MAX = 2;
 const RETRY_MS = 1_000;
+/** Entries that have waited for a commit are hashed so many at a time, which takes a few milliseconds. */
+const SLICE_ENTRIES = 1_024;
 
 /** One commit of the state. */
 export interface Commit {
@@ -162,7 +164,8 @@ export class Committer {
       while (this.#queue.length > 0 && !this.#isStopped) {
         const items = this.#queue;
         this.#queue = [];
-        for (const item of items) {
+        for (const [at, item] of items.entries()) {
+          if (at % SLICE_ENTRIES === SLICE_ENTRIES - 1) await this.#giveWay();
           if (this.#isStopped) break;
           if (item instanceof Uint8Array) this.#options.log.append(item);
           else await ('rebase' in item ? this.#rebase(item.rebase) : this.#commit(item));
@@ -175,6 +178,12 @@ export class Committer {
     }
     this.#isStateDue = false;
     this.#running = undefined;
+  }
+
+  async #giveWay(): Promise<void> {
+    const { clock } = this.#options.node.ports;
+    // A driven clock would not call back unless somebody waits.
+    if (clock.driven === undefined) await new Promise<void>((resolve) => clock.soon(resolve));
   }
 
   async #rebase(base: number): Promise<void> {

@@ -64,6 +64,37 @@ test('one message of slow commands leaves it free too, and a replica that closes
   expect((await replicate(node, rules)).get(['count'])).toBe(200);
 });
 
+test('the entries that have waited for a commit enter the outcome log over many turns', async () => {
+  const node = await new TestCluster({ members: 1, ordered: true }).start(0);
+  const { storage } = node.ports;
+  const open = storage.openState.bind(storage);
+  let release: () => void;
+  const released = new Promise((resolve) => (release = resolve));
+  let begin: () => void;
+  const begun = new Promise((resolve) => (begin = resolve));
+  storage.openState = async (...what) => {
+    const store = await open(...what);
+    const commit = store.commit.bind(store);
+    store.commit = async (writes, ...rest) => {
+      if ([...writes.values()].includes('"held"')) await Promise.all([begin(), released]);
+      return commit(writes, ...rest);
+    };
+    return store;
+  };
+  const machine = await replicate(node, { transact: (tx, value) => tx.put(['last'], value) });
+  await Promise.all([machine.submit('held'), begun]);
+  await Promise.all(Array.from({ length: 10_000 }, (_, i) => machine.submit(i)));
+  const size = () => node.status().machines[0].outcomes.size;
+  expect(size()).toBeLessThan(10);
+  release();
+  const steps = [];
+  for (let before = size(); before < 10_000; before = size()) {
+    await new Promise(setImmediate);
+    steps.push(size() - before);
+  }
+  expect(Math.max(...steps)).toBeLessThanOrEqual(2_048);
+});
+
 test('a replica whose commits hang keeps its log whatever the retention, holds back its member, and says so', async () => {
   const scene = await Scene.open({ n: 1 });
   const node = scene.node(0);
