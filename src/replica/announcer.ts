@@ -70,13 +70,14 @@ export class Announcer {
   #ask(isSealAwaited: boolean): void {
     const { node, follower, speaker, pacer } = this.#options;
     const { machine } = follower;
-    // The commit that runs may be the seal that is needed. And seals that line up behind a long one would stop all applying.
-    if (!speaker.isFree('ask', follower.index) || !follower.isAllCommitted) return;
-    if (isSealAwaited) pacer.want();
+    if (!speaker.isFree('ask', follower.index)) return;
+    // The commit that runs may be the seal that the caller needs.
+    if (isSealAwaited && follower.isAllCommitted) pacer.want();
     const unsealed = {
       workBytes: machine.unsealedWork,
       costBytes: machine.sealCost,
       isPlain: machine.isPlain,
+      isCommitting: !follower.isAllCommitted,
       hasAsked: machine.asked.includes(node.name),
     };
     if (pacer.isDue(unsealed, node.ports.clock.nowMs())) speaker.say('ask', machine.askMessage());

@@ -5,6 +5,11 @@ const WORK_BYTES_PER_MS = 100;
 export const UNSEALED_MS_MAX = 20_000;
 /** Members find out that their plain objects differ only at a seal. */
 const PLAIN_UNSEALED_MS_MAX = 8_000;
+/**
+ * Seals that line up behind a commit stop all applying, so none is asked for while one runs. After this time the disk hangs, and
+ * applying should stop.
+ */
+const COMMIT_MS_MAX = 60_000;
 /** The least time between two asks. */
 const GAP_MS = 200;
 /** Each so many bytes that a seal has to look at add a millisecond to it. */
@@ -17,6 +22,7 @@ export interface Unsealed {
   readonly workBytes: number;
   readonly costBytes: number;
   readonly isPlain: boolean;
+  readonly isCommitting: boolean;
   /** Whether this member's ask is among those that count for it. */
   readonly hasAsked: boolean;
 }
@@ -29,6 +35,7 @@ export class SealPacer {
   readonly #demands = new Map<string, { readonly atMs: number; readonly pauseMs: number }>();
   /** Since when there is unsealed work, how much it was at the last look, and since when. */
   #work: { readonly sinceMs: number; readonly bytes: number; readonly grewMs: number } | undefined;
+  #committingSinceMs: number | undefined;
   #askedMs = Number.NEGATIVE_INFINITY;
   #isWanted = false;
   #isEchoDue = false;
@@ -65,7 +72,9 @@ export class SealPacer {
   }
 
   /** Returns whether to ask now, and then counts that as done. */
-  isDue({ workBytes, costBytes, isPlain, hasAsked }: Unsealed, nowMs: number): boolean {
+  isDue({ workBytes, costBytes, isPlain, isCommitting, hasAsked }: Unsealed, nowMs: number): boolean {
+    this.#committingSinceMs = isCommitting ? (this.#committingSinceMs ?? nowMs) : undefined;
+    if (isCommitting && nowMs - (this.#committingSinceMs ?? nowMs) < COMMIT_MS_MAX) return false;
     const hasWork = workBytes > 0;
     if (!hasWork || hasAsked) this.#isEchoDue = false;
     if (hasAsked) this.#isWanted = false;

@@ -29,7 +29,8 @@ test('a member that returns after the logs have moved on fetches the state, and 
   const { receipt, result } = await scene.done(back.submitWithReceipt(command, { idempotencyKey: 'k' }));
   expect(verifyOutcome(receipt, { ...scene.trust, command, result })).toMatchObject({ repeated: true });
   expect([back.query('balance', 'ann'), back.query('balance', 'a499')]).toEqual([11, 499]);
-  expect(scene.states[3]).toEqual(['running', 'fetching', 'running']);
+  // It is `starting` while it applies what was ordered after the seal that it has fetched.
+  expect(scene.states[3].filter((state) => state !== 'starting')).toEqual(['running', 'fetching', 'running']);
 });
 
 test.each([4, 5, 6, 7, 10])(
