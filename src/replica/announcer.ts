@@ -72,12 +72,12 @@ export class Announcer {
     const { machine } = follower;
     if (!speaker.isFree('ask', follower.index)) return;
     // The commit that runs may be the seal that the caller needs.
-    if (isSealAwaited && follower.isAllCommitted) pacer.want();
+    if (isSealAwaited && !follower.isSealing) pacer.want();
     const unsealed = {
       workBytes: machine.unsealedWork,
       costBytes: machine.sealCost,
       isPlain: machine.isPlain,
-      isCommitting: !follower.isAllCommitted,
+      isSealing: follower.isSealing,
       hasAsked: machine.asked.includes(node.name),
     };
     if (pacer.isDue(unsealed, node.ports.clock.nowMs())) speaker.say('ask', machine.askMessage());

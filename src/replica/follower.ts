@@ -76,6 +76,8 @@ export class Follower {
   #committed: number;
   /** The last commit that was begun. */
   #saving: { readonly index: number; readonly atMs: number };
+  /** The seals that are not committed yet. */
+  #openSeals = 0;
   #unsavedBytes = 0;
   #appliedBytes = 0;
   /** What the member had delivered when the migration that runs began. */
@@ -138,9 +140,9 @@ export class Follower {
     return this.#nextLeaf;
   }
 
-  /** Whether no commit is under way. */
-  get isAllCommitted(): boolean {
-    return this.#committer.isIdle;
+  /** Whether the commit of a seal is under way. */
+  get isSealing(): boolean {
+    return this.#openSeals > 0;
   }
 
   /** The changes of its store. They are remembered from the first call on. */
@@ -385,6 +387,7 @@ export class Follower {
         const { batch, version, now } = step.seal;
         if (this.#base !== undefined) this.#nextLeaf += 1;
         pacer.sealed();
+        this.#openSeals += 1;
         this.#commit(batch, { version, now });
       }
       leaf = undefined;
@@ -467,6 +470,7 @@ export class Follower {
   #onCommitted({ batch, saved }: Commit, offer: SealOffer | undefined): void {
     const { order, onCommitted } = this.#options;
     this.machine.committed(batch);
+    if (saved.seal !== undefined) this.#openSeals -= 1;
     this.#committed = saved.index;
     this.#feed?.add(saved.index, batch.writes);
     void order.acknowledge(saved.index);

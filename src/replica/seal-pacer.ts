@@ -6,7 +6,7 @@ export const UNSEALED_MS_MAX = 20_000;
 /** Members find out that their plain objects differ only at a seal. */
 const PLAIN_UNSEALED_MS_MAX = 8_000;
 /**
- * Seals that line up behind a commit stop all applying, so none is asked for while one runs. After this time the disk hangs, and
+ * Seals that line up stop all applying, so none is asked for while one is being committed. After this time the disk hangs, and
  * applying should stop.
  */
 const COMMIT_MS_MAX = 60_000;
@@ -22,7 +22,7 @@ export interface Unsealed {
   readonly workBytes: number;
   readonly costBytes: number;
   readonly isPlain: boolean;
-  readonly isCommitting: boolean;
+  readonly isSealing: boolean;
   /** Whether this member's ask is among those that count for it. */
   readonly hasAsked: boolean;
 }
@@ -35,7 +35,7 @@ export class SealPacer {
   readonly #demands = new Map<string, { readonly atMs: number; readonly pauseMs: number }>();
   /** Since when there is unsealed work, how much it was at the last look, and since when. */
   #work: { readonly sinceMs: number; readonly bytes: number; readonly grewMs: number } | undefined;
-  #committingSinceMs: number | undefined;
+  #sealingSinceMs: number | undefined;
   #askedMs = Number.NEGATIVE_INFINITY;
   #isWanted = false;
   #isEchoDue = false;
@@ -72,9 +72,9 @@ export class SealPacer {
   }
 
   /** Returns whether to ask now, and then counts that as done. */
-  isDue({ workBytes, costBytes, isPlain, isCommitting, hasAsked }: Unsealed, nowMs: number): boolean {
-    this.#committingSinceMs = isCommitting ? (this.#committingSinceMs ?? nowMs) : undefined;
-    if (isCommitting && nowMs - (this.#committingSinceMs ?? nowMs) < COMMIT_MS_MAX) return false;
+  isDue({ workBytes, costBytes, isPlain, isSealing, hasAsked }: Unsealed, nowMs: number): boolean {
+    this.#sealingSinceMs = isSealing ? (this.#sealingSinceMs ?? nowMs) : undefined;
+    if (isSealing && nowMs - (this.#sealingSinceMs ?? nowMs) < COMMIT_MS_MAX) return false;
     const hasWork = workBytes > 0;
     if (!hasWork || hasAsked) this.#isEchoDue = false;
     if (hasAsked) this.#isWanted = false;

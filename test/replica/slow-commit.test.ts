@@ -15,6 +15,24 @@ function slowDown({ ports: { storage, clock } }) {
   };
 }
 
+test('a proof gets its seal although other traffic makes the replicas save without a pause', async () => {
+  const scene = await Scene.open();
+  for (const id of scene.ids) slowDown(scene.node(id));
+  await scene.replicate(scene.ids, bank());
+  await scene.submit(0, { to: 'ann', amount: 1 });
+  const filler = Array.from({ length: 16 }, () => new Uint8Array(8_000));
+  scene.each = () => {
+    if (scene.nowMs % 100 === 0)
+      scene
+        .node(3)
+        .broadcastMany(filler)
+        .catch(() => undefined);
+  };
+  await scene.run(2 * COMMIT_MS);
+  await scene.submit(0, { to: 'ann', amount: 1 });
+  expect((await scene.done(scene.machines[0].prove(['balance', 'ann']), 3 * COMMIT_MS)).value).toBe(2);
+});
+
 test('proofs that wait for a slow commit line up no seals behind it, so commands go on', async () => {
   const scene = await Scene.open();
   for (const id of scene.ids) slowDown(scene.node(id));

@@ -196,7 +196,7 @@ export class Machine {
     return this.#head.cost;
   }
 
-  /** The members that have asked for a seal since the last one. */
+  /** The members that have asked for a seal since the last one that was asked for. */
   get asked(): readonly string[] {
     return [...this.#statements.asked];
   }
@@ -491,6 +491,7 @@ export class Machine {
     if (!this.#statements.ask(from, seal)) return;
     this.#steps.push({ kind: 'ask', from });
     if (this.#statements.asked.size <= f) return;
+    this.#statements.granted();
     // A correct member asks only when it has applied its last ask, so nobody can line up many of these seals.
     this.#debts.forgive();
     this.#debts.keepOnly(names);
@@ -546,7 +547,6 @@ export class Machine {
     const canSave = this.#plain?.save() ?? true;
     head.work = 0;
     head.cost = head.version === 1 ? (this.#plain?.length ?? 0) : 0;
-    this.#statements.sealed();
     // A member cannot shed its debt by a seal that its own unpaid writes have caused.
     this.#debts.forgive((this.#options.sealWork ?? SEAL_WORK) / 2);
     if (canSave)

@@ -51,7 +51,7 @@ export class Statements {
     this.#readies.clear();
   }
 
-  /** The number of the next seal. */
+  /** The number of the next seal that members ask for. */
   get seal(): number {
     return this.#seal;
   }
@@ -66,7 +66,8 @@ export class Statements {
     return true;
   }
 
-  sealed(): void {
+  /** Other seals do not count: they fall elsewhere at a member that has diverged, and it needs one in common with the others. */
+  granted(): void {
     this.#seal = (this.#seal + 1) % SEAL_NUMBERS;
     this.asked.clear();
   }

@@ -3,7 +3,7 @@ import { toHex } from '../../../src/base/index.ts';
 import { MACHINE_PLATFORM } from '../../../src/node/platform/machine.ts';
 import { checkRules, MachineMessages } from '../../../src/replica/machine/index.ts';
 import { createTestCluster } from '../../../src/testing/index.ts';
-import { alone, epochOf, ID, thrownBy } from './kit.ts';
+import { alone, epochOf, ID, Member, Order, thrownBy } from './kit.ts';
 
 const ECHO = { name: 'e', transact: (_, command) => command };
 const HEAD = 'ff71756f72756dfe010165';
@@ -116,3 +116,12 @@ test.each([1, 2, 3].flatMap((f) => [1, 2, 3].map((more) => [3 * f + more, f])))(
     }
   },
 );
+
+test('members that have sealed by themselves at different places still share the seals that are asked for', () => {
+  const members = [new Member(ECHO), new Member(ECHO, { sealWork: 1 })];
+  const order = new Order(...members);
+  order.send('p1', order.machine.askMessage());
+  order.submit(1);
+  order.send('p2', order.machine.askMessage());
+  expect(members.map((member) => member.of('seal').map(({ seal }) => seal.index))).toEqual([[3], [2, 3]]);
+});
