@@ -44,7 +44,7 @@ const store = {
 /** Members in memory, the first with HTTP before any machine runs, and the command line beside their definition. */
 async function desk(members: number) {
   const nodes = await new TestCluster({ members, ordered: true }).startAll();
-  const { port, logged } = await serve(nodes[0]);
+  const { http, port, logged } = await serve(nodes[0]);
   const cwd = temporaryFolder();
   const cluster = serializeClusterDefinition(nodes[0].current.definition);
   writeFileSync(join(cwd, 'cluster.json'), cluster);
@@ -60,7 +60,7 @@ async function desk(members: number) {
     const { code, stdout, stderr } = await cli(...args, '--json');
     return { exit: code, ...jsonLines(stdout + stderr).at(-1) };
   };
-  return { nodes, port, logged, cwd, cluster, get, post, cli, json };
+  return { nodes, http, port, logged, cwd, cluster, get, post, cli, json };
 }
 
 test('commands: results, keys, refusals, lists, and receipts that verify', async () => {
@@ -100,11 +100,13 @@ test('commands: results, keys, refusals, lists, and receipts that verify', async
     ['p1', 190],
     ['nobody', undefined],
   ]) {
-    const proven = (await get('bank/proof', { key: JSON.stringify(['balance', name]) })).json();
+    const proven = (
+      await get('bank/proof', { key: JSON.stringify(['balance', name]), timeout: '60s' })
+    ).json();
     expect(proven.value).toBe(value);
     expect(verifyValue(proven, trust).version).toBe(1);
   }
-  expect((await get('bank/diff/p2')).json()).toMatchObject({ keys: [], complete: true });
+  expect((await get('bank/diff/p2', { timeout: '60s' })).json()).toMatchObject({ keys: [], complete: true });
 
   await Promise.all(nodes.slice(2).map((node) => node.close()));
   const late = await post('bank/commands?timeout=50ms', pay);
@@ -114,6 +116,17 @@ test('commands: results, keys, refusals, lists, and receipts that verify', async
   expectProblem(await get('bank/queries/total', { sync: true, timeout: '50ms' }), 504, 'ERR_TIMEOUT');
   await own.close();
   expectProblem(await get('bank'), 404, 'ERR_NOT_FOUND');
+});
+
+test('a command that waits while the server closes may have an effect, and can be repeated', async () => {
+  const { nodes, http, post } = await desk(4);
+  await Promise.all(nodes.map((node) => replicate(node, store)));
+  await Promise.all(nodes.slice(2).map((node) => node.close()));
+  const waiting = post('store/commands', { echo: 1 });
+  await until(() => nodes[0].status().machines[0].pending > 0);
+  await http.close();
+  expectProblem(await waiting, 503, 'ERR_CLOSED');
+  expect((await waiting).json()).toMatchObject({ definite: false, retryable: true });
 });
 
 test('bad requests and queries that misbehave get a problem, and harm nothing', async () => {

@@ -95,5 +95,14 @@ function nodeProblem(error: unknown): HttpProblem | undefined {
     return problemOf(
       new QuorumcastError('ERR_NOT_READY', error.message, { hint: 'try again', retryable: true }),
     );
+  // Only a client that has gone, or a server that closes, aborts a call. The first hears no answer.
+  if (error.code === 'ERR_ABORTED')
+    return problemOf(
+      new QuorumcastError('ERR_CLOSED', 'the node is closing', {
+        hint: 'repeat it when the node runs again, a command with its idempotency key',
+        definite: error.definite,
+        retryable: true,
+      }),
+    );
   return problemOf(error);
 }
