@@ -198,7 +198,8 @@ test('a survivor gives a backup without a quorum, running or stopped', async () 
   });
   await Promise.all(office.nodes.slice(0, 2).map((node) => node.close()));
 
-  expect(await office.json('backup', 'closed', '--data-dir', 'p0')).toMatchObject({ exit: 0 });
+  const closed = await office.json('backup', 'closed', '--data-dir', 'p0');
+  expect(closed).toMatchObject({ exit: 0 });
   expect(await office.json('backup', 'verify', 'closed')).toMatchObject({
     exit: 0,
     states: [{ certified: true }],
@@ -217,7 +218,7 @@ test('a survivor gives a backup without a quorum, running or stopped', async () 
     exit: 0,
     states: [{ certified: true }],
   });
-  expect(await office.json('backup', 'verify', 'early')).toMatchObject({ exit: 0, size: stopped.size });
+  expect(await office.json('backup', 'verify', 'early')).toMatchObject({ exit: 0, size: closed.size });
 
   await office.start();
   expect(await office.set(0, 1, 3)).toBe(1);

@@ -220,6 +220,10 @@ describe('a read gives the true value if the first member', () => {
         { timeout: NEVER_MS },
       )
       .toBeGreaterThan(old.now + 1);
+    const { index } = await writer.client.get(writer.own);
+    await Promise.all(
+      Object.values(stage.urls).map((url) => patientFetch(`${url}/v1/machines/counter/seal?index=${index}`)),
+    );
     now = old.now + 2;
     expect((await client.get(writer.own)).value).toBe(5);
     expect(named()).toContain('p0 stale');

@@ -145,10 +145,10 @@ test('torchwood and transparency-dev accept the receipts and the export of real 
   );
   await expectReceipt('p0', messages.at(-1));
   await expectReceipt('p1', messages[256]);
-  await expectReceipt('p4', messages[0]);
 
   // The member that joined fetches earlier entries and payloads from its peers.
   await here.until('no gap at p4', async () => (await here.ask('p4', '/v1/status'))?.record.missing === 0);
+  await expectReceipt('p4', messages[0]);
   const [copied] = jsonLines(await cli('record', 'export', 'joined', '--json', '--http', here.url('p4')));
   expect(copied.payloads).toBe(copied.size);
   expectOutside('accepted', 'audit', 'joined/epochs/2/policy', 'joined', ...earlier.slice(0, 4));

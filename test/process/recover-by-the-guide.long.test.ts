@@ -46,7 +46,7 @@ test('a cluster goes on from a backup and a survivor, as the guide says', { time
   const pay = (amount: number) => `state submit {"to":"p2","amount":${amount}} --key k${amount} --receipt`;
   await save('paid.json', pay(1), early);
   await save('first.receipt', 'record receipt 1', early);
-  await done('backup backup', early);
+  await done('backup backup --timeout 60s', early);
   await done(pay(2), early);
   await done('record audit backup');
   await nodes[0].close();
@@ -90,8 +90,10 @@ test('a cluster goes on from a backup and a survivor, as the guide says', { time
   // The payment of 2 is kept, so its key prevents a second one. That of 4 was lost, and takes effect now.
   await done(pay(2), http[0]);
   await done(pay(4), http[1]);
-  expect(await done('state get balance p2', http[3])).toMatch(/\b107\b/);
-  await done('backup backup', http[3]);
+  expect(await done('state get balance p2 --sync', http[3])).toMatch(/\b107\b/);
+  const status = async () => (await fetch(`http://127.0.0.1:${http[3]}/v1/status`)).json();
+  await until(async () => (await status()).record?.missing === 0);
+  await done('backup backup --timeout 60s', http[3]);
   await done('backup verify backup --cluster recovered.json');
   const trust = '--cluster recovered.json --epochs backup';
   for (const line of [
@@ -112,7 +114,7 @@ test('a cluster goes on from a backup and a survivor, as the guide says', { time
   // A change with a pause, in the folder of a member that has a state.
   cpSync(join(cwd, 'data-p1'), join(cwd, '.quorumcast'), {
     recursive: true,
-    filter: (path) => !path.endsWith('lock'),
+    filter: (path) => !/(lock|\.new)$/.test(path),
   });
   const pause = `cluster init new/*.card.json --name ${stage.cluster.name} --ordered --epoch 2 --out paused.json`;
   expect((await typed(pause)).stderr).toMatch(/the state "bank" of this member would BEGIN ANEW/);

@@ -127,6 +127,15 @@ class Consortium {
     }
   }
 
+  /** A member that has begun empty fetches the record in the background. */
+  async backUp(name: string): Promise<void> {
+    await until(
+      `the record of ${name}`,
+      async () => (await this.ask(name, '/v1/status'))?.record?.missing === 0,
+    );
+    await this.at(name, `${guide('backup backup')} --timeout 60s`);
+  }
+
   async vote(digest: string, names: readonly string[]): Promise<void> {
     for (const name of names)
       await this.at(name, guide('cluster vote DIGEST --key NAME.key', { DIGEST: digest }));
@@ -277,7 +286,7 @@ test('a ledger outlives a new member, a new limit, new rules, the loss of one di
   await customers.expectBalances(ALL);
 
   // The backup is made by the member that has had to fetch everything. Three payments come too late for it.
-  await members.at('p3', guide('backup backup'));
+  await members.backUp('p3');
   members.pass('backup', 'p3', ['p1']);
   await members.at('p1', guide('backup verify backup --cluster cluster.json'));
   for (const name of ['p1', 'p2', 'p5']) await customers.pay(name);
@@ -316,7 +325,7 @@ test('a ledger outlives a new member, a new limit, new rules, the loss of one di
 
   // The outsider gets the new definition and a member's backup, and nothing else.
   const outsider = 'p4';
-  await members.at(outsider, guide('backup backup'));
+  await members.backUp(outsider);
   writeFileSync(members.file(outsider, 'first.receipt'), firstReceipt);
   writeFileSync(members.file(outsider, 'first.json'), firstOutcome);
   await members.kill(ALL);

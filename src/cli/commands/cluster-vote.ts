@@ -11,7 +11,7 @@ export interface ClusterVoteOptions extends BallotOptions {
 }
 
 /** A proposal that was just made may still be on its way to this member. */
-const ARRIVAL_MS = 2_000;
+const ARRIVAL_MS = 5_000;
 
 /** Votes for a proposal at this member's node, or takes the vote back. */
 export async function run(cli: Cli, args: readonly string[], options: ClusterVoteOptions): Promise<ExitCode> {
