@@ -5,12 +5,12 @@ import { commandCosts } from '../../bench/costs.mjs';
 const CEILINGS = [
   {
     n: 4,
-    one: { instances: 8.8, syncs: 34, signatures: 19.3, bytes: 23_700, medianDelays: 4.3 },
-    thousand: { instances: 14.1, syncs: 42, signatures: 23.1, bytes: 137_000 },
+    one: { instances: 8.8, syncs: 34, signatures: 18.2, bytes: 23_300, medianDelays: 4.3 },
+    thousand: { instances: 14.1, syncs: 42, signatures: 22, bytes: 137_000 },
   },
   {
     n: 7,
-    one: { instances: 18.3, syncs: 75, signatures: 45, bytes: 139_000 },
+    one: { instances: 15.4, syncs: 66, signatures: 35.2, bytes: 117_000 },
     thousand: { instances: 23.1, syncs: 69, signatures: 38.5, bytes: 359_000 },
   },
 ];
