@@ -4,33 +4,36 @@ import { bank, Scene } from './scene.ts';
 
 const COMMIT_MS = 6_000;
 
-/** Lets every commit of a state take as long as one of a million scattered writes. */
+/** Lets every commit of a state take as long as one of a million scattered writes. Returns what tells whether one waits. */
 function slowDown({ ports: { storage, clock } }) {
   const openState = storage.openState.bind(storage);
+  let isCommitting = false;
   storage.openState = async (...args) => {
     const store = await openState(...args);
     const commit = store.commit.bind(store);
-    store.commit = (...parts) => pause(clock, COMMIT_MS).then(() => commit(...parts));
+    store.commit = async (...parts) => {
+      isCommitting = true;
+      await pause(clock, COMMIT_MS);
+      isCommitting = false;
+      return commit(...parts);
+    };
     return store;
   };
+  return () => isCommitting;
 }
 
-test('a proof gets its seal although other traffic makes the replicas save without a pause', async () => {
+test('a save between two seals, which other traffic can cause without a pause, holds back no ask', async () => {
   const scene = await Scene.open();
-  for (const id of scene.ids) slowDown(scene.node(id));
+  const committing = scene.ids.map((id) => slowDown(scene.node(id)));
   await scene.replicate(scene.ids, bank());
+  await scene.done(scene.node(3).broadcast('no command', { waitFor: 'ordered' }));
+  await scene.until(() => committing.every((isCommitting) => isCommitting()));
   await scene.submit(0, { to: 'ann', amount: 1 });
-  const filler = Array.from({ length: 16 }, () => new Uint8Array(8_000));
-  scene.each = () => {
-    if (scene.nowMs % 100 === 0)
-      scene
-        .node(3)
-        .broadcastMany(filler)
-        .catch(() => undefined);
-  };
-  await scene.run(2 * COMMIT_MS);
-  await scene.submit(0, { to: 'ann', amount: 1 });
-  expect((await scene.done(scene.machines[0].prove(['balance', 'ann']), 3 * COMMIT_MS)).value).toBe(2);
+  const before = scene.ordered();
+  const proof = scene.machines[0].prove(['balance', 'ann']);
+  await scene.run(500);
+  expect(scene.ordered()).toBeGreaterThanOrEqual(before + 2);
+  expect((await scene.done(proof)).value).toBe(1);
 });
 
 test('proofs that wait for a slow commit line up no seals behind it, so commands go on', async () => {
