@@ -149,8 +149,9 @@ export class Recorder {
     this.#note = { ...this.#note, before: this.#note.before ?? learned };
   }
 
-  #noteEnd({ over, epoch, ordered }: OrderState): void {
-    if (!over || !this.#options.order.log.begun || this.#orderedBy(epoch) !== undefined) return;
+  #noteEnd(state: OrderState): void {
+    const { over, epoch, ordered } = state;
+    if (!over || !this.#options.order.log.isCounted(state) || this.#orderedBy(epoch) !== undefined) return;
     this.#note = { ...this.#note, ends: [...this.#note.ends, { epoch, ordered }].slice(-ENDS_MAX) };
   }
 

@@ -240,3 +240,16 @@ test('a file of a later version is refused', async () => {
   header.writeUInt32LE(crc32(header.subarray(0, 12)), 12);
   await expect(reopened(header)).rejects.toMatchObject({ code: 'ERR_DATA_DIR' });
 });
+
+test('a state from before the number of ordered messages was learned never counts, also after a restart', async () => {
+  const state = { epoch: 1, over: true, ordered: 0, checkpoint: undefined };
+  const first = new OrderLog();
+  first.begin(undefined);
+  await first.save(state);
+  for (const log of [first, new OrderLog([...first.records()])]) {
+    log.begin(747);
+    expect(log.isCounted(log.state)).toBe(false);
+    await log.save({ ...state, epoch: 2, ordered: 747 });
+    expect(log.isCounted(log.state)).toBe(true);
+  }
+});

@@ -22,6 +22,13 @@ test.each([
   expect(Object.keys(seen)).toEqual(expect.arrayContaining(['epoch.begun', ...paths]));
 });
 
+test('a member that ends an epoch after a skip does not take it for empty once it has learned where the next begins', async () => {
+  const lines = [];
+  const { violations } = await runLedger({ seed: 81, log: (line) => lines.push(line) });
+  expect(violations).toEqual([]);
+  expect(lines.join('\n')).toMatch(/ p1 stream\.skipped .* p1 epoch\.begun .* p1 record\.filled /s);
+});
+
 test('a sweep has a run for each write of a machine, and its fault is survived', async () => {
   const runs = await ledgerSweep('repair');
   expect(runs.length).toBeGreaterThan(20);

@@ -61,6 +61,8 @@ export class OrderLog {
   #begun: boolean;
   #state: OrderState | undefined;
   #durable: OrderState | undefined;
+  /** The last state that was saved while the number of ordered messages was unknown. */
+  #uncounted: OrderState | undefined;
   readonly consumers = new Map<string, number>();
   /** Undefined keeps everything in memory only. */
   readonly #journal: OrderJournal | undefined;
@@ -75,6 +77,7 @@ export class OrderLog {
       for (const record of saved.records) this.#apply(record);
       this.#state = saved.state;
       this.#durable = saved.state;
+      if (!this.#begun) this.#uncounted = saved.state;
     } else if (records.some((record) => record.kind === 'begin' && record.ordered === undefined)) {
       this.#begun = false;
     }
@@ -112,6 +115,11 @@ export class OrderLog {
   /** The last state that is durable. */
   get state(): OrderState | undefined {
     return this.#durable;
+  }
+
+  /** Whether `ordered` of this state is true. It is not if the member had skipped messages, and has learned their number only since. */
+  isCounted(state: OrderState): boolean {
+    return this.#begun && state !== this.#uncounted;
   }
 
   /** Whether it is known which index comes next. A member that joined has to learn that first. */
@@ -190,6 +198,7 @@ export class OrderLog {
   /** Durably: ordering continues there after a restart. @throws QuorumcastError ERR_STORAGE_FAILED */
   async save(state: OrderState): Promise<void> {
     this.#state = state;
+    if (!this.#begun) this.#uncounted = state;
     this.#journal?.append({ kind: 'state', state });
     await this.#journal?.sync();
     this.#durable = state;
