@@ -117,7 +117,7 @@ export class OrderLog {
     return this.#durable;
   }
 
-  /** Whether `ordered` of this state is true. It is not if the member had skipped messages, and has learned their number only since. */
+  /** Whether this state has the true number of ordered messages. One that was saved after a skip, before that was learned, has not. */
   isCounted(state: OrderState): boolean {
     return this.#begun && state !== this.#uncounted;
   }
