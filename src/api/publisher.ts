@@ -35,6 +35,8 @@ export const PENDING_OVERHEAD_BYTES = 64;
 
 /** What a publisher asks of the record. */
 interface Certifying {
+  /** A checkpoint will soon be needed. */
+  hurry(): void;
   whenCertified(index: number, signal?: Signal): Promise<unknown>;
   receipt(index: number, signal?: Signal): Promise<Receipt>;
 }
@@ -371,6 +373,7 @@ export class Publisher {
   ): Promise<Value> {
     const { record } = this.#options;
     if (record === undefined) return Promise.reject(noRecord());
+    record.hurry();
     const ordered = this.#waitFor(seq, asked, 'ordered') as Promise<OrderedDelivery>;
     return this.#until(
       ordered.then(({ index }) => ask(record, index)),

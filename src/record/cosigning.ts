@@ -11,6 +11,7 @@ import {
   type TreeHead,
   verifyCosignature,
 } from '../proof/index.ts';
+import { SigningPace } from './signing-pace.ts';
 import {
   cosigningTime,
   decodeCosigningMessage,
@@ -110,8 +111,8 @@ interface Waiter {
 }
 
 /**
- * Makes checkpoints of one log: states this member's roots, and collects those of its peers. It verifies a signature only when
- * somebody needs a checkpoint, or once a second, and counts only roots that this member has itself.
+ * Makes checkpoints of one log: states this member's roots, and collects those of its peers. Unless somebody needs a checkpoint it
+ * signs a few times a second, and verifies once. It counts only roots that this member has itself.
  */
 export class Cosigning {
   readonly origin: string;
@@ -125,6 +126,12 @@ export class Cosigning {
   #certified: Certified | undefined;
   readonly #checkpoints = new WeakMap<Certified, SignedCheckpoint>();
   readonly #waiters = new Set<Waiter>();
+  readonly #pace = new SigningPace();
+  /** Whether this member has asked its peers to hurry in this second. */
+  #hasAsked = false;
+  /** What it had stated a second ago, and whether its statements have waited that long for a quorum. */
+  #statedBefore = 0;
+  #isStuck = false;
   #compared: Statement | undefined;
   #isDiverged = false;
   #isClosed = false;
@@ -158,6 +165,11 @@ export class Cosigning {
     return this.#own.newest?.size ?? 0;
   }
 
+  /** The size of the last root that was stated or offered. */
+  get offered(): number {
+    return this.#pace.newest?.size ?? this.stated;
+  }
+
   /** The size of the last checkpoint that was verified; 0 if there is none. */
   get certifiedSize(): number {
     return this.#certified?.size ?? 0;
@@ -171,7 +183,7 @@ export class Cosigning {
 
   /** Counts the members of another epoch from now on, and states the last root again with its key. */
   turn(epoch: CosigningEpoch): void {
-    const last = this.#own.newest;
+    const last = this.#pace.newest ?? this.#own.newest;
     this.#epoch = epoch;
     this.#forget();
     if (last !== undefined) this.state(last.size, last.root);
@@ -188,7 +200,33 @@ export class Cosigning {
     this.#candidates.clear();
     this.#certified = undefined;
     this.#compared = undefined;
+    this.#pace.signed(Number.POSITIVE_INFINITY);
+    this.#statedBefore = 0;
     this.#sendAll(undefined, true);
+  }
+
+  /** As `state`, but the signature may wait for that of a later root. Members that state this size get it too. */
+  offer(size: number, root: Uint8Array): void {
+    if (size <= this.offered || this.#isDiverged || this.#isClosed) return;
+    this.#pace.add({ size, root });
+    if (this.#waiters.size > 0 || this.#isStuck) this.hurry();
+    if (this.#pace.isDue || this.#peers().some(({ statements }) => statements.has(size))) this.#stateNewest();
+  }
+
+  /** Somebody needs a checkpoint, or soon will: this member and its peers sign each root at once for a while. */
+  hurry(): void {
+    if (this.#isDiverged || this.#isClosed) return;
+    if (!this.#hasAsked) this.#sendAll(undefined, true);
+    this.#hasAsked = true;
+    this.#pace.hurry();
+    this.#stateNewest();
+  }
+
+  /** Returns whether a root was waiting. */
+  #stateNewest(): boolean {
+    const { newest } = this.#pace;
+    if (newest !== undefined) this.state(newest.size, newest.root);
+    return newest !== undefined;
   }
 
   /** Signs and sends a root. The caller vouches that it is final. A size that is not beyond the last one is not stated. */
@@ -199,6 +237,7 @@ export class Cosigning {
     const cosignature = keys && cosign(keys.sign, { origin, size, root }, cosigningTime(wallMs()));
     const statement = { size, root, cosignature, isVerified: true };
     keep(this.#own, statement);
+    this.#pace.signed(size);
     this.#sendAll(statement, false);
     this.#judge(size);
   }
@@ -244,6 +283,7 @@ export class Cosigning {
       const waiter = { size, resolve, reject };
       const release = signal && onAbort(signal, () => reject(abortError(signal, what)));
       this.#waiters.add(waiter);
+      this.hurry();
       end = () => {
         this.#waiters.delete(waiter);
         release?.();
@@ -276,10 +316,20 @@ export class Cosigning {
     return new Map(this.#peers().map(({ name, newest }) => [name, newest?.size ?? 0]));
   }
 
+  /** Call it every 50 ms. */
+  signIfDue(): void {
+    this.#pace.tick();
+    if (this.#pace.isDue) this.#stateNewest();
+  }
+
   /** Call it once a second. */
   tick(): void {
     if (this.#isClosed) return;
     const certified = this.certified();
+    // Liars can lead members that do not hurry to sign different sizes.
+    this.#isStuck = this.#statedBefore > this.certifiedSize;
+    this.#statedBefore = this.stated;
+    this.#hasAsked = false;
     for (const voice of this.#peers()) {
       voice.repeats = 0;
       if (certified !== undefined) this.#audit(voice, certified);
@@ -288,6 +338,7 @@ export class Cosigning {
   }
 
   close(): void {
+    this.#stateNewest();
     this.#isClosed = true;
     this.#channel.close();
     for (const waiter of this.#waiters) waiter.reject(closedError());
@@ -324,9 +375,14 @@ export class Cosigning {
     if (voice === undefined || message === 'later') return;
     if (message === 'malformed') this.#options.onFault(from, 'malformed-message');
     else if (message.epoch === this.#epoch.epoch && !voice.isIgnored) {
-      if (message.asks && this.#mayRepeat(voice)) this.#repeat(from);
+      if (message.asks && this.#mayRepeat(voice)) this.#answer(from);
       if (message.statement !== undefined) this.#hear(voice, { ...message.statement, isVerified: false });
     }
+  }
+
+  #answer(peer: string): void {
+    this.#pace.hurry();
+    if (!this.#stateNewest()) this.#repeat(peer);
   }
 
   #mayRepeat(voice: Voice): boolean {
@@ -346,7 +402,9 @@ export class Cosigning {
     }
     // The later root counts: a replica may have repaired its state.
     keep(voice, heard);
-    this.#judge(heard.size);
+    const unsigned = this.#pace.at(heard.size);
+    if (unsigned === undefined) this.#judge(heard.size);
+    else this.state(unsigned.size, unsigned.root);
   }
 
   /** Looks at what members have stated for a size, once this member has stated it too. */

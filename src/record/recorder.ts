@@ -296,7 +296,7 @@ export class Recorder {
 
   #endCut(): void {
     const { size } = this.log;
-    if (size <= (this.#cuts.at(-1)?.size ?? this.cosigning.stated)) return;
+    if (size <= (this.#cuts.at(-1)?.size ?? this.cosigning.offered)) return;
     // The keys of an epoch sign nothing beyond its end.
     if (this.#recorded > (this.#orderedBy(this.#start.cluster.epoch) ?? this.#recorded)) return;
     if (this.#cuts.push({ size, root: this.log.root() }) === 1) this.#options.clock.soon(() => this.#sign());
@@ -305,7 +305,7 @@ export class Recorder {
   #sign(): void {
     const cuts = this.#cuts.length > SIGNED_AT_ONCE_MAX ? this.#cuts.slice(-1) : this.#cuts;
     this.#cuts = [];
-    if (!this.#isStopped) for (const { size, root } of cuts) this.cosigning.state(size, root);
+    if (!this.#isStopped) for (const { size, root } of cuts) this.cosigning.offer(size, root);
   }
 
   /**
@@ -351,6 +351,11 @@ export class Recorder {
   checkpoint(): SignedCheckpoint | undefined {
     const certified = this.cosigning.certified();
     return certified && this.cosigning.checkpointOf(certified);
+  }
+
+  /** A checkpoint will soon be needed. */
+  hurry(): void {
+    this.#cosigning?.hurry();
   }
 
   /** Resolves to a checkpoint that contains the message with this index. @throws QuorumcastError */

@@ -18,7 +18,7 @@ export interface Statement extends TreeHead {
 /** What members send each other about one log, see `docs/wire.md`. */
 export interface CosigningMessage {
   readonly epoch: number;
-  /** The sender wants the newest statement of the receiver. */
+  /** The sender wants the newest statement of the receiver, and the next ones without delay. */
   readonly asks: boolean;
   readonly statement: Statement | undefined;
 }

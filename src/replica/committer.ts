@@ -100,7 +100,7 @@ export class Committer {
   #queue: Item[] = [];
   #commits = 0;
   #running: Promise<void> | undefined;
-  #isStateDue = false;
+  #isOfferDue = false;
   #isStopped = false;
 
   constructor(options: CommitterOptions) {
@@ -135,10 +135,10 @@ export class Committer {
     this.#push({ rebase: index });
   }
 
-  /** Has the root after all entries so far cosigned. */
-  state(): void {
-    if (this.#running === undefined) this.#options.log.state();
-    else this.#isStateDue = true;
+  /** Offers the root after all entries so far for cosigning. */
+  offer(): void {
+    if (this.#running === undefined) this.#options.log.offer();
+    else this.#isOfferDue = true;
   }
 
   /** Resolves when all is written, or nothing more will be. */
@@ -171,12 +171,12 @@ export class Committer {
           else await ('rebase' in item ? this.#rebase(item.rebase) : this.#commit(item));
         }
       }
-      if (this.#isStateDue && !this.#isStopped) this.#options.log.state();
+      if (this.#isOfferDue && !this.#isStopped) this.#options.log.offer();
     } catch (error) {
       this.stop();
       this.#options.onError(error);
     }
-    this.#isStateDue = false;
+    this.#isOfferDue = false;
     this.#running = undefined;
   }
 

@@ -258,7 +258,7 @@ export class Follower {
         }
         // Clients wait for receipts, and members that verify signatures seldom catch up at the same index.
         const isAwaited = this.machine.clients !== undefined && this.hasReplayed;
-        if (isAwaited || this.#index >= order.length) this.#committer.state();
+        if (isAwaited || this.#index >= order.length) this.#committer.offer();
         this.#progressed();
       }
     } catch (error) {

@@ -117,6 +117,7 @@ export class MachineHandle
   async #submitWithReceipt(command: unknown, options: SubmitOptions): Promise<OutcomeReceipt> {
     const log = this.#signedLog();
     const answering = this.#submit(command, options, 'submitWithReceipt');
+    log.hurry();
     let sent: unknown;
     try {
       sent = copyOf(command);

@@ -127,6 +127,17 @@ export class OutcomeLog {
     this.#log.append(entry);
   }
 
+  /** Has the present root cosigned, or soon a later one. */
+  offer(): void {
+    if (this.size > (this.#cosigning?.offered ?? this.size))
+      this.#cosigning?.offer(this.size, this.#log.root());
+  }
+
+  /** A receipt will soon be needed. */
+  hurry(): void {
+    this.#cosigning?.hurry();
+  }
+
   /** Cosigns the present root. */
   state(): void {
     if (this.size > (this.#cosigning?.stated ?? this.size))

@@ -73,6 +73,11 @@ export class Cosignings {
     for (const cosigning of this.#open.values()) cosigning.turn(this.#epoch);
   }
 
+  /** Call it every 50 ms. */
+  signIfDue(): void {
+    for (const cosigning of this.#open.values()) cosigning.signIfDue();
+  }
+
   /** Call it once a second. */
   tick(): void {
     for (const cosigning of this.#open.values()) cosigning.tick();

@@ -331,6 +331,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     this.driver.tick();
     this.#context.channels.tick();
     this.#context.record?.tick();
+    this.#context.cosignings.signIfDue();
     this.#ticks += 1;
     if (this.#ticks % TRIM_TICKS === 0) void this.trim();
     if (this.#ticks % LOOK_TICKS === 0) {

@@ -322,6 +322,7 @@ export class RecordKeeper {
       record.firstIndex === undefined ? start && start.ordered - start.size : record.firstIndex - 1;
     const wanted = record.wantedEdge;
     if (before === undefined || wanted === undefined) return;
+    record.hurry();
     for (const head of [start, record.cosigning.vouched()]) {
       if (head === undefined || before + head.size < wanted.ordered) continue;
       const edge = await this.#download.edge(head);
