@@ -63,7 +63,8 @@ export function isMark(payload: Uint8Array): boolean {
 export function markOf(payload: Uint8Array, n: number): EncodedMark | undefined {
   const mark = readMark(payload);
   if (mark?.seen.length !== 2 * n) return mark?.seen.length === n ? mark : undefined;
-  return { ...mark, seen: mark.seen.slice(0, n), expected: mark.seen.slice(n) };
+  const { round, seen, decided, ordered } = mark;
+  return { round, seen: seen.slice(0, n), expected: seen.slice(n), decided, ordered };
 }
 
 function readMark(payload: Uint8Array): EncodedMark | undefined {

@@ -79,6 +79,11 @@ export class AgreementRunner {
     this.#take(this.#options.agreements.tick());
   }
 
+  /** Whether the present turn has any. */
+  get hasEffects(): boolean {
+    return this.#effects.length > 0;
+  }
+
   /** Ends the turn, and appends its binding statements to the log. True if there were any. */
   append(): boolean {
     const turn = this.#effects;

@@ -16,6 +16,7 @@ import type { Store, StoreMemory } from '../store/index.ts';
 import { AgreementRunner, type AgreementRunnerOptions } from './agreement-runner.ts';
 import { BacklogLimiter } from './backlog/backlog-limiter.ts';
 import { loggedSinceEnd } from './backlog/logged-bytes.ts';
+import { deliversWithoutReady } from './can-wait.ts';
 import type { Clock } from './clock.ts';
 import { type Coroutine, wait } from './coroutine.ts';
 import { Driver, type DriverObserver, type DriverOptions, type Transport } from './driver.ts';
@@ -174,6 +175,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
   const { reading, keyRecords, onFile, onHistory, onChannel } = options;
   driver = new Driver(
     {
+      readiesCanWait: deliversWithoutReady(committee, form),
       clock,
       self,
       own: hooks.participant === undefined ? new OwnStream(self, memory) : undefined,

@@ -15,6 +15,7 @@ import type { MemberEffect, Participant, Stored } from '../member/index.ts';
 import type { Store } from '../store/index.ts';
 import type { AgreementRunner } from './agreement-runner.ts';
 import type { BacklogLimiter } from './backlog/backlog-limiter.ts';
+import { canWait } from './can-wait.ts';
 import { type CatchUpLinks, CatchUpServer } from './catch-up-server.ts';
 import type { Clock } from './clock.ts';
 import { type InboundFrame, InboundQueue } from './inbound-queue.ts';
@@ -63,6 +64,8 @@ class Group {
   readonly turns: Turn[] = [];
   /** Whether any of them binds this member. Otherwise no sync is needed. */
   binds = false;
+  /** Whether somebody may wait for any of them. Otherwise they share the sync of a later turn, or of the next tick. */
+  isAwaited = false;
   /** Their approximate memory. */
   bytes = 0;
 }
@@ -104,7 +107,7 @@ class Turn {
  * Everything else in a turn, such as messages and deliveries, is released only when all records up to its end are durable.
  *
  * Turns do not wait for the disk. While one group of them is being synced, the next ones are computed and written, and share
- * the following sync.
+ * the following sync. A turn that only delivers marks does not even begin one.
  */
 export class Driver {
   readonly #options: DriverOptions;
@@ -225,6 +228,7 @@ export class Driver {
 
   /** Fifty milliseconds have passed. Skips ticks if the disk is too slow. */
   tick(): void {
+    this.#hasten();
     if (this.#tickDue) return;
     this.#tickDue = true;
     // A peer that was throttled may continue now.
@@ -270,6 +274,7 @@ export class Driver {
   /** Prevents further turns and messages. Resolves when everything written is durable, or can no longer become so. */
   async stop(): Promise<void> {
     this.#stopped = true;
+    this.#hasten();
     this.#inbound.clear();
     this.#outgoing.clear();
     this.#pulls.clear();
@@ -318,6 +323,7 @@ export class Driver {
     this.counters.turns += 1;
     const effects = this.#collect();
     const group = this.#written;
+    group.isAwaited ||= !this.#canWait(effects);
     if (this.#append(effects)) {
       this.counters.syncedTurns += 1;
       group.binds = true;
@@ -329,9 +335,26 @@ export class Driver {
     if (this.#due || this.#inbound.isReady(this.#clock.nowMs())) this.#schedule();
   }
 
-  /** What was written since the last sync is made durable, and then leaves. */
+  #canWait(effects: readonly MemberEffect[]): boolean {
+    const { order, agreements, readiesCanWait = false } = this.#options;
+    return order?.hasMoved === false && agreements?.hasEffects !== true && canWait(effects, readiesCanWait);
+  }
+
+  /** Lets no turn that is written wait for a later one. */
+  #hasten(): void {
+    if (!this.#written.binds || this.#failed) return;
+    this.#written.isAwaited = true;
+    try {
+      if (this.#syncing === undefined) this.#commit();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /** What was written since the last sync is made durable, and then leaves, unless it can wait. */
   #commit(): void {
     const group = this.#written;
+    if (group.binds && !group.isAwaited) return;
     this.#written = new Group();
     if (!group.binds) {
       this.#release(group);
@@ -740,6 +763,8 @@ export interface DriverOptions {
   readonly agreements?: AgreementRunner;
   /** Undefined if the cluster has no total order. */
   readonly order?: Orderer | undefined;
+  /** Whether the READYs of delivered marks may wait for a later turn. Default: false. */
+  readonly readiesCanWait?: boolean;
   /** Without it the member vouches for any payload within its window. */
   readonly backlogs?: BacklogLimiter | undefined;
   /** A peer sent the file of a cluster definition. */

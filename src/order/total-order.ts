@@ -424,8 +424,8 @@ export class TotalOrder {
   #vote(sender: NodeId, instance: number, { round, seen, expected }: Mark): void {
     this.#top[sender] = round;
     if (round < this.#decided.round) return;
-    const vote = { at: instance, seen: withOwn(seen, sender, instance) };
-    this.#votesOf(round)[sender] = expected === undefined ? vote : { ...vote, expected };
+    const [at, all] = [instance, withOwn(seen, sender, instance)];
+    this.#votesOf(round)[sender] = expected === undefined ? { at, seen: all } : { at, seen: all, expected };
     this.#advance();
   }
 

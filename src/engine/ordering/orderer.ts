@@ -144,6 +144,9 @@ export class Orderer {
   /** Turns so far, and those of them that are durable. */
   #turns = 0;
   #durableTurns = 0;
+  /** The round at the end of the last turn. */
+  #turnRound = 0;
+  #hasMoved = false;
   /** These steps wait for their turns to become durable. */
   #steps: Step[] = [];
   /** The checkpoint of the last cut whose messages have their indexes. */
@@ -324,6 +327,14 @@ export class Orderer {
   /** A turn is computed, and will be written to the log. */
   computed(): void {
     this.#turns += 1;
+    const { round, pending } = this.#order;
+    this.#hasMoved = this.#steps.at(-1)?.turn === this.#turns || (pending && round !== this.#turnRound);
+    this.#turnRound = round;
+  }
+
+  /** Whether the last turn has decided a cut, or begun a round for which messages wait. */
+  get hasMoved(): boolean {
+    return this.#hasMoved;
   }
 
   /** One more turn is durable: messages get the indexes that follow from it. */
@@ -448,7 +459,8 @@ export class Orderer {
     const mark = this.#order.mark();
     this.#patience.said(mark.round);
     this.#remember(mark);
-    member.mark({ ...mark, decided: this.#placed.round, ordered });
+    const { round, seen, expected = [] } = mark;
+    member.mark({ round, seen, expected, decided: this.#placed.round, ordered });
   }
 
   /** Retention may drop only instances below this one: a restart orders the later ones again. */
