@@ -1,22 +1,36 @@
 // Callers in a process of their own, which submit transfers over HTTP.
-import { once } from 'node:events';
-import { Agent, request } from 'node:http';
-import { json } from 'node:stream/consumers';
+import { Client } from 'undici';
 import { serve } from '../cluster/calls.mjs';
 import { anyTransfer, keepCalling } from './calling.mjs';
 
-const agent = new Agent({ keepAlive: true });
+const HEADERS = ['content-type', 'application/json'];
 
-async function post(address, path, body) {
-  const call = request(`http://${address}/v1/machines/bank/${path}`, {
-    agent,
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
+/** Resolves to the status and text of the answer. Without streams a request costs this process a third of what one of `node:http` does. */
+function exchange(client, path, body) {
+  return new Promise((resolve, reject) => {
+    const answer = { status: 0, text: '' };
+    client.dispatch(
+      { method: 'POST', path, headers: HEADERS, body },
+      {
+        onConnect() {},
+        onError: reject,
+        onHeaders(status) {
+          answer.status = status;
+        },
+        onData(chunk) {
+          answer.text += chunk;
+        },
+        onComplete: () => resolve(answer),
+      },
+    );
   });
-  const [answer] = await once(call.end(JSON.stringify(body)), 'response');
-  const parsed = await json(answer);
-  if (answer.statusCode !== 200 || parsed.outcomes?.some(({ problem }) => problem !== undefined))
-    throw new Error(`a transfer has failed: ${JSON.stringify(parsed).slice(0, 300)}`);
+}
+
+async function post(client, path, body) {
+  const { status, text } = await exchange(client, `/v1/machines/bank/${path}`, JSON.stringify(body));
+  const { outcomes } = JSON.parse(text);
+  if (status !== 200 || outcomes?.some(({ problem }) => problem !== undefined))
+    throw new Error(`a transfer has failed: ${text.slice(0, 300)}`);
 }
 
 serve({
@@ -24,15 +38,19 @@ serve({
   async load({ addresses, accounts, callers, together, ms }) {
     const untilMs = performance.now() + ms;
     const list = () => Array.from({ length: together }, () => ({ command: anyTransfer(accounts) }));
+    const clients = Array.from(
+      { length: callers / together },
+      (_, i) => new Client(`http://${addresses[i % addresses.length]}`),
+    );
     const took = await keepCalling(
-      callers / together,
+      clients.length,
       (nowMs) => nowMs < untilMs,
       (i) =>
         together === 1
-          ? post(addresses[i % addresses.length], 'commands', anyTransfer(accounts))
-          : post(addresses[i % addresses.length], 'commands/list', { commands: list() }),
+          ? post(clients[i], 'commands', anyTransfer(accounts))
+          : post(clients[i], 'commands/list', { commands: list() }),
     );
-    agent.destroy();
+    await Promise.all(clients.map((client) => client.close()));
     return took.flatMap((one) => new Array(together).fill(one));
   },
 });

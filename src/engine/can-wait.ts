@@ -16,7 +16,8 @@ export function canWait(effects: readonly MemberEffect[], withReadies: boolean):
   const isAboutMark = (about: { readonly sender: NodeId; readonly instance: number }): boolean =>
     withReadies &&
     effects.some(
-      (other) => other.kind === 'deliver' && other.sender === about.sender && other.instance === about.instance,
+      (other) =>
+        other.kind === 'deliver' && other.sender === about.sender && other.instance === about.instance,
     );
   return (
     effects.length <= EFFECTS_MAX &&

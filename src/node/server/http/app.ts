@@ -1,5 +1,6 @@
 import type { HttpBindings } from '@hono/node-server';
 import { type Context, Hono } from 'hono';
+import { Trigger } from './deadline.ts';
 import { notFound, type TokenCheck, unauthorized } from './guard.ts';
 import { HttpProblem, logRefusal, problemOf, problemParts } from './problem.ts';
 import type { ResponseBudget } from './response-budget.ts';
@@ -49,12 +50,12 @@ function run(
   authorized: boolean,
 ): Response | Promise<Response> {
   const { incoming, outgoing } = context.env;
-  const gone = new AbortController();
+  const gone = new Trigger();
   const share = shareOf(api, context.req.path, outgoing);
-  if (outgoing.destroyed) gone.abort(GONE);
+  if (outgoing.destroyed) gone.fire(GONE);
   else {
-    outgoing.once('close', () => {
-      gone.abort(GONE);
+    outgoing.on('close', () => {
+      gone.fire(GONE);
       share.release();
     });
   }
@@ -63,11 +64,15 @@ function run(
     share,
     incoming,
     outgoing,
-    gone: gone.signal,
+    gone,
     authorized,
     path: context.req.param(),
-    search: new URL(context.req.url).searchParams,
+    search: searchOf(incoming.url ?? ''),
   });
+}
+
+function searchOf(target: string): URLSearchParams {
+  return target.includes('?') ? new URL(target, 'http://localhost').searchParams : new URLSearchParams();
 }
 
 /** Reserves memory for a response. A client that reads nothing while others wait is disconnected, and that is logged. */

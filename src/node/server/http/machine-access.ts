@@ -1,13 +1,13 @@
 // What all routes of state machines share: finding the machine of a path, deadlines, and the meaning of its errors.
-import { setMaxListeners } from 'node:events';
 import type { MachineStatus } from '../../../api/index.ts';
 import { isError } from '../../../base/index.ts';
 import { isRefusal } from '../../../replica/index.ts';
 import { ERROR_CODES, QuorumcastError } from '../../platform/errors.ts';
 import { type AnyMachine, machinesOf } from '../../replicate/index.ts';
+import { Deadline } from './deadline.ts';
 import { duration, required } from './fields.ts';
 import { HttpProblem, problemOf } from './problem.ts';
-import { type Api, Deadline, type HttpConnection } from './route.ts';
+import type { Api, HttpConnection } from './route.ts';
 import { begunStatus } from './views.ts';
 
 export const NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
@@ -57,8 +57,6 @@ export async function within<Value>(
   work: (signal: AbortSignal) => Promise<Value>,
 ): Promise<Value> {
   const deadline = new Deadline([gone, api.closing], timeoutMs);
-  // Each command of a list listens to it.
-  setMaxListeners(0, deadline.signal);
   try {
     return await work(deadline.signal);
   } catch (error) {

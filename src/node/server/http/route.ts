@@ -1,8 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { clearTimeout, setTimeout } from 'node:timers';
 import { type Accept, parseAccept } from 'hono/utils/accept';
 import leven from 'leven';
 import * as v from 'valibot';
+import type { Signal } from '../../../base/index.ts';
 import type { Logger, QuorumcastNode } from '../../client/api.ts';
 import type { NodeMetrics } from '../metrics/index.ts';
 import { type BodyBudget, sliced } from './body.ts';
@@ -36,7 +36,7 @@ export interface HttpConnection {
   readonly incoming: IncomingMessage;
   readonly outgoing: ServerResponse;
   /** Fires when the client has disconnected or the response was sent. */
-  readonly gone: AbortSignal;
+  readonly gone: Signal;
   /** The memory that this response uses; released when it has left. */
   readonly share: ResponseShare;
   /** Whether the request contains the token, or none is configured. */
@@ -112,12 +112,18 @@ export function route<
     ...rest,
     parameters: { path, query, header },
     run: (call) => {
-      refuseUnknown(call.search, query);
+      const { api, incoming, outgoing, gone, share, authorized, search } = call;
+      if (search.size > 0) refuseUnknown(search, query);
       return handle({
-        ...call,
+        api,
+        incoming,
+        outgoing,
+        gone,
+        share,
+        authorized,
         path: valuesOf<Path>(path, (name) => call.path[name]),
-        query: valuesOf<Query>(query, (name) => call.search.get(name) ?? undefined),
-        header: valuesOf<Header>(header, (name) => headerOf(call.incoming, name)),
+        query: valuesOf<Query>(query, (name) => search.get(name) ?? undefined),
+        header: valuesOf<Header>(header, (name) => headerOf(incoming, name)),
       });
     },
   };
@@ -148,8 +154,9 @@ function headerOf(incoming: IncomingMessage, name: string): string | undefined {
 }
 
 function valuesOf<F extends Fields>(fields: Fields, textOf: (name: string) => string | undefined): Values<F> {
-  const entries = Object.entries(fields).map(([name, field]) => [name, parsed(name, field, textOf(name))]);
-  return Object.fromEntries(entries);
+  const values: Record<string, unknown> = {};
+  for (const name in fields) values[name] = parsed(name, fields[name] as Field<unknown>, textOf(name));
+  return values as Values<F>;
 }
 
 function parsed(name: string, field: Field<unknown>, text: string | undefined): unknown {
@@ -208,53 +215,4 @@ function weightOf(type: string, ranges: readonly Accept[]): number {
     if (found !== undefined) return found.q;
   }
   return 0;
-}
-
-/** An abort signal that fires when one of several others does, or after a time. Call `release` afterwards. */
-export class Deadline {
-  readonly #controller = new AbortController();
-  readonly #others: readonly AbortSignal[];
-  readonly #timer: NodeJS.Timeout | undefined;
-  readonly #onAbort = (event: Event): void => {
-    this.#fire(event.target !== null && 'reason' in event.target ? event.target.reason : undefined);
-  };
-
-  /** Without `timeoutMs` it only depends on the others. */
-  constructor(others: readonly AbortSignal[], timeoutMs?: number) {
-    this.#others = others;
-    for (const other of others) other.addEventListener('abort', this.#onAbort);
-    if (timeoutMs !== undefined) {
-      this.#timer = setTimeout(
-        () => this.#fire(new DOMException('the time is over', 'TimeoutError')),
-        timeoutMs,
-      );
-    }
-    const early = others.find(({ aborted }) => aborted);
-    if (early !== undefined) this.#fire(early.reason);
-  }
-
-  get signal(): AbortSignal {
-    return this.#controller.signal;
-  }
-
-  /** Cancels the timeout. */
-  stopClock(): void {
-    clearTimeout(this.#timer);
-  }
-
-  /** Fires the signal now. */
-  end(): void {
-    if (!this.signal.aborted) this.#fire(new DOMException('no longer wanted', 'AbortError'));
-  }
-
-  /** Removes timer and listeners. Does not fire the signal. */
-  release(): void {
-    this.stopClock();
-    for (const other of this.#others) other.removeEventListener('abort', this.#onAbort);
-  }
-
-  #fire(reason: unknown): void {
-    this.release();
-    this.#controller.abort(reason);
-  }
 }

@@ -293,7 +293,7 @@ const SECURITY_HEADERS: Readonly<Record<string, string>> = {
 
 /** Adds the headers that every response has. */
 export function harden(outgoing: ServerResponse): void {
-  for (const [name, value] of Object.entries(SECURITY_HEADERS)) outgoing.setHeader(name, value);
+  for (const name in SECURITY_HEADERS) outgoing.setHeader(name, SECURITY_HEADERS[name] ?? '');
 }
 
 /** Sends an error response, unless a response has begun. */
@@ -329,7 +329,7 @@ class SocketTurns {
       socket.destroy();
       return;
     }
-    outgoing.once('close', () => {
+    outgoing.on('close', () => {
       const next = this.#waiting.get(socket)?.shift();
       if (next === undefined || socket.destroyed) this.#waiting.delete(socket);
       else next();
@@ -365,7 +365,7 @@ export class StuckReaders {
   /** Watches a response until it was sent. */
   watch(outgoing: ServerResponse): void {
     this.#answers.set(outgoing, { given: 0, left: 0, sinceMs: 0 });
-    outgoing.once('close', () => this.#answers.delete(outgoing));
+    outgoing.on('close', () => this.#answers.delete(outgoing));
   }
 
   /** Call it regularly. `nowMs`: of a monotonic clock. */

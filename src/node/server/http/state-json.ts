@@ -8,6 +8,8 @@ import { HttpProblem } from './problem.ts';
 import type { HttpConnection } from './route.ts';
 import type { JsonOf, SchemaName } from './schemas.ts';
 
+const JSON_TYPE = 'application/json';
+
 /** Longest answer with results or values of a state machine. */
 export const STATE_ANSWER_BYTES_MAX = 4_194_304;
 
@@ -76,11 +78,11 @@ export async function respondRead<Name extends SchemaName>(
 
 /** Answers with JSON that exists already. It counts against the memory of all responses until it is sent. */
 export function respondText({ share, outgoing }: HttpConnection, json: string): Response {
-  const [body, headers] = [`${json}\n`, { 'Content-Type': 'application/json' }];
+  const body = `${json}\n`;
   const bytes = Buffer.byteLength(body);
   share.left(json.length);
-  if (bytes > SLICE_BYTES) return sliced(body, { headers, left: share.left });
+  if (bytes > SLICE_BYTES) return sliced(body, { headers: { 'Content-Type': JSON_TYPE }, left: share.left });
   // A `Response` puts even a short body through a stream, which costs more than a command.
-  outgoing.writeHead(200, { ...headers, 'Content-Length': bytes }).end(body);
+  outgoing.writeHead(200, { 'Content-Type': JSON_TYPE, 'Content-Length': bytes }).end(body);
   return RESPONSE_ALREADY_SENT;
 }

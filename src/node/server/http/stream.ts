@@ -2,8 +2,9 @@ import { clearInterval, setInterval } from 'node:timers';
 import { readerState } from '../../../api/index.ts';
 import type { Delivery } from '../../client/api.ts';
 import { SLICE_BYTES } from './body.ts';
+import { Deadline } from './deadline.ts';
 import { HttpProblem, problemOf } from './problem.ts';
-import { Deadline, type HttpConnection } from './route.ts';
+import type { HttpConnection } from './route.ts';
 
 /** Upper bound of a delivery's length as JSON, relative to its own length: as text, in base64, and in UTF-8. */
 export const JSON_FACTOR = 4;

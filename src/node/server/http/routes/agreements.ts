@@ -3,9 +3,10 @@ import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../../codec/index.ts';
 import { agreementViewJson } from '../../../client/agreement-json.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
 import { parseJson, readJson } from '../body.ts';
+import { Deadline } from '../deadline.ts';
 import { duration, optional, whole } from '../fields.ts';
 import { HttpProblem } from '../problem.ts';
-import { Deadline, type HttpConnection, jsonResponse, respond, route } from '../route.ts';
+import { type HttpConnection, jsonResponse, respond, route } from '../route.ts';
 import { SCHEMAS } from '../schemas.ts';
 
 /** Longest wait per request, less than the idle timeout of connections. */

@@ -5,18 +5,11 @@ import { monotonicMs } from '../../../platform/clock.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
 import { messageDigest } from '../../../platform/sha256.ts';
 import { parseJson, readBody, readJson, requireUtf8, sliced } from '../body.ts';
+import { Deadline } from '../deadline.ts';
 import { choice, duration, headerText, text } from '../fields.ts';
 import { jsonBodyBytesMax, listBodyBytesMax } from '../limits.ts';
 import { HttpProblem } from '../problem.ts';
-import {
-  type Api,
-  Deadline,
-  type HttpConnection,
-  jsonResponse,
-  preferredType,
-  respond,
-  route,
-} from '../route.ts';
+import { type Api, type HttpConnection, jsonResponse, preferredType, respond, route } from '../route.ts';
 import { type JsonOf, SCHEMAS } from '../schemas.ts';
 import { JSON_FACTOR } from '../stream.ts';
 import { deliveryView, senderOf, unknownMessage } from '../views.ts';

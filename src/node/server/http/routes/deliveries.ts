@@ -8,8 +8,9 @@ import type {
   QuorumcastNode,
 } from '../../../client/api.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
+import { Deadline } from '../deadline.ts';
 import { duration, optional, required, whole } from '../fields.ts';
-import { Deadline, type HttpConnection, jsonResponse, respond, route } from '../route.ts';
+import { type HttpConnection, jsonResponse, respond, route } from '../route.ts';
 import { EVENT_STREAM, roomyReader, serverSentEvent, streamed } from '../stream.ts';
 import { begunStatus, deliveryView, orderedView } from '../views.ts';
 

@@ -1,5 +1,6 @@
+import { Deadline } from '../deadline.ts';
 import { duration } from '../fields.ts';
-import { Deadline, jsonResponse, respond, route } from '../route.ts';
+import { jsonResponse, respond, route } from '../route.ts';
 
 export const resume = route({
   method: 'DELETE',

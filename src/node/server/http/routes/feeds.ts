@@ -7,9 +7,10 @@ import { notBegun } from '../../../platform/errors.ts';
 import type { ClusterNode } from '../../../reconfiguration/index.ts';
 import { isLack } from '../../../reconfiguration/record/record-download.ts';
 import { sliced } from '../body.ts';
+import { Deadline } from '../deadline.ts';
 import { duration, flag, optional, whole } from '../fields.ts';
 import { MACHINE, machineOf, within } from '../machine-access.ts';
-import { Deadline, type HttpConnection, route } from '../route.ts';
+import { type HttpConnection, route } from '../route.ts';
 import { boundedJson, respondText } from '../state-json.ts';
 
 const BYTES = 'application/octet-stream';

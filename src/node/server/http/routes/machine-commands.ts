@@ -104,7 +104,7 @@ async function outcomeOf(
   wanted: { readonly receipt: boolean },
   signal: AbortSignal,
 ): Promise<object> {
-  const options = { signal, ...(key !== undefined && { idempotencyKey: key }) };
+  const options = key === undefined ? { signal } : { signal, idempotencyKey: key };
   try {
     if (!wanted.receipt) return { result: await machine.submit(command, options) };
     const outcome = { machine: machine.name, ...(await machine.submitWithReceipt(command, options)) };

@@ -1,5 +1,5 @@
 import { noRecord, type RecordedMessage } from '../../../../api/index.ts';
-import { reasonOf } from '../../../../base/index.ts';
+import { reasonOf, type Signal } from '../../../../base/index.ts';
 import {
   BUNDLED_BYTES_MAX,
   type BundledPayload,
@@ -20,9 +20,10 @@ import { nativeCrypto } from '../../../membership/identity/index.ts';
 import type { ClusterNode } from '../../../reconfiguration/index.ts';
 import { isLack } from '../../../reconfiguration/record/record-download.ts';
 import { sliced } from '../body.ts';
+import { Deadline } from '../deadline.ts';
 import { duration, required, whole } from '../fields.ts';
 import { HttpProblem } from '../problem.ts';
-import { type Api, Deadline, type HttpConnection, type ResponseKind, route } from '../route.ts';
+import { type Api, type HttpConnection, type ResponseKind, route } from '../route.ts';
 
 const TEXT = 'text/plain; charset=utf-8';
 const JSON_TYPE = 'application/json';
@@ -182,7 +183,7 @@ async function* heldMessages(
   node: ClusterNode,
   index: number,
   count: number,
-  signal: AbortSignal,
+  signal: Signal,
 ): AsyncGenerator<RecordedMessage> {
   const end = index + count;
   const read = (from: number, limit: number): Promise<readonly RecordedMessage[]> =>
