@@ -59,13 +59,16 @@ const withPages = {
   },
 };
 
-/** A native library cannot be part of one file: states are then held in memory, and written to a journal. @type {import('esbuild-wasm').Plugin} */
+/** A native library and the scripts of threads cannot be part of one file: states are then held in memory, and written to a journal. @type {import('esbuild-wasm').Plugin} */
 const withoutLmdb = {
   name: 'without-lmdb',
   setup(within) {
     within.onLoad({ filter: /\/node\/state\/lmdb-files\.js$/ }, () => ({
       contents:
         "export function lmdbFiles() { throw new Error('the program of one file has no native parts'); }",
+    }));
+    within.onLoad({ filter: /\/node\/platform\/worker-script\.js$/ }, () => ({
+      contents: 'export function workerScript() {}',
     }));
   },
 };

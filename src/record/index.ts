@@ -10,8 +10,18 @@ export {
   type CosigningOptions,
   type Divergence,
 } from './cosigning.ts';
+export {
+  completeDraft,
+  type EntryDraft,
+  type HashedDrafts,
+  hashDrafts,
+  type PackedDrafts,
+  packDrafts,
+  splitEntries,
+  type TextDigest,
+} from './entry-drafts.ts';
 export { type FilePiece, type Folder, MemoryFolder } from './folder.ts';
-export { MerkleLog, type MerkleLogOptions } from './merkle-log.ts';
+export { type HashedEntries, MerkleLog, type MerkleLogOptions } from './merkle-log.ts';
 export type { LeafRange } from './ranges.ts';
 export { decodeNote, encodeNote } from './record-note.ts';
 export { type RecordEnd, Recorder, type RecordStart, storedEntryBytes } from './recorder.ts';

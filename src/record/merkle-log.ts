@@ -1,5 +1,5 @@
 import { assert, bytesEqual, concatBytes, QuorumcastError } from '../base/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
+import { DIGEST_BYTES, type Sha256 } from '../crypto/index.ts';
 import { type Coroutine, resultOf, wait } from '../engine/index.ts';
 import {
   consistencyPlan,
@@ -17,6 +17,7 @@ import {
   TreeEdge,
   tileAt,
 } from '../proof/index.ts';
+import { subtreesWithin } from './entry-drafts.ts';
 import { ENTRY_BYTES_MAX, EntryTile } from './entry-tile.ts';
 import type { Folder } from './folder.ts';
 import { type Anchor, type Head, HeadFile } from './head-file.ts';
@@ -28,6 +29,13 @@ import { TileFiles } from './tile-files.ts';
 const UNSAVED_BYTES_MAX = 1_048_576;
 /** Tiles of entries that stay in memory with their hashes: about 100 KiB each. */
 const RECENT_TILES = 8;
+
+/** Consecutive entries from the leaf `first` on, and the roots of `subtreesWithin` them, if those are known. */
+export interface HashedEntries {
+  readonly first: number;
+  readonly entries: readonly Uint8Array[];
+  readonly roots: Uint8Array | undefined;
+}
 
 export interface MerkleLogOptions {
   readonly folder: Folder;
@@ -187,6 +195,19 @@ export class MerkleLog {
     this.#size += 1;
     this.#isChanged = true;
     if (this.#size % TILE_WIDTH === 0) this.#completeTail(tileOf(leaf));
+  }
+
+  /** As `append` for each entry. Trusts the roots, and hashes the entries below them only for a proof. */
+  appendHashed({ first, entries, roots }: HashedEntries): void {
+    if (roots === undefined) {
+      for (const entry of entries) this.append(entry);
+      return;
+    }
+    assert(first === this.#size, 'roots belong to their place in the tree');
+    for (const [i, { level, index }] of subtreesWithin(first, first + entries.length).entries()) {
+      this.#tail.setNode(level, index, roots.subarray(i * DIGEST_BYTES, (i + 1) * DIGEST_BYTES));
+      for (let left = 2 ** level; left > 0; left -= 1) this.append(entries[this.#size - first] as Uint8Array);
+    }
   }
 
   #completeTail(number: number): void {

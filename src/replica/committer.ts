@@ -1,8 +1,10 @@
 import { Condition } from '../api/index.ts';
 import { QuorumcastError, toBase64 } from '../base/index.ts';
 import { encodeSealEntry } from '../proof/index.ts';
+import type { EntryDraft, HashedEntries, TextDigest } from '../record/index.ts';
 import type { Node } from '../runtime/index.ts';
 import type { StateStore } from '../state/index.ts';
+import { EntryHasher, RUN_ENTRIES_MAX } from './entry-hasher.ts';
 import type { Batch } from './machine/index.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
@@ -11,8 +13,6 @@ import { encodeSaved, type Saved } from './saved.ts';
 /** So many commits may wait before applying does. */
 const COMMITS_MAX = 2;
 const RETRY_MS = 1_000;
-/** Entries that have waited for a commit are hashed so many at a time, which takes a few milliseconds. */
-const SLICE_ENTRIES = 1_024;
 
 /** One commit of the state. */
 export interface Commit {
@@ -20,12 +20,20 @@ export interface Commit {
   readonly saved: Omit<Saved, 'log'>;
 }
 
-type Item = Uint8Array | Commit | { readonly rebase: number };
+type Item =
+  | HashedEntries
+  | Promise<HashedEntries>
+  | Commit
+  | { readonly rebase: number }
+  | typeof OFFER
+  | (() => void);
+const OFFER = 'offer';
 
 export interface CommitterOptions {
   readonly node: Node;
   readonly store: StateStore;
   readonly log: OutcomeLog;
+  readonly digest: TextDigest;
   /** A commit is durable. `offer` is there if it is a seal in the outcome log. */
   readonly onCommitted: (commit: Commit, offer: SealOffer | undefined) => void;
   /** The outcome log has begun anew. */
@@ -92,23 +100,24 @@ export function appendSeal(log: OutcomeLog, saved: Saved, root: Uint8Array): Sea
 
 /**
  * Writes what a machine gives out, in its order, while the machine goes on. The entry of a seal needs the root that its commit
- * returns, so later entries wait here until then.
+ * returns, so later entries wait here until then. So do those behind entries that another thread hashes.
  */
 export class Committer {
   readonly #options: CommitterOptions;
   readonly #progress = new Condition();
+  readonly #hasher: EntryHasher;
   #queue: Item[] = [];
   #commits = 0;
   #running: Promise<void> | undefined;
-  #isOfferDue = false;
   #isStopped = false;
 
   constructor(options: CommitterOptions) {
     this.#options = options;
+    this.#hasher = new EntryHasher(options.digest, options.node.ports.platform.hashInThread);
   }
 
-  get isIdle(): boolean {
-    return this.#running === undefined;
+  get isCommitting(): boolean {
+    return this.#commits > 0;
   }
 
   /** Whether applying must wait for `progress`. */
@@ -120,29 +129,40 @@ export class Committer {
     return this.#progress.wait();
   }
 
-  leaf(entry: Uint8Array): void {
-    if (this.#running === undefined) this.#options.log.append(entry);
-    else this.#queue.push(entry);
+  /** Takes the entry with this number. It may wait for `flush`, or for what is written after it. */
+  leaf(leaf: number, draft: EntryDraft): void {
+    this.#hasher.add(leaf, draft);
+    if (this.#hasher.isFull) this.flush();
   }
 
   commit(commit: Commit): void {
+    this.flush();
     this.#commits += 1;
     this.#push(commit);
   }
 
   /** The outcome log begins anew after this index. */
   rebase(index: number): void {
+    this.flush();
     this.#push({ rebase: index });
   }
 
   /** Offers the root after all entries so far for cosigning. */
   offer(): void {
+    this.flush();
     if (this.#running === undefined) this.#options.log.offer();
-    else this.#isOfferDue = true;
+    else if (this.#queue.at(-1) !== OFFER) this.#push(OFFER);
+  }
+
+  /** Calls back once all entries so far are in the log, unless it stops before. */
+  afterEntries(callback: () => void): void {
+    this.flush();
+    this.#push(callback);
   }
 
   /** Resolves when all is written, or nothing more will be. */
   async idle(): Promise<void> {
+    this.flush();
     while (this.#running !== undefined) await this.#running;
   }
 
@@ -150,6 +170,13 @@ export class Committer {
   stop(): void {
     this.#isStopped = true;
     this.#progress.notify();
+  }
+
+  flush(): void {
+    const hashed = this.#isStopped ? undefined : this.#hasher.take();
+    if (hashed === undefined) return;
+    if (this.#running === undefined && 'entries' in hashed) this.#options.log.appendHashed(hashed);
+    else this.#push(hashed);
   }
 
   #push(item: Item): void {
@@ -161,23 +188,31 @@ export class Committer {
     // The caller may add more first, and has `#running` set by then.
     await undefined;
     try {
-      while (this.#queue.length > 0 && !this.#isStopped) {
-        const items = this.#queue;
-        this.#queue = [];
-        for (const [at, item] of items.entries()) {
-          if (at % SLICE_ENTRIES === SLICE_ENTRIES - 1) await this.#giveWay();
-          if (this.#isStopped) break;
-          if (item instanceof Uint8Array) this.#options.log.append(item);
-          else await ('rebase' in item ? this.#rebase(item.rebase) : this.#commit(item));
-        }
-      }
-      if (this.#isOfferDue && !this.#isStopped) this.#options.log.offer();
+      while (this.#queue.length > 0 && !this.#isStopped) await this.#write(this.#queue.splice(0));
     } catch (error) {
       this.stop();
       this.#options.onError(error);
     }
-    this.#isOfferDue = false;
     this.#running = undefined;
+  }
+
+  async #write(items: readonly Item[]): Promise<void> {
+    const { log } = this.#options;
+    const lastOffer = items.lastIndexOf(OFFER);
+    let unpaused = 0;
+    for (const [at, waiting] of items.entries()) {
+      if (unpaused >= RUN_ENTRIES_MAX) await this.#giveWay();
+      unpaused %= RUN_ENTRIES_MAX;
+      const item = await waiting;
+      if (this.#isStopped) return;
+      if (item === OFFER) {
+        if (at === lastOffer) log.offer();
+      } else if (typeof item === 'function') item();
+      else if ('entries' in item) {
+        log.appendHashed(item);
+        unpaused += item.entries.length;
+      } else await ('rebase' in item ? this.#rebase(item.rebase) : this.#commit(item));
+    }
   }
 
   async #giveWay(): Promise<void> {

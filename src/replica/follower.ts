@@ -1,5 +1,6 @@
 import type { MachineWait } from '../api/index.ts';
 import { onAbort, type Signal, toHex } from '../base/index.ts';
+import type { TextDigest } from '../record/index.ts';
 import { MESSAGE_BYTES, type Node } from '../runtime/index.ts';
 import type { StateStore } from '../state/index.ts';
 import { type Aborter, aborter } from './abort.ts';
@@ -47,6 +48,7 @@ export interface FollowerOptions {
   readonly calls: Calls;
   readonly pacer: SealPacer;
   readonly machine: Machine;
+  readonly digest: TextDigest;
   readonly saved: Saved;
   /** Present if the state is from before a recovery. */
   readonly resumption?: Resumption | undefined;
@@ -114,6 +116,7 @@ export class Follower {
       store,
       log,
       disk,
+      digest: options.digest,
       onCommitted: (commit, offer) => this.#onCommitted(commit, offer),
       onRebased: options.onRebased,
       onError: (error) => this.end({ kind: 'failed', error }),
@@ -138,6 +141,11 @@ export class Follower {
   /** The size that the outcome log has once all is written. */
   get outcomes(): number {
     return this.#nextLeaf;
+  }
+
+  /** Calls back once the outcome log has that size. */
+  afterOutcomes(callback: () => void): void {
+    this.#committer.afterEntries(callback);
   }
 
   /** Whether the commit of a seal is under way. */
@@ -370,7 +378,7 @@ export class Follower {
     for (const step of steps) {
       if (step.kind === 'leaf') {
         leaf = this.#base === undefined ? undefined : this.#nextLeaf++;
-        if (leaf !== undefined) this.#committer.leaf(step.leaf);
+        if (leaf !== undefined) this.#committer.leaf(leaf, step.leaf);
         if (!this.#isUsed && from !== undefined && epoch !== undefined) this.#usedBy(from, epoch);
         continue;
       }
@@ -424,6 +432,7 @@ export class Follower {
     const sealMs = isPlain || this.#feed ? 0 : Math.min(UNSEALED_MS_MAX, unsealedWork / COST_BYTES_PER_MS);
     const isOld = nowMs - this.#saving.atMs >= SAVE_MS + sealCost / COST_BYTES_PER_MS + sealMs;
     try {
+      this.#committer.flush();
       if (isOld || this.#isNoteDue) this.#saveIfIdle();
     } catch (error) {
       this.end({ kind: 'failed', error });
@@ -431,7 +440,7 @@ export class Follower {
   }
 
   #saveIfIdle(): void {
-    if (this.#committer.isIdle && this.#ending === undefined) this.#save();
+    if (!this.#committer.isCommitting && this.#ending === undefined) this.#save();
   }
 
   /** Commits between two seals. That changes no later seal, so each member does it when it needs to. */

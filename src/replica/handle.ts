@@ -153,7 +153,8 @@ export class MachineHandle
     const log = this.#signedLog();
     const served = this.#served;
     const { base = 0, outcomes } = served;
-    // Entries wait behind the commit of a seal.
+    // Entries wait behind the commit of a seal, and for their hashes.
+    if (log.size < outcomes) served.afterOutcomes(() => this.#replica.changed.notify());
     while (log.size < outcomes && log.base === base) await this.#replica.nextChange(signal, 'the receipt');
     for (const leaf of await log.leavesAt(index)) {
       const entry = decodeOutcomeEntry(await log.entry(leaf));

@@ -8,7 +8,7 @@ import {
   toBase64,
 } from '../base/index.ts';
 import { decodeOutcomeEntry, formatReceipt, leafHash, TreeEdge, verifyInclusion } from '../proof/index.ts';
-import { type Cosigning, MerkleLog } from '../record/index.ts';
+import { type Cosigning, type HashedEntries, MerkleLog } from '../record/index.ts';
 import type { Node } from '../runtime/index.ts';
 import { blockBefore } from './outcome-block.ts';
 import type { Saved } from './saved.ts';
@@ -125,6 +125,10 @@ export class OutcomeLog {
 
   append(entry: Uint8Array): void {
     this.#log.append(entry);
+  }
+
+  appendHashed(entries: HashedEntries): void {
+    this.#log.appendHashed(entries);
   }
 
   /** Has the present root cosigned, or soon a later one. */

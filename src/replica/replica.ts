@@ -432,6 +432,7 @@ export class Replica implements HostedMachine {
       saved,
       resumption,
       signal: this.#ending.signal,
+      digest: this.#options.platform.digest,
       onProgress: () => this.#progressed(follower),
       onCommitted: (sealed) => {
         if (sealed !== undefined) shelf.add(sealed);

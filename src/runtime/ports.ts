@@ -3,7 +3,7 @@ import type { QuorumcastError } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { PayloadHasher, Sha256 } from '../crypto/index.ts';
 import type { Admission, EpochDefinition, OrderLog, Transport } from '../engine/index.ts';
-import type { CosigningCrypto, Folder, TextHash } from '../record/index.ts';
+import type { CosigningCrypto, Folder, HashedDrafts, PackedDrafts, TextHash } from '../record/index.ts';
 import type { OpenStateOptions, StateStore } from '../state/index.ts';
 import type { LogSummary, Store } from '../store/index.ts';
 import type { NodeClock } from './clock.ts';
@@ -24,6 +24,8 @@ export interface NodePlatform extends Platform {
   readonly crypto: CosigningCrypto;
   /** Gives the verdict of `crypto.verify` from another thread. Virtual time has none. */
   readonly verifyInPool?: (...signed: Parameters<CosigningCrypto['verify']>) => Promise<boolean>;
+  /** Runs `hashDrafts` in another thread. Returns undefined, or rejects, if that cannot. Virtual time has none. */
+  readonly hashInThread?: (packed: PackedDrafts) => Promise<HashedDrafts> | undefined;
   /** Returns random bytes. In virtual time they come from a seed. */
   readonly random: (length: number) => Uint8Array;
   /** Reports the exception of an event listener, if the node has no logger. */

@@ -2,6 +2,7 @@ import { Prng } from '../../src/base/index.ts';
 import { WIRE_VERSION_MAX } from '../../src/codec/index.ts';
 import { Committee, faultyMax, LIMITS_DEFAULT } from '../../src/committee/index.ts';
 import { PayloadHasher } from '../../src/crypto/index.ts';
+import { deliversWithoutReady } from '../../src/engine/can-wait.ts';
 import { Driver, framesIn, Orderer, OrderLog, PeerLogs } from '../../src/engine/index.ts';
 import { Member, storedOf } from '../../src/member/index.ts';
 import { nativeSha256 } from '../../src/node/index.ts';
@@ -150,6 +151,7 @@ export class TimedCluster {
         store,
         hasher,
         order: orderer,
+        readiesCanWait: deliversWithoutReady(committee, about.form),
         stored: storedOf(about),
         peerLogs: new PeerLogs(store, clock),
         bounds: { committee, limits, epoch: 1 },

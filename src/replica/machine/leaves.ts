@@ -1,4 +1,6 @@
+import { DIGEST_BYTES } from '../../crypto/index.ts';
 import { type CallEntry, OUTCOME_KIND, OUTCOME_STATUS, SIGNER_BYTES } from '../../proof/index.ts';
+import type { EntryDraft } from '../../record/index.ts';
 import type { MachinePlatform } from './platform.ts';
 import type { Signed } from './signed-list.ts';
 
@@ -22,11 +24,14 @@ export interface Call {
   readonly signed?: Signed | undefined;
 }
 
-const FIXED_BYTES = 1 + 8 + 2 + 1 + 3 * 32 + 1;
+const DIGESTS_AT = 1 + 8 + 2 + 1;
+const FIXED_BYTES = DIGESTS_AT + 3 * DIGEST_BYTES + 1;
+/** Longer texts are hashed at once, so that drafts hold little memory. */
+const DRAFT_TEXT_LENGTH_MAX = 4_096;
 /** Leaves are views of arrays of this size: an array for each would cost more than its hashes. */
 const SLAB_BYTES = 16_384;
 
-/** Writes the entries that `decodeOutcomeEntry` reads. */
+/** Drafts the entries that `decodeOutcomeEntry` reads. */
 export class LeafWriter {
   readonly #platform: MachinePlatform;
   readonly #ofNothing: string;
@@ -38,7 +43,7 @@ export class LeafWriter {
     this.#ofNothing = platform.digest('');
   }
 
-  write({ kind, index, position, from, signed }: Call, input: string, verdict: Verdict): Uint8Array {
+  write({ kind, index, position, from, signed }: Call, input: string, verdict: Verdict): EntryDraft {
     if (this.#at + FIXED_BYTES + from.length + SIGNER_BYTES > this.#slab.length) {
       this.#slab = new Uint8Array(SLAB_BYTES);
       this.#at = 0;
@@ -52,16 +57,14 @@ export class LeafWriter {
       (verdict.accepted ? OUTCOME_STATUS.accepted : 0) | (verdict.repeated ? OUTCOME_STATUS.repeated : 0),
       1,
     );
-    this.#digest(input);
-    this.#digest(verdict.output);
-    this.#digest(verdict.writes);
+    const texts = [this.#digest(input), this.#digest(verdict.output), this.#digest(verdict.writes)];
     this.#number(from.length, 1);
     this.#bytes(from);
     if (signed !== undefined) {
       this.#slab.set(signed.bytes.subarray(0, SIGNER_BYTES), this.#at);
       this.#at += SIGNER_BYTES;
     }
-    return this.#slab.subarray(start, this.#at);
+    return { bytes: this.#slab.subarray(start, this.#at), at: DIGESTS_AT, texts };
   }
 
   #number(value: number, bytes: number): void {
@@ -69,8 +72,14 @@ export class LeafWriter {
     this.#at += bytes;
   }
 
-  #digest(text: string): void {
+  /** Writes the digest of a text, or leaves room for it and returns the text. */
+  #digest(text: string): string | undefined {
+    if (text !== '' && text.length <= DRAFT_TEXT_LENGTH_MAX) {
+      this.#at += DIGEST_BYTES;
+      return text;
+    }
     this.#bytes(text === '' ? this.#ofNothing : this.#platform.digest(text));
+    return undefined;
   }
 
   #bytes(bytes: string): void {

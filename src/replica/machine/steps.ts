@@ -1,4 +1,5 @@
 import type { QuorumcastError } from '../../base/index.ts';
+import type { EntryDraft } from '../../record/index.ts';
 import type { Writes } from '../../state/index.ts';
 
 /** The members of the epoch in which a message was ordered. */
@@ -42,7 +43,7 @@ export interface Seal {
 /** What a machine reports, in the order in which it happened. */
 export type Step =
   /** The next entry of the outcome log. */
-  | { readonly kind: 'leaf'; readonly leaf: Uint8Array }
+  | { readonly kind: 'leaf'; readonly leaf: EntryDraft }
   /** For this member's own commands only, directly after the command's leaf if it has one. `position`: in its message. */
   | { readonly kind: 'outcome'; readonly id: string; readonly position: number; readonly outcome: Outcome }
   /** The commands of this member's own message from `position` on had no effect, and may be sent again once it has resumed. */

@@ -13,7 +13,7 @@ import { ownKey } from '../../../src/replica/machine/index.ts';
 import { BinaryMessages } from '../../../src/replica/machine/messages.ts';
 import { runs } from '../../kit/runs.ts';
 import { ledger, newClient, relayed } from '../signing.ts';
-import { epochOf, Member, Order, thrownBy } from './kit.ts';
+import { entryOf, epochOf, Member, Order, thrownBy } from './kit.ts';
 
 const LOG = 'quorumcast/test/state/state';
 const START = 1_800_000_000_000;
@@ -60,7 +60,7 @@ class Desk extends Order {
     const { outcome } = steps.find(({ kind }) => kind === 'outcome');
     const leaf = steps.find(({ kind }) => kind === 'leaf')?.leaf;
     if (leaf === undefined) return `(${outcome.code})`;
-    return `${outcome.accepted ? outcome.result.left : outcome.code}${decodeOutcomeEntry(leaf).repeated ? ' again' : ''}`;
+    return `${outcome.accepted ? outcome.result.left : outcome.code}${decodeOutcomeEntry(entryOf(leaf)).repeated ? ' again' : ''}`;
   }
 }
 

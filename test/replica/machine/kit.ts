@@ -2,10 +2,13 @@ import { toHex } from '../../../src/base/index.ts';
 import { MACHINE_PLATFORM } from '../../../src/node/platform/machine.ts';
 import { nativeHashBytes } from '../../../src/node/platform/sha256.ts';
 import { encodeSealEntry } from '../../../src/proof/index.ts';
+import { completeDraft } from '../../../src/record/index.ts';
 import { checkRules, Machine } from '../../../src/replica/machine/index.ts';
 import { MemoryStates } from '../../../src/state/index.ts';
 
 export const ID = 'ab'.repeat(16);
+
+export const entryOf = (draft) => completeDraft(draft, MACHINE_PLATFORM.digest);
 
 export const epochOf = (n: number, f = Math.floor((n - 1) / 3), number = 1) => ({
   number,
@@ -59,7 +62,7 @@ export class Member {
 
   async commit() {
     for (const step of this.#uncommitted.splice(0)) {
-      if (step.kind === 'leaf') this.log.push(toHex(step.leaf));
+      if (step.kind === 'leaf') this.log.push(toHex(entryOf(step.leaf)));
       if (step.kind !== 'seal') continue;
       const root = await this.store.commit(step.seal.batch.writes, '');
       this.machine.committed(step.seal.batch);

@@ -1,0 +1,57 @@
+import {
+  completeDraft,
+  type EntryDraft,
+  type HashedEntries,
+  packDrafts,
+  splitEntries,
+  type TextDigest,
+} from '../record/index.ts';
+import type { NodePlatform } from '../runtime/index.ts';
+
+/** Fewer entries are hashed in less time than it takes to hand them to another thread. */
+const THREAD_ENTRIES_MIN = 48;
+/** So many entries are hashed together at most, which takes a few milliseconds. */
+export const RUN_ENTRIES_MAX = 512;
+
+/** Gathers the drafts of an outcome log, and has them hashed: in another thread, if there is one and they are many. */
+export class EntryHasher {
+  readonly #digest: TextDigest;
+  readonly #inThread: NodePlatform['hashInThread'];
+  #drafts: EntryDraft[] = [];
+  #first = 0;
+
+  constructor(digest: TextDigest, inThread: NodePlatform['hashInThread']) {
+    this.#digest = digest;
+    this.#inThread = inThread;
+  }
+
+  /** Whether to call `take` before the next `add`. */
+  get isFull(): boolean {
+    return this.#drafts.length >= RUN_ENTRIES_MAX;
+  }
+
+  /** `leaf`: its number in the log, which follows that of the last draft unless that was taken. */
+  add(leaf: number, draft: EntryDraft): void {
+    if (this.#drafts.push(draft) === 1) this.#first = leaf;
+  }
+
+  /** Returns undefined if there is no draft. The promise never rejects. */
+  take(): HashedEntries | Promise<HashedEntries> | undefined {
+    const [first, drafts] = [this.#first, this.#drafts];
+    if (drafts.length === 0) return undefined;
+    this.#drafts = [];
+    const here = (): HashedEntries => ({
+      first,
+      entries: drafts.map((draft) => completeDraft(draft, this.#digest)),
+      roots: undefined,
+    });
+    if (this.#inThread === undefined || drafts.length < THREAD_ENTRIES_MIN) return here();
+    const packed = packDrafts(first, drafts);
+    const { lengths } = packed;
+    const hashed = this.#inThread(packed);
+    return (
+      hashed?.then(({ bytes, roots }) => ({ first, entries: splitEntries(bytes, lengths), roots }), here) ??
+      here()
+    );
+  }
+}
