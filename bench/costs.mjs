@@ -6,10 +6,12 @@ import { Identity, initCluster, makeCard, replicate, signCluster } from '../dist
 import { VirtualNetwork } from '../dist/virtual/network.js';
 import { VirtualServer } from '../dist/virtual/server.js';
 
-const LINK_MS = 50;
-const STEP_MS = 5;
+const FAR = { linkMs: 50, stepMs: 5 };
+/** Here several rounds fit into one tick of a node. */
+const NEAR = { linkMs: 1, stepMs: 1 };
+const IN_A_ROW = 100;
 /** The last votes and signatures of a command arrive within this time after its result. */
-const AFTERMATH_MS = 4 * LINK_MS;
+const AFTERMATH_MS = 4 * FAR.linkMs;
 const ACCOUNTS = 1_000;
 /** Disks take no time. */
 const DISK_STEPS = 12;
@@ -40,14 +42,16 @@ class Cluster {
   machines = [];
   #prng = new Prng(1);
   #sentBytes = 0;
+  #times;
   #network;
   #keys;
   #servers;
 
-  async start(n) {
+  async start(n, times) {
+    this.#times = times;
     const nowMs = () => this.nowMs;
     // The network draws the delay of each packet.
-    this.#network = new VirtualNetwork({ below: () => LINK_MS }, nowMs, ({ length }) => {
+    this.#network = new VirtualNetwork({ below: () => times.linkMs }, nowMs, ({ length }) => {
       this.#sentBytes += length;
     });
     this.#keys = Array.from({ length: n }, (_, id) => new CountingIdentity(`p${id}`, this.#prng.bytes(32)));
@@ -69,7 +73,7 @@ class Cluster {
       for (const server of this.#servers) server.step();
       await settled();
     }
-    this.nowMs += STEP_MS;
+    this.nowMs += this.#times.stepMs;
   }
 
   async run(ms) {
@@ -85,7 +89,7 @@ class Cluster {
     });
     while (endedMs === undefined) await this.#step();
     await ended;
-    return (endedMs - beganMs) / LINK_MS;
+    return (endedMs - beganMs) / this.#times.linkMs;
   }
 
   transfer(id) {
@@ -106,12 +110,12 @@ class Cluster {
   }
 
   /** Returns the mean costs of `work`, which is done so many times, with the seals that fall between. */
-  async costOf(times, work) {
+  async costOf(times, work, pauseMs = AFTERMATH_MS) {
     const before = this.counts();
     const delays = [];
     while (delays.length < times) {
       delays.push(await this.done(work()));
-      await this.run(AFTERMATH_MS);
+      await this.run(pauseMs);
     }
     const means = Object.entries(this.counts()).map(([name, count]) => [
       name,
@@ -126,19 +130,32 @@ class Cluster {
   }
 }
 
-/** The costs of one command on an idle cluster, and of a thousand that all members submit at once. */
-export async function commandCosts(n) {
+async function inCluster(n, times, measure) {
   const cluster = new Cluster();
-  await cluster.start(n);
+  await cluster.start(n, times);
   try {
     // Members learn how long their links take.
     await cluster.costOf(n, () => cluster.transfer(0));
-    const one = await cluster.costOf(2 * n, () => cluster.transfer(0));
-    const all = () => Promise.all(Array.from({ length: 1_000 }, (_, i) => cluster.transfer(i % n)));
-    return { one, thousand: await cluster.costOf(n, all) };
+    return await measure(cluster);
   } finally {
     cluster.stop();
   }
+}
+
+/**
+ * The costs of one command on an idle cluster and of a thousand that all members submit at once, over long links; and of each command
+ * of one caller that never pauses, over short ones.
+ */
+export async function commandCosts(n) {
+  const far = await inCluster(n, FAR, async (cluster) => {
+    const one = await cluster.costOf(2 * n, () => cluster.transfer(0));
+    const all = () => Promise.all(Array.from({ length: 1_000 }, (_, i) => cluster.transfer(i % n)));
+    return { one, thousand: await cluster.costOf(n, all) };
+  });
+  const inARow = await inCluster(n, NEAR, (cluster) =>
+    cluster.costOf(IN_A_ROW, () => cluster.transfer(0), 0),
+  );
+  return { ...far, inARow };
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

@@ -228,7 +228,7 @@ export class Driver {
 
   /** Fifty milliseconds have passed. Skips ticks if the disk is too slow. */
   tick(): void {
-    this.#hasten();
+    this.hasten();
     if (this.#tickDue) return;
     this.#tickDue = true;
     // A peer that was throttled may continue now.
@@ -271,10 +271,20 @@ export class Driver {
     this.#call(call);
   }
 
-  /** Prevents further turns and messages. Resolves when everything written is durable, or can no longer become so. */
+  /** Lets no turn that is written wait for a later one. */
+  hasten(): void {
+    if (!this.#written.binds || this.#failed) return;
+    this.#written.isAwaited = true;
+    try {
+      if (this.#syncing === undefined) this.#commit();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /** Prevents further turns and messages. Resolves when all turns are durable, or can no longer become so, but for those that could wait. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#hasten();
     this.#inbound.clear();
     this.#outgoing.clear();
     this.#pulls.clear();
@@ -338,17 +348,6 @@ export class Driver {
   #canWait(effects: readonly MemberEffect[]): boolean {
     const { order, agreements, readiesCanWait = false } = this.#options;
     return order?.hasMoved === false && agreements?.hasEffects !== true && canWait(effects, readiesCanWait);
-  }
-
-  /** Lets no turn that is written wait for a later one. */
-  #hasten(): void {
-    if (!this.#written.binds || this.#failed) return;
-    this.#written.isAwaited = true;
-    try {
-      if (this.#syncing === undefined) this.#commit();
-    } catch (error) {
-      this.#fail(error);
-    }
   }
 
   /** What was written since the last sync is made durable, and then leaves, unless it can wait. */

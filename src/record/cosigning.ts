@@ -23,6 +23,8 @@ import {
 const KEPT = 256;
 /** A correct peer repeats itself once for each new link and each question. More in a second is a flood. */
 const REPEATS_MAX = 64;
+/** A peer that states nothing new is asked only so often. If it is stalled, it gets all questions and answers at once. */
+const QUESTIONS_MAX = 16;
 
 /** The members of one epoch. */
 export interface CosigningEpoch {
@@ -98,6 +100,8 @@ interface Voice {
   newest: Heard | undefined;
   /** Since the last tick. */
   repeats: number;
+  /** How often this member has asked it since its last new statement or link. */
+  questions: number;
   /** It has sent a false signature. Nothing of it costs another verification before it has a new link. */
   isIgnored: boolean;
   /** A contradiction of it has been reported. */
@@ -216,10 +220,16 @@ export class Cosigning {
   /** Somebody needs a checkpoint, or soon will: this member and its peers sign each root at once for a while. */
   hurry(): void {
     if (this.#isDiverged || this.#isClosed) return;
-    if (!this.#hasAsked) this.#sendAll(undefined, true);
-    this.#hasAsked = true;
+    if (!this.#hasAsked) this.#ask();
     this.#pace.hurry();
     this.#stateNewest();
+  }
+
+  #ask(): void {
+    const body = encodeCosigningMessage({ epoch: this.#epoch.epoch, asks: true, statement: undefined });
+    this.#hasAsked = true;
+    for (const voice of this.#peers())
+      if (voice.questions++ < QUESTIONS_MAX) this.#channel.send(voice.name, body);
   }
 
   /** Returns whether a root was waiting. */
@@ -358,6 +368,7 @@ export class Cosigning {
     const voice = this.#voices.get(peer);
     if (voice === undefined) return;
     voice.isIgnored = false;
+    voice.questions = 0;
     // The peer repeats itself on each new link, and links may break many times in a second.
     voice.repeats = Math.max(0, voice.repeats - 1);
     this.#repeat(peer);
@@ -392,7 +403,8 @@ export class Cosigning {
   }
 
   #hear(voice: Voice, heard: Heard): void {
-    if (heard.size <= (voice.newest?.size ?? 0) && !this.#mayRepeat(voice)) return;
+    if (heard.size > (voice.newest?.size ?? 0)) voice.questions = 0;
+    else if (!this.#mayRepeat(voice)) return;
     const earlier = voice.statements.get(heard.size);
     if (earlier !== undefined) {
       if (bytesEqual(earlier.root, heard.root)) return;
@@ -539,6 +551,7 @@ function voicesOf({ members, self, keys }: CosigningEpoch): Map<string, Voice> {
         statements: new Map(),
         newest: undefined,
         repeats: 0,
+        questions: 0,
         isIgnored: false,
         isConvicted: false,
       },

@@ -198,16 +198,14 @@ export class Committer {
 
   async #write(items: readonly Item[]): Promise<void> {
     const { log } = this.#options;
-    const lastOffer = items.lastIndexOf(OFFER);
     let unpaused = 0;
-    for (const [at, waiting] of items.entries()) {
+    for (const waiting of items) {
       if (unpaused >= RUN_ENTRIES_MAX) await this.#giveWay();
       unpaused %= RUN_ENTRIES_MAX;
       const item = await waiting;
       if (this.#isStopped) return;
-      if (item === OFFER) {
-        if (at === lastOffer) log.offer();
-      } else if (typeof item === 'function') item();
+      if (item === OFFER) log.offer();
+      else if (typeof item === 'function') item();
       else if ('entries' in item) {
         log.appendHashed(item);
         unpaused += item.entries.length;

@@ -73,6 +73,10 @@ export class Cosignings {
     for (const cosigning of this.#open.values()) cosigning.turn(this.#epoch);
   }
 
+  hurry(): void {
+    for (const cosigning of this.#open.values()) cosigning.hurry();
+  }
+
   /** Call it every 50 ms. */
   signIfDue(): void {
     for (const cosigning of this.#open.values()) cosigning.signIfDue();

@@ -331,6 +331,8 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     this.driver.tick();
     this.#context.channels.tick();
     this.#context.record?.tick();
+    // Members that leave can sign only until the epoch is over.
+    if (this.member.isEnding) this.#context.cosignings.hurry();
     this.#context.cosignings.signIfDue();
     this.#ticks += 1;
     if (this.#ticks % TRIM_TICKS === 0) void this.trim();
@@ -484,6 +486,8 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
   async retire(): Promise<void> {
     this.#isRetired = true;
     await this.#reportProgress();
+    // The last cut takes all deliveries, which must be durable.
+    this.driver.hasten();
     await this.halt();
     await this.orderer?.finish().catch((error: unknown) => {
       // No tick is left to notice it, and a file that has failed once takes nothing more.
@@ -511,7 +515,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
     await turn();
   }
 
-  /** Stops timers and turns. Resolves when all that was written is durable, or can no longer become so. */
+  /** Stops timers and turns. Resolves when the sync of the last turns has ended. */
   halt(): Promise<void> {
     this.#stopTicks?.();
     return this.driver.stop();

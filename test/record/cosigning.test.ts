@@ -1,8 +1,8 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { Prng } from '../../src/base/index.ts';
 import { nativeCrypto } from '../../src/node/membership/identity/signature.ts';
 import { checkCosignatures, cosign, verifyCheckpoint } from '../../src/proof/index.ts';
-import { Cosigning, encodeCosigningMessage } from '../../src/record/index.ts';
+import { Cosigning, decodeCosigningMessage, encodeCosigningMessage } from '../../src/record/index.ts';
 import { sha256 } from './kit.ts';
 
 const origin = 'quorumcast/test/0';
@@ -20,13 +20,20 @@ function member(n = 4, { hasKeys = true } = {}) {
     : undefined;
   const epoch = { epoch: 1, self: 'p0', members, f, quorum, keys };
   const seen = { verified: 0, sent: 0, faults: [], diverged: [], contradictions: [] };
+  /** What it has sent to p1: sizes, and `?` for a request. */
+  const told = [];
+  const send = (peer, body) => {
+    const { asks, statement } = decodeCosigningMessage(body);
+    if (peer === 'p1') told.push(asks ? '?' : statement.size);
+    return ++seen.sent > 0;
+  };
   let listener: { receive(from: string, body: Uint8Array): void; linked(peer: string): void };
   const cosigning = new Cosigning(
     {
       origin,
       connect: (given) => {
         listener = given;
-        return { send: () => ++seen.sent > 0, close: () => undefined };
+        return { send, close: () => undefined };
       },
       crypto: { ...nativeCrypto, verify: (...about) => ++seen.verified > 0 && nativeCrypto.verify(...about) },
       wallMs: () => 0,
@@ -47,7 +54,13 @@ function member(n = 4, { hasKeys = true } = {}) {
     listener.receive(`p${id}`, encodeCosigningMessage({ epoch: inEpoch, asks: false, statement }));
   };
   const state = (size: number) => cosigning.state(size, rootAt(size));
-  return { cosigning, epoch, f, quorum, seen, say, state, listener };
+  const offer = (...sizes) => {
+    for (const size of sizes) cosigning.offer(size, rootAt(size));
+  };
+  const pass = (ms: number) => {
+    for (let left = ms; left > 0; left -= 50) cosigning.signIfDue();
+  };
+  return { told, offer, pass, cosigning, epoch, f, quorum, seen, say, state, listener };
 }
 
 test.each([4, 5, 6, 7, 8, 9, 10, 11, 12])(
@@ -168,4 +181,100 @@ test('a peer whose link breaks again and again is not taken for a flood', () => 
     say(1, 1);
   }
   expect(seen.faults).toEqual([]);
+});
+
+describe('a root that is only offered', () => {
+  const ASK = encodeCosigningMessage({ epoch: 1, asks: true, statement: undefined });
+
+  test('waits a fifth of a second, in which a later one takes its place', () => {
+    const { told, offer, pass } = member();
+    offer(1, 2);
+    pass(150);
+    offer(3);
+    expect(told).toEqual([]);
+    pass(50);
+    expect(told).toEqual([3]);
+    pass(5_000);
+    expect(told).toEqual([3]);
+  });
+
+  test('is signed if a peer states its size, before or after', () => {
+    const { cosigning, told, offer, say } = member();
+    offer(1, 2, 3);
+    say(1, 2);
+    say(2, 2);
+    expect([told, cosigning.certified().size]).toEqual([[2], 2]);
+    say(1, 5);
+    offer(4, 5, 6);
+    expect(told).toEqual([2, 5]);
+  });
+
+  test('is signed at once for some seconds after a peer has asked', () => {
+    const { told, offer, pass, listener } = member();
+    offer(1);
+    listener.receive('p2', ASK);
+    pass(2_000);
+    offer(2, 3);
+    expect(told).toEqual([1, 2, 3]);
+    pass(1_000);
+    offer(4);
+    expect(told).toEqual([1, 2, 3]);
+  });
+
+  test('is signed at once while callers wait, for whom the peers are asked once a second', async () => {
+    const { cosigning, told, offer, pass, say } = member();
+    offer(1);
+    const waiting = [1, 2, 3].map((size) => cosigning.whenCertified(size));
+    offer(2);
+    pass(5_000);
+    cosigning.tick();
+    offer(3);
+    expect(told).toEqual(['?', 1, 2, '?', 3]);
+    for (const id of [1, 2]) say(id, 3);
+    expect((await Promise.all(waiting)).map(({ size }) => size)).toEqual([3, 3, 3]);
+  });
+
+  test('makes the peers hurry if a liar has led this member to sizes that get no quorum', () => {
+    const { cosigning, told, offer, say } = member();
+    for (const size of [1, 3]) {
+      say(3, size);
+      offer(size, size + 1);
+      cosigning.tick();
+    }
+    offer(5, 6);
+    expect(told).toEqual([1, 3, '?', 5, 6]);
+  });
+
+  test('causes so few questions to a stalled peer that they are no flood when it wakes', () => {
+    const { cosigning, told, say } = member();
+    const wait = (seconds: number) => {
+      for (let left = seconds; left > 0; left -= 1) {
+        cosigning.hurry();
+        cosigning.tick();
+      }
+    };
+    wait(100);
+    expect(told).toHaveLength(16);
+    say(1, 1);
+    wait(3);
+    expect(told).toHaveLength(19);
+  });
+
+  test('is signed with the key of a new epoch, and before the member closes', () => {
+    const { cosigning, epoch, told, offer } = member();
+    offer(1);
+    cosigning.turn({ ...epoch, epoch: 2 });
+    offer(2);
+    cosigning.close();
+    expect(told).toEqual(['?', 1, 2]);
+  });
+
+  test('is forgotten if the log is replaced', () => {
+    const { cosigning, told, offer, pass } = member();
+    offer(7);
+    cosigning.reset();
+    offer(2);
+    pass(200);
+    expect(told).toEqual(['?', 2]);
+  });
 });

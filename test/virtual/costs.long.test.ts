@@ -7,11 +7,13 @@ const CEILINGS = [
     n: 4,
     one: { instances: 8.8, syncs: 34, signatures: 18.2, bytes: 23_300, medianDelays: 4.3 },
     thousand: { instances: 14.1, syncs: 42, signatures: 22, bytes: 137_000 },
+    inARow: { instances: 7, syncs: 20.8, signatures: 7.3, bytes: 11_300, medianDelays: 4.3 },
   },
   {
     n: 7,
     one: { instances: 15.4, syncs: 66, signatures: 35.2, bytes: 117_000 },
     thousand: { instances: 23.1, syncs: 69, signatures: 38.5, bytes: 359_000 },
+    inARow: { instances: 10, syncs: 42.2, signatures: 10.5, bytes: 51_000 },
   },
 ];
 

@@ -27,6 +27,14 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     wrong: 'a group leaves without a sync if its last turn has written nothing',
   },
   {
+    name: 'waiting-turn-leaves',
+    nodes: true,
+    file: 'engine/driver.js',
+    find: 'if (group.binds && !group.isAwaited)',
+    replace: 'if (!group.isAwaited) group.binds = false; if (false)',
+    wrong: 'a turn that only delivers marks leaves without a sync, instead of waiting for the next',
+  },
+  {
     name: 'drops-what-others-need',
     nodes: true,
     file: 'node/storage/retention.js',

@@ -69,7 +69,7 @@ test('the rules get the client as `from`, and the entry binds all that it has si
   const signed = desk.sign(PAY);
   const [{ leaf }] = desk.send('p3', relayed([signed]));
   const { client, id, expires, version } = signed;
-  expect(decodeOutcomeEntry(leaf)).toMatchObject({
+  expect(decodeOutcomeEntry(entryOf(leaf))).toMatchObject({
     kind: 'command',
     from: 'p3',
     signed: { client, id, expires, version },
