@@ -1,7 +1,7 @@
 // Random transfers between the accounts of a bank with `transact`, at durable members with a record. docs/performance says what the
 // figures mean.
 // npm run bench -- --state [--accounts SMALL,MIDDLE,LARGE]            how its cost grows with the state
-// npm run bench -- --state --beside etcd,cometbft|none [--accounts N,...] [--members N] [--callers N] [--etcd PROGRAM]
+// npm run bench -- --state --beside etcd,cometbft|thread|none [--accounts N,...] [--members N] [--callers N] [--etcd PROGRAM]
 // Both take [--quick] [--json] [--rounds N] [--dir FOLDER].
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -45,8 +45,9 @@ const sizes = (flags.accounts ?? (flags.quick ? quick : usual))
   .map((one) => numberOf('accounts', one, 10));
 if (beside === undefined && sizes.length !== 3)
   refuse('--accounts takes three sizes, such as 1000,10000,100000');
-if (beside?.some((name) => !['etcd', 'cometbft', 'none'].includes(name)))
-  refuse(`--beside takes etcd, cometbft or none, not ${flags.beside}`);
+if (beside?.some((name) => !['etcd', 'cometbft', 'thread', 'none'].includes(name)))
+  refuse(`--beside takes etcd, cometbft, thread or none, not ${flags.beside}`);
+if (beside?.includes('thread') && beside.length > 1) refuse('--beside thread takes no other system');
 
 const interrupted = new AbortController();
 const say = (text, line) => console.log(flags.json ? JSON.stringify(line) : text);
@@ -58,7 +59,7 @@ const options = {
   rounds: numberOf('rounds', flags.rounds ?? (flags.quick ? '1' : '3'), 1),
   etcdServer: flags.etcd,
   // Four processes that share two cores take this long to compile their code.
-  warmUpMs: flags.quick ? 2_000 : 20_000,
+  warmUpMs: flags.quick ? 2_000 : 75_000,
   runMs: flags.quick ? 3_000 : 12_000,
   signal: interrupted.signal,
   say,

@@ -19,9 +19,12 @@ export class Bank {
   #cluster;
   #accounts;
   #http;
+  #hasThread;
 
-  constructor(signal) {
+  /** `hasThread`: as for `start` in member.mjs. */
+  constructor(signal, hasThread) {
     this.#signal = signal;
+    this.#hasThread = hasThread;
   }
 
   /** Without accounts the members have no machine, and their callers only broadcast. */
@@ -116,6 +119,6 @@ export class Bank {
     const { clusterFile, members } = this.#cluster;
     const { keyFile, dataDir } = members[i];
     this.members[i] = new Helper(new URL('member.mjs', import.meta.url), ['--expose-gc']);
-    return this.members[i].ask('start', { clusterFile, keyFile, dataDir });
+    return this.members[i].ask('start', { clusterFile, keyFile, dataDir, hasThread: this.#hasThread });
   }
 }

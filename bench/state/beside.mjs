@@ -12,6 +12,9 @@ const LIST = 32;
 const BROADCASTS = 8_192;
 /** CometBFT puts one key with a command of about the length of a transfer. */
 const COMMAND_BYTES = 32;
+/** These runs warm up for longer, since each has much code of its own. */
+const WARMED = ['ours', 'ours, with the hash thread', 'ours, HTTP'];
+const FIGURE_NAMES = { perSecond: 'rate', mainMicros: 'main thread', cpuMicros: 'all threads' };
 const MEDIANS = ['perSecond', 'p50', 'p99'];
 
 /** Starts all systems for one size, and returns the runs of a round by name. Each takes its time in milliseconds. */
@@ -21,11 +24,22 @@ async function start(dir, accounts, isFirst, { signal, members, callers, beside,
     await system.start(join(dir, name), ...more);
     return system;
   };
-  const bank = await started(new Bank(signal), 'bank', accounts, members);
+  const bank = await started(
+    new Bank(signal, beside.includes('thread') ? false : undefined),
+    'bank',
+    accounts,
+    members,
+  );
   // A large state is sealed seldom, so its runs are longer. Each run pays for the seal of its last commands.
   const runs = {
     ours: (ms) => bank.load({ callers, ms: isFirst ? ms : 3 * ms, after: () => bank.settle() }),
   };
+  if (beside.includes('thread')) {
+    const other = await started(new Bank(signal, true), 'thread', accounts, members);
+    runs['ours, with the hash thread'] = (ms) =>
+      other.load({ callers, ms: isFirst ? ms : 3 * ms, after: () => other.settle() });
+    return { bank, runs };
+  }
   if (isFirst) {
     const order = await started(new Bank(signal), 'order', undefined, members);
     runs['ours, one caller'] = (ms) => bank.load({ callers: 1, ms: ms / 3 });
@@ -71,13 +85,14 @@ async function measureSize(dir, accounts, isFirst, options) {
   try {
     const { bank, runs } = await start(dir, accounts, isFirst, options, stoppers);
     const results = Object.fromEntries(Object.keys(runs).map((name) => [name, []]));
+    if (isFirst) results['ours, just started'] = [await runs.ours(runMs)];
     for (let round = 0; round <= rounds; round += 1) {
       console.error(
         `${whole(accounts)} accounts: ${round === 0 ? 'warm-up' : `round ${round} of ${rounds}`}`,
       );
       for (const [name, run] of Object.entries(runs)) {
         signal.throwIfAborted();
-        const result = await run(round === 0 && name === 'ours' && isFirst ? warmUpMs : runMs);
+        const result = await run(round === 0 && WARMED.includes(name) ? warmUpMs / (isFirst ? 1 : 3) : runMs);
         // The next system must not pay for a commit of this one.
         await bank.settle();
         if (round > 0) results[name].push(result);
@@ -105,8 +120,9 @@ export async function compareWithOthers(given) {
   for (const [i, accounts] of sizes.entries()) {
     const results = await inFolder((dir) => measureSize(dir, accounts, i === 0, options));
     const row = (name, ours, theirs, figure, goal = '') => {
-      const values = results[ours]?.map((one, round) => one[figure] / results[theirs]?.[round][figure]);
-      const what = figure === 'perSecond' ? 'rate' : figure;
+      const of = (result) => mean([result?.[figure]].flat());
+      const values = results[ours]?.map((one, round) => of(one) / of(results[theirs]?.[round]));
+      const what = FIGURE_NAMES[figure] ?? figure;
       if (values?.[0] > 0)
         rows.push([name, `${what} at ${whole(accounts)}: ${ours} ÷ ${theirs}`, values, goal]);
     };
@@ -117,6 +133,8 @@ export async function compareWithOthers(given) {
     row('http-lists', 'ours, HTTP in lists', 'etcd', 'perSecond', '≥ 1');
     row('order', 'ours', 'the order alone, 1 KiB', 'perSecond', '≥ 0.6');
     row('saturated', 'ours, ten times the callers', 'ours', 'perSecond', '≥ 1');
+    for (const [figure, name] of Object.entries(FIGURE_NAMES))
+      row(`thread-${name.replace(' ', '-')}`, 'ours, with the hash thread', 'ours', figure);
     row('cometbft', 'ours', 'CometBFT', 'perSecond');
     row('cometbft-idle', 'ours, one caller', 'CometBFT, one caller', 'p50');
   }

@@ -1,6 +1,8 @@
 // One member of a bank with `transact`, and its callers.
 import { setImmediate } from 'node:timers/promises';
 import { createNode, replicate } from '../../dist/index.js';
+import { HashThread } from '../../dist/node/platform/hash-thread.js';
+import { workerScript } from '../../dist/node/platform/worker-script.js';
 import { startHttp } from '../../dist/node/server/http/index.js';
 import { createMetrics } from '../../dist/node/server/metrics/index.js';
 import { serve } from '../cluster/calls.mjs';
@@ -32,8 +34,12 @@ let untilMs = 0;
 let endWatch;
 
 serve({
-  async start({ clusterFile, keyFile, dataDir }) {
+  /** `hasThread`: whether another thread hashes outcomes; undefined leaves that to the number of cores. */
+  async start({ clusterFile, keyFile, dataDir, hasThread }) {
     node = await createNode({ cluster: clusterFile, identity: keyFile, dataDir });
+    const thread = new HashThread(() => workerScript('platform/hash-worker.js'));
+    if (hasThread !== undefined)
+      node.ports.platform.hashInThread = hasThread ? (packed) => thread.hash(packed) : undefined;
     await node.whenReady();
   },
   /** Resolves when the state is current, to whether it was fetched. */

@@ -10,7 +10,7 @@ import { decodeOutcomeEntry } from '../../src/proof/index.ts';
 import { defineRules, Refusal } from '../../src/replica/index.ts';
 import { ROOT } from '../house/rules/tree.ts';
 import { runs } from '../kit/runs.ts';
-import { alone } from '../replica/machine/kit.ts';
+import { alone, entryOf } from '../replica/machine/kit.ts';
 
 // People copy the state machines of the docs and examples. Each gets here what a faulty member can send.
 
@@ -104,7 +104,7 @@ function expectToWithstand(rules, holds, commands) {
     if (after !== before) changes += 1;
     if (
       !holds(state) ||
-      (after !== before && (!decodeOutcomeEntry(leaf).accepted || !holds(JSON.parse(after))))
+      (after !== before && (!decodeOutcomeEntry(entryOf(leaf)).accepted || !holds(JSON.parse(after))))
     )
       expect.fail(`${from} sends ${command.slice(0, 80)}`);
   }

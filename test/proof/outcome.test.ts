@@ -5,6 +5,7 @@ import { encodeSealEntry } from '../../src/proof/index.ts';
 import { checkRules, Machine, Refusal } from '../../src/replica/machine/index.ts';
 import { encodeKey, hashBytesWith, MemoryStates } from '../../src/state/index.ts';
 import { followEpochs, verifyOutcome, verifyReceipt, verifyValue } from '../../src/verify.ts';
+import { entryOf } from '../replica/machine/kit.ts';
 import { firstEpoch, namesOf, nextEpoch, SampleRecord, sha256, textOf, verdict } from './kit.ts';
 
 const first = firstEpoch();
@@ -37,7 +38,7 @@ for (const [index, amount] of [
     index,
     epoch: { number: 1, names: namesOf(first), f: 1 },
   });
-  log.entries.push(...steps.flatMap(({ leaf }) => leaf ?? []));
+  log.entries.push(...steps.flatMap(({ leaf }) => (leaf ? entryOf(leaf) : [])));
 }
 const root = await store.commit(machine.save().batch.writes, new Uint8Array(0));
 log.entries.push(encodeSealEntry({ index: 8, root, version: 1, now: 0 }));

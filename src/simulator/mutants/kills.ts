@@ -82,6 +82,7 @@ export const KILLS: Readonly<Record<string, Kill>> = {
   'leaves-before-the-sync': { campaign: 'away', seed: 5, property: 'say-once' },
   'leaves-with-the-sync-before': { campaign: 'crashes', seed: 21, property: 'integrity', ordered: true },
   'last-turn-decides-the-sync': { campaign: 'crashes', seed: 218, property: 'integrity', ordered: true },
+  'waiting-turn-leaves': { campaign: 'crashes', seed: 2, property: 'integrity', ordered: true },
   'drops-what-others-need': { campaign: 'away', seed: 10, property: 'totality' },
   'drops-open-payloads': { campaign: 'away', seed: 2, property: 'no-assertion-fails' },
   'drops-before-the-sync': { campaign: 'away', seed: 2, property: 'no-assertion-fails' },
