@@ -174,6 +174,11 @@ export class Cosigning {
     return this.#pace.newest?.size ?? this.stated;
   }
 
+  /** Whether it will sign a root at one of the next ticks. */
+  get isAboutToSign(): boolean {
+    return this.offered > this.stated && !this.#isDiverged;
+  }
+
   /** The size of the last checkpoint that was verified; 0 if there is none. */
   get certifiedSize(): number {
     return this.#certified?.size ?? 0;

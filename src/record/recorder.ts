@@ -358,6 +358,14 @@ export class Recorder {
     this.#cosigning?.hurry();
   }
 
+  /** Resolves when all cuts so far are under a checkpoint, or no longer can be. Returns undefined if they are. */
+  whenCurrent(signal?: Signal): Promise<unknown> | undefined {
+    const cosigning = this.#cosigning;
+    const size = this.#cuts.at(-1)?.size ?? cosigning?.offered ?? 0;
+    if (size <= (cosigning?.certified()?.size ?? 0)) return undefined;
+    return cosigning?.whenCertified(size, signal).catch(() => undefined);
+  }
+
   /** Resolves to a checkpoint that contains the message with this index. @throws QuorumcastError */
   async whenCertified(index: number, signal?: Signal): Promise<Certified> {
     if (!Number.isSafeInteger(index) || index < 1)

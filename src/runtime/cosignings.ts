@@ -73,6 +73,10 @@ export class Cosignings {
     for (const cosigning of this.#open.values()) cosigning.turn(this.#epoch);
   }
 
+  get isAboutToSign(): boolean {
+    return [...this.#open.values()].some(({ isAboutToSign }) => isAboutToSign);
+  }
+
   hurry(): void {
     for (const cosigning of this.#open.values()) cosigning.hurry();
   }

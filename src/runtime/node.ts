@@ -68,6 +68,8 @@ import { type EpochStart, RunningEpoch } from './running-epoch.ts';
 
 /** How long `close` may take by default. */
 const CLOSE_MS = 5_000;
+/** A member that closes waits so long for a quorum to sign its last cuts. */
+const LAST_CHECKPOINT_MS = 250;
 
 /** What a node has in all its epochs. */
 export interface NodeSetup<Definition extends EpochDefinition> extends Checks {
@@ -621,6 +623,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
       return this.closed;
     // A switch waits for the disk. Closing continues when it ends.
     this.#endCalls('asked to close');
+    this.cosignings.close();
     return { error: undefined, abandoned: 0, clean: false };
   }
 
@@ -635,6 +638,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     void this.#epochs?.stop();
     this.#pause.release();
     this.#endCalls('crashed');
+    this.cosignings.close();
     for (const machine of this.machines.all) machine.crash();
     for (const consumers of this.#readers?.all ?? []) consumers.dropReaders();
     void this.#current?.halt();
@@ -665,14 +669,22 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     const failed = error && this.#current;
     if (error !== undefined && failed !== undefined) {
       this.#endCalls(error.message);
+      this.cosignings.close();
       void failed.halt();
       await ports.storage.disown?.(failed.definition, error);
     }
     if (switching !== undefined) await switching;
     this.#endCalls(error?.message ?? 'asked to close');
+    // A backup of a stopped member ends at its checkpoint. A driven clock would not end this wait.
+    const signing =
+      error === undefined && ports.clock.driven === undefined ? this.#record?.whenCurrent() : undefined;
+    if (signing === undefined) this.cosignings.close();
     // Machines acknowledge what they save, so they close before the logs.
     const saving = this.machines.close()?.then(() => true);
     const isSaved = saving === undefined || (await within(ports.clock, saving, timeoutMs / 2, false));
+    if (signing !== undefined)
+      await within(ports.clock, signing, Math.min(LAST_CHECKPOINT_MS, timeoutMs / 4), undefined);
+    this.cosignings.close();
     const closed = await this.#current?.close(isSaved ? timeoutMs : timeoutMs / 2);
     const abandoned = closed?.abandoned ?? 0;
     const clean = error === undefined && isSaved && closed?.clean !== false;
@@ -687,7 +699,6 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     this.#current?.health.set('closed', reason);
     for (const consumers of this.#readers?.all ?? []) consumers.close();
     this.#current?.agreements.close();
-    this.cosignings.close();
   }
 }
 

@@ -483,9 +483,9 @@ export class VirtualWorld {
 
 const NO_IDS: readonly string[] = [];
 
-/** Whether a node waits for something that others may still send. */
-function waitsForOthers({ current: { member, engine, orderer }, machines }: Node): boolean {
-  if (machines.all.some(({ isBusy }) => isBusy)) return true;
+/** Whether a node waits for something that others may still send, or for its time to sign. */
+function waitsForOthers({ current: { member, engine, orderer }, machines, cosignings }: Node): boolean {
+  if (cosignings.isAboutToSign || machines.all.some(({ isBusy }) => isBusy)) return true;
   if (member.pending.messages > 0 || engine.agreements.undecided > 0) return true;
   if ((orderer?.view().waiting ?? 0) > 0) return true;
   return member.streams().some(({ open, behind }) => open > 0 || behind > 0);

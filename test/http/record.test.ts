@@ -128,3 +128,9 @@ test('a cluster without a record says so, and broadcasts nothing', async () => {
   expectProblem(await ask(port, '/v1/broadcasts?wait=certified', { method: 'POST', body: 'one' }), 400);
   expect((await node.broadcast('first')).seq).toBe(1);
 });
+
+test('the checkpoint covers what is ordered, although nobody has waited for a receipt', async () => {
+  const { nodes, port } = await running();
+  for (const text of ['one', 'two']) await nodes[0].broadcast(text, { waitFor: 'ordered' });
+  expect((await ask(port, '/v1/record/checkpoint')).text.split('\n')[1]).toBe('2');
+});

@@ -57,3 +57,11 @@ test('a wrong call is refused at once, and broadcasts nothing', async () => {
     undefined,
   ]);
 });
+
+test('a settled cluster has signed all, although nobody has asked for a receipt', async () => {
+  const cluster = await createTestCluster({ n: 4, ordered: true });
+  await cluster.run(5_000);
+  await cluster.nodes[0].broadcast('one');
+  await cluster.settle();
+  expect(cluster.nodes.map((node) => node.status().record.certified)).toEqual([1, 1, 1, 1]);
+});

@@ -22,6 +22,7 @@ import { isLack } from '../../../reconfiguration/record/record-download.ts';
 import { sliced } from '../body.ts';
 import { Deadline } from '../deadline.ts';
 import { duration, required, whole } from '../fields.ts';
+import { within } from '../machine-access.ts';
 import { HttpProblem } from '../problem.ts';
 import { type Api, type HttpConnection, type ResponseKind, route } from '../route.ts';
 
@@ -64,6 +65,9 @@ export const receipt = route({
   },
 });
 
+/** Members sign only now and then unless they are asked. Without a quorum the checkpoint stays the same however long it waits. */
+const CHECKPOINT_MS = 1_000;
+
 export const checkpoint = route({
   method: 'GET',
   path: '/v1/record/checkpoint',
@@ -71,8 +75,10 @@ export const checkpoint = route({
   summary: 'The newest size and root of the record that a quorum has signed',
   answers: { 200: textAnswer('The checkpoint, in the format c2sp.org/tlog-checkpoint') },
   problems: [404],
-  handle: ({ api }) => {
-    const signed = recordOf(api).record.checkpoint();
+  handle: async (call) => {
+    const { record } = recordOf(call.api);
+    await within(call, CHECKPOINT_MS, async (signal) => record.whenCurrent(signal));
+    const signed = record.checkpoint();
     return textResponse(formatCheckpoint(signed ?? absent('no quorum has signed a checkpoint yet')), TEXT);
   },
 });
