@@ -282,7 +282,10 @@ export class Driver {
     }
   }
 
-  /** Prevents further turns and messages. Resolves when all turns are durable, or can no longer become so, but for those that could wait. */
+  /**
+   * Prevents further turns and messages. Resolves when everything written is durable, or can no longer become so. Turns that can wait
+   * count only after `hasten`.
+   */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#inbound.clear();

@@ -172,6 +172,7 @@ export class Committer {
     this.#progress.notify();
   }
 
+  /** Has the entries so far hashed and appended. */
   flush(): void {
     const hashed = this.#isStopped ? undefined : this.#hasher.take();
     if (hashed === undefined) return;

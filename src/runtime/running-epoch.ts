@@ -524,6 +524,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
   /** Closes links and logs. Never rejects: it abandons what does not close in time. */
   async close(timeoutMs: number): Promise<Omit<CloseReport, 'error'>> {
     const { ports, logger } = this.#context;
+    this.driver.hasten();
     const halted = this.halt();
     const closed = this.#closeParts(halted, timeoutMs).catch((cause: unknown) => {
       logger?.warn('node.close-failed', { cause });

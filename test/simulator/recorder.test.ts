@@ -210,3 +210,13 @@ test('a member without a recording is not judged', () => {
   const traces = recordCluster(CLUSTER);
   expect(findingsOf(traces.slice(1))).toMatchObject({ integrity: 'undecided', agreement: 'holds' });
 });
+
+test('a cut is in the trace although a later turn never became durable', () => {
+  const path = join(folder, 'cut.jsonl');
+  const recorder = new Recorder(memberOf(CLUSTER), CLUSTER, path);
+  recorder.ordered(0, { round: 1, segments: [] });
+  recorder.submit(Uint8Array.of(1));
+  recorder.flush();
+  recorder.close();
+  expect([...parseTrace(readFileSync(path, 'utf8')).events].map(({ e }) => e)).toEqual(['order', 'end']);
+});

@@ -39,10 +39,10 @@ export class Recorder implements Participant {
   readonly #writer: TraceWriter;
   readonly #names = new MessageIds();
   readonly #heights: HighWaterMarks;
-  /** Lines of the present turn. */
-  #lines: string[] = [];
-  /** Lines of turns that are not durable yet, oldest first. */
-  readonly #turns: (readonly string[])[] = [];
+  /** Events of the present turn. */
+  #events: TraceEvent[] = [];
+  /** Events of turns that are not durable yet, oldest first. */
+  readonly #turns: (readonly TraceEvent[])[] = [];
   #t = 0;
 
   /**
@@ -98,8 +98,8 @@ export class Recorder implements Participant {
 
   flush(): readonly MemberEffect[] {
     const effects = this.#told(this.#member.flush());
-    this.#turns.push(this.#lines);
-    this.#lines = [];
+    this.#turns.push(this.#events);
+    this.#events = [];
     return effects;
   }
 
@@ -109,15 +109,17 @@ export class Recorder implements Participant {
   }
 
   durable(): void {
-    this.#writer.write(this.#turns.shift() ?? []);
+    this.#write(this.#turns.shift() ?? []);
   }
 
   /** Call it when the node has closed. Omits everything that did not become durable, since no peer received it. */
   close(): void {
-    if (this.#turns.length > 0) this.#lines = [];
+    // A cut is told when an earlier turn has become durable.
+    if (this.#turns.length > 0)
+      this.#events = [...this.#turns.flat(), ...this.#events].filter(({ e }) => e === 'order');
     // Others may continue: this member does not know their later deliveries.
     this.#tell({ e: 'end', t: this.#now(), quiescent: false });
-    this.#writer.write(this.#lines);
+    this.#write(this.#events);
     this.#writer.close();
   }
 
@@ -148,7 +150,11 @@ export class Recorder implements Participant {
   }
 
   #tell(event: TraceEvent): void {
-    this.#lines.push(JSON.stringify(event));
+    this.#events.push(event);
+  }
+
+  #write(events: readonly TraceEvent[]): void {
+    this.#writer.write(events.map((event) => JSON.stringify(event)));
   }
 
   /** The time in a trace never decreases, even if the machine's clock is set back. */

@@ -1,7 +1,6 @@
 import { abortError } from '../../api/index.ts';
 import { assert } from '../../base/index.ts';
-import type { NodePlatform } from '../../runtime/index.ts';
-import { Node, type Ports, pause } from '../../runtime/index.ts';
+import { Node, type NodePlatform, type Ports, pause } from '../../runtime/index.ts';
 import { agreementJson } from '../client/agreement-json.ts';
 import type { NodeOptions, QuorumcastNode } from '../client/api.ts';
 import { checkOptions, limitsOf, loggerOf, pathOf } from '../client/options.ts';
