@@ -38,7 +38,7 @@ async function start(dir, accounts, isFirst, { signal, members, callers, beside,
     const other = await started(new Bank(signal, true), 'thread', accounts, members);
     runs['ours, with the hash thread'] = (ms) =>
       other.load({ callers, ms: isFirst ? ms : 3 * ms, after: () => other.settle() });
-    return { bank, runs };
+    return { bank, other, runs };
   }
   if (isFirst) {
     const order = await started(new Bank(signal), 'order', undefined, members);
@@ -83,7 +83,7 @@ async function measureSize(dir, accounts, isFirst, options) {
   const { signal, say, warmUpMs, runMs, rounds } = options;
   const stoppers = [];
   try {
-    const { bank, runs } = await start(dir, accounts, isFirst, options, stoppers);
+    const { bank, other, runs } = await start(dir, accounts, isFirst, options, stoppers);
     const results = Object.fromEntries(Object.keys(runs).map((name) => [name, []]));
     if (isFirst) results['ours, just started'] = [await runs.ours(runMs)];
     for (let round = 0; round <= rounds; round += 1) {
@@ -99,6 +99,7 @@ async function measureSize(dir, accounts, isFirst, options) {
       }
     }
     await bank.check();
+    await other?.check();
     for (const [name, all] of Object.entries(results))
       say(`${whole(accounts).padStart(10)} accounts, ${`${name}:`.padEnd(29)}${describe(all)}`, {
         event: 'runs',
