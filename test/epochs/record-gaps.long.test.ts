@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { channelFrame, FRAME_HEADER_BYTES } from '../../src/codec/index.ts';
+import { channelFrame, FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/index.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import { questionFrame, REFUSED } from '../../src/node/reconfiguration/history/messages.ts';
 import {
@@ -261,4 +261,30 @@ test('a peer that floods with questions gets answers at a bounded rate, and the 
   stage.kill('p2');
   stage.bendAnswers('p1', () => undefined);
   expect(await textAt(stage, 'q', 17)).toBe('m17');
+});
+
+test('a member that ends an epoch after a skip does not take it for empty once it has learned where the next begins', async () => {
+  const stage = new VirtualEpochs(4);
+  await stage.run(stage.names, undefined, SHORT);
+  stage.kill('p1');
+  for (let round = 0; round < 6; round += 1) {
+    await stage.order('p0', Array(8).fill('x'.repeat(8_000)));
+    await stage.pass(11_000);
+  }
+  // Without a checkpoint of the others its order stays paused until the epoch ends.
+  const withheld = (bytes, to) =>
+    to === 'p1' && bytes[FRAME_HEADER_BYTES - 1] === FRAME_KIND.order ? undefined : bytes;
+  for (const name of ['p0', 'p2', 'p3']) stage.tamper.set(name, withheld);
+  stage.start('p1');
+  await stage.until(() => stage.events('stream.skipped', 'p1').length > 0);
+  await stage.propose();
+  await stage.until(() => stage.events('epoch.begun', 'p1').length > 0);
+  stage.tamper.clear();
+  await stage.ready();
+  await stage.until(() => missingAt(stage, 'p1') === 0 && stage.node('p1').status().record.size === 48);
+  expect(await stage.settle(stage.node('p1').record.endOf(1))).toBeOneOf([
+    undefined,
+    expect.objectContaining({ size: 48 }),
+  ]);
+  expect(await stage.verified('p1', 48)).toMatchObject({ index: 48 });
 });

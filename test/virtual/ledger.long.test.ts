@@ -14,19 +14,12 @@ test.each([
     { n: 5, form: 'object', recordFrom: 'never', upgrade: 'short', attacksBroadcast: true, ...FORCED },
     ['migrated'],
   ],
-  [{ n: 6, form: 'keys', recordFrom: 'never', glitch: 'result', ...ERRING }, ['repaired']],
+  [{ n: 6, seed: 2, form: 'keys', recordFrom: 'never', glitch: 'result', ...ERRING }, ['repaired']],
   [{ n: 7, form: 'object', recordFrom: 1, glitch: 'none', lyingJoiners: 0, joiners: 2 }, ['joiner fetched']],
 ])('all correct members end with one ledger, and each payment is in it once: %j', async (plan, paths) => {
   const { violations, seen } = await runLedger({ ...USUAL, ...plan });
   expect(violations).toEqual([]);
   expect(Object.keys(seen)).toEqual(expect.arrayContaining(['epoch.begun', ...paths]));
-});
-
-test('a member that ends an epoch after a skip does not take it for empty once it has learned where the next begins', async () => {
-  const lines = [];
-  const { violations } = await runLedger({ seed: 81, log: (line) => lines.push(line) });
-  expect(violations).toEqual([]);
-  expect(lines.join('\n')).toMatch(/ p1 stream\.skipped .* p1 epoch\.begun .* p1 record\.filled /s);
 });
 
 test('a sweep has a run for each write of a machine, and its fault is survived', async () => {
