@@ -2,7 +2,7 @@
 // A cluster of an earlier release is upgraded to this checkout under load, one member after the other, and changes its epoch halfway and at the end.
 // All members have to read the same order after each step, and the command line of each version has to work with nodes of the other.
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
@@ -164,7 +164,7 @@ async function add(program, epoch, port) {
   await compareAfter(`${joiner.name} has joined in epoch ${epoch}`);
 }
 
-/** The record begins with the last epoch: the new member gives a receipt, which is traced to the first definition. */
+/** The record begins with the last epoch, unless the earlier release has one. The new member gives a receipt, which is traced to the first definition. */
 async function tryReceipt() {
   const [sender, joiner] = [members[0], members[members.length - 1]];
   const ask = async (/** @type {string[]} */ ...args) =>
@@ -190,7 +190,9 @@ async function tryReceipt() {
     '--payload',
     'payload',
   );
-  if (!proven.verified || proven.index !== index || proven.from !== sender.name || proven.leaf >= index - 1)
+  const hadRecord = readFileSync(join(dir, 'cluster-1.json'), 'utf8').includes('"recordKey"');
+  const isInPlace = hadRecord ? proven.leaf === index - 1 : proven.leaf < index - 1;
+  if (!proven.verified || proven.index !== index || proven.from !== sender.name || !isInPlace)
     throw new Error(`the receipt of index ${index} proves ${JSON.stringify(proven)}`);
   say(
     'step',

@@ -40,8 +40,9 @@ test('only the delivery of a mark can wait, and its own READY', () => {
   expect(canWait([...vote('ready'), mark], false)).toBe(false);
 });
 
-test('the READYs of the last marks of a round leave with the next tick', () => {
+test('the READYs of the last marks of a round leave with the next tick, also if that has nothing to say', () => {
   const cluster = nearCluster(4);
+  for (const { member } of cluster.members) member.tick = () => [];
   const sender = cluster.members.find(({ orderer, id }) => orderer.view().leader !== `p${id}`).id;
   const before = votesOf(cluster);
   cluster.latencies = [];

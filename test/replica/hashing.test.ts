@@ -63,7 +63,7 @@ test('a member offers the same sizes for cosigning, however far its thread is be
   const scene = await Scene.open();
   const offer = vi.spyOn(Cosigning.prototype, 'offer');
   onTestFinished(() => offer.mockRestore());
-  withThread(scene.node(0), 700);
+  withThread(scene.node(0), 3_000);
   await scene.replicate(scene.ids, bank());
   for (let round = 0; round < 8; round += 1) await scene.done(pay(scene.machines[2], 100));
   await scene.certified(scene.ids);
