@@ -5,7 +5,7 @@ import { anyTransfer, keepCalling } from './calling.mjs';
 
 const HEADERS = ['content-type', 'application/json'];
 
-/** Resolves to the status and text of the answer. Without streams a request costs this process a third of what one of `node:http` does. */
+/** Resolves to the status and text of the answer. It uses no streams, since this process shares its cores with the members. */
 function exchange(client, path, body) {
   return new Promise((resolve, reject) => {
     const answer = { status: 0, text: '' };

@@ -8,8 +8,8 @@ const HURRY_TICKS = 50;
 const KEPT = 64;
 
 /**
- * Holds the roots that a member has not signed yet, and says when to sign. A signature for each cut would take a sixth of the work
- * of a round, and most are never used.
+ * Holds the roots that a member has not signed yet, and says when to sign. A signature for each cut would slow down every
+ * round, and most are never used.
  */
 export class SigningPace {
   /** The oldest first. */

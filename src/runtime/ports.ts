@@ -25,7 +25,7 @@ export interface NodePlatform extends Platform {
   /** Gives the verdict of `crypto.verify` from another thread. Virtual time has none. */
   readonly verifyInPool?: (...signed: Parameters<CosigningCrypto['verify']>) => Promise<boolean>;
   /** Runs `hashDrafts` in another thread. Returns undefined, or rejects, if that cannot. Virtual time has none. */
-  readonly hashInThread?: (packed: PackedDrafts) => Promise<HashedDrafts> | undefined;
+  readonly hashInThread?: ((packed: PackedDrafts) => Promise<HashedDrafts> | undefined) | undefined;
   /** Returns random bytes. In virtual time they come from a seed. */
   readonly random: (length: number) => Uint8Array;
   /** Reports the exception of an event listener, if the node has no logger. */

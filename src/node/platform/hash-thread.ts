@@ -60,7 +60,8 @@ export class HashThread {
   }
 }
 
-/** All nodes of this process share it. Two cores are busy without it: with the main thread, seals and the collector. */
-export const HASH_THREAD = new HashThread(() =>
-  availableParallelism() > 2 ? workerScript('platform/hash-worker.js') : undefined,
-);
+const SHARED = new HashThread(() => workerScript('platform/hash-worker.js'));
+
+/** Uses one thread for all nodes of this process. Undefined with two cores or fewer: the main thread, seals and the collector fill those. */
+export const hashInThread: HashThread['hash'] | undefined =
+  availableParallelism() > 2 ? (packed) => SHARED.hash(packed) : undefined;

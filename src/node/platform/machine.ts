@@ -1,12 +1,13 @@
 import { hash } from 'node:crypto';
 import type { MachinePlatform } from '../../replica/index.ts';
 import { GUARD } from './guard.ts';
+import { nativeTextDigest } from './sha256.ts';
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** What Node.js provides for a state machine. */
 export const MACHINE_PLATFORM: MachinePlatform = {
-  digest: (text) => hash('sha256', text, 'binary'),
+  digest: nativeTextDigest,
   hexDigest: (text) => hash('sha256', text, 'hex'),
   textOf: (bytes) => {
     try {

@@ -32,6 +32,11 @@ export function nativeTextHash(bytes: Uint8Array): string {
   return hash('sha256', bytes, 'binary');
 }
 
+/** The same for the UTF-8 of a text. */
+export function nativeTextDigest(text: string): string {
+  return hash('sha256', text, 'binary');
+}
+
 /** The same for byte strings. */
 export const nativeHashBytes: HashBytes = (bytes) => {
   if (bytes.length > ONE_SHOT_BYTES_MAX) return createHash('sha256').update(bytes, 'latin1').digest('binary');

@@ -1,6 +1,6 @@
 import { abortError } from '../../api/index.ts';
 import { assert } from '../../base/index.ts';
-import { Node, type NodePlatform, type Ports, pause } from '../../runtime/index.ts';
+import { Node, type Ports, pause } from '../../runtime/index.ts';
 import { agreementJson } from '../client/agreement-json.ts';
 import type { NodeOptions, QuorumcastNode } from '../client/api.ts';
 import { checkOptions, limitsOf, loggerOf, pathOf } from '../client/options.ts';
@@ -15,7 +15,7 @@ import {
 } from '../membership/cluster/index.ts';
 import { verifyInPool } from '../membership/identity/signature.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { HASH_THREAD } from '../platform/hash-thread.ts';
+import { hashInThread } from '../platform/hash-thread.ts';
 import { requireAddress, tlsLinks } from '../ports/links.ts';
 import { NODE_PLATFORM } from '../ports/platform.ts';
 import { diskStorage, volatileStorage } from '../ports/storage.ts';
@@ -205,15 +205,9 @@ function portsOf(
     clock,
     links,
     storage,
-    platform: { ...NODE_PLATFORM, random, ...(clock === HOST.clock && THREADS) },
+    platform: { ...NODE_PLATFORM, random, ...(clock === HOST.clock && { verifyInPool, hashInThread }) },
   };
 }
-
-/** Other threads take real time, so only nodes with the real clock use them. */
-const THREADS: Pick<NodePlatform, 'verifyInPool' | 'hashInThread'> = {
-  verifyInPool,
-  hashInThread: (packed) => HASH_THREAD.hash(packed),
-};
 
 /** @throws QuorumcastError ERR_DATA_DIR, or ERR_DATA_DIR_LOCKED if that member is running, which says more */
 async function refuseOtherMember(directory: EpochDirectory): Promise<void> {

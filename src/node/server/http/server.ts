@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events';
 import {
   createServer,
   type IncomingMessage,
@@ -99,8 +98,6 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
 /** Makes the context of the handlers of one server. */
 export function apiOf(options: HttpOptions, routes: Api['routes'], closing: AbortSignal): Api {
   const limits = limitsOf(options);
-  // Every response in progress has a listener, which may exceed the default limit.
-  setMaxListeners(0, closing);
   return {
     node: options.node,
     metrics: options.metrics,
