@@ -64,9 +64,14 @@ test('the others continue when a member loses its disk, and it returns with a ne
   const { here, address } = await prepared();
   for (const name of NAMES) await here.start(name);
   await here.epochIs(1, NAMES);
-  const load = NAMES.map((name) => here.load(name));
-  await here.until('some load', async () => here.accepted.size > 60);
+  const load = LEFT.map((name) => here.load(name));
+  const lostLoad = here.load('p3');
+  await here.until('some load', async () => here.accepted.size > 60 && here.accepted.has('p3/0'));
+  await here.until('p3 was heard', async () => ofSender(await here.deliveries('p0'), 'p3').length > 0);
   await here.kill('p3');
+  // Its idempotency keys go with its disk, so its caller must not repeat the call that got no answer.
+  here.rest('p3');
+  await lostLoad;
   rmSync(join(here.dir, 'data-p3'), { recursive: true });
 
   mkdirSync(join(here.dir, 'new'));
@@ -86,11 +91,17 @@ test('the others continue when a member loses its disk, and it returns with a ne
     await here.start(name);
   }
   await here.start('p3', 'next.json', 'new/p3.key');
+  load.push(here.load('p3', 'new-p3'));
   await here.epochIs(2, NAMES);
   await switching;
   const atTurn = here.accepted.size;
   await here.until('load goes on', async () => here.accepted.size > atTurn + 60);
+  await here.until('also at the new p3', async () => here.accepted.has('new-p3/10'));
   here.rest();
   await Promise.all(load);
   await expectSame(here);
+
+  // The member that was killed knows its first key. The one that lost its disk takes its own for new.
+  const sent = ofSender(await here.deliveries('p0'), 'p3').length;
+  expect([await here.broadcast('p0', 'p0/0'), await here.broadcast('p3', 'p3/0')]).toEqual([1, sent + 1]);
 });

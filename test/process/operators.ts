@@ -25,11 +25,11 @@ export class Operators {
   readonly #running = new Map<string, ChildProcess>();
   /** By idempotency key: the number that its message was given. */
   readonly accepted = new Map<string, string>();
-  #loaded = true;
+  readonly #callers = new Set<string>();
 
   constructor() {
     onTestFinished(async () => {
-      this.#loaded = false;
+      this.rest();
       for (const child of this.#running.values()) child.kill('SIGKILL');
       await pause(50);
       rmSync(this.dir, { recursive: true, force: true });
@@ -109,31 +109,39 @@ export class Operators {
     });
   }
 
-  /** Broadcasts through this node until told to stop: with a key, again and again until it is accepted. */
-  async load(name: string): Promise<void> {
-    for (let k = 0; this.#loaded; ) {
-      const key = `${name}/${k}`;
-      try {
-        const response = await fetch(`${this.url(name)}/v1/broadcasts`, {
-          method: 'POST',
-          headers: { 'content-type': 'text/plain', 'idempotency-key': key },
-          body: key,
-          signal: AbortSignal.timeout(20_000),
-        });
-        if (response.ok) {
-          const { seq } = (await response.json()) as { seq: number };
-          this.accepted.set(key, `${name}#${seq}`);
-          k += 1;
-        }
-      } catch {
-        // It is down, or was killed before it answered: the same again.
+  /** Broadcasts the key as its own text. Returns the number of the message; undefined if the node is down, or did not answer. */
+  async broadcast(name: string, key: string): Promise<number | undefined> {
+    try {
+      const response = await fetch(`${this.url(name)}/v1/broadcasts`, {
+        method: 'POST',
+        headers: { 'content-type': 'text/plain', 'idempotency-key': key },
+        body: key,
+        signal: AbortSignal.timeout(20_000),
+      });
+      return response.ok ? ((await response.json()) as { seq: number }).seq : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Broadcasts `CALLER/0`, `CALLER/1` and so on through this node until told to rest: each again and again until it is accepted. */
+  async load(name: string, caller = name): Promise<void> {
+    this.#callers.add(caller);
+    for (let k = 0; this.#callers.has(caller); ) {
+      const key = `${caller}/${k}`;
+      const seq = await this.broadcast(name, key);
+      if (seq !== undefined) {
+        this.accepted.set(key, `${name}#${seq}`);
+        k += 1;
       }
       await pause(5);
     }
   }
 
-  rest(): void {
-    this.#loaded = false;
+  /** Ends the load of this caller, or of all. */
+  rest(caller?: string): void {
+    if (caller === undefined) this.#callers.clear();
+    else this.#callers.delete(caller);
   }
 
   async deliveries(name: string): Promise<readonly Told[]> {
