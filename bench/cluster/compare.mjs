@@ -1,11 +1,9 @@
-import { execFileSync, spawnSync } from 'node:child_process';
-import { cp, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { spawnSync } from 'node:child_process';
+import { cp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { ROOT, withCheckout } from '../checkout.mjs';
 import { show, size as sizeText, spread } from '../numbers.mjs';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const ROUNDS = 5;
 
 /** @typedef {{ event: string, size: number, mode: string, store: string, fault: string, perSecond: { median: number }, cpuMicros: { median: number } }} Line */
@@ -15,19 +13,11 @@ const ROUNDS = 5;
  * much cheaper a broadcast is here: above 1 is better. Returns the exit code.
  * @param {string} commit @param {{ size?: string[] | undefined, mode?: string | undefined, store?: string | undefined, rounds?: string | undefined, json: boolean }} flags
  */
-export async function against(
+export function against(
   commit,
   { size = ['32', '1024', '65536', '1048576'], mode, store = 'memory', rounds, json },
 ) {
-  const dir = await mkdtemp(join(tmpdir(), 'quorumcast-compare-'));
-  const other = join(dir, 'other');
-  execFileSync('git', ['worktree', 'add', '--quiet', '--detach', other, commit], {
-    cwd: ROOT,
-    stdio: 'inherit',
-  });
-  try {
-    await symlink(join(ROOT, 'node_modules'), join(other, 'node_modules'));
-    execFileSync('npm', ['run', '--silent', 'build'], { cwd: other, stdio: 'inherit' });
+  return withCheckout(commit, async (other) => {
     await shareBenchmark(other, commit);
     const words = ['--quick', '--json', '--no-latency', '--no-faults', '--store', store];
     words.push(
@@ -54,10 +44,7 @@ export async function against(
       console.log(json ? JSON.stringify({ event: 'comparison', against: commit, name, ...figures }) : text);
     }
     return results.size === 0 ? 1 : 0;
-  } finally {
-    execFileSync('git', ['worktree', 'remove', '--force', other], { cwd: ROOT, stdio: 'inherit' });
-    await rm(dir, { recursive: true, force: true });
-  }
+  });
 }
 
 /**
