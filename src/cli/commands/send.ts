@@ -26,9 +26,9 @@ export interface SendOptions extends ReachOptions, PayloadOptions {
 
 /** Longest wait per request. */
 const REQUEST_WAIT_MS = 60_000;
-/** After this time without delivery, the progress is printed, and the request is repeated. */
-const FIRST_WAIT_MS = 1_000;
-const POLL_MIN_MS = 20;
+/** After this time without an answer, the command says what it waits for. */
+const SILENCE_MS = 1_000;
+const POLL_MIN_MS = 2;
 const POLL_MAX_MS = 500;
 /** The most that is sent in one request. */
 const GROUP_LINES = 1_000;
@@ -141,19 +141,29 @@ function tellAccepted({ cli }: Sending, accepted: Accepted, bytes: number, more:
   );
 }
 
+/** Says why the node is slow to accept a message, unless `answered` fires first. Never rejects. */
+async function explainSilence({ cli, client }: Sending, answered: AbortSignal): Promise<void> {
+  await pause(SILENCE_MS, answered);
+  if (answered.aborted) return;
+  const epochs = await client
+    .json<{ readonly next?: object }>('/v1/epochs', { signal: answered, timeoutMs: SILENCE_MS })
+    .catch(() => undefined);
+  if (!answered.aborted)
+    cli.terminal.talk(`waiting for the ${epochs?.next === undefined ? 'node' : 'next epoch'}`);
+}
+
 async function sendOne(sending: Sending, payload: Uint8Array): Promise<ExitCode> {
   const { cli, client, options, signal, timeoutMs } = sending;
   const { terminal } = cli;
   const began = performance.now();
   const elapsedMs = (): number => performance.now() - began;
-  const waitMs = options.wait === 'delivered' ? Math.min(timeoutMs, FIRST_WAIT_MS) : timeoutMs;
-  const { wait, key } = options;
-  const accepted = await broadcast(sending, payload, { wait, waitMs, key }).catch((error: unknown) => {
-    const { code, definite } = describeError(error);
-    if (code !== 'ERR_TIMEOUT' || !definite || waitMs === timeoutMs) throw error;
-    terminal.talk('waiting for the next epoch');
-    return broadcast(sending, payload, { wait: 'accepted', waitMs: timeoutMs - elapsedMs(), key });
-  });
+  // The number of the message is printed as soon as it has one, however long its delivery takes.
+  const wait = options.wait === 'delivered' ? 'accepted' : options.wait;
+  const answered = new AbortController();
+  if (wait === 'accepted') void explainSilence(sending, answered.signal);
+  const accepted = await broadcast(sending, payload, { wait, waitMs: timeoutMs, key: options.key }).finally(
+    () => answered.abort(),
+  );
   tellAccepted(sending, accepted, payload.length);
   if (options.wait === 'accepted') return EXIT.ok;
 
