@@ -27,6 +27,9 @@ export class AgreementRunner {
   #effects: AgreementEffect[] = [];
   /** Effects of written turns that are not durable yet, oldest first. */
   readonly #written: (readonly AgreementEffect[])[] = [];
+  #released = 0;
+  /** Each waits until so many turns are released, the lowest number first. */
+  readonly #waiting: { readonly turns: number; readonly resolve: () => void }[] = [];
   messagesIn = 0;
   messagesOut = 0;
 
@@ -38,6 +41,15 @@ export class AgreementRunner {
   /** As `Agreements.propose`, immediately. The resulting messages leave with the next turn. @throws UsageError */
   propose(topic: string, value: TopicValue): void {
     this.#take(this.#options.agreements.propose(topic, value));
+  }
+
+  /** Resolves when the proposals so far are durable; never, if the driver stops before. */
+  whenDurable(): Promise<void> {
+    const ahead = this.hasEffects
+      ? this.#written.length + 1
+      : this.#written.findLastIndex((turn) => turn.length > 0) + 1;
+    if (ahead === 0) return Promise.resolve();
+    return new Promise((resolve) => this.#waiting.push({ turns: this.#released + ahead, resolve }));
   }
 
   /**
@@ -101,7 +113,9 @@ export class AgreementRunner {
   /** The statements of the oldest turn are durable: carries out its other effects. */
   release(): void {
     const turn = this.#written.shift() ?? NONE;
+    this.#released += 1;
     if (turn.length === 0) return;
+    while (this.#waiting[0]?.turns === this.#released) this.#waiting.shift()?.resolve();
     const { send, epoch, decided, fault } = this.#options;
     const messages = new Map<NodeId, TopicMessage[]>();
     for (const effect of turn) {

@@ -1,16 +1,21 @@
 import * as v from 'valibot';
+import { withSignal } from '../../../../api/index.ts';
 import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../../codec/index.ts';
+import { nodeBehind } from '../../../../runtime/index.ts';
 import { agreementViewJson } from '../../../client/agreement-json.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
 import { parseJson, readJson } from '../body.ts';
 import { Deadline } from '../deadline.ts';
 import { duration, optional, whole } from '../fields.ts';
+import { within } from '../machine-access.ts';
 import { HttpProblem } from '../problem.ts';
 import { type HttpConnection, jsonResponse, respond, route } from '../route.ts';
 import { SCHEMAS } from '../schemas.ts';
 
 /** Longest wait per request, less than the idle timeout of connections. */
 const WAIT_MAX_MS = 60_000;
+/** When the time is over, the answer waits so much longer for a disk that has not stored the proposal yet. */
+const DISK_MS = 5_000;
 /** Longest body: a topic and a text in JSON, with every character escaped. */
 const BODY_BYTES_MAX = 6 * (TOPIC_BYTES_MAX + VALUE_BYTES_MAX) + 256;
 /** Most agreements in one response. */
@@ -32,7 +37,7 @@ export const agree = route({
     200: jsonResponse('Agreement', 'Decided'),
     202: jsonResponse('Agreement', 'Proposed, durably; not decided in time'),
   },
-  problems: [409, 413, 415, 429],
+  problems: [409, 413, 415, 429, 504],
   handle: async (call) => {
     const { topic, value } = await proposalOf(call);
     const { api, query, gone } = call;
@@ -46,6 +51,7 @@ export const agree = route({
     } catch (error) {
       const isLate = error instanceof QuorumcastError && error.code === 'ERR_TIMEOUT';
       if (!isLate || !deadline.signal.aborted) throw error;
+      await whenStored(call);
       return respond('Agreement', viewOf(call, topic), 202);
     } finally {
       deadline.release();
@@ -71,6 +77,13 @@ export const agreements = route({
     return respond('Agreements', { agreements: all.map(agreementViewJson) });
   },
 });
+
+/** @throws HttpProblem 504 if the disk does not have the proposals in time */
+async function whenStored(call: HttpConnection): Promise<void> {
+  const stored = nodeBehind(call.api.node)?.current.engine.agreementRunner.whenDurable();
+  if (stored !== undefined)
+    await within(call, DISK_MS, (signal) => withSignal(stored, signal, 'storing the proposal'));
+}
 
 /** The state of a topic after a proposal, which is always known. */
 function viewOf({ api: { node } }: HttpConnection, topic: string): ReturnType<typeof agreementViewJson> {
