@@ -219,7 +219,7 @@ export class Cosigning {
     if (size <= this.offered || this.#isDiverged || this.#isClosed) return;
     this.#pace.add({ size, root });
     if (this.#waiters.size > 0 || this.#isStuck) this.hurry();
-    if (this.#pace.isDue || this.#peers().some(({ statements }) => statements.has(size))) this.#stateNewest();
+    if (this.#pace.isDue || this.#peers().some(({ statements }) => statements.has(size))) this.stateNewest();
   }
 
   /** Somebody needs a checkpoint, or soon will: this member and its peers sign each root at once for a while. */
@@ -227,7 +227,7 @@ export class Cosigning {
     if (this.#isDiverged || this.#isClosed) return;
     if (!this.#hasAsked) this.#ask();
     this.#pace.hurry();
-    this.#stateNewest();
+    this.stateNewest();
   }
 
   #ask(): void {
@@ -237,8 +237,8 @@ export class Cosigning {
       if (voice.questions++ < QUESTIONS_MAX) this.#channel.send(voice.name, body);
   }
 
-  /** Returns whether a root was waiting. */
-  #stateNewest(): boolean {
+  /** Signs the newest root that was offered. Returns whether one was waiting. */
+  stateNewest(): boolean {
     const { newest } = this.#pace;
     if (newest !== undefined) this.state(newest.size, newest.root);
     return newest !== undefined;
@@ -334,7 +334,7 @@ export class Cosigning {
   /** Call it every 50 ms. */
   signIfDue(): void {
     this.#pace.tick();
-    if (this.#pace.isDue) this.#stateNewest();
+    if (this.#pace.isDue) this.stateNewest();
   }
 
   /** Call it once a second. */
@@ -353,7 +353,7 @@ export class Cosigning {
   }
 
   close(): void {
-    this.#stateNewest();
+    this.stateNewest();
     this.#isClosed = true;
     this.#channel.close();
     for (const waiter of this.#waiters) waiter.reject(closedError());
@@ -398,7 +398,7 @@ export class Cosigning {
 
   #answer(peer: string): void {
     this.#pace.hurry();
-    if (!this.#stateNewest()) this.#repeat(peer);
+    if (!this.stateNewest()) this.#repeat(peer);
   }
 
   #mayRepeat(voice: Voice): boolean {

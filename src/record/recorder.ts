@@ -358,6 +358,11 @@ export class Recorder {
     this.#cosigning?.hurry();
   }
 
+  /** Signs the newest cut without its usual wait. */
+  signNow(): void {
+    this.#cosigning?.stateNewest();
+  }
+
   /** Resolves when all cuts so far are under a checkpoint, or no longer can be. Returns undefined if they are. */
   whenCurrent(signal?: Signal): Promise<unknown> | undefined {
     const cosigning = this.#cosigning;

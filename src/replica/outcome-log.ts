@@ -142,10 +142,11 @@ export class OutcomeLog {
     this.#cosigning?.hurry();
   }
 
-  /** Cosigns the present root. */
+  /** Cosigns the present root, and first that of the record: a recovery can use a signed state only below a checkpoint of the record. */
   state(): void {
-    if (this.size > (this.#cosigning?.stated ?? this.size))
-      this.#cosigning?.state(this.size, this.#log.root());
+    if (this.size <= (this.#cosigning?.stated ?? this.size)) return;
+    this.#node.record?.signNow();
+    this.#cosigning?.state(this.size, this.#log.root());
   }
 
   /** Makes the entries durable, and returns the position after them. @throws QuorumcastError ERR_STORAGE_FAILED */
