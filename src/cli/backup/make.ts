@@ -43,7 +43,7 @@ import { ExportFolder } from '../record/folder.ts';
 import { type CopiedState, copyState, removeUnused } from './states.ts';
 
 /** The signatures on the record may arrive just after those on a seal. */
-const CHECKPOINT_TRIES = 50;
+const CHECKPOINT_WAIT_MS = 5_000;
 const CHECKPOINT_PAUSE_MS = 100;
 
 /** Options of `makeBackup`. */
@@ -193,13 +193,14 @@ async function exportForStates(
   // An earlier export may lack payloads that these states need.
   const again = Math.min(...fresh.map(sizeAt));
   let [entries, payloads] = [0, 0];
-  for (let tries = 1; ; tries += 1) {
+  for (let endMs: number | undefined; ; ) {
     const { record, ...done } = await exportOnce({ ...pass, again });
     entries += done.entries;
     payloads += done.payloads;
     const size = Math.max(record.checkpoint.size, ...states.map(sizeAt));
     if (size === record.checkpoint.size) return { record, tail: undefined, entries, payloads };
-    if (signed > record.checkpoint.size && tries < CHECKPOINT_TRIES)
+    endMs ??= performance.now() + CHECKPOINT_WAIT_MS;
+    if (signed > record.checkpoint.size && performance.now() < endMs)
       await pause(CHECKPOINT_PAUSE_MS, pass.signal);
     else {
       const tail = await headAt(pass.node, size);
