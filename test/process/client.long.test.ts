@@ -57,9 +57,12 @@ describe('send', () => {
     shell.stdin.end(text);
     await once(shell, 'close');
     expect(stderr).toMatch(/^ERR_USAGE {2}nothing to send: the text is empty\n.*\n$/);
-    const sent = await to('p3', 'tail', '--no-follow', '--json');
-    const own = jsonLines(sent.stdout).filter(({ senderName }) => senderName === 'p3');
-    expect(own.map(({ text }) => text)).toEqual(['first', '-', '-x marks', 'last']);
+    const own = async () =>
+      jsonLines((await to('p3', 'tail', '--no-follow', '--json')).stdout)
+        .filter(({ senderName }) => senderName === 'p3')
+        .map(({ text }) => text);
+    await until('the last is delivered', async () => (await own()).includes('last'));
+    expect(await own()).toEqual(['first', '-', '-x marks', 'last']);
   });
 
   test('--lines sends each non-blank line in order, and nothing when repeated with the same key', async () => {
@@ -395,7 +398,7 @@ describe('bench', () => {
     expect(result).toMatchObject({ event: 'bench', size: 100, rate: 40, delivered: 20, failed: 0 });
     expect(result['p50Ms']).toBeGreaterThan(0);
     expect(result['maxMs']).toBeGreaterThanOrEqual(result['p50Ms'] ?? 0);
-    const last = await to('p2', 'tail', '--from', 'start', '--no-follow', '--json');
+    const last = await to('p1', 'tail', '--from', 'start', '--no-follow', '--json');
     const sent = jsonLines(last.stdout).filter(({ text }) => String(text).startsWith('bench '));
     expect(sent).toHaveLength(20);
   });

@@ -54,8 +54,10 @@ test('an auditor that joins with --history reads the same past messages as earli
   await here.start('auditor', 'next.json');
   const expected = ['p0#1  Who pays?', 'p1#1  I do.', 'p2#1  An auditor joins.'];
   await here.until('all is there', async () => {
-    const status = await here.ask<{ delivered: number }>('auditor', '/v1/status');
-    return status?.delivered === expected.length;
+    const views = await Promise.all(
+      ['auditor', 'p3'].map((name) => here.ask<{ delivered: number }>(name, '/v1/status')),
+    );
+    return views.every((view) => view?.delivered === expected.length);
   });
   expect(await tail(here, 'auditor')).toEqual(expected);
   expect(await tail(here, 'p3')).toEqual(expected);
