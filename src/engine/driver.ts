@@ -350,7 +350,7 @@ export class Driver {
 
   #canWait(effects: readonly MemberEffect[]): boolean {
     const { order, agreements, readiesCanWait = false } = this.#options;
-    return order?.hasMoved === false && agreements?.hasEffects !== true && canWait(effects, readiesCanWait);
+    return order?.hasDecided === false && agreements?.hasEffects !== true && canWait(effects, readiesCanWait);
   }
 
   /** What was written since the last sync is made durable, and then leaves, unless it can wait. */

@@ -144,9 +144,7 @@ export class Orderer {
   /** Turns so far, and those of them that are durable. */
   #turns = 0;
   #durableTurns = 0;
-  /** The round at the end of the last turn. */
-  #turnRound = 0;
-  #hasMoved = false;
+  #hasDecided = false;
   /** These steps wait for their turns to become durable. */
   #steps: Step[] = [];
   /** The checkpoint of the last cut whose messages have their indexes. */
@@ -327,14 +325,12 @@ export class Orderer {
   /** A turn is computed, and will be written to the log. */
   computed(): void {
     this.#turns += 1;
-    const { round, pending } = this.#order;
-    this.#hasMoved = this.#steps.at(-1)?.turn === this.#turns || (pending && round !== this.#turnRound);
-    this.#turnRound = round;
+    this.#hasDecided = this.#steps.at(-1)?.turn === this.#turns;
   }
 
-  /** Whether the last turn has decided a cut, or begun a round for which messages wait. */
-  get hasMoved(): boolean {
-    return this.#hasMoved;
+  /** Whether the last turn has decided a cut. */
+  get hasDecided(): boolean {
+    return this.#hasDecided;
   }
 
   /** One more turn is durable: messages get the indexes that follow from it. */
