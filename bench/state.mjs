@@ -2,15 +2,21 @@
 // figures mean.
 // npm run bench -- --state [--accounts SMALL,MIDDLE,LARGE]            how its cost grows with the state
 // npm run bench -- --state --beside etcd,cometbft|thread|none [--accounts N,...] [--members N] [--callers N] [--etcd PROGRAM]
-// Both take [--quick] [--json] [--rounds N] [--dir FOLDER].
+// npm run bench -- --state --against COMMIT [--accounts N,...] [--members N] [--callers N]
+// All take [--quick] [--json] [--rounds N] [--dir FOLDER].
+import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
+import { ROOT, withCheckout } from './checkout.mjs';
 import { machine, machineLine } from './machine.mjs';
 import { show, spread } from './numbers.mjs';
 import { compareWithOthers } from './state/beside.mjs';
 import { compareSizes } from './state/sizes.mjs';
+
+const BANK = 'bench/state/bank.mjs';
 
 const { values: flags } = parseArgs({
   options: {
@@ -19,6 +25,7 @@ const { values: flags } = parseArgs({
     json: { type: 'boolean', default: false },
     accounts: { type: 'string' },
     beside: { type: 'string' },
+    against: { type: 'string' },
     members: { type: 'string', default: '4' },
     callers: { type: 'string', default: '512' },
     rounds: { type: 'string' },
@@ -38,7 +45,8 @@ function numberOf(flag, text, min) {
   return Number(text);
 }
 
-const beside = flags.beside?.split(',');
+if (flags.against !== undefined && flags.beside !== undefined) refuse('give --against or --beside, not both');
+const beside = flags.against === undefined ? flags.beside?.split(',') : [];
 const [usual, quick] = beside ? ['10000,1000000', '10000'] : ['100000,1000000,10000000', '1000,10000,100000'];
 const sizes = (flags.accounts ?? (flags.quick ? quick : usual))
   .split(',')
@@ -69,10 +77,21 @@ const options = {
   },
 };
 
+/** The other commit's members run its own benchmark. */
+function compareWithCommit(given) {
+  if (spawnSync('git', ['cat-file', '-e', `${flags.against}:${BANK}`], { cwd: ROOT }).status !== 0)
+    refuse(`--against takes a commit that has ${BANK}, not ${flags.against}`);
+  return withCheckout(flags.against, async (folder) => {
+    const { Bank } = await import(pathToFileURL(join(folder, BANK)));
+    return compareWithOthers({ ...given, OtherBank: Bank });
+  });
+}
+
 process.once('SIGINT', () => interrupted.abort());
 const about = machine();
 say(machineLine(about), { event: 'machine', ...about });
-const rows = await (beside ? compareWithOthers : compareSizes)(options).catch((error) => {
+const compare = flags.against === undefined ? compareWithOthers : compareWithCommit;
+const rows = await (beside ? compare : compareSizes)(options).catch((error) => {
   if (!interrupted.signal.aborted) throw error;
   process.exit(130);
 });

@@ -13,12 +13,13 @@ const BROADCASTS = 8_192;
 /** CometBFT puts one key with a command of about the length of a transfer. */
 const COMMAND_BYTES = 32;
 /** These runs warm up for longer, since each has much code of its own. */
-const WARMED = ['ours', 'ours, with the hash thread', 'ours, HTTP'];
+const WARMED = ['ours', 'ours, with the hash thread', 'ours, HTTP', 'the other commit'];
 const FIGURE_NAMES = { perSecond: 'rate', mainMicros: 'main thread', cpuMicros: 'all threads' };
 const MEDIANS = ['perSecond', 'p50', 'p99'];
 
 /** Starts all systems for one size, and returns the runs of a round by name. Each takes its time in milliseconds. */
-async function start(dir, accounts, isFirst, { signal, members, callers, beside, etcdServer }, stoppers) {
+async function start(dir, accounts, isFirst, options, stoppers) {
+  const { signal, members, callers, beside, OtherBank, etcdServer } = options;
   const started = async (system, name, ...more) => {
     stoppers.push(() => system.stop());
     await system.start(join(dir, name), ...more);
@@ -31,13 +32,19 @@ async function start(dir, accounts, isFirst, { signal, members, callers, beside,
     members,
   );
   // A large state is sealed seldom, so its runs are longer. Each run pays for the seal of its last commands.
-  const runs = {
-    ours: (ms) => bank.load({ callers, ms: isFirst ? ms : 3 * ms, after: () => bank.settle() }),
-  };
+  const loadOf = (system) => (ms) =>
+    system.load({ callers, ms: isFirst ? ms : 3 * ms, after: () => system.settle() });
+  const runs = { ours: loadOf(bank) };
   if (beside.includes('thread')) {
     const other = await started(new Bank(signal, true), 'thread', accounts, members);
-    runs['ours, with the hash thread'] = (ms) =>
-      other.load({ callers, ms: isFirst ? ms : 3 * ms, after: () => other.settle() });
+    runs['ours, with the hash thread'] = loadOf(other);
+    return { bank, other, runs };
+  }
+  if (OtherBank !== undefined) {
+    const other = await started(new OtherBank(signal), 'commit', accounts, members);
+    runs['the other commit'] = loadOf(other);
+    runs['ours, one caller'] = (ms) => bank.load({ callers: 1, ms: ms / 3 });
+    runs['the other commit, one caller'] = (ms) => other.load({ callers: 1, ms: ms / 3 });
     return { bank, other, runs };
   }
   if (isFirst) {
@@ -95,6 +102,7 @@ async function measureSize(dir, accounts, isFirst, options) {
         const result = await run(round === 0 && WARMED.includes(name) ? warmUpMs / (isFirst ? 1 : 3) : runMs);
         // The next system must not pay for a commit of this one.
         await bank.settle();
+        await other?.settle();
         if (round > 0) results[name].push(result);
       }
     }
@@ -134,8 +142,11 @@ export async function compareWithOthers(given) {
     row('http-lists', 'ours, HTTP in lists', 'etcd', 'perSecond', '≥ 1');
     row('order', 'ours', 'the order alone, 1 KiB', 'perSecond', '≥ 0.6');
     row('saturated', 'ours, ten times the callers', 'ours', 'perSecond', '≥ 1');
-    for (const [figure, name] of Object.entries(FIGURE_NAMES))
+    for (const [figure, name] of Object.entries(FIGURE_NAMES)) {
       row(`thread-${name.replace(' ', '-')}`, 'ours, with the hash thread', 'ours', figure);
+      row(`commit-${name.replace(' ', '-')}`, 'ours', 'the other commit', figure);
+    }
+    row('commit-idle', 'ours, one caller', 'the other commit, one caller', 'p50');
     row('cometbft', 'ours', 'CometBFT', 'perSecond');
     row('cometbft-idle', 'ours, one caller', 'CometBFT, one caller', 'p50');
   }
