@@ -2,6 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { CommandError } from './command-error.ts';
 import type { NodeClient } from './http-client.ts';
 
+/** An idempotency key that only lets a command repeat its own request. */
+export function randomKey(): string {
+  return randomBytes(9).toString('base64url');
+}
+
 /**
  * Gives each line of `send --lines` its idempotency key: KEY:1 for the first line that is not blank, KEY:2 for the second, and so
  * on. Blank lines do not count, so adding or removing them sends nothing twice.
@@ -19,7 +24,7 @@ export class LineKeys {
   constructor(client: NodeClient, key: string | undefined) {
     this.#client = client;
     this.isNamed = key !== undefined;
-    this.key = key ?? randomBytes(9).toString('base64url');
+    this.key = key ?? randomKey();
   }
 
   /** The key of the next line that is not blank. `number`: its line number. @throws CommandError */

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { DISK } from '../../src/node/storage/disk.ts';
 import { EpochCluster, NAMES } from '../epochs/kit.ts';
 import { ask, serve } from '../http/harness.ts';
-import { begin, until } from './harness.ts';
+import { begin, jsonLines, until } from './harness.ts';
 
 /** The first of these members, with HTTP. Its syncs hang until `resume`. */
 async function stalled(names: readonly string[]) {
@@ -14,12 +14,12 @@ async function stalled(names: readonly string[]) {
     return DISK.sync(fd);
   };
   const node = await stage.start(names[0], {}, { disk: { ...DISK, sync } });
-  const { port } = await serve(node);
+  const { port, http } = await serve(node);
   gate = new Promise((resolve) => {
     resume = resolve;
   });
   onTestFinished(resume);
-  return { node, port, resume };
+  return { node, port, http, resume };
 }
 
 test('send waits for a stalled disk as long as its timeout allows, and says so', async () => {
@@ -29,10 +29,33 @@ test('send waits for a stalled disk as long as its timeout allows, and says so',
   resume();
   expect(await sending.result).toMatchObject({
     code: 0,
-    stdout: expect.stringContaining('alone#1 delivered'),
+    stdout: expect.stringMatching(/^alone#1 accepted .* 5 B\nalone#1 delivered /),
     stderr: 'waiting for the node\n',
   });
   expect(node.status().delivered).toBe(1);
+});
+
+test('send does not call an accepted message unsent when its node goes away', async () => {
+  const { port, http, resume } = await stalled(NAMES);
+  resume();
+  const sending = begin(['send', 'hello', '--json', '--timeout', '60s', '--http', `${port}`]);
+  await until('it is accepted', () => sending.output.stdout.includes('"accepted"'));
+  await http.close();
+  const { stdout, stderr } = await sending.result;
+  expect(jsonLines(stdout + stderr).at(-1)).toMatchObject({
+    code: 'ERR_UNREACHABLE',
+    definite: false,
+    retryable: false,
+    hint: expect.stringContaining('p0#1 stays accepted'),
+  });
+});
+
+test('agree waits for a stalled disk as long as its timeout allows', async () => {
+  const { port, resume } = await stalled(['alone']);
+  const agreeing = begin(['agree', 'release', '1', '--timeout', '60s', '--http', `${port}`]);
+  await until('agree speaks', () => agreeing.output.stderr !== '');
+  resume();
+  expect(await agreeing.result).toMatchObject({ code: 0, stderr: 'waiting for the node\n' });
 });
 
 test('a proposal is reported as made only when the disk has it', async () => {

@@ -2,7 +2,7 @@ import { visible } from '../../base/index.ts';
 import { VALUE_BYTES_MAX } from '../../codec/index.ts';
 import type { AgreementJson, AgreementViewJson } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
-import { usage } from '../command-error.ts';
+import { describeError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { NodeClient } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
@@ -51,17 +51,25 @@ export async function run(
   let waitMs = Math.min(FIRST_WAIT_MS, timeoutMs);
   let told = false;
   for (;;) {
-    const view = await client.json<AgreementViewJson>(
-      `/v1/agreements?timeout=${Math.max(1, Math.ceil(waitMs))}ms`,
-      {
+    const view = await client
+      .json<AgreementViewJson>(`/v1/agreements?timeout=${Math.max(1, Math.ceil(waitMs))}ms`, {
         method: 'POST',
         body: Buffer.from(JSON.stringify({ topic, ...proposed })),
         headers: { 'content-type': 'application/json' },
         signal,
         timeoutMs: waitMs + 10_000,
-      },
-    );
+      })
+      .catch((error: unknown) => {
+        // A slow disk or a change of epoch holds the proposal up. Repeating it is harmless.
+        if (describeError(error).code !== 'ERR_TIMEOUT' || performance.now() - began >= timeoutMs)
+          throw error;
+      });
     const elapsedMs = performance.now() - began;
+    waitMs = Math.min(REQUEST_WAIT_MS, timeoutMs - elapsedMs);
+    if (view === undefined) {
+      terminal.talk('waiting for the node');
+      continue;
+    }
     if (view.decision !== undefined) {
       const { phase } = view.decision;
       const when = phase > 0 ? `in phase ${phase}` : 'told by others';
@@ -89,7 +97,6 @@ export async function run(
       terminal.talk('  -> others may have to propose too: see `quorumcast agreements TOPIC`');
       return EXIT.unknown;
     }
-    waitMs = Math.min(REQUEST_WAIT_MS, timeoutMs - elapsedMs);
   }
 }
 

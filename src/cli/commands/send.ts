@@ -6,7 +6,7 @@ import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { NodeClient } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
-import { LineKeys } from '../line-keys.ts';
+import { LineKeys, randomKey } from '../line-keys.ts';
 import { openLines, type TextLines } from '../lines.ts';
 import { pause } from '../pause.ts';
 import { type PayloadOptions, readPayload } from '../payload.ts';
@@ -26,9 +26,9 @@ export interface SendOptions extends ReachOptions, PayloadOptions {
 
 /** Longest wait per request. */
 const REQUEST_WAIT_MS = 60_000;
-/** After this time without an answer, the command says what it waits for. */
-const SILENCE_MS = 1_000;
-const POLL_MIN_MS = 2;
+/** After this time without delivery, the progress is printed, and the request is repeated. */
+const FIRST_WAIT_MS = 1_000;
+const POLL_MIN_MS = 20;
 const POLL_MAX_MS = 500;
 /** The most that is sent in one request. */
 const GROUP_LINES = 1_000;
@@ -141,15 +141,28 @@ function tellAccepted({ cli }: Sending, accepted: Accepted, bytes: number, more:
   );
 }
 
-/** Says why the node is slow to accept a message, unless `answered` fires first. Never rejects. */
-async function explainSilence({ cli, client }: Sending, answered: AbortSignal): Promise<void> {
-  await pause(SILENCE_MS, answered);
-  if (answered.aborted) return;
-  const epochs = await client
-    .json<{ readonly next?: object }>('/v1/epochs', { signal: answered, timeoutMs: SILENCE_MS })
-    .catch(() => undefined);
-  if (!answered.aborted)
-    cli.terminal.talk(`waiting for the ${epochs?.next === undefined ? 'node' : 'next epoch'}`);
+/** Hands over a message. With `--wait delivered` it returns after a second, or as soon after that as the message has its number. */
+async function handOver(sending: Sending, payload: Uint8Array): Promise<Accepted> {
+  const { cli, options, timeoutMs } = sending;
+  const { wait } = options;
+  if (wait !== 'delivered' || timeoutMs <= FIRST_WAIT_MS)
+    return broadcast(sending, payload, { wait, waitMs: timeoutMs, key: options.key });
+  const endMs = performance.now() + timeoutMs;
+  // The first request may end while a slow disk stores the message.
+  const key = options.key ?? randomKey();
+  try {
+    return await broadcast(sending, payload, { wait, waitMs: FIRST_WAIT_MS, key });
+  } catch (error) {
+    const { code, definite } = describeError(error);
+    if (code !== 'ERR_TIMEOUT') throw error;
+    cli.terminal.talk(definite ? 'waiting for the next epoch' : 'waiting for the node');
+    const accepted = await broadcast(sending, payload, {
+      wait: 'accepted',
+      waitMs: endMs - performance.now(),
+      key,
+    });
+    return definite ? accepted : { ...accepted, duplicate: false };
+  }
 }
 
 async function sendOne(sending: Sending, payload: Uint8Array): Promise<ExitCode> {
@@ -157,13 +170,7 @@ async function sendOne(sending: Sending, payload: Uint8Array): Promise<ExitCode>
   const { terminal } = cli;
   const began = performance.now();
   const elapsedMs = (): number => performance.now() - began;
-  // The number of the message is printed as soon as it has one, however long its delivery takes.
-  const wait = options.wait === 'delivered' ? 'accepted' : options.wait;
-  const answered = new AbortController();
-  if (wait === 'accepted') void explainSilence(sending, answered.signal);
-  const accepted = await broadcast(sending, payload, { wait, waitMs: timeoutMs, key: options.key }).finally(
-    () => answered.abort(),
-  );
+  const accepted = await handOver(sending, payload);
   tellAccepted(sending, accepted, payload.length);
   if (options.wait === 'accepted') return EXIT.ok;
 
@@ -436,9 +443,17 @@ async function cursorOf(
   const deadline = performance.now() + timeoutMs;
   let pauseMs = POLL_MIN_MS;
   while (!signal.aborted) {
-    const answer = await client.json<{ delivered: boolean; message?: { cursor: string } }>(
-      `/v1/broadcasts/${senderName}/${seq}`,
-    );
+    const answer = await client
+      .json<{ delivered: boolean; message?: { cursor: string } }>(`/v1/broadcasts/${senderName}/${seq}`)
+      .catch((error: unknown) => {
+        if (!(error instanceof CommandError && error.code === 'ERR_UNREACHABLE')) throw error;
+        // The refused request was only a question: the message is out.
+        throw new CommandError(error.code, error.message, {
+          hint: `${senderName}#${seq} stays accepted; ask where it is with \`quorumcast trace ${senderName}#${seq}\``,
+          definite: false,
+          cause: error,
+        });
+      });
     if (answer.delivered) return answer.message?.cursor;
     const leftMs = deadline - performance.now();
     if (leftMs <= 0) return undefined;
