@@ -49,7 +49,8 @@ export const agree = route({
         : api.node.agree(topic, value, { signal: deadline.signal }));
       return respond('Agreement', viewOf(call, topic));
     } catch (error) {
-      const isLate = error instanceof QuorumcastError && error.code === 'ERR_TIMEOUT';
+      // A definite timeout means that it was held between two epochs, and never made.
+      const isLate = error instanceof QuorumcastError && error.code === 'ERR_TIMEOUT' && !error.definite;
       if (!isLate || !deadline.signal.aborted) throw error;
       await whenStored(call);
       return respond('Agreement', viewOf(call, topic), 202);
