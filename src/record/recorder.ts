@@ -360,6 +360,7 @@ export class Recorder {
 
   /** Signs the newest cut without its usual wait. */
   signNow(): void {
+    this.#sign();
     this.#cosigning?.stateNewest();
   }
 
