@@ -80,8 +80,7 @@ test('a member that lost its disk is given up and returns with a new key; no mes
   // Its messages are numbered on.
   expect(hello.seq).toBe(before + 1);
   const others = [p0, p1, p2];
-  await until(() => others.every((node) => node.status().delivered === p0.status().delivered), 20_000);
-  await until(() => others.every((node) => node.status().streams[3]?.delivered === before + 1));
+  await until(() => others.every((node) => node.status().delivered === sent.length + before + 1));
   const logs = await Promise.all(others.map(log));
   for (const seen of logs) {
     for (const name of NAMES) {

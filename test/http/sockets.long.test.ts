@@ -198,7 +198,7 @@ describe('many sockets', () => {
   });
 
   test('beyond the limit are closed unread, and accepted again later', async () => {
-    const { port } = await stand({ limits: { ...QUICK, connections: 5 } });
+    const { port } = await stand({ limits: { connections: 5 } });
     const held = await Promise.all(Array.from({ length: 5 }, () => dial(port)));
     const { socket, said, closed } = await dial(port);
     socket.write('GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n');

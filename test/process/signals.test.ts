@@ -5,7 +5,7 @@ import { makeClusterFolder } from '../../src/cli/cluster-folder.ts';
 import { begin, type Running, spawned, temporaryFolder, until } from '../cli/harness.ts';
 
 /** One of four members, the others away, that has accepted a message: it drains for as long as it may when it is stopped. */
-async function busyMember(): Promise<Running> {
+async function busyMember(): Promise<Running & { readonly http: string }> {
   const dir = temporaryFolder();
   const { clusterFile, members } = await makeClusterFolder(dir, { members: 4 });
   const args = [
@@ -21,7 +21,7 @@ async function busyMember(): Promise<Running> {
   await until('it listens', () => member.output.stdout.includes('"listening"'));
   const http = /"http":"(http:[^"]+)"/.exec(member.output.stdout)?.[1] ?? '';
   expect((await spawned(['send', 'hello', '--wait', 'accepted', '--http', http])).code).toBe(0);
-  return member;
+  return { ...member, http };
 }
 
 test('two signals in quick succession count as one: the member drains and closes', async () => {
@@ -35,8 +35,12 @@ test('two signals in quick succession count as one: the member drains and closes
 test('a later second signal ends the process immediately', async () => {
   const member = await busyMember();
   member.child.kill('SIGTERM');
+  await until(
+    'it drains',
+    async () => (await (await fetch(`${member.http}/v1/status`)).json()).state === 'draining',
+  );
   // As long as somebody waits who has lost patience; it drains for two seconds.
-  await pause(700);
+  await pause(520);
   member.child.kill('SIGTERM');
   const { code, stdout } = await member.result;
   expect(stdout).not.toContain('"closed"');
