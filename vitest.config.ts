@@ -10,8 +10,17 @@ const isTimed = (file: string): boolean => file.endsWith('.timed.long.test.ts');
 /** These folders only compute, in virtual time, so `.ci/run` runs them at a low priority beside the others. */
 const isSimulation = (file: string): boolean =>
   /^(agreement|attacker|bracha87|explorer|order|simulator|subset|virtual)\//.test(file);
-const hasRandomLoops = (file: string): boolean =>
-  readFileSync(new URL(file, TESTS), 'utf8').includes("/kit/runs.ts'");
+const textOf = (file: string): string => readFileSync(new URL(file, TESTS), 'utf8');
+const hasRandomLoops = (file: string): boolean => textOf(file).includes("/kit/runs.ts'");
+/**
+ * Loading and compiling the program takes longer than most short files do, so they share a process, unless they change or watch
+ * it, or run the command line in it.
+ */
+const canShareProcess = (file: string): boolean =>
+  !/^(cli|house|process)\//.test(file) &&
+  !/\b(vi|process|globalThis)\.\w|\.prototype\b|watchProcess|\/cli\/harness\.ts'|garbage\.ts'/.test(
+    textOf(file),
+  );
 
 /** The files of a tier, which `--mode` names. Without one, vitest runs any file that it is asked for. */
 function filesOf(tier: string): string[] {
@@ -48,7 +57,9 @@ function builtProgram(): Plugin {
 
 export default defineConfig(({ mode }) => {
   const files = filesOf(mode);
-  const those = (wanted: (file: string) => boolean) => files.filter(wanted).map((file) => `test/${file}`);
+  const isShared = (file: string): boolean => mode === 'short' && canShareProcess(file);
+  const paths = (wanted: (file: string) => boolean) => files.filter(wanted).map((file) => `test/${file}`);
+  const those = (wanted: (file: string) => boolean) => paths((file) => wanted(file) && !isShared(file));
   return {
     plugins: [builtProgram()],
     test: {
@@ -62,6 +73,15 @@ export default defineConfig(({ mode }) => {
       testTimeout: 180_000,
       hookTimeout: 120_000,
       projects: [
+        {
+          extends: true,
+          test: {
+            name: 'shared',
+            include: paths(isShared),
+            isolate: false,
+            setupFiles: ['test/house/fresh-helpers.setup.ts'],
+          },
+        },
         {
           extends: true,
           test: { name: 'others', include: those((file) => !isSimulation(file) && !isTimed(file)) },
