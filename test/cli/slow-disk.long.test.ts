@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { DISK } from '../../src/node/storage/disk.ts';
-import { EpochCluster, NAMES } from '../epochs/kit.ts';
+import { EpochCluster, moved, NAMES } from '../epochs/kit.ts';
 import { ask, serve } from '../http/harness.ts';
 import { begin, jsonLines, until } from './harness.ts';
 
@@ -21,6 +21,13 @@ async function stalled(names: readonly string[]) {
   onTestFinished(resume);
   return { node, port, http, resume };
 }
+
+const propose = (port: number) =>
+  ask(port, '/v1/agreements?timeout=1ms', {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ topic: 'release', value: 1 }),
+  });
 
 test('send waits for a stalled disk as long as its timeout allows, and says so', async () => {
   const { node, port, resume } = await stalled(['alone']);
@@ -60,17 +67,34 @@ test('agree waits for a stalled disk as long as its timeout allows', async () =>
 
 test('a proposal is reported as made only when the disk has it', async () => {
   const { port, resume } = await stalled(NAMES);
-  const propose = () =>
-    ask(port, '/v1/agreements?timeout=1ms', {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ topic: 'release', value: 1 }),
-    });
-  const replies = await Promise.all([propose(), propose()]);
+  const replies = await Promise.all([propose(port), propose(port)]);
   expect(replies.map((reply) => reply.json())).toMatchObject(
     Array(2).fill({ status: 504, code: 'ERR_TIMEOUT' }),
   );
-  const repeated = propose();
+  const repeated = propose(port);
   resume();
   expect((await repeated).status).toBe(202);
+});
+
+test('a proposal that waits between two epochs is not reported as made', async () => {
+  const stage = await EpochCluster.make(NAMES);
+  let resume = () => undefined;
+  const gate = new Promise<void>((resolve) => {
+    resume = resolve;
+  });
+  onTestFinished(resume);
+  const started = [];
+  const sync = async (fd: number) => {
+    if (started[0]?.current.isRetired) await gate;
+    return DISK.sync(fd);
+  };
+  started.push(await stage.start('p0', {}, { disk: { ...DISK, sync } }));
+  await Promise.all(NAMES.slice(1).map((name) => stage.start(name)));
+  const [node] = started;
+  const { port } = await serve(node);
+  await node.changeEpoch(moved(stage));
+  await until('its epoch is over', () => node.current.isRetired);
+  const reply = await propose(port);
+  resume();
+  expect(reply.json()).toMatchObject({ status: 504, code: 'ERR_TIMEOUT', definite: true });
 });
