@@ -185,7 +185,11 @@ test('members without a program of their own outlive kill -9 in seals, a downloa
     ({ waitsFor: [wait] }) => wait?.code === 'version' && `${wait.members}` === 'p3',
   );
   p3.start('v1.mjs');
-  await p3.reaches('downloads', ({ progress }) => progress?.pieces > 1 && progress.pieces < progress.of, 0);
+  await p3.reaches(
+    'downloads',
+    ({ progress }) => progress?.pieces > 1 && progress.pieces < progress.of / 2,
+    0,
+  );
   await p3.end('SIGKILL');
   p3.start('v1.mjs');
   await p3.runs(1);
