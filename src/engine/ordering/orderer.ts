@@ -144,7 +144,6 @@ export class Orderer {
   /** Turns so far, and those of them that are durable. */
   #turns = 0;
   #durableTurns = 0;
-  #hasDecided = false;
   /** These steps wait for their turns to become durable. */
   #steps: Step[] = [];
   /** The checkpoint of the last cut whose messages have their indexes. */
@@ -325,12 +324,11 @@ export class Orderer {
   /** A turn is computed, and will be written to the log. */
   computed(): void {
     this.#turns += 1;
-    this.#hasDecided = this.#steps.at(-1)?.turn === this.#turns;
   }
 
-  /** Whether the last turn has decided a cut. */
+  /** Whether the last turn, which is not durable yet, has decided a cut. */
   get hasDecided(): boolean {
-    return this.#hasDecided;
+    return this.#steps.at(-1)?.turn === this.#turns;
   }
 
   /** One more turn is durable: messages get the indexes that follow from it. */
