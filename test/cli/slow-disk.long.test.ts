@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { DISK } from '../../src/node/storage/disk.ts';
 import { EpochCluster, moved, NAMES } from '../epochs/kit.ts';
@@ -55,6 +57,27 @@ test('send does not call an accepted message unsent when its node goes away', as
     retryable: false,
     hint: expect.stringContaining('p0#1 stays accepted'),
   });
+});
+
+test('nor does send call a message unsent when only its repetition is refused', async () => {
+  const problems = [
+    { status: 504, code: 'ERR_TIMEOUT', definite: false },
+    { status: 503, code: 'ERR_CLOSED', definite: true },
+  ];
+  const server = createServer((request, response) => {
+    const problem = problems.shift();
+    request.resume();
+    response.writeHead(problem.status, { 'content-type': 'application/problem+json' });
+    response.end(JSON.stringify({ title: 'no', detail: 'no', hint: 'none', retryable: true, ...problem }));
+  }).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const { stdout, stderr } = await begin(['send', 'hello', '--json', '--http', `${server.address().port}`])
+    .result;
+  expect([problems, jsonLines(stdout + stderr).at(-1)]).toMatchObject([
+    [],
+    { code: 'ERR_TIMEOUT', definite: false },
+  ]);
 });
 
 test('agree waits for a stalled disk as long as its timeout allows', async () => {

@@ -160,6 +160,9 @@ async function handOver(sending: Sending, payload: Uint8Array): Promise<Accepted
       wait: 'accepted',
       waitMs: endMs - performance.now(),
       key,
+    }).catch((second: unknown) => {
+      // A refusal of the repetition says nothing about the first request.
+      throw !definite && describeError(second).definite ? error : second;
     });
     return definite ? accepted : { ...accepted, duplicate: false };
   }
