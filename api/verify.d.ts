@@ -202,11 +202,14 @@ interface TreeHead {
 // proof/verify-outcome
 interface MachineTrust extends Omit<Trust, 'policy'> {
     readonly machine: string;
+    readonly beginning?: number | undefined;
 }
 interface VerifyOutcomeOptions extends MachineTrust, ClaimedOutcome, Partial<CommandSigner> {
     readonly log?: string;
 }
 interface Vouched {
+    readonly log: string;
+    readonly beginning: number;
     readonly index: number;
     readonly epoch: number;
     readonly signers: readonly Signer[];
@@ -221,7 +224,6 @@ interface VerifiedOutcome extends Vouched {
     readonly repeated: boolean;
 }
 interface VerifiedSeal extends Vouched {
-    readonly log: string;
     readonly version: number;
     readonly now: number;
 }
@@ -265,7 +267,6 @@ interface ProvenValue {
     readonly receipt: string;
 }
 interface VerifiedValue extends Vouched {
-    readonly log: string;
     readonly version: number;
     readonly now: number;
 }

@@ -102,6 +102,7 @@ export {
   OUTCOME_KIND,
   OUTCOME_STATUS,
   type OutcomeEntry,
+  parseOutcomeOrigin,
   readSigner,
   type SealEntry,
   SIGNER_BYTES,

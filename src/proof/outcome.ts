@@ -1,6 +1,17 @@
 import { bytesEqual, encodeUtf8, toHex } from '../base/index.ts';
 import { ByteReader } from '../codec/index.ts';
 import type { Sha256 } from '../crypto/index.ts';
+import { parseCount } from './lines.ts';
+
+/** Splits the origin of an outcome log, `RECORD/state/MACHINE` or `RECORD/state/MACHINE@BEGINNING`; undefined if it is none. */
+export function parseOutcomeOrigin(
+  origin: string,
+): { readonly record: string; readonly machine: string; readonly beginning: number } | undefined {
+  const [, record, machine, base = '0'] = /^(.+)\/state\/([^/@]+)(?:@([1-9]\d*))?$/.exec(origin) ?? [];
+  const beginning = parseCount(base);
+  if (record === undefined || machine === undefined || beginning === undefined) return undefined;
+  return { record, machine, beginning };
+}
 
 /** The first byte of an entry of an outcome log. The record's entries begin with 1. */
 export const OUTCOME_KIND = { command: 2, seal: 3, tick: 4, migration: 5, signed: 6 } as const;
@@ -120,11 +131,22 @@ export interface ClaimedOutcome {
 /** Whether the entry says that this command had this outcome. */
 export function entrySays(sha256: Sha256, entry: OutcomeEntry, claim: ClaimedOutcome): boolean {
   if (entry.kind !== 'command' || entry.accepted !== (claim.refused === undefined)) return false;
+  if (![claim.command, claim.result ?? null].every(isJson)) return false;
+  if (claim.refused !== undefined && typeof claim.refused !== 'string') return false;
   const output = claim.refused ?? (claim.result === undefined ? '' : sortedJson(claim.result));
   return (
     bytesEqual(entry.input, sha256(encodeUtf8(sortedJson(claim.command)))) &&
     bytesEqual(entry.output, sha256(encodeUtf8(output)))
   );
+}
+
+/** JSON writes Infinity like null, and `sortedJson` a Date or a Map like `{}`. Such a value would pass for the one that was signed. */
+function isJson(value: unknown): boolean {
+  if (typeof value === 'number') return Number.isFinite(value);
+  if (value === null || typeof value === 'string' || typeof value === 'boolean') return true;
+  if (Array.isArray(value)) return Array.from(value).every(isJson);
+  if (Object.prototype.toString.call(value) !== '[object Object]') return false;
+  return Object.values(value as object).every((item) => item === undefined || isJson(item));
 }
 
 /** Writes parsed JSON as entries hash it: without spaces, and with names sorted by UTF-16 code units. [RFC 8785] */

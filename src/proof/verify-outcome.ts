@@ -18,14 +18,18 @@ import {
   decodeOutcomeEntry,
   entrySays,
   type OutcomeEntry,
+  parseOutcomeOrigin,
 } from './outcome.ts';
 import { parseReceipt, requireIncluded } from './receipt.ts';
 import type { ChainBreak } from './recovery.ts';
+import { isCount } from './tree.ts';
 import { readTrust, type Trust } from './verify-receipt.ts';
 
 /** What the verifier trusts, and the name of the state machine that it asks about. */
 export interface MachineTrust extends Omit<Trust, 'policy'> {
   readonly machine: string;
+  /** Demands this `beginning` of the machine. Default: any. */
+  readonly beginning?: number | undefined;
 }
 
 /**
@@ -39,6 +43,13 @@ export interface VerifyOutcomeOptions extends MachineTrust, ClaimedOutcome, Part
 
 /** Who vouches for an entry of an outcome log. */
 export interface Vouched {
+  /** The origin of the outcome log. It ends with `@` and the beginning, unless that is 0. */
+  readonly log: string;
+  /**
+   * The index in the order after which the machine began with its initial state. A machine that was begun anew has the same name
+   * and another beginning, and its state has nothing to do with the earlier one.
+   */
+  readonly beginning: number;
   /** The index in the order of the message that led to it. */
   readonly index: number;
   readonly epoch: number;
@@ -68,11 +79,11 @@ export function verifyOutcomeWith(
   if (options?.command === undefined) throw new UsageError('name the command that the receipt should be for');
   if (options.refused !== undefined && options.result !== undefined)
     throw new UsageError('a command has a result or was refused, not both');
-  const { entry, log, ...vouched } = verifyOutcomeEntry(crypto, receipt, options);
+  const { entry, ...vouched } = verifyOutcomeEntry(crypto, receipt, options);
   if (entry.kind === 'seal' || !entrySays(crypto.sha256, entry, options))
     throw new ProofError('other-payload', 'the receipt is for another command, or another outcome of it');
   const { from, position, repeated, signed } = entry;
-  const proven: Partial<VerifyOutcomeOptions> = { log, ...signed };
+  const proven: Partial<VerifyOutcomeOptions> = { log: vouched.log, ...signed };
   const other = SIGNED_FIELDS.find((name) => options[name] !== undefined && options[name] !== proven[name]);
   if (other !== undefined)
     throw new ProofError('other-payload', `the receipt is for a command with another "${other}"`);
@@ -84,8 +95,6 @@ const SIGNED_FIELDS = ['log', 'client', 'id', 'expires', 'version'] as const;
 
 /** What the receipt of a seal proves: all that a client must know to sign a command. */
 export interface VerifiedSeal extends Vouched {
-  /** The origin of the outcome log. */
-  readonly log: string;
   /** The version of the rules. */
   readonly version: number;
   /** The machine's agreed time in milliseconds; 0 if it has none. */
@@ -105,19 +114,28 @@ export function verifyOutcomeEntry(
   crypto: ProofCrypto,
   receipt: TextInput,
   trust: MachineTrust,
-): Vouched & { readonly entry: OutcomeEntry; readonly log: string } {
+): Vouched & { readonly entry: OutcomeEntry } {
   const known = readTrust(crypto, trust);
   if ('quorum' in known || typeof trust.machine !== 'string')
     throw new UsageError('name the machine, and give one of the options cluster and epochs');
+  if (trust.beginning !== undefined && !isCount(trust.beginning))
+    throw new UsageError('the option beginning is an index in the order, or 0');
   const parts = parseReceipt(receipt);
   const { checkpoint } = parts;
   const { origin } = checkpoint;
   const expected = `${newestEpoch(known).policy.origin}/state/${trust.machine}`;
-  // A log that began after the first message has that index in its name.
-  if (origin.replace(/@\d+$/, '') !== expected)
+  const log = parseOutcomeOrigin(origin);
+  if (log === undefined || `${log.record}/state/${log.machine}` !== expected)
     throw new ProofError(
       'other-record',
       `the receipt is of the log ${excerpt(origin)}, not of ${excerpt(expected)}`,
+    );
+  const { beginning } = log;
+  if (beginning !== (trust.beginning ?? beginning))
+    throw new ProofError(
+      'other-record',
+      `the receipt is of the machine "${trust.machine}" that began after index ${beginning}, not of the one that began after index ${trust.beginning}`,
+      'the machine was begun anew, and the two have different states: ask the members which one counts',
     );
   const { epoch, signers } = firstSigning(known.epochs.toReversed(), ({ policy }) =>
     verifyCheckpoint(crypto, checkpoint, { ...policy, origin }),
@@ -126,7 +144,15 @@ export function verifyOutcomeEntry(
   const entry = decodeOutcomeEntry(parts.entry);
   if (entry === undefined) throw unknownEntry();
   requireBeforeEnd(entry.index, epoch, known);
-  return { entry, log: origin, index: entry.index, epoch: epoch.number, signers, ...breaksIn(known) };
+  return {
+    entry,
+    log: origin,
+    beginning,
+    index: entry.index,
+    epoch: epoch.number,
+    signers,
+    ...breaksIn(known),
+  };
 }
 
 /** A replica may lag, so an epoch signs outcomes of earlier ones too, but none of later ones. */

@@ -25,8 +25,6 @@ export interface ProvenValue {
 
 /** When a key had its value: after the message at `index`. */
 export interface VerifiedValue extends Vouched {
-  /** The origin of the outcome log. */
-  readonly log: string;
   /** The version of the rules. */
   readonly version: number;
   /** The machine's agreed time in milliseconds; 0 if it has none. */

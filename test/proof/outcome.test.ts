@@ -4,7 +4,7 @@ import { MACHINE_PLATFORM } from '../../src/node/platform/machine.ts';
 import { encodeSealEntry } from '../../src/proof/index.ts';
 import { checkRules, Machine, Refusal } from '../../src/replica/machine/index.ts';
 import { encodeKey, hashBytesWith, MemoryStates } from '../../src/state/index.ts';
-import { followEpochs, verifyOutcome, verifyReceipt, verifyValue } from '../../src/verify.ts';
+import { followEpochs, verifyOutcome, verifyReceipt, verifySeal, verifyValue } from '../../src/verify.ts';
 import { entryOf } from '../replica/machine/kit.ts';
 import { firstEpoch, namesOf, nextEpoch, SampleRecord, sha256, textOf, verdict } from './kit.ts';
 
@@ -60,7 +60,47 @@ test('a receipt proves the result or the refusal of a command', () => {
   expect(verifyOutcome(receipt(1, { path: '/state/bank@5' }), refused)).toMatchObject({ index: 8 });
 });
 
+test('a verifier names the beginning of the machine, and can demand one', () => {
+  const later = receipt(0, { path: '/state/bank@5' });
+  expect(verifyOutcome(receipt(0), { ...paid, beginning: 0 })).toMatchObject({ beginning: 0 });
+  expect(verifyOutcome(later, paid)).toMatchObject({
+    beginning: 5,
+    log: `${first.record.origin}/state/bank@5`,
+  });
+  expect([0, 5, 6].map((beginning) => verdict(() => verifyOutcome(later, { ...paid, beginning })))).toEqual([
+    'other-record',
+    'accepted',
+    'other-record',
+  ]);
+  const seal = receipt(2, { path: '/state/bank@5' });
+  expect(verifySeal(seal, trust).beginning).toBe(5);
+  expect(verdict(() => verifySeal(seal, { ...trust, beginning: 0 }))).toBe('other-record');
+  expect(() => verifySeal(seal, { ...trust, beginning: '5' })).toThrow(/beginning/);
+});
+
+test('what JSON cannot hold does not pass for the value that it would be written as', () => {
+  const signed = new SampleRecord(0);
+  const entry = Buffer.from(log.entries[0]);
+  sha256('[null,{}]').copy(entry, 44);
+  signed.entries.push(entry);
+  const text = signed.receipt(
+    0,
+    signed.checkpoint({ record: { origin: `${first.record.origin}/state/bank` } }, 1, namesOf(first)),
+  );
+  const judged = (result) => verdict(() => verifyOutcome(text, { ...paid, result }));
+  expect(judged([null, {}])).toBe('accepted');
+  for (const result of [
+    JSON.parse('[1e999,{}]'),
+    [Number.NaN, {}],
+    [null, new Date(0)],
+    [null, new Map([[1, 2]])],
+    [1n, {}],
+  ])
+    expect(judged(result)).toBe('other-payload');
+});
+
 test.each([
+  ['a beginning that no member writes', receipt(0, { path: '/state/bank@05' }), paid, 'other-record'],
   ['another result', receipt(0), { ...paid, result: { fee: 0, paid: 11 } }, 'other-payload'],
   ['a refused command as accepted', receipt(1), { ...refused, refused: undefined }, 'other-payload'],
   ['a seal', receipt(2), paid, 'other-payload'],

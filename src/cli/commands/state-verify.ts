@@ -18,6 +18,7 @@ import { shown } from '../state/words.ts';
 
 interface VerifyOptions extends TrustOptions {
   readonly machine?: string;
+  readonly beginning?: number;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -49,10 +50,22 @@ export async function run(
     const claim = isObject(whole['outcome']) ? whole['outcome'] : whole;
     const machine = options.machine ?? claim['machine'];
     if (typeof machine !== 'string') throw malformed('it names no "machine"');
-    const { facts, lines } = ('proof' in claim ? provenValue : provenOutcome)(claim, { epochs, machine });
+    const { facts, lines } = ('proof' in claim ? provenValue : provenOutcome)(claim, {
+      epochs,
+      machine,
+      beginning: options.beginning,
+    });
     for (const fields of [whole, claim]) requireProven(fields, { machine, ...facts });
     const signed = `  signed by ${signersText(facts.signers)}, in epoch ${facts.epoch}`;
-    terminal.emit({ verified: true, machine, ...facts }, [...lines, signed, ...breakLines(facts)].join('\n'));
+    terminal.emit(
+      { verified: true, machine, ...facts },
+      [
+        ...lines,
+        `  machine   ${machine}, which began ${facts.beginning === 0 ? 'with the order' : `after index ${facts.beginning}`}`,
+        signed,
+        ...breakLines(facts),
+      ].join('\n'),
+    );
     return EXIT.ok;
   } catch (error) {
     return refuse(terminal, error);

@@ -85,12 +85,17 @@ export function stateCommands(program: Command, lazily: LoadCommand): void {
     )
     .argument('<file>', 'the proof; - is standard input')
     .option('-m, --machine <name>', 'the machine that it must be of; default: the one that it names')
+    .option(
+      '--beginning <index>',
+      'the index after which that machine must have begun; default: any',
+      integer(0, Number.MAX_SAFE_INTEGER),
+    )
     .option('--cluster <file>', 'the definition that you trust; default cluster.json')
     .option('--epochs <dir>', 'an exported record, from which later epochs are followed')
     .addHelpText(
       'after',
       jsonHelp(
-        '{"verified":true,"machine","index","epoch","signers",…} with "command","result"|"refused","from","repeated" or "key","value","version","now"; or {"verified":false,"reason","complaint"}',
+        '{"verified":true,"machine","beginning","index","epoch","signers",…} with "command","result"|"refused","from","repeated" or "key","value","version","now"; or {"verified":false,"reason","complaint"}',
       ),
     )
     .action(lazily(() => import('../commands/state-verify.ts')));

@@ -211,17 +211,16 @@ function checkState(state: ListedState, epochs: VerifiedEpochs): BackupState {
   const edge = TreeEdge.fromBytes(nativeSha256, log.size, fromBase64(log.edge) ?? Uint8Array.of(0));
   if (edge === undefined || firstOutcome > log.size) throw wrong('has no valid outcome log');
   if (receipt === undefined) return { ...state, edge, isCertified: false };
-  verifyOutcomeEntry(nativeCrypto, receipt, { epochs, machine });
+  const { beginning } = verifyOutcomeEntry(nativeCrypto, receipt, { epochs, machine });
   const { entry, leaf, proof, checkpoint } = parseReceipt(receipt);
   const root = fromHex(state.root) as Uint8Array;
-  const base = Number(/@(\d+)$/.exec(checkpoint.origin)?.[1] ?? 0);
   if (seal === undefined || !bytesEqual(entry, encodeSealEntry({ index, root, ...seal })))
     throw wrong('is not the one that was signed');
   // The siblings to the left of a leaf are the edge of the tree before it.
   const plan = inclusionPlan(leaf, checkpoint.size);
   const left = proof.filter((_, at) => plan[at]?.every(({ level, index: i }) => i * 2 ** level < leaf));
   const isEdge = leaf === log.size && left.length === edgeSubtrees(leaf).length;
-  if (!isEdge || base !== log.base || !bytesEqual(Buffer.concat(left.reverse()), edge.toBytes()))
+  if (!isEdge || beginning !== log.base || !bytesEqual(Buffer.concat(left.reverse()), edge.toBytes()))
     throw wrong('has another outcome log than was signed');
   return { ...state, edge, isCertified: true };
 }
