@@ -1337,6 +1337,7 @@ interface SealOptions {
 interface RelayOptions {
     readonly signal?: Signal;
     readonly onVerified?: () => void;
+    readonly reuseReceipt?: boolean;
 }
 interface ClientAccess<Result = unknown> {
     readonly accepted: boolean;

@@ -1,5 +1,5 @@
-import { ignoreUnhandledClose, noRecord, withSignal } from '../api/index.ts';
-import { assert, checkCall, QuorumcastError, reasonOf, toBase64 } from '../base/index.ts';
+import { abortError, ignoreUnhandledClose, noRecord, withSignal } from '../api/index.ts';
+import { assert, checkCall, QuorumcastError, reasonOf, type Signal, toBase64 } from '../base/index.ts';
 import { SIGNATURE_BYTES } from '../crypto/index.ts';
 import { hexField, isCount, type SignedCommand, signedFields } from '../proof/index.ts';
 import {
@@ -21,7 +21,9 @@ import {
   untimelyAt,
 } from './machine/index.ts';
 import type { SealOffer } from './peer-messages.ts';
+import { type Logged, RelayedCommands, type Verdict } from './relayed-commands.ts';
 import type { Replica } from './replica.ts';
+import { SealDemand } from './seal-demand.ts';
 import type { ClientAccess, ProvenSeal, RelayOptions, SealOptions, SignedOutcome } from './types.ts';
 
 /** Rules choose the text of their refusals. */
@@ -32,11 +34,16 @@ export class ClientDesk implements ClientAccess {
   readonly #replica: Replica;
   /** Many readers share the receipt of one seal. */
   readonly #receipts = new WeakMap<SealOffer, Promise<string>>();
+  readonly #relayed = new RelayedCommands();
+  /** The followers that have been at work during a relay. */
+  readonly #followers = new WeakSet<Follower>();
+  readonly #demand: SealDemand;
   /** The verifications that began in this turn, and their end. */
   #turn: { readonly checks: Promise<boolean>[]; readonly done: Promise<unknown> } | undefined;
 
   constructor(replica: Replica) {
     this.#replica = replica;
+    this.#demand = new SealDemand(replica);
   }
 
   get accepted(): boolean {
@@ -59,8 +66,8 @@ export class ClientDesk implements ClientAccess {
   }
 
   async #relay(signed: SignedCommand, options: RelayOptions): Promise<SignedOutcome> {
-    checkCall('relay', options, ['signal', 'onVerified']);
-    const { signal } = options;
+    checkCall('relay', options, ['signal', 'onVerified', 'reuseReceipt']);
+    const { signal, reuseReceipt = false } = options;
     const replica = this.#replica;
     const { part, json } = partOf(signed);
     const { log, client, id, expires, version } = signed;
@@ -71,20 +78,71 @@ export class ClientDesk implements ClientAccess {
     if (!(await this.#together(replica.signatures.verifyOwn(log, part))))
       throw withEffect(obstacleError('forged'), 'none');
     options.onVerified?.();
-    this.#served();
+    const digest = toBase64(replica.node.ports.platform.sha256(part.bytes));
+    for (let isRepetition = false; ; isRepetition = true) {
+      const verdict = await this.#verdict(digest, part, isRepetition, signal);
+      if ('error' in verdict) throw verdict.error;
+      const receipt = await this.#commandReceipt(digest, verdict, signal);
+      // Programs tell a repetition by its receipt, and only a second entry can be marked as one.
+      if (verdict.isAnswered && !verdict.isRepetition && !reuseReceipt) {
+        this.#relayed.forget(digest, verdict);
+        continue;
+      }
+      verdict.isAnswered = true;
+      const command = JSON.parse(json);
+      return {
+        index: verdict.index,
+        log,
+        client,
+        id,
+        expires,
+        version,
+        command,
+        ...JSON.parse(verdict.claim),
+        receipt,
+      };
+    }
+  }
+
+  /** Orders a command unless it is known. A caller that gives up does not withdraw it, so its next attempt finds it. */
+  #verdict(digest: string, part: SignedPart, isRepetition: boolean, signal?: Signal): Promise<Verdict> {
+    const served = this.#served();
+    // A state that was fetched or repaired may have other entries at the same places.
+    if (!this.#followers.has(served)) {
+      this.#followers.add(served);
+      this.#relayed.clear();
+    }
+    if (signal?.aborted === true) throw withEffect(abortError(signal, 'the command'), 'none');
+    const verdict =
+      this.#relayed.find(digest, served.machine.now) ??
+      this.#relayed.add(digest, part.bytes.length, () => this.#order(part, isRepetition));
+    return withSignal(verdict, signal, 'the command');
+  }
+
+  async #order(part: SignedPart, isRepetition: boolean): Promise<Verdict> {
+    const replica = this.#replica;
     const { index, outcome, entry } = await replica.calls
-      .add(prepareSigned(part), signal)
+      .add(prepareSigned(part), undefined)
       .catch(this.#unknown);
     assert(outcome !== undefined, 'a command has an outcome');
-    if (entry === undefined || replica.log === undefined)
-      throw outcome.accepted ? this.#notReady() : outcome.error;
+    if (entry === undefined) {
+      if (outcome.accepted) throw this.#notReady();
+      return { error: outcome.error, now: replica.served?.machine.now ?? 0 };
+    }
     const claim = outcome.accepted
       ? { result: outcome.result }
       : { refused: outcome.code, ...messageOf(outcome.error) };
+    return { index, ...entry, claim: JSON.stringify(claim), isRepetition, isAnswered: false };
+  }
+
+  /** Each answer gets a new receipt, since clients accept only the signatures of the newest epoch. */
+  async #commandReceipt(digest: string, logged: Logged, signal?: Signal): Promise<string> {
+    const { log } = this.#replica;
     try {
-      const receipt = await replica.log.receipt(entry.base, entry.leaf, signal).catch(this.#unknown);
-      return { index, log, client, id, expires, version, command: JSON.parse(json), ...claim, receipt };
+      if (log === undefined) throw this.#notReady();
+      return await log.receipt(logged.base, logged.leaf, signal).catch(this.#unknown);
     } catch (error) {
+      if (signal?.aborted !== true) this.#relayed.forget(digest, logged);
       throw error instanceof QuorumcastError ? withEffect(error, 'unknown') : error;
     }
   }
@@ -147,10 +205,7 @@ export class ClientDesk implements ClientAccess {
         const receipt = await withSignal(this.#receiptOf(offer), signal, 'the proof');
         return { log: name, index: offer.index, now: offer.now, version: offer.version, ...found, receipt };
       }
-      // `nextChange` would wake all waiting strangers whenever one of them leaves.
-      const change = (): Promise<void> => withSignal(replica.changed.wait(), signal, 'the proof');
-      // A later time comes with a seal by itself.
-      await ((offers[0]?.index ?? -1) < index ? replica.sealing(change) : change());
+      await this.#demand.nextChange(index, signal);
     }
   }
 

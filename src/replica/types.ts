@@ -103,6 +103,11 @@ export interface RelayOptions {
   readonly signal?: Signal;
   /** Called once the signature is known to be the client's. An exception keeps the command from being relayed. */
   readonly onVerified?: () => void;
+  /**
+   * Answers every repetition with the entry that this member knows. By default the first repetition after an answer is ordered,
+   * so that the receipts from then on say `repeated`.
+   */
+  readonly reuseReceipt?: boolean;
 }
 
 /** What a member offers to clients that trust nobody. `servePublic` offers it over HTTP. */

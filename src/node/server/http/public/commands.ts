@@ -149,6 +149,7 @@ async function relay(
   try {
     const outcome = await machine.clients.relay(signed, {
       signal,
+      reuseReceipt: true,
       onVerified: () => gate.takeForKey(signed),
     });
     gate.charge(incoming, Math.floor((JSON.stringify(outcome.result)?.length ?? 0) / RESULT_BYTES_PER_TOKEN));
