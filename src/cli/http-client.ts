@@ -95,7 +95,7 @@ export class NodeClient {
     if (failure !== 'status' && failure !== 'garbled') throw this.#unreachable(error);
     if (problem === undefined)
       throw new CommandError('ERR_UNREACHABLE', `what answers at ${this.url} is no quorumcast node`, {
-        hint: 'another program has that port: name the node with --http URL',
+        hint: 'another program has that port, or the path is wrong: name the node with --http URL',
         cause: error,
       });
     // The node may quote a topic or a key, whose line ends would look like further lines of the error.
@@ -157,13 +157,13 @@ function parseUrl(text: string): string {
   // A port alone, with or without a colon, refers to this machine.
   const full = /^[a-z]+:\/\//i.test(text) ? text : `http://${text.replace(/^:?(?=\d+$)/, '127.0.0.1:')}`;
   const url = URL.canParse(full) ? new URL(full) : undefined;
-  if (url === undefined || (url.protocol !== 'http:' && url.protocol !== 'https:') || url.pathname !== '/') {
+  if (url === undefined || (url.protocol !== 'http:' && url.protocol !== 'https:')) {
     throw usage(
       `"${text}" is no address of a node`,
       `write a port, HOST:PORT or a URL such as ${DEFAULT_URL}`,
     );
   }
-  return url.origin;
+  return url.origin + url.pathname.replace(/\/+$/, '');
 }
 
 /** Reads a token file. @throws CommandError */

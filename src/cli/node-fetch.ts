@@ -10,7 +10,6 @@ export const nodeFetch: Fetch = (url, { method, headers, body, signal }) =>
   new Promise((resolve, reject) => {
     const outgoing = (url.startsWith('https:') ? httpsRequest : httpRequest)(url, {
       method,
-      signal,
       headers: {
         // By this a node tells this command line from earlier ones, which cannot read a cursor with a name.
         'user-agent': 'quorumcast',
@@ -27,5 +26,8 @@ export const nodeFetch: Fetch = (url, { method, headers, body, signal }) =>
       });
     });
     outgoing.on('error', reject);
+    // The option `signal` destroys the socket with an error. If the response has arrived unread, nothing listens for that any more,
+    // and it ends the process.
+    signal.addEventListener('abort', () => outgoing.destroy(), { once: true });
     outgoing.end(body);
   });

@@ -46,6 +46,7 @@ export interface HttpRequest {
 /** A whole response. */
 export interface Answer {
   readonly status: number;
+  readonly headers: FetchResponse['headers'];
   readonly bytes: Uint8Array;
 }
 
@@ -65,7 +66,7 @@ export type HttpFailure = 'aborted' | 'unreachable' | 'silent' | 'too-long' | 's
 export class HttpError extends Error {
   override readonly name = 'HttpError';
   readonly failure: HttpFailure;
-  /** The response, if its status is the failure. */
+  /** The response, if its status or its length is the failure. */
   readonly response: Omit<FetchResponse, 'body'> | undefined;
   /** Its body, if that is a problem as nodes write them. */
   readonly problem: Problem | undefined;
@@ -83,6 +84,7 @@ export class HttpError extends Error {
 }
 
 const BYTES_MAX = 256 * 1_048_576;
+const PROBLEM_BYTES_MAX = 1_048_576;
 const LINE_FEED = 0x0a;
 
 /**
@@ -90,7 +92,7 @@ const LINE_FEED = 0x0a;
  * addresses are asked. Every method throws HttpError.
  */
 export class Endpoint {
-  /** What precedes each path. */
+  /** What precedes each path. It may end with the path under which a proxy has the server. */
   readonly url: string;
   readonly #options: EndpointOptions;
 
@@ -103,7 +105,8 @@ export class Endpoint {
     const exchange = new Exchange(request);
     try {
       const response = await this.#open(path, request, exchange);
-      return { status: response.status, bytes: await whole(response, request, exchange) };
+      const { status, headers } = response;
+      return { status, headers, bytes: await whole(response, request.bytesMax ?? BYTES_MAX, exchange) };
     } finally {
       exchange.end();
     }
@@ -157,7 +160,11 @@ export class Endpoint {
     );
     const { status } = response;
     if ((status >= 200 && status < 300) || request.accept?.includes(status) === true) return response;
-    const problem = problemOf(textOf(await whole(response, request, exchange)));
+    // The status is the failure, however long the page is that a proxy sends with it.
+    const problem = await whole(response, PROBLEM_BYTES_MAX, exchange).then(
+      (bytes) => problemOf(textOf(bytes)),
+      (error: HttpError) => (error.failure === 'too-long' ? undefined : Promise.reject(error)),
+    );
     throw new HttpError('status', problem?.detail ?? `HTTP ${status}`, { response, problem });
   }
 }
@@ -169,6 +176,8 @@ class Exchange {
   readonly #deadline: ReturnType<typeof setTimeout> | undefined;
   readonly #forget: (() => void) | undefined;
   #cutBy: HttpError | undefined;
+  /** Ends the present wait for `fetch`, which may ignore its signal. */
+  #interrupt: ((error: HttpError) => void) | undefined;
   #isComplete = false;
 
   constructor(request: HttpRequest) {
@@ -185,26 +194,20 @@ class Exchange {
   }
 
   async begin(send: () => Promise<FetchResponse>): Promise<FetchResponse> {
-    if (this.#cutBy !== undefined) throw this.#cutBy;
     const timer = this.#limit(this.#request.timeoutMs);
     try {
-      return await send();
-    } catch (cause) {
-      throw this.#failed(cause);
+      return await this.#await(send);
     } finally {
       clearTimeout(timer);
     }
   }
 
-  /** Not every browser can iterate over a stream, so this uses its reader. */
-  async *chunks({ body }: FetchResponse): AsyncGenerator<Uint8Array> {
-    const reader = body?.getReader();
+  async *chunks(response: FetchResponse): AsyncGenerator<Uint8Array> {
+    const read = await this.#await(async () => readerOf(response));
     for (;;) {
-      const read = await reader?.read().catch((cause: unknown) => {
-        throw this.#failed(cause);
-      });
-      if (read?.value === undefined) break;
-      yield read.value;
+      const { value } = await this.#await(read);
+      if (value === undefined) break;
+      yield value;
     }
     this.#isComplete = true;
   }
@@ -216,6 +219,15 @@ class Exchange {
     if (!this.#isComplete) this.#controller.abort();
   }
 
+  #await<Value>(step: () => Promise<Value>): Promise<Value> {
+    return new Promise((resolve, reject) => {
+      if (this.#cutBy !== undefined) return reject(this.#cutBy);
+      this.#interrupt = reject;
+      const run = async (): Promise<Value> => step();
+      run().then(resolve, (cause: unknown) => reject(unreachable(cause)));
+    });
+  }
+
   #limit(ms: number | undefined): ReturnType<typeof setTimeout> | undefined {
     if (ms === undefined) return undefined;
     return setTimeout(() => this.#cut(new HttpError('silent', `no answer within ${ms / 1_000} s`)), ms);
@@ -223,30 +235,43 @@ class Exchange {
 
   #cut(error: HttpError): void {
     this.#cutBy ??= error;
+    this.#interrupt?.(this.#cutBy);
     this.#controller.abort();
-  }
-
-  #failed(error: unknown): HttpError {
-    // The `fetch` of Node says only "fetch failed", and has the system's error as the cause.
-    const cause = (error as Error | undefined)?.cause ?? error;
-    const { code, message } = Object(cause) as { code?: unknown; message?: unknown };
-    return (
-      this.#cutBy ??
-      new HttpError('unreachable', String(typeof code === 'string' ? code : message), { cause })
-    );
   }
 }
 
-async function whole(
-  response: FetchResponse,
-  { bytesMax = BYTES_MAX }: HttpRequest,
-  exchange: Exchange,
-): Promise<Uint8Array> {
+function unreachable(error: unknown): HttpError {
+  // The `fetch` of Node says only "fetch failed", and has the system's error as the cause.
+  const cause = (error as Error | undefined)?.cause ?? error;
+  const { code, message } = Object(cause) as { code?: unknown; message?: unknown };
+  return new HttpError('unreachable', String(typeof code === 'string' ? code : message), { cause });
+}
+
+/**
+ * Returns what reads the next chunk. Not every browser can iterate over a stream, the body of node-fetch has no reader, and the
+ * responses of React Native and of polyfills have no body at all.
+ */
+function readerOf(response: FetchResponse): () => Promise<{ readonly value?: Uint8Array | undefined }> {
+  const { body } = response;
+  if (typeof body?.getReader === 'function') {
+    const reader = body.getReader();
+    return () => reader.read();
+  }
+  const chunks = (async function* (): AsyncGenerator<Uint8Array, undefined> {
+    if (Symbol.asyncIterator in Object(body)) yield* body as unknown as AsyncIterable<Uint8Array>;
+    else if (body !== null)
+      yield new Uint8Array(await (response as unknown as Pick<Response, 'arrayBuffer'>).arrayBuffer());
+  })();
+  return () => chunks.next();
+}
+
+async function whole(response: FetchResponse, bytesMax: number, exchange: Exchange): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of exchange.chunks(response)) {
     length += chunk.length;
-    if (length > bytesMax) throw new HttpError('too-long', `the answer is longer than ${bytesMax} bytes`);
+    if (length > bytesMax)
+      throw new HttpError('too-long', `the answer is longer than ${bytesMax} bytes`, { response });
     chunks.push(chunk);
   }
   return joined(chunks);

@@ -162,7 +162,7 @@ async function askAll(
 async function findOthers(client: NodeClient, own: NodeStatus): Promise<readonly (Answer | NotAsked)[]> {
   const base = new URL(client.url);
   const firstPort = Number(base.port || 80) - own.id;
-  const isLocal = /^(localhost|127\.[0-9.]+|\[::1\])$/.test(base.hostname);
+  const isLocal = base.pathname === '/' && /^(localhost|127\.[0-9.]+|\[::1\])$/.test(base.hostname);
   const { peers } = await client.json<{ peers: readonly PeerView[] }>('/v1/peers');
   const others = peers.map(async ({ id, name, connected }) => {
     const port = firstPort + id;
