@@ -5,6 +5,7 @@ import { codeOf, reasonOf } from '../base/index.ts';
 import { EXIT } from './exit.ts';
 import { endDespiteForeignCode } from './foreign-code.ts';
 import { runCli } from './program.ts';
+import { unexpectedErrorText } from './unexpected.ts';
 
 // Timeout per IP address of a host name: Node's default of a quarter of a second is too short for distant nodes.
 setDefaultAutoSelectFamilyAttemptTimeout(2_000);
@@ -25,6 +26,16 @@ function endWithoutOutput(name: string, cause: Error): never {
   }
   process.exit(EXIT.config);
 }
+
+// The last resort, for an error that no command waits for. Nothing can be relied on after it, so the process ends at once.
+process.on('uncaughtException', (error) => {
+  done = true;
+  try {
+    writeSync(2, unexpectedErrorText(error, process.argv.includes('--json')));
+  } finally {
+    process.exit(EXIT.failed);
+  }
+});
 
 // If the event loop runs empty, the command has failed to finish. The exit code is not set earlier, because commander checks
 // it.
