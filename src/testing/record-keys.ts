@@ -27,10 +27,12 @@ export function testCosigner(member: number): Sign {
   return (message) => standIn(keyPairOf(member).publicKey, message);
 }
 
-/** Checks stand-ins, and puts real signatures into receipts. */
+/** Checks the stand-ins of members and the real signatures of clients, and puts real signatures into receipts. */
 export const TEST_CRYPTO: CosigningCrypto = {
   ...portableCrypto,
-  verify: (publicKey, message, signature) => bytesEqual(signature, standIn(publicKey, message)),
+  verify: (publicKey, message, signature) =>
+    bytesEqual(signature, standIn(publicKey, message)) ||
+    portableCrypto.verify(publicKey, message, signature),
   signerOf: (publicKey) => {
     const pair = keyPairs.find((known) => bytesEqual(known.publicKey, publicKey));
     assert(pair !== undefined, 'a test cluster knows the keys of its members');

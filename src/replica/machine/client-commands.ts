@@ -42,7 +42,7 @@ const OBSTACLES = {
   forged: [
     'ERR_USAGE',
     'the signature is not that of this client for this command',
-    'sign the bytes that docs/protocols/signed-commands.md describes',
+    'sign the bytes that docs/public.md gives under "Signing a command"',
   ],
   timeless: ['ERR_NOT_READY', 'the members have not agreed on a time yet', 'send it again'],
   forgotten: [
