@@ -14,6 +14,7 @@ export {
 } from './bytes.ts';
 export { checkCall, SIGNAL_ONLY } from './call-options.ts';
 export { expandHome } from './home.ts';
+export { JsonError, parseExactJson } from './json.ts';
 export { Prng } from './prng.ts';
 export {
   ERROR_CODES,

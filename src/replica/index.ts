@@ -14,6 +14,7 @@ export {
   MachineMessages,
   type MachinePlatform,
   type MigrationContext,
+  PLAIN_DEPTH_MAX,
   type Queries,
   type QueriesOf,
   type QueryArguments,

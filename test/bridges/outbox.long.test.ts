@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { relayOutbox } from '../../src/postgres.ts';
 import { begin, quorumcast } from '../cli/harness.ts';
 import { EpochCluster, freePorts, moved, NAMES } from '../epochs/kit.ts';
+import { JSON_TEXTS } from '../kit/json-inputs.ts';
 import { afterwards, TestCluster, until } from '../node/kit.ts';
 import { following, orderAt, postgresForFile, served } from './kit.ts';
 
@@ -35,6 +36,17 @@ async function failAfter(step: 'claim' | 'broadcast', { pool, rows }, member: st
 }
 
 describe.runIf(postgres.isThere)('the outbox', () => {
+  test('broadcasts JSON byte for byte, also what no command may be', async () => {
+    const { pool, rows } = await postgres.database();
+    const [node] = await new TestCluster({ members: 1, ordered: true }).startAll();
+    const options = { member: await served(node), follow: false };
+    const texts = JSON_TEXTS.map(([, text]) => text).filter((text) => text.length < 1_000);
+    await relayOutbox(pool, options);
+    await rows(INSERT, texts);
+    await relayOutbox(pool, options);
+    expect(await textsAt(node)).toEqual(texts);
+  });
+
   test('broadcasts each row once through kill -9, a crash of the database, rivals and a change of epoch', async () => {
     const { url, pool, rows, value } = await postgres.database();
     const { stage, nodes, members } = await four();

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { decodeText, visible } from '../../base/index.ts';
+import { decodeText, reasonOf, visible } from '../../base/index.ts';
 import type { QuorumcastErrorCode } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
@@ -39,11 +39,12 @@ export async function run(
 ): Promise<ExitCode> {
   const { terminal } = cli;
   const text = word === '-' ? await readStandardInput() : word;
-  parseExactly(text, 'the command', `write JSON in single quotes, such as '{"to":"p1","amount":5}'`);
+  const hint = `write JSON in single quotes, such as '{"to":"p1","amount":5}'`;
+  const command = parseExactly(text, 'the command', hint);
   const machine = await MachineClient.of(cli, options);
   // With a key, a command whose fate is unknown can be repeated.
   const key = options.key ?? randomUUID();
-  const { problem, ...outcome } = await submit(machine, text, key, options.receipt === true);
+  const { problem, ...outcome } = await submit(machine, command, key, options.receipt === true);
   if (problem === undefined) {
     if (options.receipt === true) terminal.emit(outcome, jsonLine(outcome));
     else if (terminal.json || outcome.result !== undefined)
@@ -59,9 +60,13 @@ export async function run(
 }
 
 /** Resolves to a result or a refusal. @throws CommandError */
-async function submit(machine: MachineClient, json: string, key: string, receipt: boolean): Promise<Outcome> {
-  // The text goes as it was written, so that the node sees a name that is given twice.
-  const body = Buffer.from(`{"commands":[{"key":${JSON.stringify(key)},"command":${json}}]}`);
+async function submit(
+  machine: MachineClient,
+  command: unknown,
+  key: string,
+  receipt: boolean,
+): Promise<Outcome> {
+  const body = JSON.stringify({ commands: [{ key, command }] });
   const request = { method: 'POST', body, headers: { 'content-type': 'application/json' } } as const;
   try {
     const answer = await machine.ask<{ outcomes: [Outcome] }>(
@@ -92,5 +97,9 @@ async function readStandardInput(): Promise<string> {
     if (length > INPUT_BYTES_MAX) throw usage(`the command is longer than ${INPUT_BYTES_MAX} bytes`);
     chunks.push(chunk);
   }
-  return decodeText(Buffer.concat(chunks));
+  try {
+    return decodeText(Buffer.concat(chunks));
+  } catch (cause) {
+    throw usage(`the command cannot be read: ${reasonOf(cause)}`);
+  }
 }

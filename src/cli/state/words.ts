@@ -1,17 +1,18 @@
 // Keys, arguments and values on the command line.
-import { reasonOf, visible } from '../../base/index.ts';
+import { JsonError, parseExactJson, visible } from '../../base/index.ts';
 import { usage } from '../command-error.ts';
 
-/** Parses JSON that the user has written. @throws CommandError ERR_USAGE */
+/** No machine takes more. The node applies the limit of the one that is meant. */
+const NESTING_MAX = 1_000;
+
+/** Parses JSON that the user has written, as the node would. @throws CommandError ERR_USAGE */
 export function parseExactly(text: string, what: string, hint: string): unknown {
   try {
-    return JSON.parse(text, (_, value: unknown) => {
-      if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
-        throw new RangeError('a number beyond 2^53 would be rounded, so write it as a text');
-      return value;
-    });
-  } catch (cause) {
-    throw usage(`${what} does not fit: ${reasonOf(cause)}`, hint);
+    return parseExactJson(text, NESTING_MAX);
+  } catch (error) {
+    if (!(error instanceof JsonError)) throw error;
+    const where = error.cause instanceof Error ? `: ${error.cause.message}` : '';
+    throw usage(`${what} ${error.message}${where}`, hint);
   }
 }
 

@@ -1,7 +1,7 @@
 export { type CheckedRules, checkRules } from './check-rules.ts';
 export { type CountSigned, obstacleError, untimelyAt } from './client-commands.ts';
 export { Machine, type MachineOptions } from './machine.ts';
-export { SEAL_NUMBERS } from './messages.ts';
+export { PLAIN_DEPTH_MAX, SEAL_NUMBERS } from './messages.ts';
 export { MachineMessages, type Packed, type PreparedCommand, prepareSigned } from './outgoing.ts';
 export { describeKey, ownKey } from './own-keys.ts';
 export type { ImportedState } from './plain-object.ts';

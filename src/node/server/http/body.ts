@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { clearTimeout, setTimeout } from 'node:timers';
+import { JsonError, parseExactJson } from '../../../base/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { HttpProblem } from './problem.ts';
 import type { HttpConnection } from './route.ts';
@@ -133,7 +134,7 @@ export interface JsonExpected {
   readonly hint?: string;
 }
 
-/** Parses a JSON text of limited depth. @throws HttpProblem 400 */
+/** Parses a JSON text of limited depth, and changes no value. @throws HttpProblem 400 */
 export function parseJson(
   bytes: Buffer,
   {
@@ -144,12 +145,12 @@ export function parseJson(
 ): unknown {
   const text = requireUtf8(bytes);
   if (text === undefined) throw new HttpProblem(400, `${what} is not valid UTF-8`);
-  const problem = structureProblem(text, what, nestingMax);
-  if (problem !== undefined) throw new HttpProblem(400, problem);
   try {
-    return JSON.parse(text);
-  } catch (cause) {
-    throw new HttpProblem(400, `${what} is not valid JSON`, { hint, cause });
+    return parseExactJson(text, nestingMax);
+  } catch (error) {
+    if (!(error instanceof JsonError)) throw error;
+    const { message, cause } = error;
+    throw new HttpProblem(400, `${what} ${message}`, cause === undefined ? {} : { hint, cause });
   }
 }
 
@@ -161,53 +162,6 @@ export function requireUtf8(bytes: Uint8Array): string | undefined {
     return UTF8.decode(bytes);
   } catch {
     return undefined;
-  }
-}
-
-/** Finds problems that parsers accept: excessive nesting, and repeated keys. */
-function structureProblem(text: string, what: string, nestingMax: number): string | undefined {
-  /** The keys of each open object; undefined for an array. */
-  const open: (Set<string> | undefined)[] = [];
-  for (let at = 0; at < text.length; at += 1) {
-    const char = text[at];
-    if (char === '{' || char === '[') {
-      open.push(char === '{' ? new Set() : undefined);
-      if (open.length > nestingMax) return `the JSON of ${what} is nested more than ${nestingMax} deep`;
-    } else if (char === '}' || char === ']') open.pop();
-    else if (char === '"') {
-      const end = endOfString(text, at);
-      const keys = open.at(-1);
-      AFTER_KEY.lastIndex = end + 1;
-      if (keys !== undefined && AFTER_KEY.test(text)) {
-        const key = unescaped(text.slice(at, end + 1));
-        if (keys.has(key)) return `${what} has the key "${key.slice(0, 64)}" more than once`;
-        keys.add(key);
-      }
-      at = end;
-    }
-  }
-  return undefined;
-}
-
-const AFTER_KEY = /\s*:/y;
-
-/** The offset of the closing quotation mark of the string that begins at `at`. */
-function endOfString(text: string, at: number): number {
-  for (let end = text.indexOf('"', at + 1); end !== -1; end = text.indexOf('"', end + 1)) {
-    let escapes = 0;
-    while (text[end - 1 - escapes] === '\\') escapes += 1;
-    if (escapes % 2 === 0) return end;
-  }
-  return text.length;
-}
-
-/** Decodes a quoted string; returns it unchanged if it is invalid. */
-function unescaped(quoted: string): string {
-  if (!quoted.includes('\\')) return quoted.slice(1, -1);
-  try {
-    return String(JSON.parse(quoted));
-  } catch {
-    return quoted;
   }
 }
 

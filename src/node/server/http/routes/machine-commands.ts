@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { VALUE_DEPTH_MAX } from '../../../../state/index.ts';
+import { PLAIN_DEPTH_MAX } from '../../../../replica/index.ts';
 import type { AnyMachine } from '../../../replicate/index.ts';
 import { parseJson, readJson } from '../body.ts';
 import { flag, headerText } from '../fields.ts';
@@ -42,7 +42,7 @@ export const submit = route({
   handle: (call) =>
     readJson(call, BODY_BYTES_MAX, (bytes) => {
       const { api, path, query, header } = call;
-      const command = parseJson(bytes, { nestingMax: VALUE_DEPTH_MAX, hint: 'the body is the command' });
+      const command = parseJson(bytes, { nestingMax: PLAIN_DEPTH_MAX, hint: 'the body is the command' });
       const machine = machineOf(api, path.machine);
       return within(call, query.timeout, async (signal) => {
         const outcome = await outcomeOf(machine, { command, key: header['Idempotency-Key'] }, query, signal);
@@ -89,7 +89,7 @@ interface Submitted {
 
 function commandsIn(bytes: Buffer): readonly Submitted[] {
   const hint = 'send {"commands":[{"command":...,"key":"..."}]}';
-  const body = parseJson(bytes, { nestingMax: VALUE_DEPTH_MAX + LIST_LEVELS, hint });
+  const body = parseJson(bytes, { nestingMax: PLAIN_DEPTH_MAX + LIST_LEVELS, hint });
   const parsed = v.safeParse(SCHEMAS.NewCommands, body, { abortEarly: true });
   if (parsed.success) return parsed.output.commands;
   const [issue] = parsed.issues;
