@@ -107,8 +107,13 @@ function checkKind(kind: keyof NodeEvents): void {
   });
 }
 
+/** The first of `known` that differs from `name` in a few characters at most. */
+export function nearName(name: string, known: readonly string[], distanceMax = 2): string | undefined {
+  return known.find((candidate) => leven(candidate, name) <= distanceMax);
+}
+
 /** Suggests a correction for an unknown name: the closest of `known`, or all of them. */
 export function suggestName(name: string, known: readonly string[], distanceMax = 2): string {
-  const near = known.find((candidate) => leven(candidate, name) <= distanceMax);
+  const near = nearName(name, known, distanceMax);
   return near === undefined ? `there are ${known.join(', ')}` : `did you mean "${near}"?`;
 }

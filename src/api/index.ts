@@ -24,7 +24,7 @@ export type {
   SignedRecordKey,
   VoteOptions,
 } from './epochs.ts';
-export { EVENT_KINDS, NodeEventTarget, suggestName } from './events.ts';
+export { EVENT_KINDS, NodeEventTarget, nearName, suggestName } from './events.ts';
 export { shownValue } from './explain.ts';
 export {
   FEED_FORMAT,

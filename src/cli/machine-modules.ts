@@ -3,8 +3,8 @@ import { stat } from 'node:fs/promises';
 import Module from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { codeOf, isError, reasonOf } from '../base/index.ts';
-import { type ClusterDefinition, QuorumcastError } from '../node/index.ts';
-import { type CheckedRules, checkRules, defineRules, Refusal } from '../replica/index.ts';
+import { type ClusterDefinition, QuorumcastError, runnableRules } from '../node/index.ts';
+import { type CheckedRules, defineRules, Refusal } from '../replica/index.ts';
 import { CommandError } from './command-error.ts';
 import { noteForeignCode } from './foreign-code.ts';
 
@@ -77,7 +77,7 @@ function loadFailure(path: string, url: string, cause: unknown): CommandError {
 function rulesIn(path: string, module: { readonly default?: unknown }): CheckedRules {
   if (module.default === undefined) throw wrong(`the rules ${path} have no default export`, EXAMPLE);
   try {
-    return checkRules(module.default);
+    return runnableRules(module.default);
   } catch (cause) {
     const hint = cause instanceof QuorumcastError ? cause.hint : EXAMPLE;
     throw wrong(`the default export of ${path} does not fit: ${reasonOf(cause)}`, hint, cause);

@@ -226,7 +226,7 @@ export {
   unknownProposal,
   type VoteOptions,
 } from './reconfiguration/index.ts';
-export { type AnyMachine, hostMachine, machinesOf, replicate } from './replicate/index.ts';
+export { type AnyMachine, hostMachine, machinesOf, replicate, runnableRules } from './replicate/index.ts';
 export {
   CONFIG_FILE_NAME,
   type Config,

@@ -50,6 +50,8 @@ export interface FollowerOptions {
   readonly machine: Machine;
   readonly digest: TextDigest;
   readonly saved: Saved;
+  /** By version: the digest of the rules that is saved with the state. */
+  readonly rulesDigests: ReadonlyMap<number, string>;
   /** Present if the state is from before a recovery. */
   readonly resumption?: Resumption | undefined;
   readonly signal: Signal;
@@ -466,6 +468,7 @@ export class Follower {
         mayHaveVoted: this.#mayHaveVoted,
         isUsed: this.#isUsed,
         diverged: this.#diverged,
+        rules: this.#options.rulesDigests.get(seal?.version ?? this.machine.version),
       },
     });
   }

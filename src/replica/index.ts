@@ -30,6 +30,7 @@ export {
   type TransactContext,
   type Transaction,
   type TransactRules,
+  trySchema,
   type VersionedRules,
 } from './machine/index.ts';
 export { BLOCK_ENTRIES, blockBefore, checkBlock, encodeBlock, type OutcomeBlock } from './outcome-block.ts';

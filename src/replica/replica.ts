@@ -14,6 +14,7 @@ import { Arrival, savedAnew } from './arrival.ts';
 import { Calls } from './calls.ts';
 import { appendSeal, PatientDisk } from './committer.ts';
 import { divergedError, divergenceText, type Sources } from './divergence.ts';
+import { editedWarning, rulesDigests } from './edited-rules.ts';
 import { type Ending, Follower } from './follower.ts';
 import { noteLastSeal } from './last-seal.ts';
 import {
@@ -162,6 +163,7 @@ export class Replica implements HostedMachine {
       encoder: () => this.#encoder(),
     });
     this.#stopTicks = clock.every(TICK_MS, () => this.#tick());
+    for (const warning of rules.warnings) this.#warn(warning);
     this.#running = this.#run();
   }
 
@@ -411,6 +413,7 @@ export class Replica implements HostedMachine {
     if (offer === undefined && saved.index === resumption?.index) shelf.transfer.offer(store.view());
     // Nothing else names the cluster through all its epochs.
     const origin = `${node.cluster.name}/${this.name}`;
+    const digests = rulesDigests(rules, platform);
     const follower = new Follower({
       node,
       order: this.#order,
@@ -430,6 +433,7 @@ export class Replica implements HostedMachine {
       }),
       reader: rules.hasClients ? this.signatures : this.#order,
       saved,
+      rulesDigests: digests,
       resumption,
       signal: this.#ending.signal,
       digest: this.#options.platform.digest,
@@ -444,6 +448,9 @@ export class Replica implements HostedMachine {
       },
       onWarning: (warning) => this.#warn(warning),
     });
+    const { version } = follower.machine;
+    if (saved.rules !== undefined && saved.rules !== (digests.get(version) ?? saved.rules))
+      this.#warn(editedWarning(this.name, version));
     this.#follower = follower;
     this.#arrival = undefined;
     this.#divergence = saved.diverged ?? this.#divergence;

@@ -31,6 +31,8 @@ export interface Saved {
   /** Whether correct members have used this state: then it is never dropped for an empty one. */
   readonly isUsed: boolean;
   readonly diverged?: Diverged | undefined;
+  /** A digest of this member's rules of the version in force. Absent in a fetched state, and in one of an earlier release. */
+  readonly rules?: string | undefined;
 }
 
 /** Names the order in which a state was saved. */

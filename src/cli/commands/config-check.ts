@@ -42,7 +42,7 @@ export async function run({ terminal, cwd, env }: Cli, args: readonly string[]):
     }
   };
   const loaded = await attempt(() => loadConfig({ cwd, env, flags: {}, file: args[0] }));
-  if (loaded !== undefined) await checkFiles(loaded.config, attempt);
+  if (loaded !== undefined) await checkFiles(loaded.config, attempt, (text) => terminal.warn(text));
   for (const warning of loaded?.warnings ?? []) terminal.warn(warning);
   if (problems.length > 0) {
     throw new CommandError('ERR_CONFIG', problems.join('\n'), { hint: [...hints].join('\n  -> ') });
@@ -57,7 +57,7 @@ type Attempt = <T>(action: () => T | Promise<T>) => Promise<T | undefined>;
  * Checks everything that `run` reads or requests from the system, except ports and folders in use: usually this member itself
  * uses them.
  */
-async function checkFiles(config: Config, attempt: Attempt): Promise<void> {
+async function checkFiles(config: Config, attempt: Attempt, warn: (text: string) => void): Promise<void> {
   const cluster = await attempt(() => loadClusterDefinition(config.cluster));
   const identityPath = await attempt(() => requireIdentity(config));
   const identity = identityPath === undefined ? undefined : await attempt(() => loadIdentity(identityPath));
@@ -72,7 +72,8 @@ async function checkFiles(config: Config, attempt: Attempt): Promise<void> {
   await attempt(() => requireDataDir(config, cluster, identity));
   await attempt(() => requireToken(config));
   if (cluster !== undefined) await attempt(() => requireOrder(cluster, config.machines));
-  await attempt(() => loadMachines(config.machines));
+  const machines = (await attempt(() => loadMachines(config.machines))) ?? [];
+  for (const { message, hint } of machines.flatMap(({ warnings }) => warnings)) warn(`${message}: ${hint}`);
   if (config.listen !== undefined) await requireOwnAddress('listen', config.listen, attempt);
   if (config.http.listen !== false) await requireOwnAddress('http.listen', config.http.listen, attempt);
 }

@@ -80,8 +80,10 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
     if (cluster !== undefined) requireOrder(cluster, config.machines);
     return loadMachines(config.machines);
   });
-  for (const [i, { name }] of (rules ?? []).entries())
+  for (const [i, { name, warnings }] of (rules ?? []).entries()) {
     report.add(ok('rules', `${config.machines[i]} is the state machine "${name}"`));
+    for (const { message, hint } of warnings) report.add(warn('rules', message, hint));
+  }
   report.add(await examineDataDir(config.dataDir));
   if (cluster !== undefined)
     await report.attempt('data', async () => refuseJoiningInMemory(cluster, config.dataDir));

@@ -16,6 +16,7 @@ import {
   type RulesVersion,
   type StateMachine,
   type TransactRules,
+  trySchema,
   type VersionedRules,
 } from '../../replica/index.ts';
 import { type Node, nodeBehind } from '../../runtime/index.ts';
@@ -77,7 +78,7 @@ export async function replicate(
   unchecked: unknown,
   options: ReplicateOptions = {},
 ): Promise<unknown> {
-  const rules = checkRules(unchecked);
+  const rules = runnableRules(unchecked);
   checkCall('replicate', options, ['signal', 'onProgress']);
   const node = nodeOf(given);
   if (!node.cluster.ordered) throw noOrder();
@@ -95,6 +96,13 @@ export async function replicate(
   const handle = new MachineHandle(replica, signal);
   HANDLES.set(replica, handle);
   return handle;
+}
+
+/** Checks the form of rules, and that their schema works under the guard. @throws QuorumcastError ERR_USAGE */
+export function runnableRules(given: unknown): CheckedRules {
+  const rules = checkRules(given);
+  trySchema(rules, PLATFORM.guard);
+  return rules;
 }
 
 /**

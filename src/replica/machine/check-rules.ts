@@ -1,5 +1,7 @@
 import { QuorumcastError } from '../../base/index.ts';
 import type { StateMachine, TransactRules } from './rules.ts';
+import type { RulesWarning } from './steps.ts';
+import { straysBesideVersions, straysInVersion } from './stray-fields.ts';
 
 export type PlainRules = StateMachine<unknown, unknown, unknown>;
 
@@ -16,6 +18,8 @@ export interface CheckedRules {
   readonly force: boolean;
   /** Whether any version takes the commands of clients. */
   readonly hasClients: boolean;
+  /** About fields that have no effect. */
+  readonly warnings: readonly RulesWarning[];
 }
 
 /** A version travels in two bytes. */
@@ -38,7 +42,27 @@ export function checkRules(given: unknown): CheckedRules {
   const hasClients = [...versions.values()].some(
     (one) => one.form === 'transact' && one.rules.clients === true,
   );
-  return { name: String(name), versions, force: hasVersions && fields['force'] === true, hasClients };
+  const force = hasVersions && fields['force'] === true;
+  const warnings = checkFields(String(name), hasVersions ? fields : {}, versions);
+  return { name: String(name), versions, force, hasClients, warnings };
+}
+
+/** Throws for a field that is clearly a slip, and returns warnings about the other fields that have no effect. */
+function checkFields(name: string, outer: Fields, versions: ReadonlyMap<number, Version>): RulesWarning[] {
+  const strays = [
+    ...straysBesideVersions(outer),
+    ...[...versions].flatMap(([number, { rules }]) => {
+      const previous = versions.get(number - 1);
+      return straysInVersion(fieldsOf(rules), number, previous && fieldsOf(previous.rules));
+    }),
+  ];
+  const slip = strays.find(({ isError }) => isError);
+  if (slip !== undefined) throw usage(slip.message, slip.hint);
+  return strays.map(({ message, hint }) => ({
+    code: 'QUORUMCAST_RULES',
+    message: `the state machine "${name}": ${message}`,
+    hint,
+  }));
 }
 
 /** Rules that move into `versions` keep their name, and so their state. */

@@ -40,3 +40,4 @@ export type {
   Step,
   Upgrade,
 } from './steps.ts';
+export { trySchema } from './try-schema.ts';

@@ -1,0 +1,30 @@
+// Notices at a start that the rules in force are not those under which the state was saved.
+import type { CheckedRules, MachinePlatform, RulesWarning } from './machine/index.ts';
+
+const DIGITS = 32;
+
+/**
+ * A digest of each version's `fingerprint`, or else of the source text that decides its outcomes. It leaves out `migrate`, which
+ * may be mended in place. It stays at this member, so compilers need not agree on it.
+ */
+export function rulesDigests({ versions }: CheckedRules, platform: MachinePlatform): Map<number, string> {
+  const digests = new Map<number, string>();
+  for (const [number, version] of versions) {
+    const { form, rules } = version;
+    const parts =
+      form === 'plain'
+        ? [rules.apply]
+        : [rules.fingerprint ?? [rules.transact, rules.onTick, version.tickMs, rules.fractions === true]];
+    digests.set(number, platform.hexDigest(parts.join().replace(/\s+/g, '')).slice(0, DIGITS));
+  }
+  return digests;
+}
+
+/** It is no error, because another compiler or a comment changes the text too. */
+export function editedWarning(machine: string, version: number): RulesWarning {
+  return {
+    code: 'QUORUMCAST_RULES',
+    message: `version ${version} of the rules of the state machine "${machine}" was edited since its state was saved`,
+    hint: `if any outcome changes, this member will diverge: put the old rules back, and add the new ones as version ${version + 1} (docs/upgrades.md)`,
+  };
+}

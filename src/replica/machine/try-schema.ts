@@ -1,0 +1,35 @@
+import { QuorumcastError, reasonOf } from '../../base/index.ts';
+import { silence } from './applied.ts';
+import type { CheckedRules } from './check-rules.ts';
+import type { Guard } from './platform.ts';
+
+const SAMPLES: readonly unknown[] = [null, {}, [], '', 0];
+const HINT = 'use valibot, zod, ArkType or Joi; Yup is asynchronous, and Effect 3 reads the clock';
+
+/**
+ * Runs the schema of the newest version on a few values, to find a library that would refuse every command. Older versions are
+ * left alone, since a program must keep them until the cluster has changed to the mended one.
+ * @throws QuorumcastError ERR_USAGE
+ */
+export function trySchema({ versions }: CheckedRules, guard: Guard): void {
+  const newest = [...versions.values()].at(-1);
+  const standard = newest?.form === 'transact' ? newest.rules.command?.['~standard'] : undefined;
+  if (standard === undefined) return;
+  const obstacles = SAMPLES.map((sample) => {
+    try {
+      const isAsync = guard.during(() => silence(standard.validate(sample)));
+      // Zod also returns a promise if a callback has thrown, which a valid command need not cause.
+      return isAsync && Reflect.get(standard, 'vendor') !== 'zod' ? 'it is asynchronous' : undefined;
+    } catch (error) {
+      return error instanceof QuorumcastError ? reasonOf(error) : undefined;
+    }
+  });
+  if (obstacles.includes(undefined)) return;
+  throw new QuorumcastError(
+    'ERR_USAGE',
+    `the schema \`command\` would refuse every command: ${obstacles[0]}`,
+    {
+      hint: HINT,
+    },
+  );
+}
