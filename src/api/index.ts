@@ -55,7 +55,9 @@ export type { Logger } from './logger.ts';
 export {
   type Divergence,
   type FetchProgress,
+  CLOCK_HINT,
   MACHINE_STATES,
+  needsOtherMembers,
   type MachineState,
   type MachineStatus,
   type MachineWait,

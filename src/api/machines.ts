@@ -34,6 +34,9 @@ export interface MachineWait {
    * - `majority`: it has diverged, and no majority of the members has one state.
    * - `differing`: these members have another state or other results. This one goes on.
    * - `operator`: it cannot go on by itself.
+   * - `clock`: the clock of the named member is wrong. The machine goes on.
+   * - `standstill`: the agreed time does not move, so `onTick` does not run and nothing expires. Commands are applied meanwhile.
+   * - `tick`: the last call of `onTick` threw. Commands are applied meanwhile.
    */
   readonly code:
     | 'state'
@@ -47,11 +50,23 @@ export interface MachineWait {
     | 'disk'
     | 'majority'
     | 'differing'
-    | 'operator';
+    | 'operator'
+    | 'clock'
+    | 'standstill'
+    | 'tick';
   /** The names of the members that the code speaks of. */
   readonly members: readonly string[];
   /** The sentence in `MachineStatus.reasons`. */
   readonly text: string;
+}
+
+/** What to do about the codes `clock` and `standstill`. */
+export const CLOCK_HINT =
+  'see that the members run and that their clocks are set, for example by NTP: docs/state.md, "Time and ids"';
+
+/** Whether a machine that is not ready cannot go on before other members act, for example by starting it too. */
+export function needsOtherMembers({ waitsFor }: Pick<MachineStatus, 'waitsFor'>): boolean {
+  return waitsFor.some(({ code }) => code === 'state' || code === 'majority');
 }
 
 /** Progress of a download. */
@@ -99,6 +114,8 @@ export interface MachineStatus {
   readonly seal: { readonly index: number; readonly root: string } | undefined;
   /** The version of the rules in force. */
   readonly version: number;
+  /** The agreed time in milliseconds since 1970. Absent if the rules use none, and before the first one. */
+  readonly now?: number | undefined;
   /**
    * The outcome log: the index after which it begins, its entries, and how many of them a quorum has confirmed. Undefined
    * until the members have agreed where it begins.

@@ -12,6 +12,7 @@ import { aborter } from './abort.ts';
 import { Announcer } from './announcer.ts';
 import { Arrival, savedAnew } from './arrival.ts';
 import { Calls } from './calls.ts';
+import { ClockWatch } from './clock-watch.ts';
 import { appendSeal, PatientDisk } from './committer.ts';
 import { divergedError, divergenceText, type Sources } from './divergence.ts';
 import { editedWarning, rulesDigests } from './edited-rules.ts';
@@ -99,6 +100,7 @@ export class Replica implements HostedMachine {
   readonly #search: SealSearch;
   readonly #speaker: Speaker;
   readonly #disk: PatientDisk;
+  readonly #clocks: ClockWatch;
   readonly #pacer = new SealPacer();
   readonly #repairs = new Repairs();
   readonly #ending = aborter();
@@ -155,6 +157,7 @@ export class Replica implements HostedMachine {
     this.#search = new SealSearch(this.#peers);
     this.#speaker = new Speaker(this.#order, clock);
     this.#disk = new PatientDisk(node, () => this.#review());
+    this.#clocks = new ClockWatch(node.name, clock);
     this.calls = new Calls({
       order: this.#order,
       clock,
@@ -571,6 +574,13 @@ export class Replica implements HostedMachine {
     }
     if (this.#served === undefined) this.changed.notify();
     this.#review();
+    this.#watchClocks();
+  }
+
+  #watchClocks(): void {
+    this.#clocks.observe(this.#reported === 'running' ? this.#follower?.machine : undefined);
+    for (const { message, ...warning } of this.#clocks.warnings(this.#order.epoch))
+      this.node.reporter.warn({ ...warning, message: `the state machine "${this.name}": ${message}` });
   }
 
   /** Looks whether the follower has to make way for the state of the others, and searches for that state meanwhile. */
@@ -629,6 +639,7 @@ export class Replica implements HostedMachine {
       watch: this.#watch,
       isCurrent: this.isCurrent,
       isReordering: this.#isReordering,
+      clocks: this.#clocks,
       peers: this.#peers,
       epoch: this.#order.epoch,
       ordered: this.#order.length,
@@ -681,6 +692,7 @@ export class Replica implements HostedMachine {
       saved: follower?.committed ?? 0,
       seal: seal && { index: seal.index, root: toHex(rootOf(seal)) },
       version,
+      ...(follower?.machine.tickMs !== undefined && follower.machine.now > 0 && { now: follower.machine.now }),
       outcomes:
         log?.base === undefined ? undefined : { base: log.base, size: log.size, certified: log.certified },
       ...(clients && { clients: { idsUsed: clients.usedBy(this.node.name, observed.epoch.names.length) } }),

@@ -2,6 +2,7 @@
 import type { MachineState, MachineWait } from '../api/index.ts';
 import type { QuorumcastError } from '../base/index.ts';
 import type { Arrival } from './arrival.ts';
+import type { ClockWatch } from './clock-watch.ts';
 import { divergenceText } from './divergence.ts';
 import type { Follower } from './follower.ts';
 import type { EpochMembers } from './machine/index.ts';
@@ -10,6 +11,8 @@ import { type DivergenceWatch, majorityOf } from './watch.ts';
 
 /** A replica that has been behind for so long lags. */
 const LAGGING_MS = 5_000;
+/** The text of an exception can quote a command, so reports cut it to this length. */
+const EXCEPTION_LENGTH = 200;
 const REORDERING =
   'it needs a quorum to order a command that it may have confirmed before its end: start the other members';
 
@@ -23,6 +26,7 @@ export interface Observed {
   readonly isCurrent: boolean;
   readonly isReordering: boolean;
   readonly peers: Peers;
+  readonly clocks: ClockWatch;
   readonly epoch: EpochMembers;
   readonly ordered: number;
   readonly nowMs: number;
@@ -170,7 +174,14 @@ function followerWaits(follower: Follower, observed: Observed): MachineWait[] {
       ),
     );
   }
-  return waits;
+  return [...waits, ...tickWaits(follower), ...observed.clocks.findings(epoch)];
+}
+
+function tickWaits({ machine: { tickFailure } }: Follower): MachineWait[] {
+  if (tickFailure === undefined) return [];
+  const { count, text } = tickFailure;
+  const calls = count === 1 ? 'call' : `${count} calls`;
+  return [wait('tick', [], `\`onTick\` threw in its last ${calls}: ${text.slice(0, EXCEPTION_LENGTH)}`)];
 }
 
 function sentence({ message, hint }: QuorumcastError): string {

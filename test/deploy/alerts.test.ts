@@ -68,6 +68,20 @@ const CASES: readonly Case[] = [
     },
     at: { '29m': [], '31m': [{ instance: 'a', machine: 'bank', reason: 'version', member: 'p3' }] },
   },
+  ...[
+    ['QuorumcastWrongClock', 'clock'],
+    ['QuorumcastTimeStands', 'standstill'],
+    ['QuorumcastTickFails', 'tick'],
+  ].map(([alert, reason]) => ({
+    alert,
+    what: `the reason ${reason} if it lasts, but no other`,
+    series: {
+      [`quorumcast_machine_waiting{instance="a",machine="bank",reason="${reason}"}`]: '1x20',
+      [`quorumcast_machine_waiting{instance="b",machine="bank",reason="${reason}"}`]: '1x2 stale',
+      'quorumcast_machine_waiting{instance="c",machine="bank",reason="version"}': '1x20',
+    },
+    at: { '1m': [], '3m': [{ instance: 'a', machine: 'bank', reason }] },
+  })),
   {
     alert: 'QuorumcastDown',
     what: 'a member that is dead, whose own series have ended',

@@ -1,3 +1,4 @@
+import { CLOCK_HINT } from '../../api/index.ts';
 import { visible } from '../../base/index.ts';
 import type { MachineStatus } from '../../node/index.ts';
 import { machineText } from '../machine-text.ts';
@@ -16,6 +17,10 @@ export function machineFinding(machine: MachineStatus): DoctorFinding {
       `\`quorumcast state diff ${members[0] ?? 'MEMBER'}\` shows the keys`,
       name,
     );
+  const [urgent] = waitsFor;
+  if (urgent?.code === 'clock' || urgent?.code === 'standstill') return warn('machine', message, CLOCK_HINT, name);
+  if (urgent?.code === 'tick')
+    return warn('machine', message, 'mend the data by a command, or the rules by a new version', name);
   if (members.length > 0) return warn('machine', message, `look at ${members.join(', ')}`, name);
   if (!ready || waitsFor.length > 0)
     return warn('machine', message, '`quorumcast state` shows whether it gets on', name);

@@ -88,6 +88,7 @@ export class Machine {
   readonly #debts: Debts;
   #statements: Statements;
   #steps: Step[] = [];
+  #tickFailure: Machine['tickFailure'];
   #plain: PlainObject | undefined;
   #transactor: Transactor | undefined;
   #clients: ClientCommands | undefined;
@@ -169,6 +170,16 @@ export class Machine {
   /** The agreed time; 0 until f+1 members have told their clocks. */
   get now(): number {
     return this.#head.now;
+  }
+
+  /** The last clock that each member has told. */
+  get clocks(): ReadonlyMap<string, number> {
+    return this.#statements.clocks;
+  }
+
+  /** Present if the last call of `onTick` threw: its text, and how many calls in a row did since this machine was opened. */
+  get tickFailure(): { readonly text: string; readonly count: number } | undefined {
+    return this.#tickFailure;
   }
 
   /** How often this member should tell its clock; undefined if the rules need no time. */
@@ -509,6 +520,8 @@ export class Machine {
     const done = this.#options.platform.guard.during(() =>
       transactor.run((tx) => transactor.rules.onTick?.(tx, now)),
     );
+    const count = (this.#tickFailure?.count ?? 0) + 1;
+    this.#tickFailure = done.accepted ? undefined : { text: textOf(done.thrown), count };
     if (done.accepted && done.work === 0) return;
     head.work += COMMAND_WORK + done.work;
     this.#leaf({ kind: 'tick', index, position: 0, from: '' }, String(now), done);
@@ -524,6 +537,7 @@ export class Machine {
   #changeVersion(index: number): void {
     const head = this.#head;
     head.version += 1;
+    this.#tickFailure = undefined;
     head.migration = { cursor: '', steps: 0 };
     this.#transactor = this.#transactorOf(head.version);
     this.#steps.push({ kind: 'version', version: head.version });

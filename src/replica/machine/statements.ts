@@ -51,6 +51,11 @@ export class Statements {
     this.#readies.clear();
   }
 
+  /** The last clock that each member has told in this epoch. */
+  get clocks(): ReadonlyMap<string, number> {
+    return this.#clocks;
+  }
+
   /** The number of the next seal that members ask for. */
   get seal(): number {
     return this.#seal;

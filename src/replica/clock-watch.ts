@@ -1,0 +1,116 @@
+import { CLOCK_HINT, type MachineWait, type NodeEvents } from '../api/index.ts';
+import { durationText } from '../member/index.ts';
+import type { NodeClock } from '../runtime/index.ts';
+import type { EpochMembers, Machine } from './machine/index.ts';
+
+/** Clocks that differ by more than this are reported. */
+const TOLERANCE_MS = 30_000;
+/** The agreed time stands if it has not moved for two ticks and this long. */
+const STANDSTILL_MS = 10_000;
+/** A finding is logged again after this time at the earliest, so that a faulty member cannot fill the log. */
+const REPEAT_MS = 600_000;
+
+/** The last tick of a member. */
+interface Reading {
+  readonly toldMs: number;
+  /** When it was applied here, on the monotonic clock. */
+  readonly seenMs: number;
+  /**
+   * Whether the tick before it was behind too, and the two came at about the pace of a clock. A single late tick has only waited
+   * in the order, and a member that catches up sees old ticks in quick succession.
+   */
+  readonly wasBehind: boolean;
+}
+
+/**
+ * Compares the clocks that members tell, and the agreed time, with this member's clock. It only reports: nothing that it finds
+ * reaches the state or makes the machine unready, because a faulty member can tell any time.
+ */
+export class ClockWatch {
+  readonly #self: string;
+  readonly #clock: Pick<NodeClock, 'nowMs' | 'wallMs'>;
+  readonly #readings = new Map<string, Reading>();
+  readonly #loggedMs = new Map<string, number>();
+  #agreed: { readonly ms: number; readonly sinceMs: number; readonly tickMs: number } | undefined;
+
+  constructor(self: string, clock: Pick<NodeClock, 'nowMs' | 'wallMs'>) {
+    this.#self = self;
+    this.#clock = clock;
+  }
+
+  /** Call it regularly. Pass undefined while the machine is not current, since old ticks say nothing about clocks. */
+  observe(machine: Pick<Machine, 'clocks' | 'now' | 'tickMs'> | undefined): void {
+    if (machine?.tickMs === undefined) {
+      this.#readings.clear();
+      this.#agreed = undefined;
+      return;
+    }
+    const { clocks, now, tickMs } = machine;
+    const nowMs = this.#clock.nowMs();
+    if (this.#agreed?.ms !== now) this.#agreed = { ms: now, sinceMs: nowMs, tickMs };
+    for (const name of this.#readings.keys()) if (!clocks.has(name)) this.#readings.delete(name);
+    for (const [name, toldMs] of clocks) {
+      const last = this.#readings.get(name);
+      if (name === this.#self || last?.toldMs === toldMs) continue;
+      const wasBehind =
+ last !== undefined && this.#offsetMs(last) < -TOLERANCE_MS && toldMs - last.toldMs <= 2 * (nowMs - last.seenMs);
+      this.#readings.set(name, { toldMs, seenMs: nowMs, wasBehind });
+    }
+  }
+
+  /** The wrong clocks, and an agreed time that stands. */
+  findings({ names }: EpochMembers): MachineWait[] {
+    const differing = [...this.#readings].flatMap(([name, reading]) => {
+      const offsetMs = this.#offsetMs(reading);
+      const isOff = offsetMs > TOLERANCE_MS || (offsetMs < -TOLERANCE_MS && reading.wasBehind);
+      return isOff && names.includes(name) ? [{ name, offsetMs }] : [];
+    });
+    // Faulty members are no majority, so they cannot put the blame on this member.
+    const majority = [1, -1]
+      .map((sign) => differing.filter(({ offsetMs }) => Math.sign(offsetMs) === sign))
+      .find((side) => 2 * side.length > names.length);
+    if (majority === undefined) {
+      const wrong = differing.map(({ name, offsetMs }) => wrongClock(name, offsetMs, "this member's"));
+      return [...this.#standstill(true), ...wrong];
+    }
+    const offsets = majority.map(({ offsetMs }) => offsetMs).sort((a, b) => a - b);
+    const middleMs = offsets[Math.floor(offsets.length / 2)] ?? 0;
+    return [...this.#standstill(false), wrongClock(this.#self, -middleMs, 'those of most members')];
+  }
+
+  /** The findings that are due for the log. */
+  warnings(epoch: EpochMembers): NodeEvents['warning'][] {
+    const nowMs = this.#clock.nowMs();
+    return this.findings(epoch).flatMap(({ code, members, text }) => {
+      const key = [code, ...members].join();
+      if (nowMs - (this.#loggedMs.get(key) ?? Number.NEGATIVE_INFINITY) < REPEAT_MS) return [];
+      this.#loggedMs.set(key, nowMs);
+      return [{ code: `machine-${code}`, message: text, hint: CLOCK_HINT }];
+    });
+  }
+
+  #standstill(trustsOwnClock: boolean): MachineWait[] {
+    // Before the first agreed time the machine reports that it waits for one.
+    if (this.#agreed === undefined || this.#agreed.ms === 0) return [];
+    const { ms, sinceMs, tickMs } = this.#agreed;
+    const aheadMs = ms - this.#clock.wallMs();
+    const stoodMs = this.#clock.nowMs() - sinceMs;
+    const text =
+      trustsOwnClock && aheadMs > TOLERANCE_MS
+        ? `the agreed time is ${durationText(aheadMs)} ahead of this member's clock, and stands until the clocks have caught up`
+        : stoodMs > 2 * tickMs + STANDSTILL_MS
+          ? `the agreed time has stood for ${durationText(stoodMs)}: too few members tell a later one`
+          : undefined;
+    return text === undefined ? [] : [{ code: 'standstill', members: [], text }];
+  }
+
+  /** How far that member's clock is ahead now, if it has run on since its tick. */
+  #offsetMs({ toldMs, seenMs }: Reading): number {
+    return toldMs + (this.#clock.nowMs() - seenMs) - this.#clock.wallMs();
+  }
+}
+
+function wrongClock(name: string, offsetMs: number, reference: string): MachineWait {
+  const how = `${durationText(Math.abs(offsetMs))} ${offsetMs > 0 ? 'ahead of' : 'behind'}`;
+  return { code: 'clock', members: [name], text: `the clock of ${name} is ${how} ${reference}` };
+}
