@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { ask, serve } from '../http/harness.ts';
+import { hostMachine, runnableRules } from '../../src/node/index.ts';
+import { ask, serve, until } from '../http/harness.ts';
 import { TestCluster } from '../node/kit.ts';
 import { jsonLines, quorumcast } from './harness.ts';
 
@@ -21,4 +22,20 @@ test('wait --margin 1 returns only when another member may stop, which --ready d
     code: 64,
     stderr: expect.stringContaining('cannot be reached'),
   });
+});
+
+test('a machine that waits for other members holds up neither --margin nor the probe of a rolling update', async () => {
+  const cluster = new TestCluster({ members: 4, ordered: true });
+  const nodes = await cluster.startAll();
+  const { url, port } = await serve(nodes[0]);
+  const wait = (...args: string[]) => quorumcast(['wait', '--http', url, ...args]);
+  // The others have another state, and are too few to repair this member's.
+  const rules = (result) => runnableRules({ transact: () => result });
+  await Promise.all(nodes.map((node, id) => hostMachine(node, rules(id))));
+  await ask(port, '/v1/machines/state/commands', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '1' });
+  await until(() => nodes[0].status().machines[0].waitsFor.some(({ code }) => code === 'majority'));
+  expect((await ask(port, '/readyz')).json()).toMatchObject({ ready: false, machinesNeedOthers: true });
+  expect((await ask(port, '/readyz?machines=ignore')).status).toBe(200);
+  expect((await wait('--timeout', '1ms')).code).toBe(2);
+  expect(await wait('--margin', '1')).toMatchObject({ code: 0, stderr: expect.stringContaining('waits for other members') });
 });

@@ -313,6 +313,8 @@ test('a machine that cannot start shows everywhere', async () => {
   expect((await events.next()).data).toMatchObject({ name: 'store', to: 'stopped' });
   events.close();
   expect((await ask(port, '/readyz')).status).toBe(503);
+  expect((await ask(port, '/readyz?machines=ignore')).status).toBe(200);
+  expect((await cli('wait', '--margin', '0', '--timeout', '1ms')).code).toBe(2);
   expect((await get('store/entries')).json()).toMatchObject({ status: 503, retryable: false });
   expect((await ask(port, '/metrics')).text).toContain(
     'quorumcast_machine_state{machine="store",state="stopped"} 1',

@@ -23,6 +23,7 @@ interface Readiness {
   readonly missing: readonly { readonly peer: string; readonly reason: string; readonly for_s: number }[];
   /** Of a node that joins. */
   readonly reasons?: readonly string[];
+  readonly machinesNeedOthers?: boolean;
 }
 
 /** Waits until a node answers and has a quorum, and with `margin` so many members more. */
@@ -44,7 +45,10 @@ export async function run(cli: Cli, _args: readonly string[], options: WaitOptio
     }
     const elapsedMs = performance.now() - began;
     const margin = options.margin === undefined || last.margin < 0 ? '' : `, margin ${last.margin}`;
+    // In a rolling update the members that such a machine waits for are restarted only after this one.
+    if (options.margin !== undefined && last.machinesNeedOthers === true) last = { ...last, ready: true };
     if (last.ready && last.margin >= wanted) {
+      if (last.machinesNeedOthers === true) terminal.talk('a state machine waits for other members: `quorumcast state` names them');
       terminal.emit(last, `ready in ${formatDuration(elapsedMs)}${margin}${missingText(last)}`);
       return EXIT.ok;
     }

@@ -1,4 +1,5 @@
-import { whole } from '../fields.ts';
+import { needsOtherMembers } from '../../../../api/index.ts';
+import { choice, whole } from '../fields.ts';
 import { unauthorized } from '../guard.ts';
 import { describeApi } from '../openapi.ts';
 import { pageFile } from '../pages.ts';
@@ -25,18 +26,21 @@ export const readyz = route({
   summary: 'Whether a quorum is connected, broadcasts are taken and state machines are current',
   description: 'Needs no token, since probes send none: without a valid one the response names no members.',
   open: true,
-  parameters: { query: { margin: whole('ready only if so many more members may fail', 0, 255, 0) } },
+  parameters: { query: { margin: whole('ready only if so many more members may fail', 0, 255, 0),
+    machines: choice('whether state machines must be current; `ignore` suits a probe that paces a rolling update', ['require', 'ignore'], 'require') } },
   answers: { 200: jsonResponse('Readiness', 'Ready'), 503: jsonResponse('Readiness', 'Not ready, and why') },
   handle: ({ api: { node }, authorized, query }) => {
     const { state, margin, reasons, machines = [] } = node.status();
     const areCurrent = machines.every((machine) => machine.ready);
-    const ready = (state === 'ready' || state === 'degraded') && margin >= query.margin && areCurrent;
+    const isUp = (state === 'ready' || state === 'degraded') && margin >= query.margin;
+    const ready = isUp && (areCurrent || query.machines === 'ignore');
+    const isHeldUp = isUp && !areCurrent && machines.every((one) => one.ready || needsOtherMembers(one));
     const away = authorized ? node.peers().filter(({ connected }) => !connected) : [];
     const missing = away.map(({ name, reason, sinceMs }) => {
       return { peer: name, reason, for_s: Math.floor(sinceMs / 1_000) };
     });
     const why = authorized && (state === 'joining' || !areCurrent) ? { reasons } : {};
-    return respond('Readiness', { ready, state, margin, missing, ...why }, ready ? 200 : 503);
+    return respond('Readiness', { ready, state, margin, missing, ...why, ...(isHeldUp && { machinesNeedOthers: true }) }, ready ? 200 : 503);
   },
 });
 
