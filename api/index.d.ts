@@ -256,7 +256,7 @@ interface Logger {
 // api/machines
 type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
 interface MachineWait {
-    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator';
+    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator' | 'clock' | 'standstill' | 'tick';
     readonly members: readonly string[];
     readonly text: string;
 }
@@ -286,6 +286,7 @@ interface MachineStatus {
         readonly root: string;
     } | undefined;
     readonly version: number;
+    readonly now?: number | undefined;
     readonly outcomes: {
         readonly base: number;
         readonly size: number;

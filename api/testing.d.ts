@@ -77,7 +77,7 @@ interface AgreeingNode {
 // api/machines
 type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
 interface MachineWait {
-    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator';
+    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator' | 'clock' | 'standstill' | 'tick';
     readonly members: readonly string[];
     readonly text: string;
 }
@@ -107,6 +107,7 @@ interface MachineStatus {
         readonly root: string;
     } | undefined;
     readonly version: number;
+    readonly now?: number | undefined;
     readonly outcomes: {
         readonly base: number;
         readonly size: number;

@@ -53,14 +53,14 @@ export {
 } from './log.ts';
 export type { Logger } from './logger.ts';
 export {
+  CLOCK_HINT,
   type Divergence,
   type FetchProgress,
-  CLOCK_HINT,
   MACHINE_STATES,
-  needsOtherMembers,
   type MachineState,
   type MachineStatus,
   type MachineWait,
+  needsOtherMembers,
 } from './machines.ts';
 export type { MemberInfo, Members, Platform } from './members.ts';
 export type {

@@ -53,7 +53,9 @@ export class ClockWatch {
       const last = this.#readings.get(name);
       if (name === this.#self || last?.toldMs === toldMs) continue;
       const wasBehind =
- last !== undefined && this.#offsetMs(last) < -TOLERANCE_MS && toldMs - last.toldMs <= 2 * (nowMs - last.seenMs);
+        last !== undefined &&
+        this.#offsetMs(last) < -TOLERANCE_MS &&
+        toldMs - last.toldMs <= 2 * (nowMs - last.seenMs);
       this.#readings.set(name, { toldMs, seenMs: nowMs, wasBehind });
     }
   }

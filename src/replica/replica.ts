@@ -692,7 +692,8 @@ export class Replica implements HostedMachine {
       saved: follower?.committed ?? 0,
       seal: seal && { index: seal.index, root: toHex(rootOf(seal)) },
       version,
-      ...(follower?.machine.tickMs !== undefined && follower.machine.now > 0 && { now: follower.machine.now }),
+      ...(follower?.machine.tickMs !== undefined &&
+        follower.machine.now > 0 && { now: follower.machine.now }),
       outcomes:
         log?.base === undefined ? undefined : { base: log.base, size: log.size, certified: log.certified },
       ...(clients && { clients: { idsUsed: clients.usedBy(this.node.name, observed.epoch.names.length) } }),

@@ -32,10 +32,17 @@ test('a machine that waits for other members holds up neither --margin nor the p
   // The others have another state, and are too few to repair this member's.
   const rules = (result) => runnableRules({ transact: () => result });
   await Promise.all(nodes.map((node, id) => hostMachine(node, rules(id))));
-  await ask(port, '/v1/machines/state/commands', { method: 'POST', headers: { 'content-type': 'application/json' }, body: '1' });
+  await ask(port, '/v1/machines/state/commands', {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: '1',
+  });
   await until(() => nodes[0].status().machines[0].waitsFor.some(({ code }) => code === 'majority'));
   expect((await ask(port, '/readyz')).json()).toMatchObject({ ready: false, machinesNeedOthers: true });
   expect((await ask(port, '/readyz?machines=ignore')).status).toBe(200);
   expect((await wait('--timeout', '1ms')).code).toBe(2);
-  expect(await wait('--margin', '1')).toMatchObject({ code: 0, stderr: expect.stringContaining('waits for other members') });
+  expect(await wait('--margin', '1')).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('waits for other members'),
+  });
 });

@@ -77,7 +77,9 @@ test('a clock that flips between right and wrong is logged once', () => {
     tick();
     return watch.warnings(epoch);
   });
-  expect(logged).toMatchObject([{ code: 'machine-clock', message: expect.stringContaining('p3 is 60 min ahead') }]);
+  expect(logged).toMatchObject([
+    { code: 'machine-clock', message: expect.stringContaining('p3 is 60 min ahead') },
+  ]);
 });
 
 test('status, doctor, log and metrics name a wrong clock and a failing `onTick`, and the machine stays ready', async () => {
@@ -98,13 +100,17 @@ test('status, doctor, log and metrics name a wrong clock and a failing `onTick`,
   await scene.submit(0, true);
   await scene.run(3_000);
   const status = scene.status(0);
-  expect(status).toMatchObject({ ready: true, waitsFor: [{ code: 'tick' }, { code: 'clock', members: ['p3'] }] });
+  expect(status).toMatchObject({
+    ready: true,
+    waitsFor: [{ code: 'tick' }, { code: 'clock', members: ['p3'] }],
+  });
   expect(machineFinding(status)).toMatchObject({
     level: 'warn',
     message: expect.stringMatching(/threw in its last \d calls: a bad entry\n.*p3 is 5 h ahead/),
   });
   expect(logged).toContain('machine-clock');
-  const read = (metric) => MACHINES.find(({ name }) => name === metric).read({ status: { machines: [status] } });
+  const read = (metric) =>
+    MACHINES.find(({ name }) => name === metric).read({ status: { machines: [status] } });
   expect(read('quorumcast_machine_waiting')[1].labels).toMatchObject({ reason: 'clock', member: 'p3' });
   expect(read('quorumcast_machine_agreed_time_seconds')).toMatchObject([{ value: status.now / 1_000 }]);
 

@@ -40,18 +40,11 @@ import { EXIT, type ExitCode } from '../exit.ts';
 import { exists } from '../files.ts';
 import { NodeClient } from '../http-client.ts';
 import { loadMachines, requireOrder } from '../machine-modules.ts';
+import { flagsOf, type SettingOptions } from '../setting-options.ts';
 import { count, formatDuration, type Terminal } from '../terminal.ts';
 
 /** Options of `doctor`. */
-export interface DoctorOptions {
-  readonly config?: string;
-  readonly cluster?: string;
-  readonly identity?: string;
-  readonly coin?: string;
-  readonly dataDir?: string;
-  readonly listen?: string;
-  readonly http?: string;
-  readonly tokenFile?: string;
+export interface DoctorOptions extends SettingOptions {
   readonly timeout?: number;
 }
 
@@ -223,17 +216,8 @@ class Report {
 
 async function settings(cli: Cli, options: DoctorOptions, report: Report): Promise<LoadedConfig | undefined> {
   const { env, cwd } = cli;
-  const flags = {
-    cluster: options.cluster,
-    identity: options.identity,
-    coin: options.coin,
-    dataDir: options.dataDir,
-    listen: options.listen,
-    'http.listen': options.http,
-    'http.tokenFile': options.tokenFile,
-  };
   const loaded = await report.attempt('settings', () =>
-    loadConfig({ cwd, env, flags, file: options.config }),
+    loadConfig({ cwd, env, flags: flagsOf(options), file: options.config }),
   );
   if (loaded === undefined) return undefined;
   report.add(ok('settings', loaded.file ?? 'no config file: flags, variables and defaults'));

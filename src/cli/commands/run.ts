@@ -3,7 +3,6 @@ import {
   type ClusterDefinition,
   type ClusterNode,
   type Config,
-  type ConfigSources,
   type HttpServer,
   hostMachine,
   type LoadedConfig,
@@ -29,34 +28,12 @@ import { aborted, interruptSignal, unlessAborted } from '../interrupt.ts';
 import { loadMachines, requireOrder } from '../machine-modules.ts';
 import { superviseByParent, tellParent } from '../parent.ts';
 import { blameBusyPort, requireHttpPort, requireTwoPorts } from '../ports.ts';
+import { flagsOf, type SettingOptions } from '../setting-options.ts';
 import { count, formatDuration } from '../terminal.ts';
 import { watchToken } from '../token-watch.ts';
 
 /** Options of `run`. */
-export interface RunCommandOptions extends JoinOptions {
-  readonly config?: string;
-  readonly cluster?: string;
-  readonly identity?: string;
-  readonly coin?: string;
-  readonly dataDir?: string | false;
-  readonly history?: true | string;
-  readonly historyFor?: string;
-  readonly fromBackup?: string;
-  readonly archive?: string;
-  readonly machine?: readonly string[];
-  readonly retention?: string;
-  readonly pastEpochs?: string;
-  readonly listen?: string;
-  readonly http?: string | false;
-  readonly tokenFile?: string;
-  readonly allowedHosts?: string;
-  readonly public?: string;
-  readonly publicOrigins?: string;
-  readonly publicValues?: string;
-  readonly publicRecord?: string;
-  readonly publicProxies?: string;
-  readonly logLevel?: string;
-  readonly logFormat?: string;
+export interface RunCommandOptions extends JoinOptions, SettingOptions {
   readonly exitWithParent?: boolean;
   readonly byzantine?: string;
   readonly trace?: string;
@@ -171,33 +148,6 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
 }
 
 /** Settings from flags, by key. */
-function flagsOf(options: RunCommandOptions): ConfigSources['flags'] {
-  return {
-    cluster: options.cluster,
-    identity: options.identity,
-    coin: options.coin,
-    dataDir: options.dataDir,
-    history: options.history === true ? 'true' : options.history,
-    historyFor: options.historyFor,
-    fromBackup: options.fromBackup,
-    archive: options.archive,
-    machines: options.machine,
-    'retention.bytes': options.retention,
-    pastEpochs: options.pastEpochs,
-    listen: options.listen,
-    'http.listen': options.http,
-    'http.tokenFile': options.tokenFile,
-    'http.allowedHosts': options.allowedHosts,
-    'public.listen': options.public,
-    'public.origins': options.publicOrigins,
-    'public.values': options.publicValues,
-    'public.record': options.publicRecord,
-    'public.proxies': options.publicProxies,
-    'log.level': options.logLevel,
-    'log.format': options.logFormat,
-  };
-}
-
 /** Loads the code of the simulator only if it is needed. */
 async function internalsOf(
   { cwd }: Cli,

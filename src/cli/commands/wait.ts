@@ -48,7 +48,8 @@ export async function run(cli: Cli, _args: readonly string[], options: WaitOptio
     // In a rolling update the members that such a machine waits for are restarted only after this one.
     if (options.margin !== undefined && last.machinesNeedOthers === true) last = { ...last, ready: true };
     if (last.ready && last.margin >= wanted) {
-      if (last.machinesNeedOthers === true) terminal.talk('a state machine waits for other members: `quorumcast state` names them');
+      if (last.machinesNeedOthers === true)
+        terminal.talk('a state machine waits for other members: `quorumcast state` names them');
       terminal.emit(last, `ready in ${formatDuration(elapsedMs)}${margin}${missingText(last)}`);
       return EXIT.ok;
     }

@@ -18,7 +18,8 @@ export function machineFinding(machine: MachineStatus): DoctorFinding {
       name,
     );
   const [urgent] = waitsFor;
-  if (urgent?.code === 'clock' || urgent?.code === 'standstill') return warn('machine', message, CLOCK_HINT, name);
+  if (urgent?.code === 'clock' || urgent?.code === 'standstill')
+    return warn('machine', message, CLOCK_HINT, name);
   if (urgent?.code === 'tick')
     return warn('machine', message, 'mend the data by a command, or the rules by a new version', name);
   if (members.length > 0) return warn('machine', message, `look at ${members.join(', ')}`, name);

@@ -263,8 +263,10 @@ function operation(program: Command, lazily: LoadCommand): void {
   const wait = program
     .command('wait')
     .summary('wait until the node is ready')
-    .description('Waits until the node is connected to a quorum, and its state machines are current. With --margin it does not ' +
- 'wait for a machine that needs other members first. Exit code 2: timeout.')
+    .description(
+      'Waits until the node is connected to a quorum, and its state machines are current. With --margin it does not ' +
+        'wait for a machine that needs other members first. Exit code 2: timeout.',
+    )
     .option('--ready', 'wait for a quorum; the default')
     .option(
       '--margin <members>',

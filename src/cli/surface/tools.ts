@@ -3,6 +3,7 @@ import type { LoadCommand } from '../program.ts';
 import { duration, integer, localPort } from '../values.ts';
 import { jsonHelp } from './member.ts';
 import { collect } from './options.ts';
+import { settingOptions } from './settings.ts';
 import { simCommands } from './sim.ts';
 
 /** Commands for demos, for finding problems, and about this program. */
@@ -122,21 +123,14 @@ function dev(program: Command, lazily: LoadCommand): void {
 }
 
 function doctor(program: Command, lazily: LoadCommand): void {
-  program
+  const command = program
     .command('doctor')
     .summary('find faults of this member, and their remedies')
     .description(
       'Checks settings, files, ports and every peer, and says how to correct faults. Exit code 0: all well; 2: ' +
         'works, with warnings or while others are not up yet; 1: cannot work.',
-    )
-    .option('-c, --config <file>', 'config file; default quorumcast.json if it exists')
-    .option('--cluster <file>', 'the cluster definition; default cluster.json')
-    .option('--identity <file>', 'the key file of this member')
-    .option('--coin <file>', 'share of the common coin, if there is one')
-    .option('--data-dir <dir>', 'folder of the log; default .quorumcast')
-    .option('--listen <host:port>', 'address for peers')
-    .option('--http <host:port>', 'address of the HTTP API')
-    .option('--token-file <file>', 'its token')
+    );
+  settingOptions(command)
     .option('-t, --timeout <duration>', 'for each peer; default 5s', duration)
     .addHelpText(
       'after',

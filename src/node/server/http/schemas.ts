@@ -333,7 +333,10 @@ export const SCHEMAS = {
       ),
     ),
     machinesNeedOthers: v.exactOptional(
-      v.pipe(v.boolean(), v.description('present if all is ready but state machines that wait for other members')),
+      v.pipe(
+        v.boolean(),
+        v.description('present if all is ready but state machines that wait for other members'),
+      ),
     ),
   }),
   Status: status,

@@ -70,8 +70,11 @@ export const MACHINES: readonly MetricDefinition[] = [
     [],
     ({ clients }) => (clients ? [{ value: clients.idsUsed }] : []),
   ),
-  perMachine('quorumcast_machine_agreed_time_seconds', 'The agreed time since 1970, if the rules use one', [], ({ now }) =>
-    now === undefined ? [] : [{ value: now / 1_000 }],
+  perMachine(
+    'quorumcast_machine_agreed_time_seconds',
+    'The agreed time since 1970, if the rules use one',
+    [],
+    ({ now }) => (now === undefined ? [] : [{ value: now / 1_000 }]),
   ),
   gauge('quorumcast_machine_rules_version', 'The version of the rules in force', ({ version }) => version),
   gauge(

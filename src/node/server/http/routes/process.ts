@@ -26,8 +26,16 @@ export const readyz = route({
   summary: 'Whether a quorum is connected, broadcasts are taken and state machines are current',
   description: 'Needs no token, since probes send none: without a valid one the response names no members.',
   open: true,
-  parameters: { query: { margin: whole('ready only if so many more members may fail', 0, 255, 0),
-    machines: choice('whether state machines must be current; `ignore` suits a probe that paces a rolling update', ['require', 'ignore'], 'require') } },
+  parameters: {
+    query: {
+      margin: whole('ready only if so many more members may fail', 0, 255, 0),
+      machines: choice(
+        'whether state machines must be current; `ignore` suits a probe that paces a rolling update',
+        ['require', 'ignore'],
+        'require',
+      ),
+    },
+  },
   answers: { 200: jsonResponse('Readiness', 'Ready'), 503: jsonResponse('Readiness', 'Not ready, and why') },
   handle: ({ api: { node }, authorized, query }) => {
     const { state, margin, reasons, machines = [] } = node.status();
@@ -40,7 +48,11 @@ export const readyz = route({
       return { peer: name, reason, for_s: Math.floor(sinceMs / 1_000) };
     });
     const why = authorized && (state === 'joining' || !areCurrent) ? { reasons } : {};
-    return respond('Readiness', { ready, state, margin, missing, ...why, ...(isHeldUp && { machinesNeedOthers: true }) }, ready ? 200 : 503);
+    return respond(
+      'Readiness',
+      { ready, state, margin, missing, ...why, ...(isHeldUp && { machinesNeedOthers: true }) },
+      ready ? 200 : 503,
+    );
   },
 });
 
