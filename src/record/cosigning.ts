@@ -278,6 +278,16 @@ export class Cosigning {
     return heard && { size: heard.size, root: heard.root };
   }
 
+  /** Returns f+1 verified signatures of this tree; none if there are fewer, or no keys. */
+  vouchersOf(head: TreeHead): Certified['cosignatures'] {
+    const { f } = this.#epoch;
+    const stating = this.#stating(head);
+    const valid: Certified['cosignatures'][number][] = [];
+    for (const { voice, heard } of stating.length > f ? stating : [])
+      if (valid.length <= f && this.#verify(voice, heard)) valid.push(...cosignaturesOf(voice, heard));
+    return valid.length > f ? valid : [];
+  }
+
   /** The names of the members that have validly stated this, if they are more than f; otherwise none. */
   #vouchers(head: TreeHead): readonly string[] {
     const { f } = this.#epoch;

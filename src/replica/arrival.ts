@@ -14,6 +14,7 @@ import type { SealSearch, Vouched } from './seal-search.ts';
 import { rootOf, type Shelf } from './shelf.ts';
 import type { Speaker } from './speaker.ts';
 import type { FetchTarget } from './transfer/index.ts';
+import { majorityOf } from './watch.ts';
 
 /** A newcomer looks back so many messages for a vote that runs. */
 const LOOK_BACK = 4_096;
@@ -158,7 +159,7 @@ export class Arrival {
   }
 
   async #download(signal: Signal): Promise<void> {
-    const { node, shelf, onProgress } = this.#options;
+    const { node, order, search, shelf, onProgress } = this.#options;
     const report = (progress: FetchProgress): void => {
       this.#progress = progress;
       onProgress(progress);
@@ -171,12 +172,15 @@ export class Arrival {
         this.#target = this.#ownVote === 'none' ? this.#best() : undefined;
         if (this.#target?.offer.index !== before) this.#chosenAtBytes = node.machines.deliveredBytes;
         if (this.#target === undefined) return this.#recoveredTarget();
+        search.tried(this.#target);
         const { offer, peers } = this.#target;
+        const beforeLog = (order.first ?? 1) - 1;
         const { base, size, edge, index, version, now } = offer;
         const saved: Saved = {
           index,
           log: { base, size, edge },
           seal: { version, now },
+          gapUntil: index < beforeLog ? beforeLog : undefined,
           isUsed: true,
           mayHaveVoted: true,
         };
@@ -202,9 +206,9 @@ export class Arrival {
   #best(): Vouched | undefined {
     const { order, search, indexMin, peersMin } = this.#options;
     const { first, epoch } = order;
-    return first === undefined
-      ? undefined
-      : search.best(Math.max(indexMin, first - 1), Math.max(peersMin, epoch.f + 1));
+    if (peersMin === 0) return search.trusted(indexMin);
+    // A repair takes the state of a majority, and that of the present epoch: the cluster may have shrunk meanwhile.
+    return first === undefined ? undefined : search.best(Math.max(indexMin, first - 1), majorityOf(epoch));
   }
 
   /** Reads notes, and resolves to the index after which the machine begins; to undefined if it is ended before. */
@@ -244,7 +248,7 @@ export class Arrival {
     const { order, search } = this.#options;
     if (nowMs - this.#recent.atMs >= RECENT_MS)
       this.#recent = { ordered: [this.#recent.ordered[1], order.length], atMs: nowMs };
-    search.ask(order.epoch.number, nowMs, this.#best() !== undefined);
+    search.ask(nowMs, this.#best() !== undefined);
     this.#vote();
   }
 

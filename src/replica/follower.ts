@@ -13,7 +13,7 @@ import type { Batch, EpochMembers, Machine, RulesWarning, Step } from './machine
 import { isLostPlace, type OrderAccess, type OrderedRun } from './order-access.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
-import type { Resumption } from './resumption.ts';
+import type { EarlierMessages } from './recorded-order.ts';
 import type { Diverged, Saved } from './saved.ts';
 import { type SealPacer, UNSEALED_MS_MAX } from './seal-pacer.ts';
 
@@ -52,14 +52,15 @@ export interface FollowerOptions {
   readonly saved: Saved;
   /** By version: the digest of the rules that is saved with the state. */
   readonly rulesDigests: ReadonlyMap<number, string>;
-  /** Present if the state is from before a recovery. */
-  readonly resumption?: Resumption | undefined;
+  /** Present if the state is older than the log: it is from before a recovery, or was fetched so. */
+  readonly resumption?: EarlierMessages | undefined;
   readonly signal: Signal;
   /** It has applied a part of the order. */
   readonly onProgress: () => void;
   /** The store has a new commit, which is this seal or none. */
   readonly onCommitted: (offer: SealOffer | undefined) => void;
   readonly onRebased: () => void;
+  readonly onNote: (text: string, from: string, index: number, epoch: EpochMembers) => void;
   readonly onWarning: (warning: RulesWarning) => void;
 }
 
@@ -278,7 +279,7 @@ export class Follower {
   }
 
   async *#resume(
-    resumption: Resumption,
+    resumption: EarlierMessages,
     signal: Signal,
   ): AsyncGenerator<Parameters<OrderAccess['runOf']>[0]> {
     yield* resumption.runsAfter(this.#index, signal);
@@ -286,7 +287,7 @@ export class Follower {
     yield* this.#options.reader.read(this.#index, signal);
   }
 
-  /** What keeps it from applying the messages from before a recovery. */
+  /** What keeps it from applying the messages that precede its log. */
   get recoveryWait(): MachineWait | undefined {
     return this.#options.resumption?.wait;
   }
@@ -384,6 +385,8 @@ export class Follower {
         if (!this.#isUsed && from !== undefined && epoch !== undefined) this.#usedBy(from, epoch);
         continue;
       }
+      if (step.kind === 'note' && epoch !== undefined)
+        this.#options.onNote(step.text, step.from, index, epoch);
       if (step.kind === 'outcome') {
         const entry = leaf === undefined || this.#base === undefined ? undefined : { base: this.#base, leaf };
         calls.answer(step.id, step.position, { index, outcome: step.outcome, entry });
@@ -458,12 +461,14 @@ export class Follower {
   #commit(batch: Batch, seal: Saved['seal']): void {
     const index = this.#index;
     const tally = JSON.parse(JSON.stringify(this.tally.memory));
+    const { gapUntil = 0 } = this.#options.saved;
     this.#markSaving(index);
     this.#committer.commit({
       batch,
       saved: {
         index,
         seal,
+        gapUntil: index < gapUntil ? gapUntil : undefined,
         tally,
         mayHaveVoted: this.#mayHaveVoted,
         isUsed: this.#isUsed,

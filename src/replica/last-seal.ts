@@ -4,12 +4,13 @@ import { encodeUtf8, fromBase64, toBase64, toHex } from '../base/index.ts';
 import type { Sha256 } from '../crypto/index.ts';
 import type { Files } from '../runtime/index.ts';
 import {
+  type ByteString,
   checkPiece,
   fromByteString,
   type Located,
-  makePiece,
   type Path,
   type StateReader,
+  toByteString,
 } from '../state/index.ts';
 import type { Replica } from './replica.ts';
 import { rootOf } from './shelf.ts';
@@ -32,22 +33,36 @@ export async function noteLastSeal(replica: Replica): Promise<void> {
   // Signatures from before the cluster had its record make no receipt, and nothing may wait here for new ones.
   replica.log?.review(false);
   const offer = signedOffer(replica);
-  const sealed = offer && shelf?.transfer.offered(rootOf(offer));
-  const pieces = sealed && shelf && piecesLacking(shelf.store, sealed);
-  if (shelf === undefined || offer === undefined || pieces === undefined) return;
+  if (shelf === undefined || offer === undefined) return;
+  const root = rootOf(offer);
+  const pieces = piecesLacking(shelf.store, root, (path) => shelf.transfer.piece(root, path));
+  if (pieces === undefined) return;
   const snapshot = await snapshotOf(replica, offer, undefined);
   const fields = { quorumcast: 'seal', version: 1, store: toHex(shelf.store.root), snapshot, pieces };
-  const text = JSON.stringify({ ...fields, checksum: checksumOf(platform.sha256, fields) });
-  await storage.files.write(fileOf(replica.name), `${text}\n`);
+  await writeSealFile(storage.files, platform.sha256, fileOf(replica.name), fields);
 }
 
-/** Returns undefined if they are too long. */
-function piecesLacking(store: StateReader, { trie }: StateReader): [Path, string][] | undefined {
+/** Returns undefined if there is no note, or if it is damaged, of a later release, or older than the store. */
+export function readLastSeal(
+  files: Files,
+  sha256: Sha256,
+  machine: string,
+  store: StateReader,
+): Promise<LastSeal | undefined> {
+  return readSealFile<Pick<LastSeal, 'snapshot'>>(files, sha256, fileOf(machine), store);
+}
+
+/** The pieces of the state with this root that the store no longer has, in base64; undefined if they are too long, or gone. */
+export function piecesLacking(
+  { trie }: StateReader,
+  root: Uint8Array,
+  pieceAt: (path: Path) => ByteString | undefined,
+): [Path, string][] | undefined {
   const pieces: [Path, string][] = [];
-  const left: Pick<Located, 'path' | 'hash'>[] = [{ path: '', hash: trie.head.hash }];
+  const left: Pick<Located, 'path' | 'hash'>[] = [{ path: '', hash: toByteString(root) }];
   for (let subtree = left.pop(), length = 0; subtree !== undefined; subtree = left.pop()) {
-    if (store.trie.subtree(subtree.path).hash === subtree.hash) continue;
-    const { bytes } = makePiece(trie, subtree.path);
+    if (trie.subtree(subtree.path).hash === subtree.hash) continue;
+    const bytes = pieceAt(subtree.path) ?? '';
     const piece = checkPiece(trie.hash, bytes, subtree.hash);
     length += bytes.length;
     if (piece === undefined || length > PIECES_BYTES_MAX) return undefined;
@@ -57,22 +72,24 @@ function piecesLacking(store: StateReader, { trie }: StateReader): [Path, string
   return pieces;
 }
 
-/** Returns undefined if there is no note, or if it is damaged, of a later release, or older than the store. */
-export async function readLastSeal(
+/** Writes a file that has the root of the store, and the pieces that lead from there to a seal. @throws QuorumcastError */
+export function writeSealFile(files: Files, sha256: Sha256, name: string, fields: object): Promise<void> {
+  return files.write(name, `${JSON.stringify({ ...fields, checksum: checksumOf(sha256, fields) })}\n`);
+}
+
+/** Reads such a file; undefined if there is none, or if it is damaged, of a later release, or older than the store. */
+export async function readSealFile<Fields>(
   files: Files,
   sha256: Sha256,
-  machine: string,
+  name: string,
   store: StateReader,
-): Promise<LastSeal | undefined> {
+): Promise<(Fields & Pick<LastSeal, 'pieces'>) | undefined> {
   try {
-    const { checksum, ...fields } = JSON.parse((await files.read(fileOf(machine))) ?? '');
+    const { checksum, ...fields } = JSON.parse((await files.read(name)) ?? '');
     if (checksum !== checksumOf(sha256, fields) || fields.version !== 1 || fields.store !== toHex(store.root))
       return undefined;
     const pieces: [Path, string][] = fields.pieces;
-    return {
-      snapshot: fields.snapshot,
-      pieces: new Map(pieces.map(([path, text]) => [path, fromBase64(text)])),
-    };
+    return { ...fields, pieces: new Map(pieces.map(([path, text]) => [path, fromBase64(text)])) };
   } catch {
     return undefined;
   }

@@ -7,8 +7,15 @@ import {
   type Signal,
   toBase64,
 } from '../base/index.ts';
-import { decodeOutcomeEntry, formatReceipt, leafHash, TreeEdge, verifyInclusion } from '../proof/index.ts';
-import { type Cosigning, type HashedEntries, MerkleLog } from '../record/index.ts';
+import {
+  decodeOutcomeEntry,
+  formatReceipt,
+  leafHash,
+  TreeEdge,
+  type TreeHead,
+  verifyInclusion,
+} from '../proof/index.ts';
+import { type Certified, type Cosigning, type HashedEntries, MerkleLog } from '../record/index.ts';
 import type { Node } from '../runtime/index.ts';
 import { blockBefore } from './outcome-block.ts';
 import type { Saved } from './saved.ts';
@@ -135,6 +142,12 @@ export class OutcomeLog {
   offer(): void {
     if (this.size > (this.#cosigning?.offered ?? this.size))
       this.#cosigning?.offer(this.size, this.#log.root());
+  }
+
+  /** Returns the signatures of f+1 present members for this tree, or none. */
+  vouchersOf(head: TreeHead): Certified['cosignatures'] {
+    const isCurrent = this.#base !== undefined && this.#cosigning?.origin === this.#origin(this.#base);
+    return (isCurrent && this.#cosigning?.vouchersOf(head)) || [];
   }
 
   /** A receipt will soon be needed. */

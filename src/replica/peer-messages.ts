@@ -15,6 +15,14 @@ export interface SealOffer {
   readonly edge: string;
 }
 
+/** A seal, and the proof that f+1 members of one epoch have stated it. */
+export type ProvenOffer = { readonly offer: SealOffer; readonly epoch: number } & (
+  | /** Cosignatures of the outcome log up to the seal's entry: the member's number, the time, and the signature in base64. */
+  { readonly signatures: readonly (readonly [number, number, string])[] }
+  /** The indexes of notes in the order. */
+  | { readonly notes: readonly number[] }
+);
+
 export type PeerMessage =
   /**
    * Its sender runs the machine, and may have another state than before. `base` is absent while it has no outcome log. `asks` wants
@@ -31,12 +39,15 @@ export type PeerMessage =
   /** Asks for the last seals. `fresh` also asks to bring about another one. */
   | { readonly kind: 'want'; readonly fresh: boolean }
   | { readonly kind: 'offers'; readonly offers: readonly SealOffer[] }
+  | ({ readonly kind: 'proven' } & ProvenOffer)
   /** Asks for the roots of the outcome log at these sizes, or at its end if it is shorter. */
   | { readonly kind: 'probe'; readonly id: number; readonly base: number; readonly sizes: readonly number[] }
   | { readonly kind: 'roots'; readonly id: number; readonly roots: readonly (readonly [number, string])[] };
 
 export const OFFERS_MAX = 4;
 export const PROBED_MAX = 16;
+/** More than f+1 of the largest cluster. */
+const STATEMENTS_MAX = 128;
 const FORMAT = 1;
 const BYTES_MAX = 16_384;
 
@@ -50,14 +61,14 @@ export function encodePeerMessage(message: PeerMessage): Uint8Array {
 export function decodePeerMessage(body: Uint8Array): PeerMessage | undefined {
   if (body.length > BYTES_MAX) return undefined;
   try {
-    const { format, kind, runtime, base, asks, isNew, fresh, offers, id, sizes, roots } = JSON.parse(
-      String.fromCharCode(...body),
-    );
+    const fields = JSON.parse(String.fromCharCode(...body));
+    const { format, kind, runtime, base, asks, isNew, fresh, offers, id, sizes, roots } = fields;
     if (format !== FORMAT) return undefined;
     if (kind === 'hello' && isText(runtime, /^[\w.+-]{1,32}$/) && (base === undefined || isCount(base)))
       return { kind, runtime, base, asks: asks === true, ...(isNew === true && { isNew }) };
     if (kind === 'want') return { kind, fresh: fresh === true };
     if (kind === 'offers' && isList(offers, OFFERS_MAX, isOffer)) return { kind, offers };
+    if (kind === 'proven') return provenIn(fields);
     if (kind === 'probe' && isCount(id) && isCount(base) && isList(sizes, PROBED_MAX, isCount))
       return { kind, id, base, sizes };
     if (kind === 'roots' && isCount(id) && isList(roots, PROBED_MAX, isRoot)) return { kind, id, roots };
@@ -68,6 +79,21 @@ export function decodePeerMessage(body: Uint8Array): PeerMessage | undefined {
 }
 
 const HASH = /^[A-Za-z0-9+/]{43}=$/;
+
+function provenIn({ offer, epoch, signatures, notes }: Record<string, unknown>): PeerMessage | undefined {
+  if (!isOffer(offer) || !isCount(epoch)) return undefined;
+  if (isList(signatures, STATEMENTS_MAX, isSignature)) return { kind: 'proven', offer, epoch, signatures };
+  return isList(notes, STATEMENTS_MAX, isCount) ? { kind: 'proven', offer, epoch, notes } : undefined;
+}
+
+function isSignature(value: unknown): value is [number, number, string] {
+  return (
+    Array.isArray(value) &&
+    isCount(value[0]) &&
+    isCount(value[1]) &&
+    isText(value[2], /^[A-Za-z0-9+/]{86}==$/)
+  );
+}
 
 function isOffer(value: unknown): value is SealOffer {
   const { base, index, root, version, now, size, edge } = value as Record<keyof SealOffer, unknown>;

@@ -30,6 +30,7 @@ import { type Messenger, OrderAccess } from './order-access.ts';
 import { OutcomeLog } from './outcome-log.ts';
 import type { PeerMessage } from './peer-messages.ts';
 import { Peers } from './peers.ts';
+import { LogGap } from './recorded-order.ts';
 import { type Observed, stateOf, waitsOf } from './report.ts';
 import { Resumption } from './resumption.ts';
 import {
@@ -41,6 +42,7 @@ import {
   type Saved,
   savedUnder,
 } from './saved.ts';
+import { SealKeeper } from './seal-keeper.ts';
 import { SealPacer } from './seal-pacer.ts';
 import { SealSearch } from './seal-search.ts';
 import { rootOf, Shelf } from './shelf.ts';
@@ -114,6 +116,7 @@ export class Replica implements HostedMachine {
   #follower: Follower | undefined;
   #watch: DivergenceWatch | undefined;
   #announcer: Announcer | undefined;
+  #keeper: SealKeeper | undefined;
   /** Why the present follower makes way. */
   #need: Need | undefined;
   /** The last follower that was current. Programs read its state until the next one has come as far. */
@@ -154,7 +157,14 @@ export class Replica implements HostedMachine {
     this.#peers = new Peers(node, rules.name, platform.runtime, (from, message) =>
       this.#receive(from, message),
     );
-    this.#search = new SealSearch(this.#peers);
+    this.#search = new SealSearch({
+      node,
+      order: this.#order,
+      peers: this.#peers,
+      machine: rules.name,
+      messages: this.#messages,
+      signal: this.#ending.signal,
+    });
     this.#speaker = new Speaker(this.#order, clock);
     this.#disk = new PatientDisk(node, () => this.#review());
     this.#clocks = new ClockWatch(node.name, clock);
@@ -263,6 +273,10 @@ export class Replica implements HostedMachine {
     const unsaved = this.#unsaved;
     this.#unsaved = undefined;
     if (unsaved !== undefined) throw unsaved;
+  }
+
+  beforeEpochEnds(): void {
+    if (this.failed === undefined) this.#keeper?.state();
   }
 
   crash(): void {
@@ -414,6 +428,10 @@ export class Replica implements HostedMachine {
     const resumption =
       recovered?.isInReach === true && saved.index <= recovered.ordered ? recovered : undefined;
     if (offer === undefined && saved.index === resumption?.index) shelf.transfer.offer(store.view());
+    const [order, messages] = [this.#order, this.#messages];
+    const keeper = await SealKeeper.open({ node, order, machine: this.name, messages, shelf, log });
+    const gap =
+      saved.gapUntil === undefined ? undefined : new LogGap(node, this.#peers, (order.first ?? 1) - 1);
     // Nothing else names the cluster through all its epochs.
     const origin = `${node.cluster.name}/${this.name}`;
     const digests = rulesDigests(rules, platform);
@@ -437,7 +455,7 @@ export class Replica implements HostedMachine {
       reader: rules.hasClients ? this.signatures : this.#order,
       saved,
       rulesDigests: digests,
-      resumption,
+      resumption: resumption ?? gap,
       signal: this.#ending.signal,
       digest: this.#options.platform.digest,
       onProgress: () => this.#progressed(follower),
@@ -449,12 +467,14 @@ export class Replica implements HostedMachine {
         shelf.withdraw();
         this.#compare(follower);
       },
+      onNote: (...note) => keeper.hear(...note),
       onWarning: (warning) => this.#warn(warning),
     });
     const { version } = follower.machine;
     if (saved.rules !== undefined && saved.rules !== (digests.get(version) ?? saved.rules))
       this.#warn(editedWarning(this.name, version));
     this.#follower = follower;
+    this.#keeper = keeper;
     this.#arrival = undefined;
     this.#divergence = saved.diverged ?? this.#divergence;
     this.#outdatedAt = undefined;
@@ -469,7 +489,11 @@ export class Replica implements HostedMachine {
       messages: this.#messages,
     });
     this.#announcer = announcer;
-    return follower.run().finally(() => announcer.close());
+    const ending = await follower.run();
+    announcer.close();
+    this.#keeper = undefined;
+    if (ending.kind === 'closed' && !this.#isCrashed) await keeper.close();
+    return ending;
   }
 
   /** Compares the outcome log that the follower has now, or works towards one. */
@@ -551,11 +575,12 @@ export class Replica implements HostedMachine {
   }
 
   #receive(from: string, message: PeerMessage): void {
-    const { number } = this.#order.epoch;
-    if (message.kind === 'offers') this.#search.hear(from, message.offers, number);
+    if (message.kind === 'offers' || message.kind === 'proven') this.#search.hear(from, message);
     else if (message.kind !== 'want') this.#watch?.comparison.receive(from, message);
     else {
       this.#peers.send(from, { kind: 'offers', offers: this.#shelf?.offers ?? [] });
+      const kept = this.#keeper?.kept;
+      if (kept !== undefined) this.#peers.send(from, { kind: 'proven', ...kept });
       if (message.fresh && this.#watch !== undefined) this.#pacer.demand(from, this.node.ports.clock.nowMs());
     }
   }
@@ -567,6 +592,8 @@ export class Replica implements HostedMachine {
     this.#arrival?.tick(nowMs);
     if (follower !== undefined && !follower.isEnded) {
       follower.tick(nowMs);
+      this.#keeper?.tick(nowMs);
+      if (this.isCurrent && follower.machine.unsealedWork === 0 && this.#keeper?.isStale) this.#pacer.want();
       this.#need = this.#needOf(follower, nowMs);
       if (this.#need !== undefined) follower.end({ kind: 'replaced' });
       this.#speak();
@@ -597,23 +624,23 @@ export class Replica implements HostedMachine {
     const { base = -1, index } = follower;
     const isOutdated =
       follower.hasReplayed && this.#peers.withLog((other) => other > base && other <= index).length > epoch.f;
-    // Others may have come through the messages from before a recovery, which nobody gives any more.
+    // Others may have come through the messages that precede the log, which nobody gives any more.
     if (follower.recoveryWait !== undefined) {
-      search.ask(epoch.number, nowMs, true);
-      const isPassed = search.best(Math.max(first - 1, index + 1), epoch.f + 1) !== undefined;
+      search.ask(nowMs, this.#resumption?.wait !== undefined);
+      const isPassed = search.trusted(index + 1) !== undefined;
       return isPassed ? { isNewcomer: false, indexMin: index + 1, peersMin: 0 } : undefined;
     }
     this.#outdatedAt = isOutdated ? (this.#outdatedAt ?? index) : undefined;
     const indexMin = this.#outdatedAt ?? watch?.wantsSealsFrom;
     if (indexMin === undefined) {
       if (this.#sealWaiters === 0) search.end();
-      else search.ask(epoch.number, nowMs, false);
+      else search.ask(nowMs, false);
       return undefined;
     }
     const vouched = search.best(Math.max(indexMin, first - 1), epoch.f + 1);
     // A member that waits for a majority needs no stream of new seals to see it come.
     const isPatient = !isOutdated && this.#sealWaiters === 0 && watch?.isStalemate === true;
-    search.ask(epoch.number, nowMs, isPatient || (isOutdated && vouched !== undefined));
+    search.ask(nowMs, isPatient || (isOutdated && vouched !== undefined));
     const isThere =
       isOutdated && vouched !== undefined && vouched.offer.base > base && vouched.offer.index <= index;
     return isThere ? { isNewcomer: false, indexMin, peersMin: 0 } : undefined;

@@ -1,12 +1,12 @@
 // How a machine goes on after a recovery: docs/protocols/epochs.md, "Recovery".
 import type { MachineWait } from '../api/index.ts';
-import { fromBase64, QuorumcastError, type Signal, toHex } from '../base/index.ts';
+import { fromBase64, type Signal, toHex } from '../base/index.ts';
 import type { EpochDefinition } from '../engine/index.ts';
-import { parseHandover, type RecoveredState } from '../proof/index.ts';
+import type { RecoveredState } from '../proof/index.ts';
 import { type Node, pause } from '../runtime/index.ts';
-import type { EpochMembers } from './machine/index.ts';
-import { membersOf, type OrderedRun } from './order-access.ts';
+import type { OrderedRun } from './order-access.ts';
 import type { Peers } from './peers.ts';
+import { type EarlierMessages, LogGap } from './recorded-order.ts';
 import type { Saved } from './saved.ts';
 
 /** Interval of looks at what it waits for. */
@@ -16,7 +16,7 @@ const LOOK_MS = 250;
  * The state that a recovered definition names for one machine, and the messages between that state and the recovered epoch. No log
  * has these messages, so they come from the record.
  */
-export class Resumption {
+export class Resumption implements EarlierMessages {
   /** The last index before the recovered epoch. */
   readonly ordered: number;
   readonly #node: Node;
@@ -24,6 +24,7 @@ export class Resumption {
   readonly #state: RecoveredState;
   /** The digests of the recovered definition and of all later ones, in hexadecimal. */
   readonly #since: readonly string[];
+  readonly #gap: LogGap;
   #wait: MachineWait | undefined;
 
   private constructor(node: Node, peers: Peers, state: RecoveredState, since: readonly EpochDefinition[]) {
@@ -32,6 +33,13 @@ export class Resumption {
     this.#state = state;
     this.#since = since.map(({ digest }) => toHex(digest));
     this.ordered = since[0]?.recovered?.ordered ?? 0;
+    this.#gap = new LogGap(
+      node,
+      peers,
+      this.ordered,
+      (first) =>
+        `it has to apply the messages ${first} to ${this.ordered} from before the recovery, and no member gives them: start one with the backup`,
+    );
   }
 
   /** Returns undefined unless the cluster's last recovery names this machine. */
@@ -65,7 +73,7 @@ export class Resumption {
 
   /** What holds up the messages before the recovered epoch; undefined if nothing does. */
   get wait(): MachineWait | undefined {
-    return this.#wait;
+    return this.#wait ?? this.#gap.wait;
   }
 
   /** Whether the definition with this digest is the recovered one, or a later one. A state of another may contain commands that are void. */
@@ -79,18 +87,10 @@ export class Resumption {
     const { clock } = this.#node.ports;
     try {
       while (index === this.index && index > 0 && this.#isAlone() && !isOver()) await pause(clock, LOOK_MS);
-      for (let next = index + 1; next <= this.ordered && !isOver(); ) {
-        const runs = await this.#page(next, signal);
-        if (runs.length === 0) await pause(clock, LOOK_MS);
-        else this.#wait = undefined;
-        for (const run of runs) {
-          next += run.payloads.length;
-          yield run;
-        }
-      }
     } finally {
       this.#wait = undefined;
     }
+    yield* this.#gap.runsAfter(index, signal);
   }
 
   /**
@@ -104,48 +104,5 @@ export class Resumption {
     const text = `it goes on once ${2 * f} other members have the recovered state: it waits for ${members.join(', ')}`;
     this.#wait = having.length < 2 * f ? { code: 'state', members, text } : undefined;
     return this.#wait !== undefined;
-  }
-
-  /** Returns nothing if the first message, or the definition of its epoch, is not to be had now. */
-  async #page(index: number, signal: Signal): Promise<OrderedRun[]> {
-    const epoch = this.#epochAt(index);
-    const messages =
-      epoch &&
-      (await this.#node.recorded(index, { limit: epoch.last - index + 1, signal }).catch((error: unknown) => {
-        if (signal.aborted || (error instanceof QuorumcastError && error.retryable)) return undefined;
-        throw error;
-      }));
-    if (epoch === undefined || messages === undefined) {
-      const text = `it has to apply the messages ${index} to ${this.ordered} from before the recovery, and no member gives them: start one with the backup`;
-      this.#wait = { code: 'state', members: this.#peers.all, text };
-      return [];
-    }
-    const runs: (OrderedRun & { readonly payloads: Uint8Array[] })[] = [];
-    for (const { senderName: from, index: firstIndex, payload } of messages) {
-      const run = runs.at(-1);
-      if (run?.from === from) run.payloads.push(payload);
-      else runs.push({ from, firstIndex, payloads: [payload], epoch: epoch.members });
-    }
-    return runs;
-  }
-
-  /** The members that ordered this index, and the last index of their epoch; undefined while peers have yet to tell them. */
-  #epochAt(index: number): { readonly members: EpochMembers; readonly last: number } | undefined {
-    const links = this.#node.chain();
-    let last = this.ordered;
-    for (
-      let at = links.findIndex(({ definition }) => toHex(definition.digest) === this.#since[0]) - 1;
-      at >= 0;
-      at -= 1
-    ) {
-      const definition = links[at]?.definition as EpochDefinition;
-      const handover = links[at - 1]?.handover;
-      const signed = handover === undefined ? undefined : parseHandover(handover).ordered;
-      const before = definition.previous === undefined ? 0 : (definition.recovered?.ordered ?? signed);
-      if (before === undefined) return undefined;
-      if (before < index) return { members: membersOf(definition), last };
-      last = before;
-    }
-    return undefined;
   }
 }

@@ -21,6 +21,8 @@ export interface Saved {
   readonly log?: Pick<SealOffer, 'base' | 'size' | 'edge'> | undefined;
   /** Present if the commit is a seal. */
   readonly seal?: Pick<SealOffer, 'version' | 'now'> | undefined;
+  /** The state was fetched, and is older than this member's log: the messages up to this index come from the record. */
+  readonly gapUntil?: number | undefined;
   readonly tally?: TallyMemory | undefined;
   /** The state was fetched, so the tally may lack what this member has said before. It has yet to withdraw that. */
   readonly mayHaveVoted?: true | undefined;

@@ -1,10 +1,19 @@
-import type { SealOffer } from './peer-messages.ts';
+import type { Signal } from '../base/index.ts';
+import type { Node } from '../runtime/index.ts';
+import type { MachineMessages } from './machine/index.ts';
+import type { OrderAccess } from './order-access.ts';
+import type { ProvenOffer, SealOffer } from './peer-messages.ts';
 import type { Peers } from './peers.ts';
+import { isProven, offerText } from './seal-proof.ts';
 
 const ASK_MS = 250;
 /** After this time without a change a search asks less often. */
 const EAGER_MS = 5_000;
 const SLOW_ASK_MS = 2_000;
+/** The offers of a peer that has not answered for this long are forgotten: it may be gone. */
+const OFFER_MS = 3 * SLOW_ASK_MS;
+/** Proofs are checked only after this time, in which f+1 peers usually offer one seal. */
+const PROOF_AFTER_MS = 1_000;
 
 /** A seal, and the members that offer exactly this. */
 export interface Vouched {
@@ -12,47 +21,92 @@ export interface Vouched {
   readonly peers: readonly string[];
 }
 
-/** Collects the seals that peers offer. The links vouch for who says what, so f+1 equal offers are true. */
+export interface SealSearchOptions {
+  readonly node: Node;
+  readonly order: OrderAccess;
+  readonly peers: Peers;
+  readonly machine: string;
+  readonly messages: MachineMessages;
+  readonly signal: Signal;
+}
+
+/** What one peer has answered. */
+interface Answers {
+  heardMs: number;
+  offers: readonly SealOffer[];
+  /** Its last proof, until that is checked. */
+  unchecked: ProvenOffer | undefined;
+  isChecking: boolean;
+  /** The last seal that it has proved. */
+  proven: SealOffer | undefined;
+  /** When a fetch last turned to it for that. */
+  triedMs: number;
+}
+
+/** Collects the seals that peers offer. A seal is true if f+1 members of one epoch state it: over their links, or in a proof. */
 export class SealSearch {
-  readonly #peers: Peers;
-  readonly #offers = new Map<string, readonly SealOffer[]>();
+  readonly #options: SealSearchOptions;
+  readonly #answers = new Map<string, Answers>();
   #epoch = 0;
   #sinceMs: number | undefined;
   #askedMs = Number.NEGATIVE_INFINITY;
 
-  constructor(peers: Peers) {
-    this.#peers = peers;
+  constructor(options: SealSearchOptions) {
+    this.#options = options;
+  }
+
+  /** The answers that count now. Each epoch has its own f, and its own liars. */
+  #current(): Map<string, Answers> {
+    const { order, node } = this.#options;
+    const { number } = order.epoch;
+    if (number !== this.#epoch) this.end();
+    this.#epoch = number;
+    const nowMs = node.ports.clock.nowMs();
+    for (const [peer, { heardMs }] of this.#answers)
+      if (nowMs - heardMs > OFFER_MS) this.#answers.delete(peer);
+    return this.#answers;
   }
 
   /** Asks for offers if that is due. Unless they are `satisfying`, it asks for a new seal from the second time on. */
-  ask(epoch: number, nowMs: number, satisfying: boolean): void {
-    // Each epoch can have f liars of its own.
-    if (epoch !== this.#epoch) this.end();
-    this.#epoch = epoch;
+  ask(nowMs: number, satisfying: boolean): void {
+    this.#current();
     const isFirst = this.#sinceMs === undefined;
     this.#sinceMs ??= nowMs;
     if (!isFirst && nowMs - this.#askedMs < (nowMs - this.#sinceMs < EAGER_MS ? ASK_MS : SLOW_ASK_MS)) return;
     this.#askedMs = nowMs;
-    this.#peers.sendAll({ kind: 'want', fresh: !isFirst && !satisfying });
+    this.#options.peers.sendAll({ kind: 'want', fresh: !isFirst && !satisfying });
   }
 
-  hear(from: string, offers: readonly SealOffer[], epoch: number): void {
-    if (this.#sinceMs !== undefined && epoch === this.#epoch) this.#offers.set(from, offers);
+  hear(from: string, answer: { readonly offers: readonly SealOffer[] } | ProvenOffer): void {
+    const all = this.#current();
+    if (this.#sinceMs === undefined) return;
+    const heardMs = this.#options.node.ports.clock.nowMs();
+    const answers = all.get(from) ?? {
+      heardMs,
+      offers: [],
+      unchecked: undefined,
+      isChecking: false,
+      proven: undefined,
+      triedMs: this.#sinceMs,
+    };
+    all.set(from, answers);
+    answers.heardMs = heardMs;
+    if ('offers' in answer) answers.offers = answer.offers;
+    else answers.unchecked = answer;
   }
 
   /** Forgets all offers. */
   end(): void {
-    this.#offers.clear();
+    this.#answers.clear();
     this.#sinceMs = undefined;
   }
 
-  /** All seals on offer, the newest first. */
+  /** All seals on offer, the newest first. Any of them may be false. */
   get all(): readonly Vouched[] {
     const groups = new Map<string, { offer: SealOffer; peers: string[] }>();
-    for (const [peer, offers] of this.#offers) {
-      for (const { base, index, root, version, now, size, edge } of offers) {
-        const offer = { base, index, root, version, now, size, edge };
-        const text = JSON.stringify(offer);
+    for (const [peer, { offers }] of this.#current()) {
+      for (const offer of offers) {
+        const text = offerText(offer);
         const group = groups.get(text) ?? { offer, peers: [] };
         groups.set(text, group);
         if (!group.peers.includes(peer)) group.peers.push(peer);
@@ -63,7 +117,7 @@ export class SealSearch {
 
   /** The most peers that offer a seal at one index, at or after this one. */
   showing(indexMin: number): number {
-    const lists = [...this.#offers.values()].map((offers) => offers.map(({ index }) => index));
+    const lists = [...this.#current().values()].map(({ offers }) => offers.map(({ index }) => index));
     const counts = lists
       .flat()
       .map((index) => (index < indexMin ? 0 : lists.filter((list) => list.includes(index)).length));
@@ -73,5 +127,47 @@ export class SealSearch {
   /** The newest seal at or after this index that so many peers offer. */
   best(indexMin: number, peersMin: number): Vouched | undefined {
     return this.all.find(({ offer, peers }) => offer.index >= indexMin && peers.length >= peersMin);
+  }
+
+  /**
+   * A true seal at or after this index. If f+1 peers offer one after which this member's log has all messages, it is the newest of
+   * those. Otherwise it is a proven one, which may lie before the log. A liar can prove a seal that nobody gives, so the peers take
+   * turns with theirs: see `tried`.
+   */
+  trusted(indexMin: number): Vouched | undefined {
+    const { order, node } = this.#options;
+    const { first, epoch } = order;
+    if (first === undefined) return undefined;
+    const offered = this.best(Math.max(indexMin, first - 1), epoch.f + 1);
+    const nowMs = node.ports.clock.nowMs();
+    if (offered !== undefined || nowMs - (this.#sinceMs ?? nowMs) < PROOF_AFTER_MS) return offered;
+    for (const answers of this.#answers.values()) this.#check(answers);
+    const [next] = [...this.#answers]
+      .flatMap(([peer, { proven, triedMs }]) =>
+        proven !== undefined && proven.index >= indexMin ? [{ peer, offer: proven, triedMs }] : [],
+      )
+      .sort((a, b) => a.triedMs - b.triedMs || b.offer.index - a.offer.index);
+    return next && { offer: next.offer, peers: [next.peer] };
+  }
+
+  /** A fetch turns to these peers now. The proofs of the others come first next time. */
+  tried({ peers }: Vouched): void {
+    const nowMs = this.#options.node.ports.clock.nowMs();
+    for (const [peer, answers] of this.#answers) if (peers.includes(peer)) answers.triedMs = nowMs;
+  }
+
+  /** Checks one proof of a peer at a time. A correct peer repeats one that cannot be checked yet. */
+  #check(answers: Answers): void {
+    const { unchecked, proven, isChecking } = answers;
+    if (unchecked === undefined || isChecking) return;
+    answers.unchecked = undefined;
+    if (proven !== undefined && offerText(proven) === offerText(unchecked.offer)) return;
+    answers.isChecking = true;
+    void isProven(this.#options, unchecked, this.#options.signal)
+      .catch(() => false)
+      .then((isTrue) => {
+        answers.isChecking = false;
+        if (isTrue) answers.proven = unchecked.offer;
+      });
   }
 }

@@ -42,6 +42,7 @@ export class Shelf {
   /** Offers none of its seals any more. */
   withdraw(): void {
     this.#offers = [];
+    this.transfer.keep(undefined);
   }
 
   /** It may be released as soon as the caller yields. */

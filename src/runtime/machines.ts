@@ -14,6 +14,8 @@ export interface HostedMachine {
   /** Whether a caller waits for something that only a timer brings about. Test clusters then let time pass. */
   readonly isBusy: boolean;
   status(): MachineStatus;
+  /** The epoch is about to end. What it broadcasts at once is still ordered in it. */
+  beforeEpochEnds(): void;
   /** Saves its state and stops. */
   close(): Promise<void>;
   /** Stops without writing anything more. */

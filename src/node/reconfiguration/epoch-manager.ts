@@ -446,6 +446,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       this.#addReplaced(await directory.add(next));
       return;
     }
+    if (before === undefined) for (const machine of this.#node.machines.all) machine.beforeEpochEnds();
     this.#accepted = next;
     try {
       this.startTransition(await directory.add(next));

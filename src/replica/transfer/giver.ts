@@ -1,5 +1,5 @@
 import type { Cancel, Channel, NodeClock } from '../../runtime/index.ts';
-import { type HashBytes, makePiece, type Path } from '../../state/index.ts';
+import type { HashBytes, Path } from '../../state/index.ts';
 import { type Ask, type Done, encodeMessage, partsOf, QUESTIONS_MAX, questionId } from './messages.ts';
 import type { OfferedViews } from './offered.ts';
 
@@ -114,9 +114,9 @@ export class Giver {
     const { hash, views, channel, onError } = this.#options;
     const id = questionId(hash, ask);
     try {
-      const view = views.find(ask.root);
-      if (view !== undefined) {
-        const { bytes, readBytes, longChild } = makePiece(view.trie, ask.path, longPaths.delete(ask.path));
+      const piece = views.piece(ask.root, ask.path, longPaths.delete(ask.path));
+      if (piece !== undefined) {
+        const { bytes, readBytes, longChild } = piece;
         if (longChild !== undefined && longPaths.add(longChild).size > LONG_PATHS_MAX)
           longPaths.delete(longPaths.values().next().value as Path);
         for (const part of partsOf(id, bytes, channel.bodyBytesMax)) channel.send(peer, encodeMessage(part));

@@ -1,5 +1,12 @@
 import type { Cancel, NodeClock } from '../../runtime/index.ts';
-import type { ByteString, StateView } from '../../state/index.ts';
+import {
+  type ByteString,
+  type MadePiece,
+  makePiece,
+  type Path,
+  type StateView,
+  toByteString,
+} from '../../state/index.ts';
 
 /** A view stays this long after the next seal, so that a taker can learn of it and ask. */
 const RECENT_MS = 5_000;
@@ -20,12 +27,21 @@ interface Offer {
   supersededMs: number;
 }
 
-/** The views of recent seals that a member holds for others: some by their age, and one for each asker. */
+/** A seal from before a restart: the state of the store at the start, and the pieces in which the seal differs from that. */
+export interface Restored {
+  readonly root: ByteString;
+  readonly view: StateView;
+  readonly pieces: ReadonlyMap<Path, Uint8Array | undefined>;
+}
+
+/** The views of seals that a member holds for others: some by their age, one for each asker, and the last that it can prove. */
 export class OfferedViews {
   readonly #clock: NodeClock;
   /** Newest first. */
   #offers: Offer[] = [];
   readonly #leases = new Map<string, { readonly root: ByteString; readonly askedMs: number }>();
+  #kept: ByteString | undefined;
+  #restored: Restored | undefined;
   #cancel: Cancel | undefined;
 
   constructor(clock: NodeClock) {
@@ -49,6 +65,33 @@ export class OfferedViews {
     return this.#offers.find((offer) => offer.root === root)?.view;
   }
 
+  /** Holds the state with this root however old it gets, in place of the one before. */
+  keep(root: ByteString | undefined): void {
+    this.#kept = root;
+    if (this.#restored?.root !== root) {
+      this.#restored?.view.release();
+      this.#restored = undefined;
+    }
+    if (this.#offers.length > 1) this.#review();
+  }
+
+  /** Takes over the view, and keeps that seal. */
+  restore(restored: Restored): void {
+    this.keep(undefined);
+    this.#restored = restored;
+    this.#kept = restored.root;
+  }
+
+  /** As `makePiece`; undefined if the state with this root is not held. */
+  piece(root: ByteString, path: Path, isLong = false): MadePiece | undefined {
+    const view = this.find(root);
+    if (view !== undefined) return makePiece(view.trie, path, isLong);
+    if (this.#restored?.root !== root) return undefined;
+    const saved = this.#restored.pieces.get(path);
+    if (saved === undefined) return makePiece(this.#restored.view.trie, path, isLong);
+    return { bytes: toByteString(saved), readBytes: saved.length };
+  }
+
   /** Keeps the view with this root for the peer, in place of the one that it had. */
   lease(peer: string, root: ByteString): void {
     if (this.find(root) !== undefined) this.#leases.set(peer, { root, askedMs: this.#clock.nowMs() });
@@ -61,6 +104,7 @@ export class OfferedViews {
   close(): void {
     this.#cancel?.();
     for (const { view } of this.#offers.splice(0)) view.release();
+    this.keep(undefined);
   }
 
   #review(): void {
@@ -70,12 +114,13 @@ export class OfferedViews {
     const leased = new Set([...this.#leases.values()].map(({ root }) => root));
     this.#offers = this.#offers.filter(({ root, view, supersededMs }, position) => {
       const unaskedMs = position < LAST_MAX ? LAST_MS : position < RECENT_MAX ? RECENT_MS : 0;
-      const stays = nowMs - supersededMs < (leased.has(root) ? LEASE_MS_MAX : unaskedMs);
+      const stays =
+        root === this.#kept || nowMs - supersededMs < (leased.has(root) ? LEASE_MS_MAX : unaskedMs);
       if (!stays) view.release();
       return stays;
     });
     this.#cancel?.();
-    this.#cancel =
-      this.#offers.length > 1 ? this.#clock.after(REVIEW_MS, () => this.#review(), false) : undefined;
+    const canExpire = this.#offers.slice(1).some(({ root }) => root !== this.#kept);
+    this.#cancel = canExpire ? this.#clock.after(REVIEW_MS, () => this.#review(), false) : undefined;
   }
 }

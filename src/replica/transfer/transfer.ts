@@ -1,9 +1,16 @@
 import { assert, onAbort, QuorumcastError, type Signal } from '../../base/index.ts';
 import type { Channel, Channels, NodeClock } from '../../runtime/index.ts';
-import { type StateReader, type StateStore, type StateView, toByteString } from '../../state/index.ts';
+import {
+  type ByteString,
+  type Path,
+  type StateReader,
+  type StateStore,
+  type StateView,
+  toByteString,
+} from '../../state/index.ts';
 import { Giver } from './giver.ts';
 import { decodeMessage } from './messages.ts';
-import { OfferedViews } from './offered.ts';
+import { OfferedViews, type Restored } from './offered.ts';
 import { PartialWriter } from './partial-writer.ts';
 import { Taker, type TransferFault } from './taker.ts';
 import { type Difference, Walk } from './walk.ts';
@@ -98,6 +105,22 @@ export class StateTransfer {
     this.#offeredKeys = view.size;
     if (this.#isClosed) view.release();
     else this.#views.add(view);
+  }
+
+  /** Holds an offered state until another is kept in its place; undefined keeps none. */
+  keep(root: Uint8Array | undefined): void {
+    this.#views.keep(root && toByteString(root));
+  }
+
+  /** Takes over a view, and keeps the seal with this root, which differs from it in these pieces. */
+  restore(root: Uint8Array, view: StateView, pieces: Restored['pieces']): void {
+    this.#offeredKeys = view.size;
+    this.#views.restore({ root: toByteString(root), view, pieces });
+  }
+
+  /** Returns a piece of an offered or kept state, as a peer would get it. */
+  piece(root: Uint8Array, path: Path): ByteString | undefined {
+    return this.#views.piece(toByteString(root), path)?.bytes;
   }
 
   /** Finds an offered state. It may be released as soon as the caller yields. */

@@ -1,0 +1,102 @@
+// Reads ordered messages that this member's log lacks from the record, which checks them against their entries.
+import type { MachineWait } from '../api/index.ts';
+import { QuorumcastError, type Signal } from '../base/index.ts';
+import { parseHandover } from '../proof/index.ts';
+import { type Node, pause } from '../runtime/index.ts';
+import type { EpochMembers } from './machine/index.ts';
+import { membersOf, type OrderedRun } from './order-access.ts';
+import type { Peers } from './peers.ts';
+
+const RETRY_MS = 250;
+
+/** The messages between a state and the beginning of this member's log. */
+export interface EarlierMessages {
+  /** The index of the last one. */
+  readonly ordered: number;
+  /** What holds them up; undefined if nothing does. */
+  readonly wait: MachineWait | undefined;
+  /** Yields those after `index`. It ends early with the signal or the node. */
+  runsAfter(index: number, signal: Signal): AsyncGenerator<OrderedRun>;
+}
+
+/** The members that ordered this index, and the last index of their epoch; undefined while peers have yet to tell them. */
+export function epochOfIndex(
+  node: Node,
+  index: number,
+): { readonly members: EpochMembers; readonly last: number } | undefined {
+  const links = node.chain();
+  let last = Number.POSITIVE_INFINITY;
+  for (const [at, { definition }] of [...links.entries()].reverse()) {
+    const handover = links[at - 1]?.handover;
+    const signed = handover === undefined ? undefined : parseHandover(handover).ordered;
+    const before = definition.previous === undefined ? 0 : (definition.recovered?.ordered ?? signed);
+    if (before === undefined) return undefined;
+    if (before < index) return { members: membersOf(definition), last };
+    last = before;
+  }
+  return undefined;
+}
+
+/** Returns messages from `first` up to at most `last`; none if the first, or the definition of its epoch, is not to be had now. */
+export async function recordedRuns(
+  node: Node,
+  first: number,
+  last: number,
+  signal: Signal,
+): Promise<OrderedRun[]> {
+  const epoch = epochOfIndex(node, first);
+  if (epoch === undefined) return [];
+  const limit = Math.min(last, epoch.last) - first + 1;
+  const messages = await node.recorded(first, { limit, signal }).catch((error: unknown) => {
+    const isLacking = error instanceof QuorumcastError && (error.retryable || error.code === 'ERR_RETENTION');
+    if (signal.aborted || isLacking) return [];
+    throw error;
+  });
+  const runs: (OrderedRun & { readonly payloads: Uint8Array[] })[] = [];
+  for (const { senderName: from, index: firstIndex, payload } of messages) {
+    const run = runs.at(-1);
+    if (run?.from === from) run.payloads.push(payload);
+    else runs.push({ from, firstIndex, payloads: [payload], epoch: epoch.members });
+  }
+  return runs;
+}
+
+/** The messages between a fetched seal and the beginning of this member's log. Peers that still have them give them. */
+export class LogGap implements EarlierMessages {
+  readonly ordered: number;
+  readonly #node: Node;
+  readonly #peers: Peers;
+  readonly #explain: (first: number) => string;
+  wait: MachineWait | undefined;
+
+  /** `explain` words the wait for the messages from `first` on. */
+  constructor(node: Node, peers: Peers, ordered: number, explain?: (first: number) => string) {
+    this.#node = node;
+    this.#peers = peers;
+    this.ordered = ordered;
+    this.#explain =
+      explain ??
+      ((first) =>
+        `it needs the messages ${first} to ${ordered}, which no member gives, or a later state: start the other members that have the state`);
+  }
+
+  async *runsAfter(index: number, signal: Signal): AsyncGenerator<OrderedRun> {
+    const node = this.#node;
+    try {
+      for (let next = index + 1; next <= this.ordered && !signal.aborted && node.state !== 'closed'; ) {
+        const runs = await recordedRuns(node, next, this.ordered, signal);
+        this.wait =
+          runs.length > 0
+            ? undefined
+            : { code: 'state', members: this.#peers.all, text: this.#explain(next) };
+        if (runs.length === 0) await pause(node.ports.clock, RETRY_MS);
+        for (const run of runs) {
+          next += run.payloads.length;
+          yield run;
+        }
+      }
+    } finally {
+      this.wait = undefined;
+    }
+  }
+}
