@@ -25,6 +25,8 @@ interface Call {
   readonly reject: (error: unknown) => void;
   /** Its message; undefined while it is held. */
   sentIn: Message | undefined;
+  /** Stays true when the call is put off: if this member has diverged, the others may have applied it. */
+  wasSent: boolean;
   isSettled: boolean;
   forgetSignal: (() => void) | undefined;
 }
@@ -53,6 +55,8 @@ export class Calls {
   #putOff: Call[] = [];
   /** So many calls may be on their way. It shrinks when calls are put off, so that few are sent in vain, and grows with each answer. */
   #window = Number.POSITIVE_INFINITY;
+  /** Sent calls that take no room in the window, because no answer to them may ever come out of the order. */
+  readonly #outsideWindow = new Set<Call>();
   /** By id, in the order in which they were sent. */
   readonly #sent = new Map<string, Message>();
   #count = 0;
@@ -80,6 +84,7 @@ export class Calls {
         resolve,
         reject,
         sentIn: undefined,
+        wasSent: false,
         isSettled: false,
         forgetSignal: undefined,
       };
@@ -108,7 +113,7 @@ export class Calls {
 
   #abort(call: Call, signal: Signal): void {
     const error = abortError(signal, 'the command');
-    this.#reject(call, call.sentIn === undefined ? withEffect(error, 'none') : error);
+    this.#reject(call, call.wasSent ? error : withEffect(error, 'none'));
   }
 
   /** Sends the calls that are held, unless they still have to wait. */
@@ -133,7 +138,7 @@ export class Calls {
 
   #takeHeld(): Call[] {
     const held = this.#held;
-    const room = this.#window - (this.#count - held.size);
+    const room = this.#window - (this.#count - held.size - this.#outsideWindow.size);
     if (room < Math.min(held.size, LIST_COMMANDS)) return [];
     const all = [...this.#putOff.splice(0).filter((call) => held.delete(call)), ...held];
     this.#held = new Set(all.splice(Math.min(room, all.length)));
@@ -156,7 +161,10 @@ export class Calls {
 
   #register(id: string, payload: Uint8Array, calls: readonly Call[]): Message {
     const message = { id, payload, calls, unsettled: calls.length };
-    for (const call of calls) call.sentIn = message;
+    for (const call of calls) {
+      call.sentIn = message;
+      call.wasSent = true;
+    }
     this.#sent.set(id, message);
     return message;
   }
@@ -186,6 +194,7 @@ export class Calls {
     this.#window = LIST_COMMANDS;
     for (const call of calls.filter(({ isSettled }) => !isSettled)) {
       call.sentIn = undefined;
+      this.#outsideWindow.delete(call);
       this.#held.add(call);
       this.#putOff.push(call);
     }
@@ -202,16 +211,22 @@ export class Calls {
    * their order: those that have no answer when a later `sync` has one will never get any.
    */
   passedOver(error: QuorumcastError): void {
-    const doubtful = [...this.#sent.values()].flatMap(({ calls }) => calls);
-    if (doubtful.length === 0) return;
+    const messages = [...this.#sent.values()];
+    if (messages.length === 0) return;
+    // A call that is put off meanwhile was not passed over. It is sent again, and gets its answer.
+    const unanswered = (): Call[] =>
+      messages.flatMap((message) =>
+        message.calls.filter((call) => call.sentIn === message && !call.isSettled),
+      );
+    for (const call of unanswered()) this.#outsideWindow.add(call);
     this.add(undefined, undefined).then(
       (answer) => {
-        for (const call of doubtful)
+        for (const call of unanswered())
           if (call.command !== undefined) this.#reject(call, error);
           else if (this.#settle(call)) call.resolve(answer);
       },
       () => {
-        for (const call of doubtful) this.#reject(call, error);
+        for (const call of unanswered()) this.#reject(call, error);
       },
     );
   }
@@ -219,7 +234,7 @@ export class Calls {
   /** Rejects all calls. Only those that were never sent are certain to have no effect. */
   rejectAll(error: QuorumcastError): void {
     const [unsent, sent] = [withEffect(error, 'none'), withEffect(error, 'unknown')];
-    for (const call of this.#held) this.#reject(call, unsent);
+    for (const call of this.#held) this.#reject(call, call.wasSent ? sent : unsent);
     for (const { calls } of this.#sent.values()) for (const call of calls) this.#reject(call, sent);
   }
 
@@ -233,6 +248,7 @@ export class Calls {
     call.isSettled = true;
     call.forgetSignal?.();
     this.#count -= 1;
+    this.#outsideWindow.delete(call);
     const message = call.sentIn;
     if (message === undefined) this.#held.delete(call);
     else if (--message.unsettled === 0) this.#sent.delete(message.id);
