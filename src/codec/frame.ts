@@ -14,8 +14,10 @@ export const WIRE_VERSION_HASHES = 6;
 export const WIRE_VERSION_CHANNELS = 7;
 /** The first version whose members follow a change of limits, or take up the one order, while they run. */
 export const WIRE_VERSION_LIMITS = 7;
+/** The first version whose members know revision 2 of a state machine. It adds no frame. */
+export const WIRE_VERSION_REVISION_2 = 8;
 /** The highest version that HELLO offers. It is used if both ends support it. */
-export const WIRE_VERSION_MAX = WIRE_VERSION_CHANNELS;
+export const WIRE_VERSION_MAX = WIRE_VERSION_REVISION_2;
 
 /** Bytes before a frame's body: length (u32, of all that follows it), version (u8), kind (u8). */
 export const FRAME_HEADER_BYTES = 6;

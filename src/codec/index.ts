@@ -78,6 +78,7 @@ export {
   WIRE_VERSION_LIMITS,
   WIRE_VERSION_MAX,
   WIRE_VERSION_RANGES,
+  WIRE_VERSION_REVISION_2,
 } from './frame.ts';
 export { decodeMessages, FrameCursor, type MessageBounds, type VoteAt } from './frame-cursor.ts';
 export {

@@ -3,6 +3,7 @@ import { BeginningVoter } from './beginning.ts';
 import type { Follower } from './follower.ts';
 import type { EpochMembers, MachineMessages } from './machine/index.ts';
 import type { Peers } from './peers.ts';
+import { RevisionTimer } from './revision-timer.ts';
 import type { SealPacer } from './seal-pacer.ts';
 import type { Speaker } from './speaker.ts';
 
@@ -13,16 +14,20 @@ export interface AnnouncerOptions {
   readonly pacer: SealPacer;
   readonly peers: Peers;
   readonly messages: MachineMessages;
+  /** The name of the machine. */
+  readonly name: string;
 }
 
 /** Decides what one follower says in the order besides commands: its clock, its next version, its notes, its asks for seals and the end of its pause. */
 export class Announcer {
   readonly #options: AnnouncerOptions;
   readonly #voter: BeginningVoter;
+  readonly #revisionTimer: RevisionTimer;
   #ticks: { readonly everyMs: number; readonly stop: Cancel } | undefined;
 
   constructor(options: AnnouncerOptions) {
     this.#options = options;
+    this.#revisionTimer = new RevisionTimer(options.node, options.name);
     this.#voter = new BeginningVoter(options.node.name, 'carry');
   }
 
@@ -37,7 +42,9 @@ export class Announcer {
     const { node, follower, speaker } = this.#options;
     const { machine, index, base } = follower;
     this.#keepTime(machine.tickMs);
-    const ready = speaker.isFree('ready', index) ? machine.readyMessage(epoch) : undefined;
+    // Before the outcome log has begun, members may have read from different indexes, and so have counted different votes.
+    const mayRevise = machine.awaitsRevision && base !== undefined && this.#revisionTimer.isDue(epoch);
+    const ready = speaker.isFree('ready', index) ? machine.readyMessage(epoch, mayRevise) : undefined;
     if (ready !== undefined) speaker.say('ready', ready);
     if (machine.isPaused && speaker.isFree('resume', index))
       speaker.say('resume', machine.resumeMessage(node.cluster.payloadBytes));

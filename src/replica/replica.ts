@@ -482,6 +482,7 @@ export class Replica implements HostedMachine {
     this.#compare(follower);
     const announcer = new Announcer({
       node,
+      name: this.name,
       follower,
       speaker: this.#speaker,
       pacer: this.#pacer,

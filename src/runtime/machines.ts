@@ -27,6 +27,8 @@ export class Machines {
   readonly #byName = new Map<string, HostedMachine>();
   /** Lets the member take messages again. */
   readonly release: () => void;
+  /** By name: the wire version of the last link to each peer since the node started. It tells what that peer's machines know. */
+  readonly wireVersions = new Map<string, number>();
   #deliveredBytes = 0;
 
   constructor(release: () => void) {

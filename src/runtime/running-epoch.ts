@@ -298,6 +298,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
         driver.linkUp(peer, wireVersion);
         reporter.connected(named(peer));
         epochs?.onUp(peer, this.#nameOf(peer), wireVersion);
+        this.#context.machines.wireVersions.set(this.#nameOf(peer), wireVersion);
         if (wireVersion >= WIRE_VERSION_CHANNELS)
           channels.linkUp(this.#nameOf(peer), {
             send: (frame) => this.#links?.send(peer, frame) ?? false,

@@ -31,6 +31,7 @@ const LOCAL_TIME =
 /** Replaces global functions for the time of one synchronous call. It catches accidents, and is no sandbox. */
 class GlobalGuard implements Guard {
   lifted = false;
+  objections = 0;
   #traps: Trap[] | undefined;
   #isUp = false;
 
@@ -60,6 +61,7 @@ class GlobalGuard implements Guard {
   /** A stand-in that somebody kept works as usual afterwards. */
   #check(what: string, hint: string): void {
     if (!this.#isUp || this.lifted) return;
+    this.objections += 1;
     throw new QuorumcastError(
       'ERR_USAGE',
       `rules cannot use ${what}: members would come to different states`,

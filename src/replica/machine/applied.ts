@@ -7,6 +7,7 @@ import type { PendingState } from './pending.ts';
 import type { Warn } from './plain-values.ts';
 import type { MachinePlatform } from './platform.ts';
 import { REFUSED } from './refusal.ts';
+import type { Revision } from './revision.ts';
 import type { Outcome } from './steps.ts';
 
 /** What a machine lends to the form of rules that it runs. */
@@ -16,6 +17,8 @@ export interface Parts {
   readonly keys: KeyMemory;
   readonly platform: MachinePlatform;
   readonly warn: Warn;
+  /** Returns the revision in force. */
+  readonly revision: () => Revision;
 }
 
 /** What came of a command, in either form. */

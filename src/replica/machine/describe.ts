@@ -2,6 +2,7 @@ import { decisionIn, RESERVED_PREFIX } from '../../api/index.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/index.ts';
 import { OPENING } from './client-commands.ts';
 import { BinaryMessages, type CommandList, type Control } from './messages.ts';
+import { REVISION_VOTE } from './revision.ts';
 
 /** The prefix and the format come before the length of the name. */
 const NAME_AT = RESERVED_PREFIX.length + 2;
@@ -35,6 +36,7 @@ function wordsOf(message: Control | CommandList): string {
       return `its clock shows ${new Date(message.ms).toISOString()}`;
     case 'ready':
       if (message.fingerprint === OPENING) return 'is ready for the commands of clients';
+      if (message.fingerprint === REVISION_VOTE) return 'votes for revision 2 of the machine';
       return message.version === 0
         ? 'is no longer ready'
         : `is ready for version ${message.version} of the rules`;

@@ -20,6 +20,13 @@ import { type ImportedState, PlainObject } from './plain-object.ts';
 import type { Warn } from './plain-values.ts';
 import type { MachinePlatform } from './platform.ts';
 import { REFUSED } from './refusal.ts';
+import {
+  FIRST_REVISION,
+  LATEST_REVISION,
+  REVISION_VOTE,
+  type Revision,
+  revisionNumbered,
+} from './revision.ts';
 import type { StateView } from './rules.ts';
 import { type Ready, type SavedStatements, Statements } from './statements.ts';
 import type { Batch, EpochMembers, MachineCondition, OrderedMessage, Step, Upgrade } from './steps.ts';
@@ -48,7 +55,8 @@ export interface MachineOptions {
 
 /** What a machine must know to go on, besides keys and values. It is under the root, so a fetched state is complete. */
 interface Head {
-  readonly format: number;
+  /** The number of the revision in force. A program that does not know it refuses the state. */
+  format: number;
   version: number;
   /** The version in which the members opened the machine for clients. */
   openedIn?: number;
@@ -65,7 +73,6 @@ interface Head {
 
 const HEAD = ownKey('head');
 const STATEMENTS = ownKey('statements');
-const FORMAT = 1;
 /** About 100,000 small writes, or 32 MiB. Members that differ in this seal in different places. */
 const SEAL_WORK = 33_554_432;
 const RUNNING: MachineCondition = { kind: 'running' };
@@ -86,6 +93,7 @@ export class Machine {
   readonly #head: Head;
   readonly #warned = new Set<string>();
   readonly #debts: Debts;
+  #revision: Revision;
   #statements: Statements;
   #steps: Step[] = [];
   #tickFailure: Machine['tickFailure'];
@@ -108,8 +116,9 @@ export class Machine {
     this.#state = state;
     this.#head =
       saved === undefined
-        ? { format: FORMAT, version: 1, hasObject, migration: null, now: 0, work: 0, cost: 0 }
+        ? { format: FIRST_REVISION.number, version: 1, hasObject, migration: null, now: 0, work: 0, cost: 0 }
         : JSON.parse(saved);
+    this.#revision = this.#storedRevision();
     this.#checkHead();
     const said = readText(state.get(STATEMENTS) ?? '') as (SavedStatements & SavedDebts) | undefined;
     this.#statements = new Statements(said);
@@ -120,6 +129,7 @@ export class Machine {
       keys: new KeyMemory(state, platform),
       platform,
       warn: this.#warn,
+      revision: () => this.#revision,
     };
     this.#messages = new MachineMessages(rules, platform);
     this.#leaves = new LeafWriter(platform);
@@ -165,6 +175,11 @@ export class Machine {
 
   get version(): number {
     return this.#head.version;
+  }
+
+  /** Whether the members have yet to take up the latest revision. It changes nothing for a plain object. */
+  get awaitsRevision(): boolean {
+    return this.#revision !== LATEST_REVISION && this.#transactor !== undefined;
   }
 
   /** The agreed time; 0 until f+1 members have told their clocks. */
@@ -334,7 +349,10 @@ export class Machine {
   upgrade(epoch: EpochMembers): Upgrade | undefined {
     const own = this.#ownReady();
     if (own === NOT_READY) return undefined;
-    const said = (name: string): string | undefined => this.#statements.readyOf(name, epoch)?.fingerprint;
+    const said = (name: string): string | undefined => {
+      const fingerprint = this.#statements.readyOf(name, epoch)?.fingerprint;
+      return fingerprint === REVISION_VOTE ? undefined : fingerprint;
+    };
     return {
       ...(own.fingerprint === OPENING && { isOpening: true }),
       version: own.version,
@@ -371,9 +389,14 @@ export class Machine {
     return this.#encode({ kind: 'tick', ms: Math.max(0, Math.floor(ms)) });
   }
 
-  /** Says that this program has the next version, or no longer has it; undefined if the others know that already. */
-  readyMessage(epoch: EpochMembers): Uint8Array | undefined {
-    const own = this.#ownReady();
+  /**
+   * Says that this program has the next version, or no longer has it; undefined if the others know that already. If it has none,
+   * `mayRevise` makes this a vote for the latest revision.
+   */
+  readyMessage(epoch: EpochMembers, mayRevise = false): Uint8Array | undefined {
+    const next = this.#ownReady();
+    const votes = next === NOT_READY && mayRevise && this.awaitsRevision;
+    const own = votes ? { version: this.version + 1, fingerprint: REVISION_VOTE, force: false } : next;
     const said = this.#statements.readyOf(this.#options.self, epoch) ?? NOT_READY;
     const isKnown =
       said.version === own.version && said.fingerprint === own.fingerprint && said.force === own.force;
@@ -485,15 +508,26 @@ export class Machine {
       const statements = this.#statements;
       statements.enter(epoch);
       if (control.kind === 'ask') this.#ask(from, control.seal, index, epoch);
-      else if (control.kind === 'ready') {
-        if (!statements.ready(from, control, this.version + 1, epoch)) return;
-        if (control.fingerprint === OPENING) this.#open(index);
-        else this.#changeVersion(index);
-      } else if (this.tickMs !== undefined) {
+      else if (control.kind === 'ready') this.#ready(from, control, index, epoch);
+      else if (this.tickMs !== undefined) {
         const before = this.now;
         this.#advance(statements.tick(from, control.ms, epoch), this.tickMs, index);
         if (this.#clients?.advance(before, this.now)) this.#seal(index);
       }
+    }
+  }
+
+  #ready(from: string, ready: Ready, index: number, epoch: EpochMembers): void {
+    const statements = this.#statements;
+    const next = this.version + 1;
+    if (ready.fingerprint !== REVISION_VOTE || ready.version !== next) {
+      if (!statements.ready(from, ready, next, epoch)) return;
+      if (ready.fingerprint === OPENING) this.#open(index);
+      else this.#changeVersion(index);
+    } else if (this.#revision === LATEST_REVISION) statements.ready(from, NOT_READY, next, epoch);
+    else if (statements.voteForRevision(from, ready, epoch)) {
+      this.#revision = LATEST_REVISION;
+      this.#head.format = LATEST_REVISION.number;
     }
   }
 
@@ -624,17 +658,20 @@ export class Machine {
     return { version, fingerprint, force: rules.force };
   }
 
+  #storedRevision(): Revision {
+    const { format } = this.#head;
+    const revision = revisionNumbered(format);
+    if (revision !== undefined) return revision;
+    throw new QuorumcastError(
+      'ERR_DATA_DIR',
+      `the state of "${this.#options.rules.name}" has format ${format}, which is unknown here`,
+      { hint: 'run the version of quorumcast that wrote it, or a later one' },
+    );
+  }
+
   #checkHead(): void {
-    const { format, version, hasObject } = this.#head;
-    const { name, versions } = this.#options.rules;
-    if (format !== FORMAT)
-      throw new QuorumcastError(
-        'ERR_DATA_DIR',
-        `the state of "${name}" has format ${format}, which is unknown here`,
-        {
-          hint: 'run the version of quorumcast that wrote it, or a later one',
-        },
-      );
+    const { version, hasObject } = this.#head;
+    const { versions } = this.#options.rules;
     const form = versions.get(1)?.form;
     if (version === 1 && form !== undefined && (form === 'plain') !== hasObject)
       throw this.#usage(

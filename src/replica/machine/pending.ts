@@ -71,15 +71,18 @@ export class PendingState {
     return this.#store.get(key);
   }
 
-  /** Undefined deletes. Returns what `restore` needs to take it back. */
-  set(key: ByteString, value: string | undefined): Before {
+  /** Returns what `restore` needs to take back the next write of this key. */
+  before(key: ByteString): Before {
+    const { writes } = this.#top;
+    return writes.get(key) ?? (writes.has(key) ? undefined : UNWRITTEN);
+  }
+
+  /** Undefined deletes. */
+  set(key: ByteString, value: string | undefined): void {
     const { writes } = this.#top;
     const { size } = writes;
-    const old = writes.get(key);
-    const before = writes.set(key, value).size > size ? UNWRITTEN : old;
-    if (before === UNWRITTEN) this.#top.add(key);
+    if (writes.set(key, value).size > size) this.#top.add(key);
     if (value !== undefined) this.#fill(key);
-    return before;
   }
 
   /** Takes back a write since the last `freeze`. */
@@ -89,8 +92,16 @@ export class PendingState {
     this.#fill(key);
   }
 
-  /** Entries whose keys begin with `prefix` and are greater than `after`, in order. */
-  range(prefix: ByteString, after: ByteString | undefined, limit: number): [ByteString, string][] {
+  /**
+   * Entries whose keys begin with `prefix` and are greater than `after`, in order. The list ends early with the entry that makes
+   * its keys and values longer than `lengthMax`.
+   */
+  range(
+    prefix: ByteString,
+    after: ByteString | undefined,
+    limit: number,
+    lengthMax = Number.POSITIVE_INFINITY,
+  ): [ByteString, string][] {
     const found: [ByteString, string][] = [];
     const own = (after === undefined || after < prefix) && limit > 0 ? this.get(prefix) : undefined;
     if (own !== undefined) found.push([prefix, own]);
@@ -105,11 +116,13 @@ export class PendingState {
         this.#gaps = [{ after: start, last }, ...this.#gaps.slice(0, GAPS_MAX - 1)];
       isLeading = false;
     };
-    if (found.length >= limit) return found;
+    let length = own === undefined ? 0 : prefix.length + own.length;
+    if (found.length >= limit || length > lengthMax) return found;
     for (const [key, value] of this.#merged(prefix, last, limit)) {
       if (value !== undefined) {
         noteGap();
-        if (found.push([key, value]) >= limit) break;
+        length += key.length + value.length;
+        if (found.push([key, value]) >= limit || length > lengthMax) break;
       }
       last = key;
       passed += 1;

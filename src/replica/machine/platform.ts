@@ -4,6 +4,8 @@ export interface Guard {
   during<Value>(run: () => Value): Value;
   /** While true the guarded functions work as usual: the store may need a clock. */
   lifted: boolean;
+  /** How often it has thrown. The count shows an objection even if the rules catch it. */
+  readonly objections: number;
 }
 
 /** What a machine needs of its platform. None of it differs among members. */

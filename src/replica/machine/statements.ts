@@ -1,4 +1,5 @@
 import { type Control, SEAL_NUMBERS } from './messages.ts';
+import { REVISION_VOTE } from './revision.ts';
 import type { EpochMembers } from './steps.ts';
 
 export type Ready = Omit<Extract<Control, { kind: 'ready' }>, 'kind'>;
@@ -96,6 +97,18 @@ export class Statements {
     const isAgreed = alike.length === n || 2 * alike.filter((other) => other.force).length > n + epoch.f;
     if (isAgreed) this.#readies.clear();
     return isAgreed;
+  }
+
+  /**
+   * Returns whether the members take up the latest revision here. One of f+1 voters is correct, and has made sure that it is time.
+   * Until then a vote is stored exactly as `ready` would store it.
+   */
+  voteForRevision(from: string, { version, force }: Ready, { f }: EpochMembers): boolean {
+    this.#readies.set(from, { version, fingerprint: REVISION_VOTE, force });
+    const voters = [...this.#readies].filter(([, { fingerprint }]) => fingerprint === REVISION_VOTE);
+    if (voters.length <= f) return false;
+    for (const [voter] of voters) this.#readies.delete(voter);
+    return true;
   }
 
   readyOf(member: string, epoch: EpochMembers): Ready | undefined {

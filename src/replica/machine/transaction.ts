@@ -2,6 +2,7 @@ import { isError, QuorumcastError } from '../../base/index.ts';
 import { type ByteString, decodeKey, encodeKey, encodeValue, type Key } from '../../state/index.ts';
 import type { Before, PendingState } from './pending.ts';
 import type { Guard } from './platform.ts';
+import type { ReadLimits } from './revision.ts';
 import type { RangeOptions, StateEntry, StateView, Transaction } from './rules.ts';
 
 /** Most entries of one range, and most writes of one transaction. */
@@ -9,6 +10,7 @@ export const RANGE_MAX = 10_000;
 export const WRITES_MAX = 20_000;
 /** Most characters of keys and values that one transaction writes. */
 const WRITTEN_LENGTH_MAX = 16_777_216;
+const MIB = 1_048_576;
 /** What a write costs a seal, besides its length. */
 const WRITE_WORK = 256;
 /** What a read, and each entry of a range, costs besides its length. */
@@ -20,18 +22,26 @@ export const READ_LENGTH_PER_WORK = 4;
 export class Session {
   readonly #state: PendingState;
   readonly #guard: Guard;
+  readonly #limits: ReadLimits;
   readonly #allowsFractions: boolean;
   readonly #undo: { readonly key: ByteString; readonly before: Before }[] = [];
   #isOpen = true;
   #failure: { readonly error: unknown } | undefined;
+  #reads = 0;
+  #readLength = 0;
+  /** Set once the call has read too much. Every later use of the state throws it again, and the call fails even if it returns. */
+  excess: QuorumcastError | undefined;
+  /** The last exception that a method of `tx` has thrown, which the rules may have caught. */
+  lastThrown: unknown;
   /** As in `Verdict`. */
   writes = '';
   /** What its reads have cost, in the unit of `work`. It follows from the state alone, not from where that is kept. */
   readWork = 0;
 
-  constructor(state: PendingState, guard: Guard, allowsFractions: boolean) {
+  constructor(state: PendingState, guard: Guard, limits: ReadLimits, allowsFractions: boolean) {
     this.#state = state;
     this.#guard = guard;
+    this.#limits = limits;
     this.#allowsFractions = allowsFractions;
   }
 
@@ -49,11 +59,26 @@ export class Session {
 
   tx(): Transaction {
     return {
-      get: <Value>(key: Key) => this.#get(key) as Value | undefined,
-      range: <Value>(options?: RangeOptions) => this.#range(options) as StateEntry<Value>[],
-      put: (key, value) => this.#write(key, this.#encode(value)),
-      delete: (key) => this.#write(key, undefined),
+      get: <Value>(key: Key) => this.#watched(this.#get, key, undefined) as Value | undefined,
+      range: <Value>(options?: RangeOptions) =>
+        this.#watched(this.#range, options, undefined) as StateEntry<Value>[],
+      put: (key, value) => this.#watched(this.#put, key, value),
+      delete: (key) => this.#watched(this.#write, key, undefined),
     };
+  }
+
+  /** The handler calls nothing, since the stack may have run out. */
+  #watched<First, Second, Value>(
+    method: (this: Session, first: First, second: Second) => Value,
+    first: First,
+    second: Second,
+  ): Value {
+    try {
+      return method.call(this, first, second);
+    } catch (error) {
+      this.lastThrown = error;
+      throw error;
+    }
   }
 
   /** Ends the call. Throws what the store has thrown, whatever the rules made of it: other members did not see that error. */
@@ -67,12 +92,29 @@ export class Session {
   #get(key: Key): unknown {
     const encoded = encodeKey(key);
     const text = this.#read(() => this.#state.get(encoded));
-    this.#count(text);
+    this.#count(encoded, text);
+    this.#checkReads();
     return text === undefined ? undefined : JSON.parse(text);
   }
 
-  #count(text = ''): void {
+  #count(key = '', text = ''): void {
+    this.#reads += 1;
+    this.#readLength += key.length + text.length;
     this.readWork += READ_WORK + Math.floor(text.length / READ_LENGTH_PER_WORK);
+  }
+
+  #checkReads(): void {
+    const { reads, length } = this.#limits;
+    if (this.#reads > reads || this.#readLength > length)
+      this.#exceed(`one call of the rules reads at most ${reads} times and ${length / MIB} MiB`);
+  }
+
+  #exceed(message: string): never {
+    this.excess = usage(
+      message,
+      'look for a loop that does not end, or spread the work over several commands, ticks, steps of a migration or queries',
+    );
+    throw this.excess;
   }
 
   #range(options: RangeOptions = {}): StateEntry[] {
@@ -84,9 +126,15 @@ export class Session {
       throw usage(`the limit of a range is a whole number from 0 to ${RANGE_MAX}`, PAGES_HINT);
     const first = encodeKey(prefix);
     const last = after === undefined ? undefined : encodeKey(after);
-    const entries = this.#read(() => this.#state.range(first, last, limit ?? RANGE_MAX + 1));
+    const { length, rangeLength } = this.#limits;
+    const lengthBefore = this.#readLength;
+    const lengthMax = Math.min(rangeLength, length - lengthBefore);
+    const entries = this.#read(() => this.#state.range(first, last, limit ?? RANGE_MAX + 1, lengthMax));
     this.#count();
-    for (const [, text] of entries) this.#count(text);
+    for (const [key, text] of entries) this.#count(key, text);
+    this.#checkReads();
+    if (this.#readLength - lengthBefore > rangeLength)
+      this.#exceed(`one range has at most ${rangeLength / MIB} MiB`);
     if (entries.length > RANGE_MAX) throw usage(`the range has more than ${RANGE_MAX} entries`, PAGES_HINT);
     return entries.map(([key, text]) => ({ key: decodeKey(key), value: JSON.parse(text) }));
   }
@@ -98,12 +146,15 @@ export class Session {
       return read();
     } catch (error) {
       // Rules that recurse without end can use up the stack inside the store. That is their exception, not its failure.
-      if (!(isError(error) && error.name === 'RangeError' && error.message.includes('call stack')))
-        this.#failure ??= { error };
+      if (!isStackOverflow(error)) this.#failure ??= { error };
       throw error;
     } finally {
       this.#guard.lifted = false;
     }
+  }
+
+  #put(key: Key, value: unknown): void {
+    this.#write(key, this.#encode(value));
   }
 
   #encode(value: unknown): string {
@@ -125,8 +176,10 @@ export class Session {
         `a transaction writes at most ${WRITES_MAX} times and 16 MiB`,
         'spread the work over several commands, ticks or steps of a migration',
       );
+    // The stack can run out between any two calls, so the way back is recorded before the write.
+    this.#undo.push({ key: encoded, before: this.#state.before(encoded) });
     this.writes += entry;
-    this.#undo.push({ key: encoded, before: this.#state.set(encoded, text) });
+    this.#state.set(encoded, text);
   }
 
   #checkOpen(): void {
@@ -135,7 +188,12 @@ export class Session {
         'the state is used after the rules have returned',
         'rules are synchronous: do not keep `tx` or a view',
       );
+    if (this.excess !== undefined) throw this.excess;
   }
+}
+
+export function isStackOverflow(thrown: unknown): boolean {
+  return isError(thrown) && thrown.name === 'RangeError' && String(thrown.message).includes('call stack');
 }
 
 const PAGES_HINT = 'read it in pages, with `limit` and `after`';

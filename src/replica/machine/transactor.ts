@@ -14,16 +14,15 @@ import { readText } from './flat-json.ts';
 import type { Call, Verdict } from './leaves.ts';
 import { ID_DIGITS, type ListedCommand } from './messages.ts';
 import { isRefusal, REFUSED, Refusal } from './refusal.ts';
+import { type Cost, type Cut, FIRST_REVISION } from './revision.ts';
 import type { StateView, TransactContext, Transaction, TransactRules } from './rules.ts';
-import { Session } from './transaction.ts';
+import { isStackOverflow, Session } from './transaction.ts';
 
 /** A member's keys are forgotten beyond this length of their results. */
 const KEYS_LENGTH_MAX = 4_194_304;
 
 /** One call of the rules in a transaction. */
-export interface Transacted extends Verdict {
-  readonly work: number;
-  readonly readWork: number;
+export interface Transacted extends Verdict, Cost {
   readonly thrown?: unknown;
 }
 
@@ -120,37 +119,45 @@ export class Transactor {
 
   /** Calls a function of the rules. Its writes stay only if it returns a value that the state could hold, or undefined. */
   run(call: (tx: Transaction) => unknown): Transacted {
-    const { state, platform } = this.#parts;
-    const session = new Session(state, platform.guard, this.rules.fractions === true);
+    const { state, platform, revision } = this.#parts;
+    const { guard } = platform;
+    const { objections } = guard;
+    const session = new Session(state, guard, revision().limits, this.rules.fractions === true);
     let output: string;
     try {
       const result = call(session.tx());
       if (silence(result))
         throw new Refusal(REFUSED.async, `the rules returned a promise; ${SYNCHRONOUS_HINT}`);
+      if (session.excess !== undefined) throw session.excess;
       output = result === undefined ? '' : resultJson(result);
-    } catch (thrown) {
+    } catch (caught) {
       session.close(false);
+      const thrown = session.excess ?? caught;
       const code = isRefusal(thrown) ? thrown.code : REFUSED.exception;
-      return {
-        accepted: false,
-        output: code,
-        writes: '',
-        work: session.work,
-        readWork: session.readWork,
-        thrown,
-      };
+      const hasObjected = guard.objections !== objections;
+      const cutBy = cutOf(session, thrown) ?? (hasObjected && !isRefusal(thrown) ? 'guard' : undefined);
+      const { work, readWork } = this.#costOf(session, cutBy);
+      return { accepted: false, output: code, writes: '', work, readWork, thrown };
     }
     session.close(true);
-    return { accepted: true, output, writes: session.writes, work: session.work, readWork: session.readWork };
+    const { work, readWork } = this.#costOf(session, cutOf(session, undefined));
+    return { accepted: true, output, writes: session.writes, work, readWork };
   }
 
+  /** No other member can make this one read, so it keeps the wide limits of the first revision. */
   read<Value>(call: (view: StateView) => Value): Value {
-    const session = new Session(this.#parts.state, this.#parts.platform.guard, true);
+    const session = new Session(this.#parts.state, this.#parts.platform.guard, FIRST_REVISION.limits, true);
     try {
-      return call(session.view());
+      const value = call(session.view());
+      if (session.excess !== undefined) throw session.excess;
+      return value;
     } finally {
       session.close(true);
     }
+  }
+
+  #costOf(measured: Cost, cutBy: Cut | undefined): Cost {
+    return cutBy === undefined ? measured : this.#parts.revision().costOf(measured, cutBy);
   }
 
   /** A repeated command is refused with the code of the first. */
@@ -184,6 +191,12 @@ export class Transactor {
       return this.#parts.platform.hexDigest(place).slice(0, ID_DIGITS);
     };
   }
+}
+
+/** Rules that catch a stack overflow are noticed too if it happened in a method of `tx`, which is where their stack is deepest. */
+function cutOf(session: Session, thrown: unknown): Cut | undefined {
+  if (session.excess !== undefined) return 'limit';
+  return isStackOverflow(thrown) || isStackOverflow(session.lastThrown) ? 'stack' : undefined;
 }
 
 function resultJson(result: unknown): string {

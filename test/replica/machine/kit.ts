@@ -131,6 +131,13 @@ export class Order {
     for (const name of names) this.send(name, this.machine.tickMessage(ms));
   }
 
+  /** Lets f+1 members vote for the latest revision. */
+  revise() {
+    const vote = this.machine.readyMessage(this.epoch, true);
+    for (const name of this.epoch.names.slice(0, this.epoch.f + 1)) this.send(name, vote);
+    return this;
+  }
+
   /** Seals, and returns the outcome log of each member. */
   async seal() {
     for (const name of this.epoch.names.slice(0, this.epoch.f + 1))

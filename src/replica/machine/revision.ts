@@ -1,0 +1,63 @@
+// A revision is a version of the machine's own behaviour, as opposed to that of the rules: docs/protocols/machine.md, "Revisions".
+
+/** Limits on what one call of the rules reads. Lengths count the characters of keys and values. */
+export interface ReadLimits {
+  /** Each `get`, each `range` and each entry of a range is one read. */
+  readonly reads: number;
+  readonly length: number;
+  readonly rangeLength: number;
+}
+
+const MIB = 1_048_576;
+
+/** What a revision decides. Changing an entry would change the outcomes of stored machines: add a revision instead. */
+export interface Revision {
+  readonly number: number;
+  readonly limits: ReadLimits;
+  /** Returns what counts of a call's cost, if the place where the call ended may differ between processes. */
+  readonly costOf: (cost: Cost, cutBy: Cut) => Cost;
+}
+
+/** What a call of the rules adds to the next seal, and what else it adds to its member's debt. */
+export interface Cost {
+  readonly work: number;
+  readonly readWork: number;
+}
+
+/** What has ended a call early: the end of the stack, a limit on reads, or the guard. */
+export type Cut = 'stack' | 'limit' | 'guard';
+
+/**
+ * Every machine begins here. Earlier releases apply this revision without any limit on reads, and charge a stack overflow for
+ * whatever it has done. So this departs from them only where they hang, run out of memory or differ among themselves.
+ */
+export const FIRST_REVISION: Revision = {
+  number: 1,
+  limits: { reads: 5_000_000, length: 1_024 * MIB, rangeLength: 128 * MIB },
+  costOf: (cost, cutBy) =>
+    cutBy === 'stack' ? { work: levelled(cost.work), readWork: levelled(cost.readWork) } : cost,
+};
+
+/** Recursion that reads or writes at each level costs more than the threshold on any stack, and typically about the flat amount. */
+function levelled(work: number): number {
+  return work > 32_768 ? 262_144 : work;
+}
+
+export const LATEST_REVISION: Revision = {
+  number: 2,
+  limits: { reads: 200_000, length: 64 * MIB, rangeLength: 64 * MIB },
+  // One recursion can end at the limit in one process and with the stack in another, so both cost the same. The guard may object
+  // at one member only, which must not pause itself and send again what the others have applied.
+  costOf: (_, cutBy) => ({ work: cutBy === 'guard' ? 0 : 2 * MIB, readWork: 0 }),
+};
+
+/** Undefined if this program does not know it. */
+export function revisionNumbered(number: number): Revision | undefined {
+  return [FIRST_REVISION, LATEST_REVISION].find((revision) => revision.number === number);
+}
+
+/**
+ * A member votes for the latest revision by a `ready` with this fingerprint. Earlier releases store that like any other `ready`,
+ * so votes leave the same root at all members until they win.
+ */
+export const REVISION_VOTE = '5e715105e715105e715105e715100002';

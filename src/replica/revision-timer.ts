@@ -1,0 +1,55 @@
+import { WIRE_VERSION_REVISION_2 } from '../codec/index.ts';
+import type { Node } from '../runtime/index.ts';
+import type { EpochMembers } from './machine/index.ts';
+
+const HOUR_MS = 3_600_000;
+/** How long the others wait for a member that has not been connected since this node started. */
+const ABSENT_WAIT_MS = HOUR_MS;
+/** How long they wait for a member that runs an earlier release. A faulty member can pretend to, so this wait must end too. */
+const EARLIER_WAIT_MS = 7 * 24 * HOUR_MS;
+/** A rolling upgrade that takes less than this prints no warning. */
+const WARN_AFTER_MS = 600_000;
+
+/**
+ * Decides when this member votes for the latest revision of a machine. A member that does not know the revision cannot follow the
+ * others from then on, so the vote waits for all members, but for the last f only for a limited time.
+ */
+export class RevisionTimer {
+  readonly #node: Node;
+  readonly #machine: string;
+  /** Since when all but at most f members are known to have the revision. */
+  #quorumSinceMs: number | undefined;
+  #hasWarned = false;
+
+  constructor(node: Node, machine: string) {
+    this.#node = node;
+    this.#machine = machine;
+  }
+
+  isDue({ names, f }: EpochMembers): boolean {
+    const { name: self, machines, ports } = this.#node;
+    const { wireVersions } = machines;
+    const missing = names.filter(
+      (name) => name !== self && (wireVersions.get(name) ?? 0) < WIRE_VERSION_REVISION_2,
+    );
+    const nowMs = ports.clock.nowMs();
+    this.#quorumSinceMs = missing.length > f ? undefined : (this.#quorumSinceMs ?? nowMs);
+    if (this.#quorumSinceMs === undefined) return false;
+    if (missing.length === 0) return true;
+    const earlier = missing.filter((name) => wireVersions.has(name));
+    const waitedMs = nowMs - this.#quorumSinceMs;
+    if (earlier.length === 0) return waitedMs >= ABSENT_WAIT_MS;
+    if (waitedMs >= WARN_AFTER_MS && !this.#hasWarned) this.#warn(earlier, EARLIER_WAIT_MS - waitedMs);
+    return waitedMs >= EARLIER_WAIT_MS;
+  }
+
+  #warn(earlier: readonly string[], leftMs: number): void {
+    this.#hasWarned = true;
+    const hours = Math.max(0, Math.ceil(leftMs / HOUR_MS));
+    this.#node.reporter.warn({
+      code: 'machine-revision',
+      message: `the state machine "${this.#machine}" waits with its limits on reads for an upgrade of quorumcast at ${earlier.join(', ')}`,
+      hint: `upgrade within ${hours} hours: then the others go ahead, and the machine stops wherever an earlier release runs`,
+    });
+  }
+}
