@@ -795,6 +795,7 @@ interface RecoveredCluster {
         readonly after: number;
     }[];
     readonly begunAnew: readonly string[];
+    readonly missingPayloads: number;
 }
 declare function recoverCluster(trusted: ClusterDefinition, options: RecoverOptions): Promise<RecoveredCluster>;
 
@@ -875,6 +876,8 @@ declare class ClusterDefinition {
     readonly coinKeys: readonly Uint8Array[] | undefined;
     readonly record: RecordDefinition | undefined;
     readonly recovered: Recovery | undefined;
+    readonly machines: readonly string[] | undefined;
+    readonly allMachines: boolean;
     readonly committee: Committee;
     readonly members: readonly ClusterMember[];
     readonly digest: Uint8Array;
@@ -938,6 +941,12 @@ declare const clusterSchema: v.ObjectSchema<{
             }, undefined>, undefined>;
         }, undefined>, undefined>;
     }, undefined>, undefined>;
+    readonly machines: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
+        readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
+    }, undefined>, undefined>, v.MaxLengthAction<{
+        name: string;
+    }[], 256, "must name at most 256 machines">]>, undefined>;
+    readonly allMachines: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
     readonly coin: v.OptionalSchema<v.ObjectSchema<{
         readonly kind: v.PicklistSchema<["bls12-381"], undefined>;
         readonly keys: v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 192 digits of lower-case hex">]>, undefined>, v.MaxLengthAction<string[], 256, "must hold at most 256 keys">]>;
@@ -989,6 +998,7 @@ interface NextClusterOptions {
     readonly ordered?: boolean;
     readonly recordKeys?: readonly SignedRecordKey[];
     readonly record?: boolean;
+    readonly machines?: readonly string[];
 }
 declare function nextCluster(current: ClusterDefinition, options: NextClusterOptions): ClusterDefinition;
 

@@ -24,7 +24,7 @@ export interface MachineWait {
    * - `state`: f+1 members must offer the same state, or n−f must agree that the machine is new. After a crash: a quorum must order
    *   this member's last commands.
    * - `pieces`: the pieces of a state.
-   * - `beginning`: f+1 members must run this release before states are compared. Commands are applied meanwhile.
+   * - `beginning`: n−f members must run this release before states are compared. Commands are applied meanwhile.
    * - `time`: f+1 members must tell their clocks before commands are sent.
    * - `version`: these members must be ready for the next version of the rules. Commands are applied meanwhile.
    * - `clients`: a quorum must have rules with `clients: true` before clients are served. Other commands are applied meanwhile.

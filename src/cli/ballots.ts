@@ -3,6 +3,7 @@ import {
   type Ballot,
   type ClusterDefinition,
   type Identity,
+  type KnownMachines,
   loadIdentity,
   notAMember,
   type ProposalsView,
@@ -32,14 +33,24 @@ export interface BallotOptions extends ReachOptions {
 
 export const POLL_MS = 100;
 
+/** What a node knows that goes into the next definition. A node of an earlier release gives no `machines`. */
+interface NextParts {
+  readonly recordKeys: readonly SignedRecordKey[];
+  readonly machines: KnownMachines | undefined;
+}
+
 /** Asks a node for the definition in force. */
 export async function presentAt(
   client: NodeClient,
-): Promise<{ readonly present: ClusterDefinition; readonly recordKeys: readonly SignedRecordKey[] }> {
-  const { definition, recordKeys } = await client.json<{ definition: string; recordKeys: SignedRecordKey[] }>(
+): Promise<{ readonly present: ClusterDefinition } & NextParts> {
+  const { definition, recordKeys, machines } = await client.json<{ definition: string } & NextParts>(
     '/v1/epochs/present',
   );
-  return { present: parseClusterDefinition(definition, `the definition of ${client.url}`), recordKeys };
+  return {
+    present: parseClusterDefinition(definition, `the definition of ${client.url}`),
+    recordKeys,
+    machines,
+  };
 }
 
 /** An operator with the key of a member, at the node of that member. */
@@ -47,6 +58,7 @@ export class Voter {
   readonly keyPath: string;
   readonly present: ClusterDefinition;
   readonly recordKeys: readonly SignedRecordKey[];
+  readonly machines: KnownMachines | undefined;
   readonly signal = interruptSignal();
   readonly #client: NodeClient;
   readonly #identity: Identity;
@@ -62,6 +74,7 @@ export class Voter {
     this.keyPath = keyPath;
     this.present = at.present;
     this.recordKeys = at.recordKeys;
+    this.machines = at.machines;
   }
 
   /** @throws QuorumcastError ERR_IDENTITY, ERR_NOT_A_MEMBER; CommandError */

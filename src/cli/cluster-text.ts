@@ -32,6 +32,7 @@ export function describeCluster(definition: ClusterDefinition): string {
     `${count(n, 'member')}, ${tolerance(f)}, ${definition.form} delivery, payloads up to ${formatBytes(definition.limits.payloadBytes)}`,
     ...(definition.ordered ? ['one order of all messages', recordLine(definition)] : []),
     ...recoveryLines(definition),
+    ...(definition.machines?.length ? [`state machines: ${definition.machines.join(', ')}`] : []),
     ...(definition.givenUp.length === 0
       ? []
       : [
@@ -55,7 +56,7 @@ function recoveryLines({ epoch, recovered }: ClusterDefinition): string[] {
   return [
     `RECOVERED at index ${recovered.ordered}, root ${toBase64(recovered.root)}: all that was ordered later is void`,
     `no member of epoch ${epoch - 1} has approved it, and anybody can write such a file: trust it only by its digest`,
-    ...(states.length === 0 ? [] : [`machines that go on: ${states.join(', ')}`]),
+    `machines that go on: ${states.join(', ') || 'NONE'}; any other one begins anew with its initial state`,
   ];
 }
 
@@ -147,6 +148,7 @@ export function clusterObject(
     limits: definition.limits,
     coin: definition.coinKeys !== undefined,
     ...(record && { record: { origin: record.origin, since: record.since } }),
+    ...(definition.machines && { machines: definition.machines }),
     quorums,
     members: definition.members.map(({ id, name, publicKey, addresses }) => ({
       id,

@@ -36,6 +36,12 @@ export interface EpochDefinition extends Members, Pick<OrderedCluster, 'orderVer
   readonly record?: RecordDefinition | undefined;
   /** Present if this epoch begins after the loss of the one before. */
   readonly recovered?: Recovery | undefined;
+  /** By NodeId. Only clusters that can change their members have it. */
+  readonly members?: readonly { readonly publicKey: Uint8Array }[] | undefined;
+  /** The names of state machines that existed before this epoch. */
+  readonly machines?: readonly string[] | undefined;
+  /** Whether `machines` has all of them. */
+  readonly allMachines?: boolean | undefined;
 }
 
 /** The application's checks of messages and values, as in the options of a node. */

@@ -211,6 +211,8 @@ export {
   type EpochsOnDisk,
   type EpochsView,
   JOIN_HINT,
+  type KnownMachines,
+  machinesToName,
   type NodeInternals,
   openStoppedMember,
   type ProposalsView,

@@ -35,6 +35,8 @@ export interface SignedDefinition {
   readonly record: RecordDefinition | undefined;
   /** Present if the members of the previous epoch are lost, and have not approved this one. Anybody can write that. */
   readonly recovered?: RecoveredRecord | undefined;
+  /** The state machines that are known to exist in this epoch, by name. There may be more. */
+  readonly machines?: readonly string[] | undefined;
   /** By member name. Not verified. */
   readonly signatures: ReadonlyMap<string, Uint8Array>;
   /** By name of a member of the previous epoch. Not verified. */
@@ -237,7 +239,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 function definitionOf(file: Fields, sha256: Sha256): SignedDefinition {
   const { quorumcast, version, name: called, epoch, faulty, previous, record, limits = {} } = file;
-  const { recovered, members: listed, givenUp: gone, signatures = {}, approvals = {} } = file;
+  const { recovered, members: listed, givenUp: gone, machines, signatures = {}, approvals = {} } = file;
   check(quorumcast === 'cluster', 'it is another kind of file');
   check(version === 1, 'its version needs a newer quorumcast');
   const name = nameOf(called, 'name');
@@ -272,6 +274,7 @@ function definitionOf(file: Fields, sha256: Sha256): SignedDefinition {
     members,
     record: recordOf({ name, epoch, previous, record: continued, members }, digest),
     ...(kept && { recovered: kept }),
+    ...(machines !== undefined && { machines: listOf(machines, 'machines').map(machineOf) }),
     signatures: signaturesOf(signatures, 'signatures'),
     approvals: signaturesOf(approvals, 'approvals'),
   };
@@ -299,6 +302,11 @@ function memberOf(value: unknown): SignedDefinition['members'][number] & RecordP
       return address;
     }),
   };
+}
+
+function machineOf(value: unknown): string {
+  const { name } = fieldsOf(value, 'a machine');
+  return nameOf(name, 'machines');
 }
 
 function signaturesOf(value: unknown, key: string): ReadonlyMap<string, Uint8Array> {

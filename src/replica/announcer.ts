@@ -59,10 +59,14 @@ export class Announcer {
     this.#keepTime(undefined);
   }
 
-  /** A member that is upgraded before the others has nobody to agree with, and adds nothing to their order. */
-  #vote({ number, f }: EpochMembers): void {
+  /**
+   * Votes to begin an outcome log over the imported state. That ends any log that others have, so n−f members must first say that
+   * they have none: no quorum can then have signed one.
+   */
+  #vote({ number, names, f }: EpochMembers): void {
     const { node, follower, speaker, peers, messages } = this.#options;
     if (!speaker.isFree('note', follower.index) || peers.runtimes.length <= f) return;
+    if (1 + peers.withoutLog.length < names.length - f) return;
     const note = this.#voter.next(follower.tally.memory, number, node.ports.clock.nowMs());
     if (note !== undefined)
       speaker.say('note', messages.noteMessage(JSON.stringify(note)), () => this.#voter.repeat());

@@ -5,6 +5,8 @@ import { aborter } from './abort.ts';
 import { type BeginningNote, BeginningTally, BeginningVoter, beginningNoteIn } from './beginning.ts';
 import { pinnedBytesMax } from './brake.ts';
 import type { PatientDisk } from './committer.ts';
+import { type Obstacle, obstacleToBeginning } from './first-start.ts';
+import { isCarriedOver } from './lineage.ts';
 import type { MachineMessages } from './machine/index.ts';
 import { isLostPlace, type OrderAccess } from './order-access.ts';
 import type { Peers } from './peers.ts';
@@ -27,6 +29,8 @@ const PIECE_BYTES = 65_536;
 
 export interface ArrivalOptions {
   readonly node: Node;
+  /** The name of the machine. */
+  readonly name: string;
   readonly order: OrderAccess;
   readonly shelf: Shelf;
   readonly disk: PatientDisk;
@@ -132,6 +136,12 @@ export class Arrival {
     return this.#hasMissed ? this.#options.peers.mayHaveState : [];
   }
 
+  /** Why the machine cannot begin with its initial state; undefined if it can. */
+  get obstacle(): Obstacle | undefined {
+    const { node, peers, name } = this.#options;
+    return obstacleToBeginning(node, peers, name);
+  }
+
   /**
    * Resolves once the store holds the state of the others, or to the index after which the machine begins.
    * @throws QuorumcastError ERR_ABORTED, and the errors of the store
@@ -182,6 +192,7 @@ export class Arrival {
           seal: { version, now },
           gapUntil: index < beforeLog ? beforeLog : undefined,
           isUsed: true,
+          isAnew: isCarriedOver(this.#options.peers, base, this.#options.order.epoch.f) ? undefined : true,
           mayHaveVoted: true,
         };
         return { root: rootOf(offer), peers, meta: encodeSaved(saved, node.current.definition) };
@@ -267,6 +278,7 @@ export class Arrival {
     if (read < order.length - LOOK_BACK || nowMs - this.#sinceMs < LISTEN_MS) return;
     const { epoch } = order;
     if (this.#hasBegun || this.doubters.length > 0 || peers.withLog(() => true).length > epoch.f) return;
+    if (this.obstacle !== undefined) return;
     const note = this.#voter.next(this.#tally.memory, epoch.number, nowMs);
     if (note === undefined) return;
     if ('vote' in note) this.#savingVote = this.#saveAndSay(note, read);
@@ -307,5 +319,5 @@ export class Arrival {
 
 /** The note of an empty state that begins after this index. */
 export function savedAnew(index: number): Saved {
-  return { index, log: { base: index, size: 0, edge: '' }, isUsed: false };
+  return { index, log: { base: index, size: 0, edge: '' }, isUsed: false, isAnew: index > 0 || undefined };
 }

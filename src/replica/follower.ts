@@ -91,6 +91,7 @@ export class Follower {
   #base: number | undefined;
   #nextLeaf: number;
   #isUsed: boolean;
+  #isAnew: true | undefined;
   #mayHaveVoted: true | undefined;
   #diverged: Diverged | undefined;
   #isNoteDue = false;
@@ -112,6 +113,7 @@ export class Follower {
     this.#base = log.base;
     this.#nextLeaf = log.size;
     this.#isUsed = saved.isUsed;
+    this.#isAnew = saved.isAnew;
     this.#mayHaveVoted = saved.mayHaveVoted;
     this.#diverged = saved.diverged;
     this.#committer = new Committer({
@@ -170,6 +172,11 @@ export class Follower {
 
   get isUsed(): boolean {
     return this.#isUsed;
+  }
+
+  /** As in `Saved`. */
+  get isAnew(): true | undefined {
+    return this.#isAnew;
   }
 
   /** Whether a note of this member may still count. A liar could complete that vote at any later time. */
@@ -424,6 +431,7 @@ export class Follower {
     const steps = this.machine.rebase(index);
     this.#base = index;
     this.#nextLeaf = 0;
+    this.#isAnew = undefined;
     this.#diverged = undefined;
     this.#committer.rebase(index);
     this.#take(steps, undefined, undefined);
@@ -432,6 +440,8 @@ export class Follower {
   /** Saves the state if that is due. */
   tick(nowMs: number): void {
     this.#pace();
+    // A state that a quorum has signed is in use, whoever has submitted its commands.
+    if (!this.#isUsed && this.#options.log.certified > 0) [this.#isUsed, this.#isNoteDue] = [true, true];
     const { sealCost, unsealedWork, isPlain } = this.machine;
     // Many writes are about to be sealed, and would be written twice. Readers of the feed should not wait for that.
     const sealMs = isPlain || this.#feed ? 0 : Math.min(UNSEALED_MS_MAX, unsealedWork / COST_BYTES_PER_MS);
@@ -472,6 +482,7 @@ export class Follower {
         tally,
         mayHaveVoted: this.#mayHaveVoted,
         isUsed: this.#isUsed,
+        isAnew: this.#isAnew,
         diverged: this.#diverged,
         rules: this.#options.rulesDigests.get(seal?.version ?? this.machine.version),
       },

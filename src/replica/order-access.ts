@@ -1,6 +1,6 @@
 import type { Delivery, DeliveryBatch, Members, QuorumcastNode } from '../api/index.ts';
 import { QuorumcastError, type Signal } from '../base/index.ts';
-import type { Node } from '../runtime/index.ts';
+import { MACHINE_CONSUMER_PREFIX, type Node } from '../runtime/index.ts';
 import type { EpochMembers, MachinePlatform } from './machine/index.ts';
 
 /** The calls of a node that carry a machine's messages. */
@@ -38,7 +38,7 @@ export class OrderAccess {
   constructor(node: Node, given: Messenger, machine: string, platform: MachinePlatform) {
     this.#node = node;
     this.#wrapper = given === node ? undefined : given;
-    this.#consumer = `state-${machine}`;
+    this.#consumer = MACHINE_CONSUMER_PREFIX + machine;
     this.#platform = platform;
   }
 

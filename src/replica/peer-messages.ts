@@ -23,19 +23,21 @@ export type ProvenOffer = { readonly offer: SealOffer; readonly epoch: number } 
   | { readonly notes: readonly number[] }
 );
 
+/** What a replica says of its state. One that starts, fetches or closes says none of this. */
+export interface Standing {
+  /** The index after which its outcome log begins. */
+  readonly base?: number | undefined;
+  /** The machine began at `base` with its initial state, or may have. Otherwise only the outcome log began there. */
+  readonly isAnew?: true | undefined;
+  /** It has never had a state of this machine. */
+  readonly isNew?: true | undefined;
+  /** Its state comes from the file of an earlier release, and has no outcome log yet. */
+  readonly isImported?: true | undefined;
+}
+
 export type PeerMessage =
-  /**
-   * Its sender runs the machine, and may have another state than before. `base` is absent while it has no outcome log. `asks` wants
-   * a hello in return.
-   */
-  | {
-      readonly kind: 'hello';
-      readonly runtime: string;
-      readonly base?: number | undefined;
-      readonly asks?: boolean;
-      /** It has never had a state of this machine. One that starts or closes may have one without an outcome log. */
-      readonly isNew?: true | undefined;
-    }
+  /** Its sender runs the machine, and may have another state than before. `asks` wants a hello in return. */
+  | ({ readonly kind: 'hello'; readonly runtime: string; readonly asks?: boolean } & Standing)
   /** Asks for the last seals. `fresh` also asks to bring about another one. */
   | { readonly kind: 'want'; readonly fresh: boolean }
   | { readonly kind: 'offers'; readonly offers: readonly SealOffer[] }
@@ -62,10 +64,19 @@ export function decodePeerMessage(body: Uint8Array): PeerMessage | undefined {
   if (body.length > BYTES_MAX) return undefined;
   try {
     const fields = JSON.parse(String.fromCharCode(...body));
-    const { format, kind, runtime, base, asks, isNew, fresh, offers, id, sizes, roots } = fields;
+    const { format, kind, runtime, base, asks, isNew, isAnew, isImported } = fields;
+    const { fresh, offers, id, sizes, roots } = fields;
     if (format !== FORMAT) return undefined;
     if (kind === 'hello' && isText(runtime, /^[\w.+-]{1,32}$/) && (base === undefined || isCount(base)))
-      return { kind, runtime, base, asks: asks === true, ...(isNew === true && { isNew }) };
+      return {
+        kind,
+        runtime,
+        base,
+        asks: asks === true,
+        ...(isNew === true && { isNew }),
+        ...(isAnew === true && { isAnew }),
+        ...(isImported === true && { isImported }),
+      };
     if (kind === 'want') return { kind, fresh: fresh === true };
     if (kind === 'offers' && isList(offers, OFFERS_MAX, isOffer)) return { kind, offers };
     if (kind === 'proven') return provenIn(fields);

@@ -1,6 +1,6 @@
 import { TokenBucket } from '../engine/index.ts';
 import type { Channel, Node } from '../runtime/index.ts';
-import { decodePeerMessage, encodePeerMessage, type PeerMessage } from './peer-messages.ts';
+import { decodePeerMessage, encodePeerMessage, type PeerMessage, type Standing } from './peer-messages.ts';
 
 /** What a peer's messages may cost in a second. A question costs one for each root or offer that it asks for. */
 const COST_PER_SECOND = 256;
@@ -10,6 +10,7 @@ type Hello = Extract<PeerMessage, { kind: 'hello' }>;
 /** The other replicas of one machine: their channel, and what each has said of itself. */
 export class Peers {
   readonly #node: Node;
+  readonly #name: string;
   readonly #channel: Channel;
   readonly #hellos = new Map<string, Hello>();
   readonly #budgets = new Map<string, TokenBucket>();
@@ -23,6 +24,7 @@ export class Peers {
     receive: (from: string, message: PeerMessage) => void,
   ) {
     this.#node = node;
+    this.#name = name;
     this.#own = { kind: 'hello', runtime };
     this.#channel = node.channels.open(`machine/${name}`, {
       linked: (peer) => {
@@ -61,11 +63,30 @@ export class Peers {
   }
 
   /** The connected members whose outcome log begins at a base that `fits`. */
-  withLog(fits: (base: number) => boolean): readonly string[] {
+  withLog(fits: (base: number, isAnew: boolean) => boolean): readonly string[] {
     return this.#channel.peers().filter((peer) => {
-      const base = this.#hellos.get(peer)?.base;
-      return base !== undefined && fits(base);
+      const { base, isAnew = false } = this.#hellos.get(peer) ?? {};
+      return base !== undefined && fits(base, isAnew);
     });
+  }
+
+  /** The connected members that say that they have never had a state that was in use. They need not run the machine. */
+  get withoutState(): readonly string[] {
+    return this.#channel
+      .peers()
+      .filter(
+        (peer) =>
+          this.#hellos.get(peer)?.isNew === true ||
+          this.#node.inventory.of(peer)?.kept.includes(this.#name) === false,
+      );
+  }
+
+  /** The connected members that say that they have no outcome log that is in use. */
+  get withoutLog(): readonly string[] {
+    const stateless = this.withoutState;
+    return this.#channel
+      .peers()
+      .filter((peer) => stateless.includes(peer) || this.#hellos.get(peer)?.isImported === true);
   }
 
   /** The other members, except the connected ones that say that they have never had a state. */
@@ -84,8 +105,8 @@ export class Peers {
   }
 
   /** Tells all that this member has another outcome log from now on, or none. */
-  announce(base: number | undefined, isNew?: true): void {
-    this.#own = { ...this.#own, base, isNew };
+  announce(standing: Standing): void {
+    this.#own = { kind: 'hello', runtime: this.#own.runtime, ...standing };
     this.sendAll(this.#own);
   }
 
@@ -105,7 +126,7 @@ export class Peers {
   }
 
   close(): void {
-    this.announce(undefined);
+    this.announce({});
     this.#channel.close();
   }
 }

@@ -18,6 +18,7 @@ import { divergedError, divergenceText, type Sources } from './divergence.ts';
 import { editedWarning, rulesDigests } from './edited-rules.ts';
 import { type Ending, Follower } from './follower.ts';
 import { noteLastSeal } from './last-seal.ts';
+import { begunAnewAt, continues, type UsedState } from './lineage.ts';
 import {
   type CheckedRules,
   type ImportedState,
@@ -28,7 +29,7 @@ import {
 } from './machine/index.ts';
 import { type Messenger, OrderAccess } from './order-access.ts';
 import { OutcomeLog } from './outcome-log.ts';
-import type { PeerMessage } from './peer-messages.ts';
+import type { PeerMessage, SealOffer } from './peer-messages.ts';
 import { Peers } from './peers.ts';
 import { LogGap } from './recorded-order.ts';
 import { type Observed, stateOf, waitsOf } from './report.ts';
@@ -121,6 +122,10 @@ export class Replica implements HostedMachine {
   #need: Need | undefined;
   /** The last follower that was current. Programs read its state until the next one has come as far. */
   #served: Follower | undefined;
+  /** The last follower, also after its end, for as long as the store has its state. */
+  #latest: Follower | undefined;
+  /** What the peers were last told about this machine. */
+  #toldHolding: Replica['holding'] | undefined;
   /** The number of callers that wait for a seal. */
   #sealWaiters = 0;
   /** Where the follower stood when it saw that the others have a later outcome log. */
@@ -238,6 +243,22 @@ export class Replica implements HostedMachine {
     return isAwaited || this.#arrival !== undefined || this.#watch?.isInvestigating === true;
   }
 
+  get holding(): HostedMachine['holding'] {
+    if (this.#follower !== undefined) return this.#follower.isUsed ? 'used' : 'unused';
+    return this.#arrival?.isNewcomer === true ? 'none' : 'unknown';
+  }
+
+  get isCertified(): boolean {
+    return (this.#log?.certified ?? 0) > 0;
+  }
+
+  /** Undefined unless the store has a state that was in use. */
+  get #usedState(): UsedState | undefined {
+    if (this.#latest?.isUsed !== true) return undefined;
+    const mayBeImported = [...this.#options.rules.versions.values()].some(({ form }) => form === 'plain');
+    return { base: this.#latest.base, mayBeImported };
+  }
+
   /** Resolves once it has a state that is no older than what was ordered here at its start. @throws QuorumcastError */
   async whenStarted(): Promise<void> {
     while (this.#served === undefined) {
@@ -297,6 +318,7 @@ export class Replica implements HostedMachine {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.node.machines.remove(this);
+    if (!this.#isCrashed) this.node.inventory.update();
     this.#report('closed', this.#failed?.message ?? 'it was closed');
   }
 
@@ -392,6 +414,7 @@ export class Replica implements HostedMachine {
     const shelf = this.#shelf as Shelf;
     this.#arrival = new Arrival({
       node: this.node,
+      name: this.name,
       order: this.#order,
       shelf,
       disk: this.#disk,
@@ -407,7 +430,7 @@ export class Replica implements HostedMachine {
       signal: this.#ending.signal,
       onProgress: (progress) => this.#options.onProgress?.(progress),
     });
-    if (isNewcomer) this.#peers.announce(undefined, true);
+    if (isNewcomer) this.#peers.announce({ isNew: true });
     this.#review();
     this.#arrival.tick(this.node.ports.clock.nowMs());
     const begins = await this.#arrival.run();
@@ -475,6 +498,7 @@ export class Replica implements HostedMachine {
       this.#warn(editedWarning(this.name, version));
     this.#follower = follower;
     this.#keeper = keeper;
+    this.#latest = follower;
     this.#arrival = undefined;
     this.#divergence = saved.diverged ?? this.#divergence;
     this.#outdatedAt = undefined;
@@ -519,7 +543,7 @@ export class Replica implements HostedMachine {
               node.reporter.warn({ code: 'machine-diverged', message, hint });
             },
           });
-    this.#peers.announce(base);
+    this.#peers.announce(base === undefined ? { isImported: true } : { base, isAnew: follower.isAnew });
   }
 
   /** Returns what comes after a follower. @throws what ends the replica */
@@ -538,7 +562,7 @@ export class Replica implements HostedMachine {
     if (ending.kind === 'anew' && follower.isUsed) throw begunAnew(this.name);
     this.#follower = undefined;
     this.#watch = undefined;
-    this.#peers.announce(undefined);
+    this.#peers.announce({});
     shelf.withdraw();
     log.suspend();
     const { diverged } = follower;
@@ -576,7 +600,12 @@ export class Replica implements HostedMachine {
   }
 
   #receive(from: string, message: PeerMessage): void {
-    if (message.kind === 'offers' || message.kind === 'proven') this.#search.hear(from, message);
+    const used = this.#usedState;
+    const fits = ({ base }: SealOffer): boolean =>
+      used === undefined || continues(used, base, this.#peers, this.#order.epoch.f);
+    if (message.kind === 'proven' && !fits(message.offer)) return;
+    if (message.kind === 'proven') this.#search.hear(from, message);
+    else if (message.kind === 'offers') this.#search.hear(from, { offers: message.offers.filter(fits) });
     else if (message.kind !== 'want') this.#watch?.comparison.receive(from, message);
     else {
       this.#peers.send(from, { kind: 'offers', offers: this.#shelf?.offers ?? [] });
@@ -590,6 +619,12 @@ export class Replica implements HostedMachine {
     const nowMs = this.node.ports.clock.nowMs();
     const follower = this.#follower;
     if (this.node.state === 'closed') return;
+    const used = this.#usedState;
+    if (used !== undefined && begunAnewAt(used, this.#peers).length > this.#order.epoch.f) {
+      this.#failed ??= begunAnew(this.name);
+      this.#end();
+      return;
+    }
     this.#arrival?.tick(nowMs);
     if (follower !== undefined && !follower.isEnded) {
       follower.tick(nowMs);
@@ -660,6 +695,7 @@ export class Replica implements HostedMachine {
 
   #observed(): Observed {
     return {
+      name: this.name,
       failed: this.#failed,
       diskFailure: this.#disk.failure,
       arrival: this.#arrival,
@@ -677,6 +713,8 @@ export class Replica implements HostedMachine {
 
   /** Reports a change of its state, and refuses the calls that wait if it has diverged. */
   #review(): void {
+    if (this.holding !== this.#toldHolding) this.node.inventory.update();
+    this.#toldHolding = this.holding;
     const observed = this.#observed();
     const state = stateOf(observed);
     if (state === this.#reported || this.#isClosed) return;
@@ -763,7 +801,7 @@ function begunAnew(name: string): QuorumcastError {
     'ERR_DIVERGED',
     `the other members had no state "${name}" and have begun it anew`,
     {
-      hint: 'this member keeps the old state, perhaps its last copy: docs/protocols/state.md, "No majority", says how to go on with either',
+      hint: 'this member keeps the old state, perhaps its last copy: docs/protocols/state.md, "Another beginning", says how to go on with either',
     },
   );
 }

@@ -18,6 +18,7 @@ const REORDERING =
 
 /** The parts of a replica from which its report is computed. */
 export interface Observed {
+  readonly name: string;
   readonly failed: QuorumcastError | undefined;
   readonly diskFailure: QuorumcastError | undefined;
   readonly arrival: Arrival | undefined;
@@ -58,6 +59,7 @@ export function waitsOf(observed: Observed): MachineWait[] {
   if (observed.isReordering) return [wait('state', observed.peers.all, REORDERING)];
   return [
     ...divergenceWaits(observed),
+    ...otherBeginnings(observed),
     ...(diskFailure ? [wait('disk', [], `it goes on once it can write again: ${diskFailure.message}`)] : []),
     ...(arrival ? [arrivalWait(arrival, observed)] : []),
     ...(follower ? followerWaits(follower, observed) : []),
@@ -91,7 +93,15 @@ function divergenceWaits({ follower, watch, epoch }: Observed): MachineWait[] {
   ];
 }
 
-function arrivalWait(arrival: Arrival, { peers, epoch }: Observed): MachineWait {
+/** Outcome logs with different bases are never compared, so a difference would otherwise go unnoticed. */
+function otherBeginnings({ follower, peers }: Observed): MachineWait[] {
+  const own = follower?.base;
+  const others = own === undefined ? [] : peers.withLog((base) => base !== own);
+  const text = `the outcome log of ${others.join(', ')} has another beginning than that of this member`;
+  return others.length === 0 ? [] : [wait('differing', others, text)];
+}
+
+function arrivalWait(arrival: Arrival, { name, peers, epoch }: Observed): MachineWait {
   const { givers, progress, isNewcomer, takesRecovered, doubters } = arrival;
   if (givers !== undefined) {
     const done = progress === undefined ? '' : `: ${progress.pieces} of about ${progress.of} pieces`;
@@ -112,8 +122,24 @@ function arrivalWait(arrival: Arrival, { peers, epoch }: Observed): MachineWait 
           'it needs the recovered state: start a member with the backup, and run the machine there',
         )
       : wait('pieces', holders, `it fetches the recovered state from ${holders.join(', ')}`);
-  const others = peers.all.filter((name) => !holders.includes(name));
-  const anew = isNewcomer ? `, or ${epoch.names.length - epoch.f} that agree that it is new` : '';
+  const others = peers.all.filter((peer) => !holders.includes(peer));
+  const { obstacle } = arrival;
+  if (obstacle?.kind === 'named' && holders.length <= epoch.f)
+    return wait(
+      'state',
+      others,
+      `the definition names this machine, and no member has proved its state: start one that has it, or restore a backup. Only if no copy is left, \`quorumcast cluster propose --without-machine ${name}\` lets it BEGIN ANEW`,
+    );
+  if (obstacle?.kind === 'unconfirmed' && isNewcomer)
+    return wait(
+      'state',
+      obstacle.members,
+      `the members have changed, so this machine may exist: it waits for the state of ${obstacle.members.join(', ')}, or for word that they have none. For a new machine, \`quorumcast cluster propose\` puts on record which ones exist`,
+    );
+  const anew =
+    isNewcomer && obstacle === undefined
+      ? `, or ${epoch.names.length - epoch.f} that agree that it is new`
+      : '';
   const awaited = holders.length > epoch.f ? holders : others;
   const { formerConsumer } = arrival;
   const gone =
@@ -153,7 +179,11 @@ function followerWaits(follower: Follower, observed: Observed): MachineWait[] {
     );
   if (base === undefined)
     waits.push(
-      wait('beginning', absent, `states are not compared until ${epoch.f + 1} members run this release`),
+      wait(
+        'beginning',
+        absent,
+        `states are not compared until ${epoch.names.length - epoch.f} members run this release`,
+      ),
     );
   const upgrade = machine.upgrade(epoch);
   if (upgrade?.isOpening) {

@@ -32,6 +32,8 @@ export interface Saved {
   readonly hasMissed?: true | undefined;
   /** Whether correct members have used this state: then it is never dropped for an empty one. */
   readonly isUsed: boolean;
+  /** The machine began with its initial state at the base of `log`, which is not 0. It is also set if that is not known. */
+  readonly isAnew?: true | undefined;
   readonly diverged?: Diverged | undefined;
   /** A digest of this member's rules of the version in force. Absent in a fetched state, and in one of an earlier release. */
   readonly rules?: string | undefined;

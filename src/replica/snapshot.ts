@@ -113,7 +113,8 @@ export function snapshotPiece({ sources }: Replica, root: Uint8Array, path: Path
 
 /** The note with which a store goes on from a snapshot. */
 export function noteOf({ index, log, seal }: Snapshot, definition: EpochDefinition): string {
-  return encodeSaved({ index, log, seal, isUsed: true, mayHaveVoted: true }, definition);
+  const isAnew = log.base > 0 || undefined;
+  return encodeSaved({ index, log, seal, isUsed: true, isAnew, mayHaveVoted: true }, definition);
 }
 
 function unusable(machine: string, why: string): QuorumcastError {

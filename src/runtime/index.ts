@@ -3,7 +3,7 @@ export { type Cancel, type DrivenClock, type NodeClock, pause, within } from './
 export type { CosigningHook, Cosignings } from './cosignings.ts';
 export type { AnswerLinks, Epochs, StatusSource, Votes } from './epochs.ts';
 export { EventReporter } from './event-reporter.ts';
-export { type HostedMachine, MESSAGE_BYTES } from './machines.ts';
+export { type HostedMachine, MACHINE_CONSUMER_PREFIX, MESSAGE_BYTES } from './machines.ts';
 export { Node, type NodeSetup, nodeBehind } from './node.ts';
 export type {
   Files,

@@ -1,8 +1,12 @@
 import type { MachineStatus } from '../api/index.ts';
 import { QuorumcastError } from '../base/index.ts';
+import { type Holdings, isMachineName } from './inventory.ts';
 
 /** What a message takes in the log besides its payload, roughly. */
 export const MESSAGE_BYTES = 16;
+
+/** A machine reads the order as the consumer with this prefix and its name. */
+export const MACHINE_CONSUMER_PREFIX = 'state-';
 
 /** A state machine, as the node that runs it knows it. */
 export interface HostedMachine {
@@ -13,6 +17,13 @@ export interface HostedMachine {
   readonly isBraking: boolean;
   /** Whether a caller waits for something that only a timer brings about. Test clusters then let time pass. */
   readonly isBusy: boolean;
+  /**
+   * `none`: it has never had a state. `unused`: it applies the order to a state that no correct member is known to rely on.
+   * `unknown`: it applies nothing at present, and may have a state.
+   */
+  readonly holding: 'none' | 'unused' | 'used' | 'unknown';
+  /** Whether a quorum has signed its outcome log. */
+  readonly isCertified: boolean;
   status(): MachineStatus;
   /** The epoch is about to end. What it broadcasts at once is still ordered in it. */
   beforeEpochEnds(): void;
@@ -71,6 +82,25 @@ export class Machines {
 
   get all(): readonly HostedMachine[] {
     return [...this.#byName.values()];
+  }
+
+  /** The names of those that apply the order to a state. */
+  get running(): readonly string[] {
+    return this.all.flatMap(({ name, holding }) =>
+      holding === 'unused' || holding === 'used' ? [name] : [],
+    );
+  }
+
+  /** The `consumers` of the order show which machines that do not run now have had a state here. */
+  holdings(consumers: Iterable<string>): Holdings {
+    const stored = [...consumers].flatMap((consumer) =>
+      consumer.startsWith(MACHINE_CONSUMER_PREFIX) ? [consumer.slice(MACHINE_CONSUMER_PREFIX.length)] : [],
+    );
+    const kept = [...new Set([...stored, ...this.#byName.keys()])].filter((name) => {
+      const holding = this.get(name)?.holding;
+      return isMachineName(name) && holding !== 'none' && holding !== 'unused';
+    });
+    return { running: this.running, kept };
   }
 
   /** The lowest index that a machine has pinned. */

@@ -61,6 +61,7 @@ import { within } from './clock.ts';
 import { Cosignings } from './cosignings.ts';
 import type { Epochs, StatusSource, Votes } from './epochs.ts';
 import { EventReporter } from './event-reporter.ts';
+import { Inventory } from './inventory.ts';
 import { Machines } from './machines.ts';
 import type { Ports, StorageNotices } from './ports.ts';
 import { Readers } from './readers.ts';
@@ -104,6 +105,8 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   /** Carries messages between members outside the order. It is not part of the public interface. */
   readonly channels: Channels;
   readonly machines = new Machines(() => this.#current?.driver.wake());
+  /** Which members have which machines. It is not part of the public interface. */
+  readonly inventory: Inventory;
   /** Has the roots of this member's logs cosigned. It is not part of the public interface. */
   readonly cosignings: Cosignings;
   readonly #setup: NodeSetup<Definition>;
@@ -128,6 +131,10 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     this.channels = new Channels(ports.platform.sha256, (topic, cause) => {
       if (logger === undefined) ports.platform.listenerThrew(`the channel "${topic}" failed`, cause);
       else logger.error('channel.failed', { topic, cause });
+    });
+    this.inventory = new Inventory(this.channels, () => {
+      const consumers = this.#readers?.order?.store.consumers();
+      return consumers && this.machines.holdings(consumers.keys());
     });
     this.cosignings = new Cosignings(this.channels, {
       crypto: ports.platform.crypto,
@@ -454,6 +461,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   async deleteConsumer(name: string): Promise<boolean> {
     let isDeleted = false;
     for (const consumers of this.readers.all) isDeleted = (await consumers.delete(name)) || isDeleted;
+    this.inventory.update();
     return isDeleted;
   }
 

@@ -127,6 +127,39 @@ test('the only holder of a state keeps it when the others begin anew', async () 
   expect(await scene.submit(1, 1)).toBe(1);
 });
 
+test.each([
+  ['a plain object', counter(), 5],
+  ['keys', bank(), { to: 'ann', amount: 5 }],
+])(
+  'a holder of %s that was away keeps its state when the others have begun anew',
+  async (_, rules, command) => {
+    const scene = await Scene.open();
+    await scene.replicate([0], rules);
+    await scene.submit(0, command);
+    await scene.trim(scene.ids);
+    await scene.done(scene.machines[0].close());
+    scene.stop([0]);
+    await scene.replicate([1, 2, 3], rules);
+    await scene.submit(1, command);
+    await scene.trim([1, 2, 3]);
+    await scene.start([0]);
+    await scene.trim([0]);
+    const stored = () => scene.node(0).ports.storage.openState('state', { owner: 'cluster scene' });
+    await expect(scene.replicate([0], rules)).rejects.toMatchObject({ code: 'ERR_DIVERGED' });
+    const store = await scene.done(stored());
+    expect([store.partial, JSON.parse(store.meta).log.base]).toEqual([false, 0]);
+  },
+);
+
+test('members say when the outcome log of another one begins elsewhere', async () => {
+  const scene = await Scene.open();
+  await scene.replicate(scene.correct, counter());
+  await scene.submit(0, 5);
+  scene.impersonate(3, () => undefined, 7);
+  await scene.run(1_000);
+  expect(scene.status(0)).toMatchObject({ ready: true, waitsFor: [{ code: 'differing', members: ['p3'] }] });
+});
+
 test.each([4, 7])(
   '%i members with files of an earlier release, each at another index, are upgraded one by one',
   async (n) => {

@@ -24,10 +24,7 @@ test('a liar cannot complete an old vote once its voters have fetched the state'
   await scene.trim(scene.ids);
   const before = scene.ordered();
   const hidden = [1, 2].map((id) => scene.node(id).channels);
-  for (const own of hidden) {
-    const ownTake = own.take.bind(own);
-    own.take = (from, frame) => from === 'p3' || ownTake(from, frame);
-  }
+  for (const own of hidden) own.take = () => true;
   const begun = [1, 2].map((id) => scene.begin(id, counter()));
   await scene.run(5_000);
   const votes = (await notesAfter(scene, before)).filter(({ vote }) => vote !== undefined).slice(-2);
@@ -44,7 +41,7 @@ test('a liar cannot complete an old vote once its voters have fetched the state'
   expect(scene.ordered() - ordered).toBeLessThanOrEqual(4);
 });
 
-test('a liar cannot end an outcome log by supporting the proposal of a member that came late', async () => {
+test('a member that is upgraded late proposes no new outcome log, whatever a liar says', async () => {
   const scene = await Scene.open();
   const upgrade = async (id) => {
     const index = await scene.say(0, { command: 0 });
@@ -53,16 +50,16 @@ test('a liar cannot end an outcome log by supporting the proposal of a member th
     await scene.replicate([id], counter());
     await scene.run(3_000);
   };
-  for (const id of scene.correct) await upgrade(id);
+  for (const id of [0, 1, 3]) await upgrade(id);
+  const { index } = await scene.done(scene.machines[0].submitWithReceipt(0));
+  await scene.done(scene.machines[3].close());
+  const hello = { kind: 'hello', runtime: '0.0.0', isImported: true };
+  scene.impersonate(3, ({ kind }) => (kind === 'hello' ? hello : undefined));
+  const before = scene.ordered();
+  await upgrade(2);
   await scene.certified(scene.correct);
-  const { base } = scene.status(0).outcomes;
-  const proposals = (await notesAfter(scene, 0)).filter(({ propose }) => propose === 'carry');
-  expect(proposals.at(-1).index).toBeGreaterThan(base);
-  await scene.note(3, { support: proposals.map(({ index }) => index) });
-  await scene.submit(0, 1);
-  await scene.run(3_000);
-  expect(scene.correct.map((id) => scene.status(id).outcomes.base)).toEqual([base, base, base]);
-  await scene.certified(scene.correct);
+  expect((await notesAfter(scene, before)).filter(({ propose }) => propose !== undefined)).toEqual([]);
+  await scene.done(scene.machines[0].receipt(index));
 });
 
 test('a member without a data directory gets the state while a flood turns its log over', async () => {

@@ -34,6 +34,8 @@ export async function run(
       if (isUnsigned(opened) && options.trustUnsigned !== true) throw unsigned();
       return { backup: opened, ...(await verifyBackup(opened, { signal, onProgress })) };
     });
+    const hasAllMessages = backup.firstIndex === 1 && payloads === backup.end.size;
+    if (backup.lacking.length > 0 && !hasAllMessages) throw lacksStates(backup.lacking);
     const but = isUnsigned(backup) ? ', but for what no quorum has signed' : '';
     terminal.emit(
       { verified: true, ...backupJson(backup), payloads },
@@ -43,7 +45,11 @@ export async function run(
         `  payloads  ${payloads} of ${backup.end.size}, with all that the states have yet to apply`,
       ].join('\n'),
     );
-    const { epoch } = backup.definition;
+    const { epoch, allMachines } = backup.definition;
+    if (backup.states.length === 0 && !hasAllMessages && !allMachines)
+      terminal.warn(
+        'it has no state and lacks payloads: if the cluster runs a state machine, this backup cannot restore it',
+      );
     if (epoch < (anchor.epoch ?? 0))
       terminal.warn(
         `it ends in epoch ${epoch}, and your definition is of epoch ${anchor.epoch}: keys of the past vouch for it`,
@@ -52,6 +58,14 @@ export async function run(
   } catch (error) {
     return refuse(terminal, error);
   }
+}
+
+function lacksStates(machines: readonly string[]): ProofError {
+  return new ProofError(
+    'missing',
+    `this backup is not whole: it lacks the state of ${machines.map((name) => `"${name}"`).join(', ')}`,
+    'run `quorumcast backup DIR` at a member that runs every machine',
+  );
 }
 
 function unsigned(): ProofError {

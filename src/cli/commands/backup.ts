@@ -60,7 +60,10 @@ export async function run(
         'what no quorum has signed is the word of this member: a backup while a quorum runs replaces it',
       );
     for (const { machine, reason } of failures) terminal.warn(`"${machine}" was not backed up: ${reason}`);
-    return failures.length === 0 ? EXIT.ok : EXIT.failed;
+    const absent = backup.lacking.filter((name) => failures.every(({ machine }) => machine !== name));
+    for (const name of absent)
+      terminal.warn(`"${name}" was not backed up: the definition names it, and this member does not run it`);
+    return failures.length + absent.length === 0 ? EXIT.ok : EXIT.failed;
   } catch (error) {
     if (signal.aborted) throw interrupted();
     return refuseRecord(cli, error);

@@ -1,22 +1,31 @@
 import { toHex } from '../../base/index.ts';
-import { missingRecordKeys, nextCluster, noteVote } from '../../node/index.ts';
+import {
+  type KnownMachines,
+  machinesToName,
+  missingRecordKeys,
+  nextCluster,
+  noteVote,
+} from '../../node/index.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import { type BallotOptions, Voter } from '../ballots.ts';
 import type { Cli } from '../cli.ts';
+import { usage } from '../command-error.ts';
 import { type ChangeOptions, readChange } from '../definition-options.ts';
 import type { ExitCode } from '../exit.ts';
 
+interface ProposeOptions extends BallotOptions, ChangeOptions {
+  readonly withoutMachine?: readonly string[];
+  readonly nameMachines?: boolean;
+}
+
 /** Proposes the next epoch at this member's node, and votes for it. */
-export async function run(
-  cli: Cli,
-  args: readonly string[],
-  options: BallotOptions & ChangeOptions,
-): Promise<ExitCode> {
+export async function run(cli: Cli, args: readonly string[], options: ProposeOptions): Promise<ExitCode> {
   const { terminal, cwd } = cli;
   const change = await readChange(cwd, args, options);
   const voter = await Voter.of(cli, options);
   const { present, recordKeys } = voter;
-  const next = nextCluster(present, { ...change, recordKeys });
+  const machines = voter.machines && machinesOf(voter.machines, options);
+  const next = nextCluster(present, { ...change, recordKeys, ...(machines && { machines }) });
   await noteVote(voter.keyPath, present, next, options.instead === true);
   const digest = toHex(next.digest);
   const answer = await voter.cast({ action: 'propose', digest, definition: JSON.stringify(next) });
@@ -30,9 +39,23 @@ export async function run(
     terminal.warn(
       `epoch ${next.epoch} gets NO RECORD and no receipts: the record key of ${keyless.join(', ')} is missing`,
     );
+  if (machines === undefined && voter.machines !== undefined && voter.machines.names.length > 0)
+    terminal.warn(
+      `epoch ${next.epoch} does not name the machines ${voter.machines.names.join(', ')}, since ${voter.machines.unheard.join(', ')} may run an earlier release. If that is not so, add --name-machines`,
+    );
   const advice = `next: other members run \`quorumcast cluster vote ${digest} --key NAME.key\``;
   if (options.wait === true) terminal.talk(advice);
   const code = await voter.report(cli, options, 'proposed', digest, answer);
   if (options.wait !== true && answer.votesNeeded > 1) terminal.talk(advice);
   return code;
+}
+
+/** Returns the machines that the proposal names. @throws CommandError for a name that is not among them */
+function machinesOf(known: KnownMachines, options: ProposeOptions): readonly string[] | undefined {
+  const { withoutMachine = [], nameMachines = false, giveUp = [] } = options;
+  const unknown = withoutMachine.find((name) => !known.names.includes(name));
+  if (unknown !== undefined)
+    throw usage(`there is no machine "${unknown}"`, `the cluster has: ${known.names.join(', ') || 'none'}`);
+  const names = nameMachines ? known.names : machinesToName(known, { givenUp: giveUp });
+  return names?.filter((name) => !withoutMachine.includes(name));
 }

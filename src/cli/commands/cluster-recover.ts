@@ -72,7 +72,7 @@ export async function run(
     if (sources.length > 0) terminal.talk(`${sourcesText(sources, undefined, shown)}\n`);
     return refuseRecord(cli, error);
   }
-  const { definition, source, index, mayBeLost, begunAnew } = result;
+  const { definition, source, index, mayBeLost, begunAnew, missingPayloads } = result;
   await replaceFile(path, serializeClusterDefinition(definition));
   terminal.emit(
     {
@@ -83,6 +83,7 @@ export async function run(
       index,
       mayBeLost,
       begunAnew,
+      missingPayloads,
       ...clusterObject(definition),
     },
     [
@@ -153,7 +154,7 @@ function sourcesText(
 /** Says what rests on one member's word, and what is known to be lost. */
 function remark(
   terminal: Terminal,
-  { definition, source, index, begunAnew }: RecoveredCluster,
+  { definition, source, index, begunAnew, missingPayloads }: RecoveredCluster,
   sources: readonly RecoverySource[],
   shown: (dir: string) => string,
 ): void {
@@ -171,6 +172,11 @@ function remark(
       terminal.warn(`no quorum has signed the state "${name}": it is the word of ${from}`);
   }
   for (const name of begunAnew) terminal.warn(`the machine "${name}" BEGINS ANEW with its initial state`);
+  const kept = definition.recovered?.machines.map(({ name }) => `"${name}"`).join(', ');
+  if (missingPayloads > 0)
+    terminal.warn(
+      `${from} lacks ${missingPayloads} payloads, so it can conceal a state machine. It keeps ${kept || 'NONE'}: if the cluster had any other, that one BEGINS ANEW. Sign only if this list is complete`,
+    );
   for (const other of sources.filter((each) => each.index > index && each.certifiedIndex <= index))
     terminal.warn(
       `${shown(other.dir)} goes on unsigned up to index ${other.index}, and that part is lost: --trust-unsigned with that source alone keeps it`,

@@ -196,7 +196,7 @@ function clusterRecover(group: Command, lazily: LoadCommand): void {
     .addHelpText(
       'after',
       jsonHelp(
-        '{"event":"recovered","file","sources":[],"source","index","mayBeLost":[{"sender","after"}],"begunAnew":[],… as `cluster show`}',
+        '{"event":"recovered","file","sources":[],"source","index","mayBeLost":[{"sender","after"}],"begunAnew":[],"missingPayloads",… as `cluster show`}',
       ),
     )
     .action(lazily(() => import('../commands/cluster-recover.ts')));

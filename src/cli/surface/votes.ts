@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import type { LoadCommand } from '../program.ts';
 import { duration } from '../values.ts';
 import { changeOptions } from './definition.ts';
-import { needed, reach } from './options.ts';
+import { collect, needed, reach } from './options.ts';
 
 const PROPOSAL =
   '"digest","shortDigest","epoch","state","proposers":[],"changes":[],"newKeys":[],"votes":[],"reasons":[]';
@@ -16,7 +16,10 @@ export function voteCommands(group: Command, lazily: LoadCommand): void {
       'Proposes the next epoch at your node, in place of your earlier proposal, and votes for it. The first proposal ' +
         'with enough votes takes effect by itself.',
     );
-  ballotOptions(changeOptions(propose))
+  changeOptions(propose)
+    .option('--without-machine <name>', 'drop a state machine from the definition; repeatable', collect)
+    .option('--name-machines', 'name the state machines although a member may run an earlier release');
+  ballotOptions(propose)
     .addHelpText('after', `\nWith --json: {"event":"proposed",${PROPOSAL}}`)
     .action(lazily(() => import('../commands/cluster-propose.ts')));
   const proposals = group

@@ -73,7 +73,7 @@ export interface Backup {
   /** Reads the record up to `end`. */
   readonly reader: RecordReader;
   readonly states: readonly BackupState[];
-  /** The machines that the member had, and whose states are not here. */
+  /** The machines that the member had or that a definition names, and whose states are not here. */
   readonly lacking: readonly string[];
 }
 
@@ -119,11 +119,20 @@ export async function backupOf(files: FetchPath, manifest: Manifest, trust: Back
   if (beyond !== undefined)
     throw damaged(MANIFEST_PATH, `the state "${beyond.machine}" is outside the record`);
   const definition = parseClusterDefinition(chain.at(-1)?.definition ?? '', '');
-  const { lacking } = manifest;
+  const lacking = [...new Set([...manifest.lacking, ...namedMachines(definition, trust)])]
+    .filter((name) => states.every(({ machine }) => machine !== name))
+    .sort();
   return {
     ...{ fetch, origin, epochs, links: chain, definition },
     ...{ firstIndex, checkpoint, signers, end, reader, states, lacking },
   };
+}
+
+/** Anybody can rewrite the manifest, but not the definitions. The later of the trusted one and the backup's own counts. */
+function namedMachines(own: ClusterDefinition, trust: BackupTrust): readonly string[] {
+  const trusted = 'cluster' in trust ? parseDefinition(nativeCrypto, trust.cluster) : undefined;
+  if (trusted?.machines !== undefined && trusted.epoch > own.epoch) return trusted.machines;
+  return [...(own.machines ?? []), ...(own.recovered?.machines.map(({ name }) => name) ?? [])];
 }
 
 /** Shows the folder as it was when the manifest was written. Files of epochs are read once, so that all checks see the same. */

@@ -70,6 +70,11 @@ export interface RecoveredCluster {
   readonly mayBeLost: readonly { readonly sender: string; readonly after: number }[];
   /** The machines that begin with their initial state. */
   readonly begunAnew: readonly string[];
+  /**
+   * The number of kept messages whose payloads the source lacks. Unless it is 0, the source can conceal a machine that no
+   * definition names: check `definition.recovered.machines` before anybody signs.
+   */
+  readonly missingPayloads: number;
 }
 
 interface Source {
@@ -117,6 +122,9 @@ export async function recoverCluster(
   const shown = sources.flatMap((source) =>
     source.report.states.flatMap(({ machine, isCertified }) => (isCertified ? [machine] : [])),
   );
+  // A source that ends before the trusted definition's own recovery does not show the machines that it has kept.
+  if (trusted.epoch > before.epoch)
+    shown.push(...(trusted.recovered?.machines.map(({ name }) => name) ?? []));
   const { machines, begunAnew } = statesOf(
     backup,
     index,
@@ -135,7 +143,13 @@ export async function recoverCluster(
     streams: next.members.map(({ name }) => ({ name, last: lastOf(name) })),
     machines,
   };
-  const file = { ...next.toJSON(), epoch: before.epoch + 1, previous: toHex(before.digest), recovered };
+  const file = {
+    ...next.toJSON(),
+    epoch: before.epoch + 1,
+    previous: toHex(before.digest),
+    recovered,
+    machines: next.machines && machines.map(({ name }) => ({ name })),
+  };
   const senders = new Set(
     [...before.members, ...(trusted.epoch > before.epoch ? trusted.members : [])].map(({ name }) => name),
   );
@@ -145,6 +159,7 @@ export async function recoverCluster(
     index,
     mayBeLost: [...senders].sort().map((sender) => ({ sender, after: lastOf(sender) })),
     begunAnew,
+    missingPayloads: kept.missingPayloads,
   };
 }
 
@@ -268,6 +283,7 @@ interface Kept {
   readonly streams: ReadonlyMap<string, number>;
   /** The machines that f+1 members have used. */
   readonly machines: readonly string[];
+  readonly missingPayloads: number;
   /** Whether every message from index 1 on is there. */
   readonly isWhole: boolean;
 }
@@ -276,7 +292,7 @@ async function readKept(backup: Backup, size: number, f: number, work: BackupWor
   const { reader, end, firstIndex } = backup;
   const streams = new Map<string, number>();
   const named = new Map<string, Set<string>>();
-  let isWhole = firstIndex === 1;
+  let missingPayloads = 0;
   for await (const { tile, entries, digests, payloads } of checkedBundles(
     { reader, checkpoint: end },
     0,
@@ -291,7 +307,7 @@ async function readKept(backup: Backup, size: number, f: number, work: BackupWor
       const bundled = payloads[at];
       const payload =
         bundled === 'long' ? await reader.longPayload(first + at, digests[at] as Uint8Array) : bundled;
-      isWhole &&= typeof payload === 'object';
+      if (typeof payload !== 'object') missingPayloads += 1;
       const machine = typeof payload === 'object' ? machineNamedIn(payload) : undefined;
       if (machine === undefined) continue;
       const names = named.get(from) ?? new Set();
@@ -303,7 +319,7 @@ async function readKept(backup: Backup, size: number, f: number, work: BackupWor
   const machines = [...new Set(lists.flatMap((names) => [...names]))].filter(
     (name) => lists.filter((names) => names.has(name)).length > f,
   );
-  return { streams, machines, isWhole };
+  return { streams, machines, missingPayloads, isWhole: firstIndex === 1 && missingPayloads === 0 };
 }
 
 /** Chooses for each machine its state in the backup, or else all its messages. @throws QuorumcastError ERR_USAGE */

@@ -24,4 +24,12 @@ export { refuseJoiningInMemory } from './refusals.ts';
 export { createNode, startNode } from './start.ts';
 export { openStoppedMember } from './stopped-member.ts';
 export type { ClusterNode, NodeInternals } from './surroundings.ts';
-export { type AdmissionOptions, admit, awaitAdmission, unknownProposal } from './votes/index.ts';
+export {
+  type AdmissionOptions,
+  admit,
+  awaitAdmission,
+  type KnownMachines,
+  knownMachines,
+  machinesToName,
+  unknownProposal,
+} from './votes/index.ts';

@@ -55,6 +55,12 @@ export function describeChanges(now: ClusterDefinition, next: ClusterDefinition)
     changes.push(`the rules of the order go from version ${now.orderVersion} to ${next.orderVersion}`);
   if (now.record === undefined && next.record !== undefined)
     changes.push('the record begins: messages of this epoch and later ones have receipts');
+  for (const name of next.machines ?? [])
+    if (now.machines?.includes(name) !== true)
+      changes.push(`the machine "${name}" is named: it cannot begin anew`);
+  for (const name of now.machines ?? [])
+    if (next.machines?.includes(name) !== true)
+      changes.push(`WARNING: the machine "${name}" is dropped: members without its state can begin it anew`);
   if (now.coinKeys !== undefined)
     changes.push('the common coin ends: `quorumcast cluster deal` deals a new one');
   return changes;

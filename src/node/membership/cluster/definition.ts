@@ -70,6 +70,10 @@ export class ClusterDefinition {
   readonly record: RecordDefinition | undefined;
   /** Present if the members of the previous epoch are lost: what this one keeps of their work. Nobody follows it by itself. */
   readonly recovered: Recovery | undefined;
+  /** The state machines that exist, by name: nobody begins one of them anew. Undefined if the definition says nothing of machines. */
+  readonly machines: readonly string[] | undefined;
+  /** Whether `machines` was complete when the definition was made. Otherwise it is carried over from an earlier one. */
+  readonly allMachines: boolean;
   readonly committee: Committee;
   /** By NodeId: the order in the file. */
   readonly members: readonly ClusterMember[];
@@ -109,6 +113,8 @@ export class ClusterDefinition {
     this.digest = new Uint8Array(definitionDigest(file, nativeSha256));
     this.record = recordOf(file, this.digest);
     this.recovered = recoveryOf(file);
+    this.machines = file.machines && Object.freeze(file.machines.map(({ name }) => name));
+    this.allMachines = file.allMachines === true;
     this.shortDigest = shortDigest(this.digest);
     const names = this.members.map(({ name }) => name).filter((name) => Object.hasOwn(file.signatures, name));
     this.signatures = new Map(names.map((name) => [name, fromHex(file.signatures[name] ?? '') ?? NOTHING]));
@@ -228,6 +234,8 @@ const coinSchema = v.object({
 const countField = integer(0, Number.MAX_SAFE_INTEGER);
 const edgeField = v.pipe(v.string(), v.regex(/^[A-Za-z0-9+/]{0,2300}={0,2}$/, 'must be hashes in base64'));
 
+const MACHINES_MAX = 256;
+
 /** What a recovered definition keeps: `docs/protocols/epochs.md`. */
 const recoveredSchema = v.object({
   size: countField,
@@ -277,6 +285,15 @@ const clusterSchema = v.object({
   ),
   /** If the members of the previous epoch are lost. */
   recovered: v.optional(recoveredSchema),
+  /** State machines that exist, in the order of their names. */
+  machines: v.optional(
+    v.pipe(
+      v.array(v.object({ name: nameField })),
+      v.maxLength(MACHINES_MAX, `must name at most ${MACHINES_MAX} machines`),
+    ),
+  ),
+  /** Whether that list is complete. */
+  allMachines: v.optional(v.literal(true, 'must be true, or be left out')),
   /** If there is a common coin: the public key of each member's share, in their order. */
   coin: v.optional(coinSchema),
   members: v.pipe(
@@ -361,6 +378,7 @@ function checkCluster(file: ClusterFile, report: Report): void {
   checkUnique(file, report);
   checkRecord(file, report);
   checkRecovered(file, report);
+  checkMachines(file, report);
   try {
     quorums(file.members.length, file.faulty);
   } catch (error) {
@@ -424,6 +442,19 @@ function checkRecovered({ recovered, record, givenUp }: ClusterFile, report: Rep
     const isWhole = log && edge && TreeEdge.fromBytes(nativeSha256, log.size, edge) && root !== undefined;
     if (index > ordered || index < ordered - size || (index > 0 && !isWhole))
       report(['recovered', 'machines', at], 'is no state within the record that is kept');
+  }
+}
+
+function checkMachines({ machines, allMachines, ordered, previous }: ClusterFile, report: Report): void {
+  if (machines === undefined) {
+    if (allMachines === true) report(['allMachines'], 'needs the list "machines"');
+    return;
+  }
+  if (ordered !== true || previous === undefined)
+    report(['machines'], 'is only for a definition with "ordered": true that follows another');
+  for (const [at, { name }] of machines.entries()) {
+    if (name <= (machines[at - 1]?.name ?? ''))
+      report(['machines', at], `"${name}" is listed twice, or not in the order of the names`);
   }
 }
 

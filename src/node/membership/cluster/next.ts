@@ -8,6 +8,7 @@ import { type Card, type SignedRecordKey, verifyRecordKey } from '../identity/in
 import {
   type BroadcastForm,
   type ClusterDefinition,
+  type ClusterFile,
   type ClusterMember,
   parseClusterDefinition,
   shortDigest,
@@ -39,6 +40,11 @@ export interface NextClusterOptions {
    * `true` throws if one is missing. A cluster keeps the record that it has.
    */
   readonly record?: boolean;
+  /**
+   * The names of ALL state machines of the cluster: members may begin any other one with its initial state. `node.propose` fills
+   * it in. Default: the names of the present definition stay, and the list does not count as complete.
+   */
+  readonly machines?: readonly string[];
 }
 
 /**
@@ -80,6 +86,7 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     givenUp: _4,
     ordered: _5,
     recovered: _6,
+    allMachines: _7,
     orderVersion,
     ...kept
   } = current.toJSON();
@@ -98,6 +105,7 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     broadcast: options.broadcast ?? current.form,
     limits: nextLimits(current.limits, options.limits),
     members,
+    ...(options.machines && listMachines(options.machines)),
   };
   const next = definitionOf(file);
   const wrong = whyNotWithout(current, next);
@@ -116,6 +124,12 @@ function definitionOf(file: object): ClusterDefinition {
       cause,
     });
   }
+}
+
+/** The keys of a cluster file that name all its machines. */
+function listMachines(names: readonly string[]): Pick<ClusterFile, 'machines' | 'allMachines'> {
+  if (!Array.isArray(names)) throw new QuorumcastError('ERR_USAGE', '`machines` must be a list of names');
+  return { machines: [...new Set(names)].sort().map((name) => ({ name })), allMachines: true };
 }
 
 function nextLimits(now: Limits, changed: NextClusterOptions['limits'] = {}): Limits {
@@ -303,6 +317,9 @@ export function diffClusters(a: ClusterDefinition, b: ClusterDefinition): readon
     canonicalDocument(a.toJSON().recovered) !== canonicalDocument(b.toJSON().recovered)
   )
     found.push('recovered differs: each has another record or other states');
+  const machines = (of: ClusterDefinition): string =>
+    `${of.machines?.join(', ') || 'none'}${of.allMachines ? ' (complete)' : ''}`;
+  compare('machines', machines(a), machines(b));
   compare('faulty', a.committee.f, b.committee.f);
   compare('broadcast', a.form, b.form);
   const coin = (of: ClusterDefinition): string => (of.coinKeys === undefined ? 'none' : 'dealt');

@@ -16,6 +16,7 @@ import type { EpochKeys } from '../epoch-keys.ts';
 import type { ClusterNode } from '../surroundings.ts';
 import { Door } from './door.ts';
 import { beaten, unknownProposal } from './explain.ts';
+import { knownMachines, machinesToName } from './machine-list.ts';
 import { parseProposal, proposalText } from './stance.ts';
 import { Voting } from './voting.ts';
 
@@ -123,7 +124,13 @@ export class Governance {
   async propose(changes: NextClusterOptions): Promise<ProposalView> {
     const voting = await this.#present();
     const { cluster } = voting;
-    const made = nextCluster(cluster, { recordKeys: this.#options.node.recordKeys(), ...changes });
+    const { node } = this.#options;
+    const machines = machinesToName(knownMachines(node), changes);
+    const made = nextCluster(cluster, {
+      recordKeys: node.recordKeys(),
+      ...(machines && { machines }),
+      ...changes,
+    });
     const definition = parseProposal(proposalText(made), cluster);
     await this.#castOwn(voting, 'propose', definition);
     const tally = voting.find(toHex(definition.digest));

@@ -18,6 +18,7 @@ import type { ClusterNode } from '../surroundings.ts';
 import { BOOK_FILE, type Book, EMPTY_BOOK, readBook, writeBook } from './book.ts';
 import { Decisions } from './decisions.ts';
 import { beaten, proposalView, spoilt, unknownProposal } from './explain.ts';
+import { requireAllMachines } from './machine-list.ts';
 import {
   decodeStance,
   encodeStance,
@@ -245,6 +246,7 @@ export class Voting {
       });
     }
     const { proposal, winner } = this.#book;
+    if (digest !== winner) requireAllMachines(this.#options.node, definition);
     const replaces =
       action === 'propose' && proposal !== undefined && proposal !== digest && proposal !== winner;
     const book = replaces ? this.#without(proposal) : this.#book;
@@ -330,6 +332,7 @@ export class Voting {
   async #sign(tally: Tally): Promise<void> {
     const { definition, digest } = tally;
     const name = this.#name;
+    requireAllMachines(this.#options.node, definition);
     const key = definition.memberNamed(name) && (await this.#options.keys.require(definition));
     const own = key && signCluster(definition, key).signatures.get(name);
     const book = this.#book;

@@ -456,6 +456,16 @@ export const SCHEMAS = {
       v.array(v.object({ name: v.string(), recordKey: v.string(), recordKeySignature: v.string() })),
       v.description('without a record: the record keys that members have told this node'),
     ),
+    machines: v.object({
+      names: v.pipe(
+        v.array(v.string()),
+        v.description('the state machines that the next definition should name'),
+      ),
+      unheard: v.pipe(
+        v.array(v.string()),
+        v.description('members whose release may be unable to read such a definition'),
+      ),
+    }),
   }),
   Proposals: v.object({
     epoch: count,

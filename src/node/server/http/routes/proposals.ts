@@ -3,6 +3,7 @@ import { quorums } from '../../../../committee/index.ts';
 import { type Node, nodeBehind, type Votes } from '../../../../runtime/index.ts';
 import { CLUSTER_BYTES_MAX } from '../../../membership/cluster/index.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
+import { knownMachines } from '../../../reconfiguration/index.ts';
 import { parseJson, readJson } from '../body.ts';
 import { HttpProblem } from '../problem.ts';
 import { type Api, jsonResponse, respond, route } from '../route.ts';
@@ -55,7 +56,11 @@ export const presentEpoch = route({
   handle: ({ api }) => {
     const { node } = changing(api);
     const definition = JSON.stringify(node.current.definition);
-    return respond('PresentEpoch', { definition, recordKeys: node.recordKeys() });
+    return respond('PresentEpoch', {
+      definition,
+      recordKeys: node.recordKeys(),
+      machines: knownMachines(node),
+    });
   },
 });
 

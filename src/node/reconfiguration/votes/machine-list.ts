@@ -1,0 +1,51 @@
+// The state machines that a proposal names: docs/protocols/state.md, "The beginning".
+import type { Node } from '../../../runtime/index.ts';
+import type { ClusterDefinition, NextClusterOptions } from '../../membership/cluster/index.ts';
+import { QuorumcastError } from '../../platform/errors.ts';
+
+/** What a member knows about the machines of its cluster. */
+export interface KnownMachines {
+  /** Those that the definition in force names, those in use at this member, and those that f+1 members run. */
+  readonly names: readonly string[];
+  /** The members that may run a release that cannot read a definition with machines. */
+  readonly unheard: readonly string[];
+}
+
+export function knownMachines({ current, machines, inventory, name }: Node): KnownMachines {
+  const { definition } = current;
+  const { ids, f } = definition.committee;
+  const peers = ids.map((id) => definition.member(id).name).filter((peer) => peer !== name);
+  const lists = [machines.running, ...peers.map((peer) => inventory.of(peer)?.running ?? [])];
+  const counts = new Map<string, number>();
+  for (const list of lists) for (const one of new Set(list)) counts.set(one, (counts.get(one) ?? 0) + 1);
+  const common = [...counts].flatMap(([one, count]) => (count > f ? [one] : []));
+  const own = machines.all.flatMap((machine) => (machine.holding === 'used' ? [machine.name] : []));
+  const recovered = definition.recovered?.machines.map((machine) => machine.name) ?? [];
+  return {
+    names: [...new Set([...(definition.machines ?? []), ...recovered, ...own, ...common])].sort(),
+    unheard: definition.machines === undefined ? peers.filter((peer) => !inventory.hasHeard(peer)) : [],
+  };
+}
+
+/** Returns the list for a proposal; undefined if a member that has to take part in the change may be unable to read it. */
+export function machinesToName(
+  { names, unheard }: KnownMachines,
+  changes: NextClusterOptions | undefined,
+): readonly string[] | undefined {
+  return unheard.every((name) => changes?.givenUp?.includes(name)) ? names : undefined;
+}
+
+/**
+ * New members trust that a complete list lacks no machine, so the present ones check that before they vote or sign.
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH
+ */
+export function requireAllMachines({ machines }: Node, next: ClusterDefinition): void {
+  if (!next.allMachines) return;
+  const omitted = machines.all.find(({ name, isCertified }) => isCertified && !next.machines?.includes(name));
+  if (omitted === undefined) return;
+  throw new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `${next.shortDigest} does not name the machine "${omitted.name}", which runs at this member: its state could be lost`,
+    { hint: 'propose the change again, which names it; to drop a machine, first stop it at every member' },
+  );
+}

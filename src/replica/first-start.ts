@@ -1,0 +1,48 @@
+// When a member may vote to begin a machine with its initial state: docs/protocols/state.md, "The beginning".
+import { toHex } from '../base/index.ts';
+import type { EpochDefinition } from '../engine/index.ts';
+import type { Node } from '../runtime/index.ts';
+import type { Peers } from './peers.ts';
+
+/** Why a member without a state must not take a machine for new. */
+export type Obstacle =
+  /** The definition in force says that the machine exists. */
+  | { readonly kind: 'named' }
+  /** The members have changed, and these have not confirmed that they have no state. */
+  | { readonly kind: 'unconfirmed'; readonly members: readonly string[] };
+
+/**
+ * Returns undefined if this member may vote. The n−f votes that begin a machine include a correct holder of any state that a
+ * quorum of the same members has signed. They say nothing about a state that other members have signed, so after a change of
+ * members it takes a definition that lists all machines, or the word of every member.
+ */
+export function obstacleToBeginning(node: Node, peers: Peers, machine: string): Obstacle | undefined {
+  const { definition } = node.current;
+  if (definition.machines?.includes(machine) === true) return { kind: 'named' };
+  const stateless = peers.withoutState;
+  const members = peers.all.filter((peer) => !stateless.includes(peer));
+  return members.length === 0 || hasSameWitnesses(node) ? undefined : { kind: 'unconfirmed', members };
+}
+
+/** Whether the members have been the same since the order began, or since a definition last listed all machines. */
+function hasSameWitnesses(node: Node): boolean {
+  const present = node.current.definition;
+  if (isFreshStart(present)) return true;
+  const earlier = node.chain().map(({ definition }) => definition);
+  for (const definition of earlier.reverse()) {
+    if (!definition.ordered) return true;
+    if (witnessesOf(definition) !== witnessesOf(present)) return false;
+    if (isFreshStart(definition)) return true;
+  }
+  // A member that has joined may not have the early definitions yet.
+  return false;
+}
+
+/** Whether the definition accounts for all machines of earlier epochs. */
+function isFreshStart({ previous, recovered, allMachines }: EpochDefinition): boolean {
+  return previous === undefined || recovered !== undefined || allMachines === true;
+}
+
+function witnessesOf({ committee, members = [] }: EpochDefinition): string {
+  return [committee.f, ...members.map(({ publicKey }) => toHex(publicKey)).sort()].join();
+}

@@ -1,0 +1,83 @@
+import { decodeUtf8, encodeUtf8 } from '../base/index.ts';
+import type { Channel, Channels } from './channels.ts';
+
+const FORMAT = 1;
+/** Two lists of this length fit into one message. A member with longer ones says nothing, which never lets a machine begin. */
+const NAMES_MAX = 512;
+
+/** The state machines of one member, by name. */
+export interface Holdings {
+  /** The machines that apply the order there. */
+  readonly running: readonly string[];
+  /** The machines of which it has, or once had, a state that may have been in use. */
+  readonly kept: readonly string[];
+}
+
+/**
+ * Tells the peers which state machines this member has, and remembers what they say of theirs. Every member of an ordered cluster
+ * does so, also one that runs no machine: it can then confirm that it has no state of a new one. The message is in
+ * docs/protocols/state.md. The node calls `update` whenever its own holdings may have changed.
+ */
+export class Inventory {
+  readonly #channel: Channel;
+  readonly #own: () => Holdings | undefined;
+  readonly #heard = new Map<string, Holdings>();
+  readonly #everHeard = new Set<string>();
+  #sent = '';
+
+  /** `own` returns undefined while this member has no order. */
+  constructor(channels: Channels, own: () => Holdings | undefined) {
+    this.#own = own;
+    this.#channel = channels.open('machines', {
+      linked: (peer) => {
+        this.#heard.delete(peer);
+        this.update([peer]);
+      },
+      receive: (from, body) => {
+        const holdings = decode(body);
+        if (holdings === undefined) return;
+        this.#heard.set(from, holdings);
+        this.#everHeard.add(from);
+      },
+    });
+  }
+
+  /** Sends this member's holdings to all peers if they have changed, and otherwise to those that are `newlyLinked`. */
+  update(newlyLinked: readonly string[] = []): void {
+    const own = this.#own();
+    if (own === undefined || Math.max(own.running.length, own.kept.length) > NAMES_MAX) return;
+    const text = JSON.stringify({ format: FORMAT, ...own });
+    const isChange = this.#sent !== '' && text !== this.#sent;
+    this.#sent = text;
+    for (const peer of isChange ? this.#channel.peers() : newlyLinked)
+      this.#channel.send(peer, encodeUtf8(text));
+  }
+
+  /** What a peer has said over its present link; undefined if it is not connected, or has said nothing. */
+  of(peer: string): Holdings | undefined {
+    return this.#channel.peers().includes(peer) ? this.#heard.get(peer) : undefined;
+  }
+
+  /** Whether the peer has sent its holdings since this member started. Released versions before this message never do. */
+  hasHeard(peer: string): boolean {
+    return this.#everHeard.has(peer);
+  }
+}
+
+/** Returns undefined for a message that is malformed, or of a later format. */
+function decode(body: Uint8Array): Holdings | undefined {
+  try {
+    const { format, running, kept } = JSON.parse(decodeUtf8(body));
+    return format === FORMAT && isNames(running) && isNames(kept) ? { running, kept } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function isNames(value: unknown): value is string[] {
+  return Array.isArray(value) && value.length <= NAMES_MAX && value.every(isMachineName);
+}
+
+export function isMachineName(value: unknown): value is string {
+  return typeof value === 'string' && /^[a-z0-9][a-z0-9-]{0,31}$/.test(value);
+}
