@@ -1,4 +1,4 @@
-import { fromHex, reasonOf } from '../../../base/index.ts';
+import { bytesEqual, fromHex, reasonOf } from '../../../base/index.ts';
 import {
   CHECKPOINT_PATH,
   decodeEntry,
@@ -39,12 +39,22 @@ export class Archive {
     return this.#reading((reader, held) => makePiece(holdingOf(reader, held), range, size));
   }
 
-  /** Encodes the payloads of the first of these entries, which begin with leaf `from`; undefined if it lacks the first. Never rejects. */
+  /**
+   * Encodes the payloads of the first of these entries, which begin with leaf `from`; undefined if it lacks the first. It stops where
+   * its own entries differ: the source of a recovery may end with void messages, whose indexes the cluster has used again. Never rejects.
+   */
   messages(from: number, entries: readonly Uint8Array[]): Promise<Uint8Array | undefined> {
     return this.#reading(async (reader, held) => {
       if (from >= held) return undefined;
       const bundle = Math.floor(from / TILE_WIDTH);
-      const digests = (await reader.entries(bundle)).map((entry) => {
+      const own = await reader.entries(bundle);
+      const agrees = (count: number): boolean => {
+        const [ours, theirs] = [own[(from % TILE_WIDTH) + count], entries[count]];
+        return ours !== undefined && theirs !== undefined && bytesEqual(ours, theirs);
+      };
+      if (entries.length > 0 && !agrees(0))
+        throw new Error('it holds another record, or an end that a recovery has made void');
+      const digests = own.map((entry) => {
         const decoded = decodeEntry(entry);
         return decoded.ok ? decoded.value.digest : new Uint8Array(0);
       });
@@ -52,7 +62,7 @@ export class Archive {
       const payloads: Uint8Array[] = [];
       for (
         let at = from % TILE_WIDTH, bytes = 0;
-        payloads.length < entries.length && bytes < ANSWER_BYTES_MAX;
+        agrees(payloads.length) && bytes < ANSWER_BYTES_MAX;
         at += 1
       ) {
         const payload =
