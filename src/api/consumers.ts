@@ -1,10 +1,10 @@
 import { assert, checkCall, encodeUtf8, onAbort, QuorumcastError, type Signal } from '../base/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { MemberEffect } from '../member/index.ts';
+import { cursorOf, type RecoveryMark } from './cursors.ts';
 import {
   type AnyReader,
   BatchReader,
-  cursorOf,
   DeliveryReader,
   type DeliverySource,
   gapError,
@@ -32,6 +32,8 @@ export interface ConsumersOptions {
   /** The name of this member. */
   readonly member: string;
   readonly platform: Platform;
+  /** The recoveries of the cluster, the oldest first. Default: none. */
+  readonly recoveries?: (() => readonly RecoveryMark[]) | undefined;
   /** Number of deliveries kept for readers; undefined if the disk keeps them. */
   readonly backlogMessages: number | undefined;
   /** Called when a reader falls so far behind that it may soon be cut off. */
@@ -65,6 +67,7 @@ export class Consumers {
       log,
       platform,
       member: options.member,
+      recoveries: options.recoveries ?? (() => []),
       senderName: (id: NodeId) => this.#cluster.member(id).name,
       senderNow: (id, name) => (name === undefined ? id : this.#numberNow(id, name)),
       more: (signal) => {
@@ -116,6 +119,11 @@ export class Consumers {
     // This is on the way of every message, and numbers rarely change.
     if (id < cluster.committee.n && cluster.member(id).name === name) return id;
     return cluster.memberNamed(name)?.id ?? id;
+  }
+
+  /** The cursor after the message that has this number now. */
+  cursorAt(number: number): string {
+    return cursorOf(number, this.#log.cursorLetter, this.#source.recoveries());
   }
 
   /** Opens a reader of messages. @throws QuorumcastError ERR_CONSUMER_BUSY, ERR_CURSOR, ERR_USAGE */
@@ -259,11 +267,11 @@ export class Consumers {
   }
 
   list(): readonly ConsumerView[] {
-    const { deliveredCount, cursorLetter } = this.#log;
+    const { deliveredCount } = this.#log;
     const own = [...this.#log.consumers()].filter(([name]) => !name.startsWith(ORDERED_PREFIX));
     return own.map(([name, number]) => ({
       name,
-      cursor: cursorOf(number, cursorLetter),
+      cursor: this.cursorAt(number),
       lag: deliveredCount - number,
       reading: [...this.#readers].some(({ consumer }) => consumer === name),
     }));

@@ -1,7 +1,7 @@
 import { QuorumcastError, type Signal } from '../base/index.ts';
 import { BATCH_FIRST_AT, lengthInBatch, nextInBatch } from '../codec/index.ts';
 import type { NodeId } from '../committee/index.ts';
-import { ownCursor } from './cursors.ts';
+import { cursorOf, ownCursor, positionOf, type RecoveryMark } from './cursors.ts';
 import type { DeliveryLog, Gap, StoredDelivery } from './log.ts';
 import type { Platform } from './members.ts';
 import { ON_HEAP_BYTES_MAX } from './message-copier.ts';
@@ -22,6 +22,7 @@ export interface DeliverySource {
   readonly platform: Platform;
   /** The name of the member that reads. */
   readonly member: string;
+  readonly recoveries: () => readonly RecoveryMark[];
   readonly senderName: (id: NodeId) => string;
   /** The number of the member `name` in the present epoch; `id` if it has left, or no name is given. */
   readonly senderNow: (id: NodeId, name: string | undefined) => NodeId;
@@ -43,7 +44,7 @@ class DeliveredMessage implements Delivery {
   readonly payload: Uint8Array;
   readonly #number: number;
   readonly #acknowledge: Acknowledge;
-  readonly #source: Pick<DeliverySource, 'log' | 'platform'>;
+  readonly #source: Pick<DeliverySource, 'log' | 'platform' | 'recoveries'>;
   #digest: string | undefined;
 
   /** `number`: its place in the local order. Keeps the payload. */
@@ -56,7 +57,7 @@ class DeliveredMessage implements Delivery {
     },
     payload: Uint8Array,
     acknowledge: Acknowledge,
-    source: Pick<DeliverySource, 'log' | 'platform'>,
+    source: Pick<DeliverySource, 'log' | 'platform' | 'recoveries'>,
   ) {
     this.#source = source;
     this.sender = place.sender;
@@ -68,7 +69,7 @@ class DeliveredMessage implements Delivery {
   }
 
   get cursor(): Cursor {
-    return cursorOf(this.#number, this.#source.log.cursorLetter);
+    return cursorOf(this.#number, this.#source.log.cursorLetter, this.#source.recoveries());
   }
 
   /** Its index in the total order if it was read from there, else in the local order. */
@@ -113,12 +114,12 @@ class DeliveredBatch implements DeliveryBatch {
   #payloads: readonly Uint8Array[] | undefined;
 
   /** The unread part of a stored batch. */
-  constructor(unread: BatchCursor, senderName: string, acknowledge: Acknowledge, letter: string | undefined) {
+  constructor(unread: BatchCursor, senderName: string, acknowledge: Acknowledge, source: DeliverySource) {
     this.sender = unread.sender;
     this.senderName = senderName;
     this.firstSeq = unread.seq;
     this.count = unread.left;
-    this.cursor = cursorOf(unread.lastNumber, letter);
+    this.cursor = cursorOf(unread.lastNumber, source.log.cursorLetter, source.recoveries());
     this.#lastNumber = unread.lastNumber;
     this.#acknowledge = acknowledge;
     this.#bytes = unread.rest();
@@ -140,7 +141,7 @@ class DeliveredBatch implements DeliveryBatch {
 export function messageOf(
   stored: StoredDelivery | undefined,
   number: number,
-  source: Pick<DeliverySource, 'log' | 'platform' | 'senderName'>,
+  source: Pick<DeliverySource, 'log' | 'platform' | 'recoveries' | 'senderName'>,
 ): Delivery | undefined {
   if (stored === undefined) return undefined;
   const unread = new BatchCursor(stored);
@@ -154,40 +155,6 @@ export function messageOf(
 /** JSON may begin with a byte order mark, which is not part of it. */
 function withoutMark(text: string): string {
   return text.startsWith('\ufeff') ? text.slice(1) : text;
-}
-
-/** The cursor after the delivery of this number. */
-export function cursorOf(number: number, letter = 'd'): Cursor {
-  return `${letter}${number}`;
-}
-
-/**
- * Where reading after `cursor` begins. Places of the total order are the same at all members, so one that this member has not
- * reached is waited for: a reader that comes from another member, or from before a restart, may be ahead.
- * @throws QuorumcastError ERR_CURSOR
- */
-export function positionOf(cursor: Cursor, last: number, letter = 'd'): number {
-  return numberOf(cursor, letter === 'o' ? Number.MAX_SAFE_INTEGER : last, letter);
-}
-
-/** The number in a cursor. @throws QuorumcastError ERR_CURSOR if this node cannot have issued it. */
-export function numberOf(cursor: Cursor, last: number, letter = 'd'): number {
-  const digits = typeof cursor === 'string' ? /^[a-z](0|[1-9][0-9]{0,15})$/.exec(cursor)?.[1] : undefined;
-  const number = digits === undefined || cursor[0] !== letter ? Number.NaN : Number(digits);
-  if (Number.isSafeInteger(number) && number <= last) return number;
-  const ofOrder = Number.isSafeInteger(number)
-    ? `is beyond what this node has ordered (o0 to o${last})`
-    : 'is not a cursor of the order, such as o17';
-  throw new QuorumcastError(
-    'ERR_CURSOR',
-    `"${cursor}" ${letter === 'd' ? `is not a cursor of this node's deliveries (d0 to d${last})` : ofOrder}`,
-    {
-      hint:
-        letter === 'd'
-          ? 'use "start", "now", or a cursor that this node gave; cursors of other nodes mean nothing here'
-          : 'use "start", "now", or the cursor of an ordered message',
-    },
-  );
 }
 
 /** Reads what a node delivered, in its order, page by page: a slow reader costs one page of memory. */
@@ -420,7 +387,7 @@ export class DeliveryReader extends PagedReader<DeliveredMessage> {
 export class BatchReader extends PagedReader<DeliveryBatch> {
   protected override take(unread: BatchCursor): DeliveryBatch {
     const name = unread.senderName ?? this.source.senderName(unread.sender);
-    const batch = new DeliveredBatch(unread, name, this.acknowledge, this.source.log.cursorLetter);
+    const batch = new DeliveredBatch(unread, name, this.acknowledge, this.source);
     unread.finish();
     return batch;
   }
@@ -438,12 +405,12 @@ export function gapError({ senderName, from, to }: Omit<DeliveryGap, 'sender'>):
   );
 }
 
-function startOf({ log, member }: DeliverySource, { from, consumer }: DeliveriesOptions): number {
+function startOf({ log, member, recoveries }: DeliverySource, { from, consumer }: DeliveriesOptions): number {
   const left = consumer === undefined ? undefined : log.consumers().get(consumer);
   if (from === undefined && left !== undefined) return left;
   if (from === undefined || from === 'start') return log.firstNumber - 1;
   if (from === 'now') return log.deliveredCount;
-  return positionOf(ownCursor(from, member), log.deliveredCount, log.cursorLetter);
+  return positionOf(ownCursor(from, member), log.deliveredCount, log.cursorLetter, recoveries());
 }
 
 const LENGTH_BYTES = 4;

@@ -1,4 +1,5 @@
 // What a member tells programs that copy its order or its state: docs/http.md, "Feeds".
+import type { RecoveryMark } from './cursors.ts';
 
 /** The version of these answers. */
 export const FEED_FORMAT = 1;
@@ -26,6 +27,8 @@ export interface FeedHead {
   /** The lowest and the highest index that can be read here. */
   readonly first: number;
   readonly length: number;
+  /** Absent if the cluster was never recovered, and in the answers of earlier releases. */
+  readonly recoveries?: readonly RecoveryMark[] | undefined;
 }
 
 /** The first line of a page of the order. The payloads follow it, one after another. */

@@ -11,8 +11,8 @@ export type {
 export { AgreementClient } from './agreement-client.ts';
 export { misuseWarning, type ProposedValue, Validator, ValueCheck } from './checks.ts';
 export { Consumers } from './consumers.ts';
-export { namedCursor, ownCursor } from './cursors.ts';
-export { cursorOf, numberOf, ORDERED_PREFIX, positionOf, readerState, whyNotKept } from './deliveries.ts';
+export { cursorOf, namedCursor, numberOf, ownCursor, positionOf, type RecoveryMark } from './cursors.ts';
+export { ORDERED_PREFIX, readerState, whyNotKept } from './deliveries.ts';
 export type {
   EpochLink,
   EpochMemberView,

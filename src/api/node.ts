@@ -1,10 +1,12 @@
 /// <reference lib="esnext.disposable" preserve="true" />
+
 import { QuorumcastError, type Signal } from '../base/index.ts';
 import type { Phase } from '../broadcast/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import type { ForkDocument } from '../proof/index.ts';
 import type { FaultCode } from '../protocol/index.ts';
 import type { AgreeingNode, AgreementCounts, AnyAgreement } from './agreement.ts';
+import type { RecoveryMark } from './cursors.ts';
 import type { MachineState, MachineStatus } from './machines.ts';
 import type { Receipt, RecordView } from './record.ts';
 
@@ -17,7 +19,8 @@ declare global {
 
 /**
  * A position in this node's own delivery order: "the messages after this one". Not valid at other nodes. Store it as
- * `${cursor}-${node.name}` if it could get to one: that node then refuses it with ERR_CURSOR.
+ * `${cursor}-${node.name}` if it could get to one: that node then refuses it with ERR_CURSOR. So does every node
+ * after a recovery of the cluster that has lost the message.
  */
 export type Cursor = string;
 
@@ -290,7 +293,7 @@ export interface NodeStatus {
     readonly bytes: number;
     readonly position: number;
     readonly syncMs: number;
-    /** The number of the oldest delivery that is kept: its cursor is `d${first}`. */
+    /** The number of the oldest delivery that is kept. */
     readonly first: number;
     /** Upper bound of `bytes`; 0 without a data directory. */
     readonly boundBytes: number;
@@ -314,6 +317,8 @@ export interface NodeStatus {
   readonly machines?: readonly MachineStatus[] | undefined;
   /** The state of the record; absent if the cluster has none. */
   readonly record?: RecordView | undefined;
+  /** The recoveries of the cluster, the oldest first. Absent if there were none. */
+  readonly recoveries?: readonly RecoveryMark[] | undefined;
   /** Upper bound of protocol memory, bytes: docs/limits.md. */
   readonly memoryBoundBytes: number;
 }

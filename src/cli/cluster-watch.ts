@@ -64,7 +64,7 @@ export class ClusterWatch {
         this.#omit(latest - place);
         place = latest;
       }
-      const query = { from: `d${place}`, limit: String(SHOWN_MAX) };
+      const query = { from: log.cursorOf(place), limit: String(SHOWN_MAX) };
       for (const text of await log.read(query, LONG_POLL_MS)) {
         const line = JSON.parse(text) as DeliveryLine | GapLine;
         if (!('cursor' in line)) continue;

@@ -1,3 +1,4 @@
+import { cursorOf } from '../api/index.ts';
 import { visible } from '../base/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 import { describeMessage } from '../replica/index.ts';
@@ -39,6 +40,7 @@ export class DeliveryClient {
   readonly client: NodeClient;
   readonly signal: AbortSignal;
   readonly #isOrdered: boolean;
+  #recoveries: NodeStatus['recoveries'];
 
   constructor(client: NodeClient, signal: AbortSignal, isOrdered = false) {
     this.client = client;
@@ -48,15 +50,20 @@ export class DeliveryClient {
 
   /** The number of deliveries, the first one that is kept, and the name of the node. */
   async status(): Promise<{ readonly count: number; readonly first: number } & Pick<NodeStatus, 'streams'>> {
-    const { delivered, storage, order, streams } = await this.client.json<NodeStatus>('/v1/status', {
-      signal: this.signal,
-    });
+    const { delivered, storage, order, streams, recoveries } = await this.client.json<NodeStatus>(
+      '/v1/status',
+      {
+        signal: this.signal,
+      },
+    );
+    this.#recoveries = recoveries;
     if (!this.#isOrdered || order === undefined) return { count: delivered, first: storage.first, streams };
     return { count: order.ordered, first: order.first ?? 1, streams };
   }
 
+  /** The cursor after this number, in the cluster of the last `status`. */
   cursorOf(number: number): string {
-    return `${this.#isOrdered ? 'o' : 'd'}${number}`;
+    return cursorOf(number, this.#isOrdered ? 'o' : 'd', this.#recoveries);
   }
 
   /**

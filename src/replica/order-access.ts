@@ -110,7 +110,7 @@ export class OrderAccess {
 
   /** Reads what comes after `index`. Ends with the signal or the node. */
   read(index: number, signal: Signal): AsyncIterable<Delivery | DeliveryBatch> {
-    const options = { from: `o${index}`, consumer: this.#consumer, signal };
+    const options = { from: this.#node.readers.ordered.cursorAt(index), consumer: this.#consumer, signal };
     return this.#wrapper?.ordered(options) ?? this.#node.orderedBatches(options);
   }
 
@@ -118,7 +118,7 @@ export class OrderAccess {
   runOf(read: Delivery | DeliveryBatch | OrderedRun): OrderedRun {
     if (!('cursor' in read)) return read;
     const payloads = 'payloads' in read ? read.payloads : [read.payload];
-    const last = Number(read.cursor.slice(1));
+    const last = Number.parseInt(read.cursor.slice(1), 10);
     return {
       from: read.senderName,
       firstIndex: last - payloads.length + 1,

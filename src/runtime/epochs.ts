@@ -7,6 +7,7 @@ import type {
   ProposalView,
   QuorumcastNode,
   RecordedMessage,
+  RecoveryMark,
   SignedRecordKey,
   VoteOptions,
 } from '../api/index.ts';
@@ -35,6 +36,8 @@ export interface Epochs<Definition extends EpochDefinition> {
   view(): EpochsView;
   recordKeys(): readonly SignedRecordKey[];
   chain(): readonly EpochLink<Definition>[];
+  /** The recoveries that lead to the present epoch, the oldest first. It is cheap to call. */
+  recoveries(): readonly RecoveryMark[];
   /** Returns at most `limit` messages of the record from this index on. */
   recorded(index: number, limit: number): Promise<readonly RecordedMessage[]>;
   /** Adds what a change waits for to the reasons of a status. */

@@ -29,6 +29,7 @@ import {
   type Receipt,
   type RecordedMessage,
   type RecordedOptions,
+  type RecoveryMark,
   type SignedRecordKey,
   skipAfterClose,
   type VoteOptions,
@@ -250,6 +251,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
         order,
         isOrdered: (sender, seq) => this.#current?.orderer?.isOrdered(sender, seq) ?? false,
         backlogMessages: isDurable ? undefined : limits.backlogMessages,
+        recoveries: () => this.recoveries,
         ports,
         reporter: this.#reporter,
       },
@@ -501,7 +503,13 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
         ),
       ],
       ...(machines.length > 0 && { machines }),
+      ...(this.recoveries.length > 0 && { recoveries: this.recoveries }),
     };
+  }
+
+  /** As in the status. It is not part of the public interface. */
+  get recoveries(): readonly RecoveryMark[] {
+    return this.#epochs?.recoveries() ?? [];
   }
 
   epochs(): EpochsView {

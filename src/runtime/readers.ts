@@ -1,4 +1,4 @@
-import { Consumers, type DeliveryLog, noOrder } from '../api/index.ts';
+import { Consumers, type DeliveryLog, noOrder, type RecoveryMark } from '../api/index.ts';
 import type { NodeId } from '../committee/index.ts';
 import { type EpochDefinition, OrderedStore, type OrderLog } from '../engine/index.ts';
 import type { Store } from '../store/index.ts';
@@ -18,6 +18,7 @@ export interface ReadersOptions {
   readonly isOrdered: (sender: NodeId, seq: number) => boolean;
   /** The number of deliveries that are kept; undefined if retention decides. */
   readonly backlogMessages: number | undefined;
+  readonly recoveries: () => readonly RecoveryMark[];
   readonly ports: Pick<Ports, 'clock' | 'platform'>;
   readonly reporter: EventReporter;
 }
@@ -39,6 +40,7 @@ export class Readers {
         cluster,
         member,
         platform,
+        recoveries: options.recoveries,
         backlogMessages: backlog,
         onSlow: (slow) => reporter.slow(slow),
         wait: clock.driven?.read,

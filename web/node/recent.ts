@@ -1,3 +1,4 @@
+import { cursorOf } from '../../src/api/cursors.ts';
 import type { JsonOf } from '../../src/node/server/http/schemas.ts';
 import { node, statusOf } from './server.ts';
 
@@ -41,7 +42,8 @@ export async function readOn(recent: Recent, status: Status, signal: AbortSignal
     ? recent
     : { ...NO_MESSAGES, ownSeq: recent.last === undefined ? 0 : ownDelivered(status) };
   if (after >= end) return continues ? recent : { ...before, last: end };
-  const lines = await linesAt(`${path}?from=${letter}${after}&limit=${end - after}`, signal);
+  const from = cursorOf(after, letter, status.recoveries);
+  const lines = await linesAt(`${path}?from=${from}&limit=${end - after}`, signal);
   const deliveries = lines.flatMap((line) => (line.kind === 'delivery' ? line.delivery : []));
   const own = deliveries.findLast(({ senderName }) => senderName === status.name);
   return {

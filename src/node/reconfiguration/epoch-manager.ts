@@ -1,4 +1,4 @@
-import { type EpochLink, noRecord, type RecordedMessage } from '../../api/index.ts';
+import { type EpochLink, noRecord, type RecordedMessage, type RecoveryMark } from '../../api/index.ts';
 import { bytesEqual, isError, toHex } from '../../base/index.ts';
 import { WIRE_VERSION_LIMITS } from '../../codec/index.ts';
 import type { NodeId } from '../../committee/index.ts';
@@ -348,6 +348,10 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   chain(): readonly EpochLink<ClusterDefinition>[] {
     const links = this.keeper?.links ?? [];
     return links.length > 0 ? links : [{ definition: this.#cluster, handover: undefined }];
+  }
+
+  recoveries(): readonly RecoveryMark[] {
+    return this.keeper?.recoveries ?? [];
   }
 
   recorded(index: number, limit: number): Promise<readonly RecordedMessage[]> {

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import type { RecoveryMark } from '../../../api/index.ts';
 import { bytesEqual, toHex } from '../../../base/index.ts';
 import {
   type EpochEnd,
@@ -30,12 +31,20 @@ const fileJson = v.pipe(
   v.transform(({ text }) => text),
 );
 
-/** Names the epoch up to which nothing lacks, and whether the chain had a record then: without one it needs less. */
+/**
+ * Names the epoch up to which nothing lacks, and whether the chain had a record then: without one it needs less.
+ * It lists the recoveries too, so that a start need not read the old epochs for them.
+ */
 const COMPLETE_FILE = 'complete.json';
+const whole = v.pipe(v.number(), v.safeInteger());
 const completeJson = v.pipe(
   v.string(),
   v.parseJson(),
-  v.strictObject({ epoch: v.pipe(v.number(), v.safeInteger()), hasRecord: v.boolean() }),
+  v.strictObject({
+    epoch: whole,
+    hasRecord: v.boolean(),
+    recoveries: v.optional(v.array(v.strictObject({ epoch: whole, index: whole, id: v.string() }))),
+  }),
 );
 /** Old epochs leave memory when nobody has asked for them for this long. */
 const IDLE_MS = 120_000;
@@ -67,6 +76,7 @@ export class ChainStore {
   #saving: Promise<unknown> = Promise.resolve();
   #present: ClusterDefinition | undefined;
   #complete = 0;
+  #recoveries: readonly RecoveryMark[] = [];
   #isCut = false;
   #recalledMs = Number.NEGATIVE_INFINITY;
 
@@ -81,7 +91,11 @@ export class ChainStore {
       (text) => v.parse(completeJson, text),
       () => true,
     );
-    this.#complete = complete?.hasRecord === (cluster.record !== undefined) ? complete.epoch : 0;
+    // The file of an earlier release lists no recoveries, so all epochs are read once more.
+    const isUsable =
+      complete?.recoveries !== undefined && complete.hasRecord === (cluster.record !== undefined);
+    this.#complete = isUsable ? complete.epoch : 0;
+    for (const recovery of complete?.recoveries ?? []) this.#addRecovery(recovery);
     this.#present = cluster;
     this.#load(cluster, Math.min(this.#complete, cluster.epoch - RECENT_EPOCHS));
   }
@@ -100,7 +114,7 @@ export class ChainStore {
         this.#read(definitionFile(epoch), (text) => parseClusterDefinition(text, ''), isWanted) ??
         [cluster, ...this.#recorded(epoch)].find(isWanted);
       if (definition === undefined) return;
-      this.#definitions.set(key, definition);
+      this.#keep(definition);
       digest = definition.previous;
       if (digest === undefined || this.#handovers.has(key)) continue;
       const handover = this.#read(handoverFile(definition), parseHandover, ({ next }) =>
@@ -108,6 +122,24 @@ export class ChainStore {
       );
       if (handover !== undefined) this.#handovers.set(key, handover);
     }
+  }
+
+  #keep(definition: ClusterDefinition): void {
+    const { epoch, recovered } = definition;
+    const digest = toHex(definition.digest);
+    this.#definitions.set(digest, definition);
+    if (recovered !== undefined)
+      this.#addRecovery({ epoch, index: recovered.ordered, id: digest.slice(0, 8) });
+  }
+
+  #addRecovery(added: RecoveryMark): void {
+    const others = this.#recoveries.filter(({ epoch }) => epoch !== added.epoch);
+    this.#recoveries = [...others, added].sort((a, b) => a.epoch - b.epoch);
+  }
+
+  /** The recoveries in all epochs that are known here, the oldest first. */
+  get recoveries(): readonly RecoveryMark[] {
+    return this.#recoveries;
   }
 
   /** The file of an old epoch is read only now. If it is damaged, peers replace the definition. */
@@ -154,7 +186,8 @@ export class ChainStore {
     if (present === undefined) return;
     const epoch = present.epoch - RECENT_EPOCHS;
     if (epoch > this.#complete) {
-      this.#unsaved.set(COMPLETE_FILE, JSON.stringify({ epoch, hasRecord: present.record !== undefined }));
+      const complete = { epoch, hasRecord: present.record !== undefined, recoveries: this.#recoveries };
+      this.#unsaved.set(COMPLETE_FILE, JSON.stringify(complete));
       await this.save();
       if (present !== this.#present) return;
       this.#complete = epoch;
@@ -206,7 +239,7 @@ export class ChainStore {
   }
 
   addDefinition(definition: ClusterDefinition): void {
-    this.#definitions.set(toHex(definition.digest), definition);
+    this.#keep(definition);
     this.#unsaved.set(definitionFile(definition.epoch), serializeClusterDefinition(definition));
   }
 

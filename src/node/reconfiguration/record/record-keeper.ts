@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type EpochLink, noRecord, type RecordedMessage } from '../../../api/index.ts';
+import { type EpochLink, noRecord, type RecordedMessage, type RecoveryMark } from '../../../api/index.ts';
 import { assert, copyBytes, QuorumcastError, toHex } from '../../../base/index.ts';
 import { decodeEntry, formatHandover, PAYLOAD_BYTES_MAX, TreeEdge } from '../../../proof/index.ts';
 import type { Recorder, RecordStart } from '../../../record/index.ts';
@@ -192,6 +192,10 @@ export class RecordKeeper {
   get links(): readonly EpochLink<ClusterDefinition>[] {
     // While an epoch begins, the chain is ahead of the node.
     return linksIn(this.#options.chain, this.#options.node.cluster.epoch);
+  }
+
+  get recoveries(): readonly RecoveryMark[] {
+    return this.#options.chain.recoveries;
   }
 
   /** Says what the handover that leads to the present epoch lacks, if it has done so for a while. */

@@ -71,7 +71,8 @@ export class Decisions {
 
   async #read({ index, hasGap }: NonNullable<Decisions['position']>): Promise<void> {
     const { node, mayCall, onNews } = this.#options;
-    const batches = node.orderedBatches({ from: `o${index}`, signal: this.#stopping.signal });
+    const from = node.readers.ordered.cursorAt(index);
+    const batches = node.orderedBatches({ from, signal: this.#stopping.signal });
     for await (const { senderName, payloads, cursor } of batches) {
       for (const payload of payloads) {
         const digest = decisionIn(payload);
@@ -79,7 +80,7 @@ export class Decisions {
         this.first = digest;
         return onNews();
       }
-      this.position = { index: Number(cursor.slice(1)), hasGap };
+      this.position = { index: Number.parseInt(cursor.slice(1), 10), hasGap };
     }
   }
 }

@@ -47,7 +47,7 @@ const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/), v.description('SHA-
 const cursor = v.pipe(
   v.string(),
   v.description(
-    'where to continue: d17-NAME at the member of that name, or o17 in the one order at any member',
+    'where to continue: d17-NAME at the member of that name, or o17 in the one order at any member; longer after a recovery',
   ),
 );
 const nodeState = v.picklist(['joining', 'ready', 'degraded', 'draining', 'closed']);
@@ -119,6 +119,14 @@ const status = v.object({
   }),
   agreements: v.object({ underWay: count, undecided: count, decided: count, dropped: count }),
   consumers: v.object({ named: count, lag: count, lost: count }),
+  recoveries: v.optional(
+    v.pipe(
+      v.array(v.object({ epoch: count, index: count, id: v.string() })),
+      v.description(
+        'the recoveries of the cluster: the epoch that each began, and the last index that it kept',
+      ),
+    ),
+  ),
   order: v.optional(
     v.pipe(
       v.object({

@@ -17,6 +17,8 @@ import { begunStatus, deliveryView, orderedView } from '../views.ts';
 const NDJSON = 'application/x-ndjson';
 const FROM = 'where to begin: `start`, `now`, or a cursor: the deliveries after it';
 const CONSUMER_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
+/** The sink for PostgreSQL acknowledges plain indexes, also after a recovery: it has compared the fingerprint of the order. */
+const SINK_CONSUMER = /^postgres-[0-9a-f]{8}$/;
 
 /** The name of a consumer in a path. */
 export const CONSUMER = required('the durable name', CONSUMER_NAME, 'ledger');
@@ -57,6 +59,10 @@ function orderOf(node: QuorumcastNode): OrderView {
   const { order } = begunStatus(node);
   if (order === undefined) throw noOrder();
   return order;
+}
+
+function cursorAt(node: QuorumcastNode, { letter }: Sequence, number: number): string {
+  return cursorOf(number, letter, node.status().recoveries);
 }
 
 const ENDS_NOW = 'Ends at what there is now. Go on with the cursor of the last line.';
@@ -146,7 +152,7 @@ function linesOf(
   if (start >= before && waitMs === 0) {
     // There is nothing to read, but the name may be in use.
     if (options.consumer !== undefined)
-      void sequence.read(node, { ...options, from: cursorOf(start, sequence.letter) }).return?.();
+      void sequence.read(node, { ...options, from: cursorAt(node, sequence, start) }).return?.();
     return nothing();
   }
   const deadline = new Deadline([signal], waitMs);
@@ -155,7 +161,7 @@ function linesOf(
   const reader = sequence.read(node, {
     ...options,
     onGap: (gap) => gaps.push(gap),
-    from: cursorOf(start, sequence.letter),
+    from: cursorAt(node, sequence, start),
     signal: deadline.signal,
   });
   const view = (delivery: Delivery): object => sequence.view(delivery, node.name);
@@ -247,9 +253,12 @@ function placeOf(node: QuorumcastNode, sequence: Sequence, { from, consumer }: D
       : node.consumers().find(({ name, cursor }) => name === consumer && cursor.startsWith(letter));
   const left = from ?? known?.cursor ?? 'start';
   if (left === 'start') return first - 1;
-  const place = left === 'now' ? delivered : positionOf(ownCursor(left, node.name), delivered, letter);
+  const place =
+    left === 'now'
+      ? delivered
+      : positionOf(ownCursor(left, node.name), delivered, letter, node.status().recoveries);
   if (place >= first - 1) return place;
-  throw dropped(`deliveries after ${left} have been dropped`, `${letter}${first}`);
+  throw dropped(`deliveries after ${left} have been dropped`, cursorAt(node, sequence, first));
 }
 
 function dropped(message: string, first: string): QuorumcastError {
@@ -303,7 +312,7 @@ function follow(
   // Some clients ignore ids without data. If one of them reconnects it repeats its first request, whose cursor may name the member.
   if (first !== undefined) ownCursor(first, node.name);
   const from = lastId || first;
-  const start = cursorOf(placeOf(node, sequence, from === undefined ? {} : { from }), sequence.letter);
+  const start = cursorAt(node, sequence, placeOf(node, sequence, from === undefined ? {} : { from }));
   return streamed(call, {
     ...EVENT_STREAM,
     // An id without data: a client that is disconnected before the first delivery resumes here.
@@ -361,18 +370,20 @@ export const acknowledge = route({
   handle: async ({ api: { node }, path: { consumer }, query }) => {
     const cursor = ownCursor(query.cursor, node.name);
     const sequence = cursor.startsWith(ORDERED.letter) ? ORDERED : DELIVERED;
-    const number = numberOf(cursor, sequence.count(node), sequence.letter);
+    const count = sequence.count(node);
+    if (!SINK_CONSUMER.test(consumer)) positionOf(cursor, count, sequence.letter, node.status().recoveries);
+    const number = numberOf(cursor, count, sequence.letter);
     if (number === 0) return respond('Acknowledged', { consumer, cursor: query.cursor });
     const first = sequence.first(node);
     if (number < first)
-      throw dropped(`the delivery at ${cursor} has been dropped`, `${sequence.letter}${first}`);
+      throw dropped(`the delivery at ${cursor} has been dropped`, cursorAt(node, sequence, first));
     // A client that acknowledges a message after a gap has seen the gap, too.
     const onGap = (): void => undefined;
-    const from = cursorOf(number - 1, sequence.letter);
+    const from = cursorAt(node, sequence, number - 1);
     const reader = sequence.read(node, { consumer, from, onGap });
     try {
       const { value, done } = await reader.next();
-      if (done === true || value.cursor !== cursor) {
+      if (done === true || value.cursor !== cursorAt(node, sequence, number)) {
         throw new QuorumcastError('ERR_CURSOR', `the delivery at "${cursor}" has been dropped`);
       }
       await value.ack();

@@ -130,6 +130,7 @@ function headOf(node: ClusterNode): FeedHead {
     ordered,
     first: firstOf(node),
     length: log?.length ?? node.store.deliveredCount,
+    ...(node.recoveries.length > 0 && { recoveries: node.recoveries }),
   };
 }
 
@@ -160,7 +161,8 @@ async function fingerprintAt(node: ClusterNode, index: number, kind = 'r'): Prom
       return `r${toHex(await record.log.rootAt(size))}`;
     }
     if (index < headOf(node).first) return undefined;
-    for await (const { senderName, seq, digest } of node.ordered({ from: `o${index - 1}` }))
+    const from = node.readers.ordered.cursorAt(index - 1);
+    for await (const { senderName, seq, digest } of node.ordered({ from }))
       return `m${createHash('sha256').update(`${senderName} ${seq} ${digest}`).digest('hex')}`;
   } catch (error) {
     if (!isLack(error)) throw error;
@@ -181,7 +183,8 @@ async function pageAfter(
   const deadline = new Deadline([gone, api.closing], isThere() ? undefined : waitMs);
   try {
     let bytes = 0;
-    for await (const batch of node.orderedBatches({ from: `o${after}`, signal: deadline.signal })) {
+    const from = node.readers.ordered.cursorAt(after);
+    for await (const batch of node.orderedBatches({ from, signal: deadline.signal })) {
       deadline.stopClock();
       // A reader that only waits must not keep memory from the others.
       if (runs.length === 0 && isThere()) await share.take(PAGE_BYTES);
