@@ -11,7 +11,7 @@ interface Locked {
   readonly link?: boolean;
   readonly dev?: boolean;
   readonly optional?: boolean;
-  readonly devOptional?: boolean;
+  readonly os?: readonly string[];
   readonly hasInstallScript?: boolean;
   readonly optionalDependencies?: Readonly<Record<string, string>>;
 }
@@ -20,6 +20,7 @@ interface Manifest {
   readonly license?: string;
   readonly scripts?: Readonly<Record<string, string>>;
   readonly dependencies: Readonly<Record<string, string>>;
+  readonly optionalDependencies: Readonly<Record<string, string>>;
   readonly devDependencies: Readonly<Record<string, string>>;
 }
 
@@ -28,8 +29,11 @@ const INSTALL_SCRIPTS = ['preinstall', 'install', 'postinstall'];
 
 const lock: { packages: Record<string, Locked> } = JSON.parse(read('package-lock.json') ?? '');
 const locked = Object.entries(lock.packages).filter(([path]) => path !== '');
-/** What a user of the package gets: neither the tools of this repository nor optional parts of those. */
-const production = locked.filter(([, entry]) => entry.dev !== true && !entry.optional && !entry.devOptional);
+/** What a user of the package gets: neither the tools of this repository, nor binaries for one platform and their loader. */
+const production = locked.filter(
+  ([path, entry]) =>
+    entry.dev !== true && entry.os === undefined && !/\/(typescript|msgpackr-extract)$/.test(path),
+);
 
 function manifestAt(path: string): Manifest {
   return JSON.parse(readFileSync(join(ROOT, path, 'package.json'), 'utf8'));
@@ -48,6 +52,7 @@ test('nothing that users install runs a script on installation, but for the prob
   });
   expect(scripted.map(([path]) => path)).toEqual(['node_modules/lmdb']);
   // It loads the binary that came as an optional package, and compiles one only if that fails. Nothing needs it to run.
+  expect(lock.packages['node_modules/lmdb']?.optional).toBe(true);
   expect(manifestAt('node_modules/lmdb').scripts?.['install']).toBe('node-gyp-build-optional-packages');
 });
 
@@ -69,8 +74,12 @@ test('the lockfile holds the optional parts of every tool for every platform', (
 });
 
 test('the manifest pins exact versions, and the lockfile agrees', () => {
-  const { dependencies, devDependencies } = manifestAt('.');
-  for (const [name, version] of Object.entries({ ...dependencies, ...devDependencies })) {
+  const { dependencies, optionalDependencies, devDependencies } = manifestAt('.');
+  for (const [name, version] of Object.entries({
+    ...dependencies,
+    ...optionalDependencies,
+    ...devDependencies,
+  })) {
     expect(version, name).toMatch(/^\d+\.\d+\.\d+$/);
     expect(lock.packages[`node_modules/${name}`]?.version, name).toBe(version);
   }

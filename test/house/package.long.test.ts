@@ -41,7 +41,7 @@ beforeAll(() => {
   for (const [path, bytes] of untar(gunzipSync(readFileSync(tarball)))) {
     write(modules, { [path.replace(/^package\//, 'quorumcast/')]: bytes.toString('utf8') });
   }
-  for (const name of [...Object.keys(manifest.dependencies), '@types/node', 'undici-types']) {
+  for (const name of [...Object.keys(manifest.dependencies), 'lmdb', '@types/node', 'undici-types']) {
     if (!existsSync(join(ROOT, 'node_modules', name))) continue;
     mkdirSync(dirname(join(modules, name)), { recursive: true });
     symlinkSync(join(ROOT, 'node_modules', name), join(modules, name), 'dir');

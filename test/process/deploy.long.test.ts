@@ -214,15 +214,14 @@ function imageCommand(): readonly string[] {
 
 test('Containerfile: the compiler leaves the image, and nothing that the program needs', () => {
   const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
-  // npm removes a package that is `devOptional` only if both kinds are omitted.
+  // npm removes a package that is `devOptional` only if both kinds are omitted, and lmdb is optional.
   expect(packages['node_modules/typescript'].devOptional).toBe(true);
-  expect(deployed('Containerfile')).toMatch(/npm prune --omit=dev --omit=optional /);
-  const optional = Object.keys(packages).filter((path) => packages[path].optional && !packages[path].dev);
-  // lmdb needs its binary. msgpackr, which lmdb loads, works without its own.
-  expect(deployed('Containerfile')).toMatch(
-    /mv node_modules\/@lmdb \/tmp\/ && npm prune [^&]+&& mv \/tmp\/@lmdb node_modules\//,
+  expect(packages['node_modules/lmdb'].optional).toBe(true);
+  const commands = deployed('Containerfile').replaceAll(/^#.*/gm, '');
+  expect(commands).toMatch(
+    /npm prune --omit=dev [^&]+&& rm -rf node_modules\/typescript node_modules\/@typescript /,
   );
-  expect(optional.filter((path) => !/typescript|@lmdb\/|msgpackr-extract/.test(path))).toEqual([]);
+  expect(commands).not.toContain('--omit=optional');
 });
 
 test('Containerfile: the copied files are enough to build the program, and contain no secret', () => {
