@@ -179,6 +179,13 @@ interface AgreeingNode {
     agreements(limit?: number): readonly AgreementView[];
 }
 
+// api/cursors
+interface RecoveryMark {
+    readonly epoch: number;
+    readonly index: number;
+    readonly id: string;
+}
+
 // api/epochs
 interface EpochMemberView {
     readonly name: string;
@@ -515,6 +522,7 @@ interface NodeStatus {
     readonly order?: OrderView | undefined;
     readonly machines?: readonly MachineStatus[] | undefined;
     readonly record?: RecordView | undefined;
+    readonly recoveries?: readonly RecoveryMark[] | undefined;
     readonly memoryBoundBytes: number;
 }
 interface OrderView {

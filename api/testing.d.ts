@@ -74,6 +74,13 @@ interface AgreeingNode {
     agreements(limit?: number): readonly AgreementView[];
 }
 
+// api/cursors
+interface RecoveryMark {
+    readonly epoch: number;
+    readonly index: number;
+    readonly id: string;
+}
+
 // api/machines
 type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
 interface MachineWait {
@@ -336,6 +343,7 @@ interface NodeStatus {
     readonly order?: OrderView | undefined;
     readonly machines?: readonly MachineStatus[] | undefined;
     readonly record?: RecordView | undefined;
+    readonly recoveries?: readonly RecoveryMark[] | undefined;
     readonly memoryBoundBytes: number;
 }
 interface OrderView {
