@@ -111,6 +111,7 @@ test('after a change by votes a new machine begins although one member is away',
 test('after a change by files a new machine begins once every member says that it has no state', async () => {
   const stage = await open(4);
   const joiners = ['q0', 'q1', 'q2'];
+  await stage.order('p0', ['a message that the joiners never get']);
   await changeByFiles(stage, { cards: [stage.card('q0'), stage.card('q1')], without: ['p1', 'p2'] });
   await changeByFiles(stage, { cards: [stage.card('q2')], without: ['p3'] });
   stage.kill('p0');
