@@ -184,7 +184,7 @@ interface Signer {
 }
 
 // proof/error
-declare const PROOF_REASONS: readonly ['malformed', 'too-large', 'unknown-version', 'missing', 'other-record', 'no-record', 'bad-signature', 'too-few-signatures', 'not-included', 'other-payload', 'broken-chain', 'beyond-epoch', 'damaged', 'rolled-back', 'fork', 'recovered'];
+declare const PROOF_REASONS: readonly ['malformed', 'too-large', 'unknown-version', 'missing', 'other-record', 'no-record', 'bad-signature', 'too-few-signatures', 'not-included', 'other-payload', 'broken-chain', 'beyond-epoch', 'damaged', 'rolled-back', 'fork', 'recovered', 'retired'];
 type ProofReason = (typeof PROOF_REASONS)[number];
 declare class ProofError extends QuorumcastError {
     readonly reason: ProofReason;

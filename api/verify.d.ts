@@ -3,6 +3,7 @@
 export {
   AuditMemory,
   AuditOptions,
+  AuditReceiptOptions,
   AuditReport,
   ChainBreak,
   FetchPath,
@@ -28,6 +29,7 @@ export {
   VerifyOutcomeOptions,
   VerifyReceiptOptions,
   audit,
+  auditReceipt,
   followEpochs,
   verifyOutcome,
   verifyReceipt,
@@ -67,6 +69,11 @@ interface Signal {
     removeEventListener(kind: 'abort', listener: () => void): void;
 }
 
+// proof/audit-receipt
+type SourceTrust = Pick<AuditOptions, 'fetch' | 'cluster' | 'digest'>;
+interface AuditReceiptOptions extends SourceTrust, Pick<VerifyReceiptOptions, 'payload'> {
+}
+
 // proof/audit
 interface AuditMemory {
     readonly checkpoint: string;
@@ -79,10 +86,13 @@ interface AuditOptions {
     readonly digest?: string | Uint8Array;
     readonly last?: AuditMemory | undefined;
     readonly onlyNew?: boolean;
+    readonly from?: number | undefined;
     readonly payloads?: boolean;
     readonly onProgress?: (progress: {
         readonly checked: number;
         readonly total: number;
+        readonly next: number;
+        readonly seen: AuditMemory;
     }) => void;
     readonly signal?: Signal;
 }
@@ -134,7 +144,7 @@ interface FollowOptions {
 }
 
 // proof/error
-declare const PROOF_REASONS: readonly ['malformed', 'too-large', 'unknown-version', 'missing', 'other-record', 'no-record', 'bad-signature', 'too-few-signatures', 'not-included', 'other-payload', 'broken-chain', 'beyond-epoch', 'damaged', 'rolled-back', 'fork', 'recovered'];
+declare const PROOF_REASONS: readonly ['malformed', 'too-large', 'unknown-version', 'missing', 'other-record', 'no-record', 'bad-signature', 'too-few-signatures', 'not-included', 'other-payload', 'broken-chain', 'beyond-epoch', 'damaged', 'rolled-back', 'fork', 'recovered', 'retired'];
 type ProofReason = (typeof PROOF_REASONS)[number];
 declare class ProofError extends QuorumcastError {
     readonly reason: ProofReason;
@@ -177,6 +187,7 @@ interface ClaimedOutcome {
 declare function verifyReceipt(receipt: TextInput, options: VerifyReceiptOptions): VerifiedReceipt;
 declare function followEpochs(options: FollowOptions): VerifiedEpochs;
 declare function audit(options: AuditOptions): Promise<AuditReport>;
+declare function auditReceipt(receipt: TextInput, options: AuditReceiptOptions): Promise<VerifiedReceipt>;
 declare function verifyOutcome(receipt: TextInput, options: VerifyOutcomeOptions): VerifiedOutcome;
 declare function verifySeal(receipt: TextInput, trust: MachineTrust): VerifiedSeal;
 
@@ -214,6 +225,7 @@ interface Vouched {
     readonly epoch: number;
     readonly signers: readonly Signer[];
     readonly breaks?: readonly ChainBreak[];
+    readonly isRetired?: true;
 }
 interface VerifiedOutcome extends Vouched {
     readonly from: string;
@@ -233,6 +245,7 @@ interface Trust {
     readonly cluster?: TextInput;
     readonly epochs?: VerifiedEpochs;
     readonly policy?: TextInput;
+    readonly refuseRetired?: boolean;
 }
 interface VerifyReceiptOptions extends Trust {
     readonly payload?: string | Uint8Array;
@@ -250,6 +263,7 @@ interface VerifiedReceipt {
     readonly signers: readonly Signer[];
     readonly breaks?: readonly ChainBreak[];
     readonly isByRecovery?: true;
+    readonly isRetired?: true;
     readonly quorum: number;
     readonly members: number;
     readonly text: string;

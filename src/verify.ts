@@ -2,8 +2,10 @@ export { QuorumcastError, UsageError } from './base/index.ts';
 export {
   type AuditMemory,
   type AuditOptions,
+  type AuditReceiptOptions,
   type AuditReport,
   audit,
+  auditReceipt,
   type ChainBreak,
   type FetchPath,
   type FollowOptions,

@@ -6,6 +6,7 @@ import {
   requireOrigin,
   type SignedCheckpoint,
   type Signer,
+  withVerifiedLines,
 } from './checkpoint.ts';
 import { isPrevious, type SignedDefinition } from './definition.ts';
 import { decodeEntry } from './entry.ts';
@@ -23,11 +24,20 @@ import {
 import { ProofError, unknownEntry } from './error.ts';
 import { type Fork, ForkError, forkDocument, judgeFork } from './fork.ts';
 import { parseHandover } from './handover.ts';
-import { type BundledPayload, CHECKPOINT_PATH, CONTENTS_PATH, epochPath, parseContents } from './layout.ts';
+import {
+  type BundledPayload,
+  CHECKPOINT_PATH,
+  CONTENTS_PATH,
+  type Contents,
+  epochPath,
+  parseContents,
+} from './layout.ts';
 import type { TextInput } from './lines.ts';
 import { type FetchPath, missing, RecordReader } from './reader.ts';
 import type { ChainBreak } from './recovery.ts';
+import { restsOnRetiredKeys, retiredCheckpoint } from './retired.ts';
 import { TILE_WIDTH, type Tile, tilesAdded } from './tile.ts';
+import { isCount } from './tree.ts';
 
 /** What an auditor keeps from one audit to the next. It is plain JSON. */
 export interface AuditMemory {
@@ -49,10 +59,17 @@ export interface AuditOptions {
   readonly last?: AuditMemory | undefined;
   /** Whether to read only the entries that were added since `last`. Default: false. */
   readonly onlyNew?: boolean;
+  /** The first entry to read, to go on with an audit that was interrupted: `next` of its last progress, whose `seen` is then `last`. */
+  readonly from?: number | undefined;
   /** Whether to compare the payloads with their entries. Default: true. */
   readonly payloads?: boolean;
-  /** Called after each 256 entries or fewer. */
-  readonly onProgress?: (progress: { readonly checked: number; readonly total: number }) => void;
+  /** Called after each 256 entries or fewer. `next` is the first entry that is not checked yet. */
+  readonly onProgress?: (progress: {
+    readonly checked: number;
+    readonly total: number;
+    readonly next: number;
+    readonly seen: AuditMemory;
+  }) => void;
   readonly signal?: Signal;
 }
 
@@ -82,6 +99,8 @@ export interface OpenRecord {
   readonly report: Omit<AuditReport, 'entries' | 'payloads'>;
   /** The number of entries that were seen last. */
   readonly lastSize: number;
+  /** Whether the checkpoint rests on retired keys, and so proves nothing. A member that stopped at a change of keys has no other. */
+  readonly isRetired: boolean;
 }
 
 /** A bundle of entries with their payloads, all verified. */
@@ -99,8 +118,11 @@ const BUNDLES_AHEAD = 6;
 /** Verifies a whole record: definitions, handovers, the checkpoint, every tile, entry and payload. @throws ProofError */
 export async function auditWith(crypto: ProofCrypto, options: AuditOptions): Promise<AuditReport> {
   const record = await openRecord(crypto, options);
+  requireInForce(record);
   const { size } = record.checkpoint;
-  const first = options.onlyNew === true ? record.lastSize : 0;
+  const first = options.from ?? (options.onlyNew === true ? record.lastSize : 0);
+  if (!isCount(first) || first > record.lastSize)
+    throw new UsageError('the option from is the number of an entry, and at most the size of `last`');
   let found = 0;
   for await (const { tile, digests, payloads } of checkedBundles(record, first, options.payloads !== false)) {
     const start = tile.index * TILE_WIDTH;
@@ -111,9 +133,15 @@ export async function auditWith(crypto: ProofCrypto, options: AuditOptions): Pro
           : payloads[i];
       if (typeof payload === 'object') found += 1;
     }
-    options.onProgress?.({ checked: start + tile.width - first, total: size - first });
+    const next = start + tile.width;
+    options.onProgress?.({ checked: next - first, total: size - first, next, seen: record.report.seen });
   }
   return { ...record.report, entries: size - first, payloads: found };
+}
+
+/** @throws ProofError if only retired keys have signed the record. */
+export function requireInForce({ isRetired, report }: OpenRecord): void {
+  if (isRetired) throw retiredCheckpoint(report.size, report.epoch, report.epochs);
 }
 
 /** Yields the bundles with the leaves from `first` on, in their order. */
@@ -154,9 +182,15 @@ export async function openRecord(crypto: ProofCrypto, options: AuditOptions): Pr
   };
   const trusted = await trustedDefinition(crypto, source, options);
   // The checkpoint is fetched first, so that an epoch which begins meanwhile cannot have signed it.
-  const checkpoint = parseCheckpoint((await source(CHECKPOINT_PATH)) ?? noCheckpoint());
+  let checkpoint = await fetchCheckpoint(source);
   const epochs = await fetchEpochs(crypto, source, trusted);
-  const { epoch, signers } = verifyInEpochs(crypto, checkpoint, epochs);
+  let signing = verifyInEpochs(crypto, checkpoint, epochs);
+  if (restsOnRetiredKeys(signing, epochs)) {
+    // The keys may have changed since the checkpoint was fetched.
+    checkpoint = await fetchCheckpoint(source);
+    signing = verifyInEpochs(crypto, checkpoint, epochs);
+  }
+  const { epoch, signers } = signing;
   const reader = new RecordReader({ sha256: crypto.sha256, fetch: source, tree: checkpoint });
   const before = last && parseCheckpoint(last.checkpoint);
   if (last !== undefined && before !== undefined) {
@@ -178,12 +212,17 @@ export async function openRecord(crypto: ProofCrypto, options: AuditOptions): Pr
     );
   }
   const newest = newestEpoch(epochs);
-  const seen = { checkpoint: formatCheckpoint(checkpoint), epoch: newest.number, digest: newest.digest };
+  const seen = {
+    checkpoint: formatCheckpoint(withVerifiedLines(crypto, checkpoint, epoch.policy)),
+    epoch: newest.number,
+    digest: newest.digest,
+  };
   const { origin, size } = checkpoint;
   return {
     checkpoint,
     reader,
     lastSize: before?.size ?? 0,
+    isRetired: restsOnRetiredKeys(signing, epochs),
     report: { origin, size, epoch: epoch.number, signers, ...breaksIn(epochs), epochs, seen },
   };
 }
@@ -206,7 +245,7 @@ export async function ownDefinition(crypto: ProofCrypto, source: FetchPath): Pro
   }
 }
 
-async function contentsOf(source: FetchPath): Promise<ReturnType<typeof parseContents>> {
+async function contentsOf(source: FetchPath): Promise<Contents> {
   const contents = await source(CONTENTS_PATH);
   if (contents !== undefined) return parseContents(contents);
   throw new ProofError(
@@ -223,7 +262,7 @@ const EPOCHS_SEARCHED_MAX = 10_000;
 export async function trustedDefinition(
   crypto: ProofCrypto,
   source: FetchPath,
-  { cluster, digest }: AuditOptions,
+  { cluster, digest }: Pick<AuditOptions, 'cluster' | 'digest'>,
 ): Promise<SignedDefinition> {
   if (cluster !== undefined && digest === undefined) {
     // A mistyped folder, or a later layout, should be named as such.
@@ -248,28 +287,31 @@ export async function trustedDefinition(
   return definition;
 }
 
-/** Follows the epochs of a source from a trusted definition. @throws ProofError */
+/** Follows the epochs of a source from a trusted definition; with `all` also those before it. @throws ProofError */
 export async function fetchEpochs(
   crypto: ProofCrypto,
   source: FetchPath,
   trusted: SignedDefinition,
+  all?: 'all',
 ): Promise<VerifiedEpochs> {
-  const chain = EpochChain.through(crypto, trusted, await fetchEarlier(crypto, source, trusted));
+  const { lastEpoch = 0 } = await contentsOf(source);
+  const chain = EpochChain.through(crypto, trusted, await fetchEarlier(crypto, source, trusted, all), all);
   for (let epoch = trusted.epoch; ; epoch += 1) {
     const handover = await source(epochPath(epoch, 'handover.json'));
     const path = epochPath(epoch + 1, 'cluster.json');
     const next = await source(path);
     if (next !== undefined) chain.add(parseDefinition(crypto, next), handover && parseHandover(handover));
-    else if (handover !== undefined) missing(path);
+    else if (handover !== undefined || epoch < lastEpoch) missing(path);
     else return { cluster: chain.cluster, epochs: chain.epochs, firstIndex: chain.firstIndex };
   }
 }
 
-/** The epochs before the trusted one, the newest first. They matter only if one was recovered. */
+/** The epochs before the trusted one, the newest first. Unless `all` are wanted, they matter only if one was recovered. */
 async function fetchEarlier(
   crypto: ProofCrypto,
   source: FetchPath,
   trusted: SignedDefinition,
+  all: 'all' | undefined,
 ): Promise<EarlierEpoch[]> {
   const definitions: SignedDefinition[] = [];
   for (let next = trusted; next.previous !== undefined; ) {
@@ -279,7 +321,8 @@ async function fetchEarlier(
     definitions.push(definition);
     next = definition;
   }
-  if ([trusted, ...definitions].every(({ recovered }) => recovered === undefined)) return [];
+  const isRecovered = [trusted, ...definitions].some(({ recovered }) => recovered !== undefined);
+  if (!isRecovered && all === undefined) return [];
   const earlier: EarlierEpoch[] = [];
   for (const definition of definitions) {
     const handover = await source(epochPath(definition.epoch, 'handover.json'));
@@ -340,7 +383,10 @@ function requireEpochSeen(last: AuditMemory, known: VerifiedEpochs): void {
     throw new ProofError('broken-chain', `epoch ${last.epoch} had another definition when it was seen last`);
 }
 
-function noCheckpoint(): never {
+/** The checkpoint of a source, not verified. @throws ProofError */
+export async function fetchCheckpoint(source: FetchPath): Promise<SignedCheckpoint> {
+  const text = await source(CHECKPOINT_PATH);
+  if (text !== undefined) return parseCheckpoint(text);
   throw new ProofError(
     'missing',
     `there is no ${CHECKPOINT_PATH}`,

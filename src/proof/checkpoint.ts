@@ -183,7 +183,7 @@ export function verifyCheckpoint(
     throw new ProofError(
       'too-few-signatures',
       `the checkpoint is signed by ${valid.length}${names} of the ${policy.quorum} members it takes`,
-      'its end may be cut off, or it is of another epoch, whose definition has other keys',
+      'its end may be cut off, or it is of another epoch: `quorumcast cluster fetch` gets the definition in force, and --epochs follows all epochs of an export or a member',
     );
   }
   const log = logKey(crypto, policy.origin);
@@ -197,6 +197,18 @@ export function verifyCheckpoint(
   return valid.map(({ name, time }) => ({ name, time }));
 }
 
+/** A checkpoint that `verifyCheckpoint` has accepted, without the lines that it ignored. Whoever passed it on may have added those. */
+export function withVerifiedLines(
+  crypto: ProofCrypto,
+  checkpoint: SignedCheckpoint,
+  { members }: Policy,
+): SignedCheckpoint {
+  const { origin } = checkpoint;
+  const keys = [logKey(crypto, origin), ...members.map((member) => memberKey(origin, member))];
+  const verified = keys.flatMap((key) => linesOf(crypto, checkpoint, key).slice(0, 1));
+  return { ...checkpoint, signatures: checkpoint.signatures.filter((line) => verified.includes(line)) };
+}
+
 /** @throws ProofError if the checkpoint is of another log. */
 export function requireOrigin(checkpoint: Checkpoint, origin: string): void {
   if (checkpoint.origin === origin) return;
@@ -204,7 +216,7 @@ export function requireOrigin(checkpoint: Checkpoint, origin: string): void {
     'other-record',
     `the checkpoint is of the record ${excerpt(checkpoint.origin)}, not of ${excerpt(origin)}`,
     checkpoint.origin.startsWith(`${origin}/state/`)
-      ? 'it is of a state machine: `verifyOutcome` and `verifyValue` of quorumcast/verify check those'
+      ? 'it is of a state machine: `quorumcast verify` checks those, and in a program `verifyOutcome` and `verifyValue`'
       : 'use the definition of the cluster that it came from',
   );
 }

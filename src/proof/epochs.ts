@@ -106,12 +106,14 @@ export class EpochChain implements VerifiedEpochs {
 
   /**
    * Begins before the trusted definition, if the cluster was recovered there or earlier: its digest covers all that leads to it.
-   * `earlier`: the definitions before it, the newest first, each with the handover that ends it. @throws ProofError
+   * `earlier`: the definitions before it, the newest first, each with the handover that ends it. With `all` it begins there also without a recovery.
+   * @throws ProofError
    */
   static through(
     crypto: ProofCrypto,
     trusted: SignedDefinition,
     earlier: readonly EarlierEpoch[],
+    all?: 'all',
   ): EpochChain {
     const steps: { readonly next: SignedDefinition; readonly handover: Handover | undefined }[] = [];
     let first = trusted;
@@ -122,7 +124,7 @@ export class EpochChain implements VerifiedEpochs {
       first = definition;
     }
     const isBroken = first.recovered !== undefined || steps.some(({ next }) => next.recovered !== undefined);
-    if (!isBroken) return new EpochChain(crypto, trusted);
+    if (!isBroken && all === undefined) return new EpochChain(crypto, trusted);
     const chain = new EpochChain(crypto, first);
     for (const { next, handover } of steps) {
       if (next.recovered === undefined) chain.add(next, handover);

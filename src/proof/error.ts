@@ -18,6 +18,7 @@ export const PROOF_REASONS = [
   'rolled-back',
   'fork',
   'recovered',
+  'retired',
 ] as const;
 
 /** One of `PROOF_REASONS`. */

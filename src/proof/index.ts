@@ -11,8 +11,10 @@ export {
   openRecord,
   ownDefinition,
   requireExtends,
+  requireInForce,
   trustedDefinition,
 } from './audit.ts';
+export { type AuditReceiptOptions, allEpochs, requireInRecord } from './audit-receipt.ts';
 export {
   type Checkpoint,
   type Cosignature,
@@ -60,6 +62,7 @@ export {
   verifyInEpochs,
 } from './epochs.ts';
 export { PROOF_REASONS, ProofError, type ProofReason } from './error.ts';
+export { parseExactJson } from './exact-json.ts';
 export { type Fork, type ForkDocument, ForkError, forkDocument, judgeFork, parseFork } from './fork.ts';
 export {
   type EpochEnd,
@@ -90,7 +93,8 @@ export {
   payloadsPath,
   RECORD_FILE_BYTES_MAX,
 } from './layout.ts';
-export { PROOF_BYTES_MAX, parseObject, type TextInput } from './lines.ts';
+export { excerpt, isObject, PROOF_BYTES_MAX, parseObject, type TextInput, textOf } from './lines.ts';
+export { checkedLinks, type Link } from './links.ts';
 export {
   type CallEntry,
   type ClaimedOutcome,
@@ -109,8 +113,8 @@ export {
   sortedJson,
 } from './outcome.ts';
 export { formatPolicy, parsePolicy } from './policy.ts';
-export { audit, followEpochs, verifyOutcome, verifyReceipt, verifySeal } from './portable.ts';
-export { type FetchPath, RecordReader } from './reader.ts';
+export { audit, auditReceipt, followEpochs, verifyOutcome, verifyReceipt, verifySeal } from './portable.ts';
+export { type FetchPath, missing, RecordReader } from './reader.ts';
 export { formatReceipt, parseReceipt, type ReceiptParts, requireIncluded } from './receipt.ts';
 export {
   breakText,

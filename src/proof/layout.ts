@@ -8,18 +8,26 @@ import { isCount } from './tree.ts';
 
 export const CHECKPOINT_PATH = 'checkpoint';
 
-/** The file with the version of the layout, and the first epoch whose definition is there. Nothing is believed on its word. */
+/** The file with the version of the layout, and the epochs whose definitions are there. Nothing is believed on its word. */
 export const CONTENTS_PATH = 'record.json';
 
-export function formatContents(firstEpoch: number): string {
-  return `${JSON.stringify({ quorumcast: 'record', version: 1, firstEpoch }, undefined, 2)}\n`;
+/** What `CONTENTS_PATH` says. */
+export interface Contents {
+  readonly firstEpoch: number;
+  /** An export has the files of at least this epoch, so a host that withholds one of them is noticed. Members do not give it. */
+  readonly lastEpoch?: number | undefined;
+}
+
+export function formatContents(firstEpoch: number, lastEpoch?: number): string {
+  return `${JSON.stringify({ quorumcast: 'record', version: 1, firstEpoch, lastEpoch }, undefined, 2)}\n`;
 }
 
 /** @throws ProofError */
-export function parseContents(input: TextInput): { readonly firstEpoch: number } {
-  const { firstEpoch } = parseObject(input, 'record');
-  if (isCount(firstEpoch)) return { firstEpoch };
-  throw new ProofError('malformed', `${CONTENTS_PATH} has no valid "firstEpoch"`);
+export function parseContents(input: TextInput): Contents {
+  const { firstEpoch, lastEpoch } = parseObject(input, 'record');
+  if (isCount(firstEpoch) && (lastEpoch === undefined || isCount(lastEpoch)))
+    return { firstEpoch, lastEpoch };
+  throw new ProofError('malformed', `${CONTENTS_PATH} has no valid "firstEpoch" or "lastEpoch"`);
 }
 
 /** The files of an epoch. Its handover says where it ended, so the newest epoch has none. */

@@ -1,6 +1,7 @@
 // The functions of `quorumcast/verify`, with cryptography that runs anywhere.
 import { portableCrypto } from '../crypto/index.ts';
 import { type AuditOptions, type AuditReport, auditWith } from './audit.ts';
+import { type AuditReceiptOptions, auditReceiptWith } from './audit-receipt.ts';
 import { type FollowOptions, followEpochsWith, type VerifiedEpochs } from './epochs.ts';
 import type { TextInput } from './lines.ts';
 import {
@@ -23,7 +24,7 @@ export function verifyReceipt(receipt: TextInput, options: VerifyReceiptOptions)
 
 /**
  * Follows a cluster from the digest of one definition through later definitions, their approvals and handovers. With the result
- * `verifyReceipt` refuses what the keys of an epoch signed beyond its end.
+ * `verifyReceipt` refuses what the keys of an epoch signed beyond its end, and tells whether they are retired.
  * @throws ProofError if a step is missing or not signed.
  */
 export function followEpochs(options: FollowOptions): VerifiedEpochs {
@@ -36,6 +37,15 @@ export function followEpochs(options: FollowOptions): VerifiedEpochs {
  */
 export function audit(options: AuditOptions): Promise<AuditReport> {
   return auditWith(portableCrypto, options);
+}
+
+/**
+ * Verifies a receipt of any epoch with a few files of an exported folder or a member. If its keys are retired, the record that the
+ * keys in force have signed must confirm it.
+ * @throws ProofError if the receipt proves nothing; errors of `fetch`.
+ */
+export function auditReceipt(receipt: TextInput, options: AuditReceiptOptions): Promise<VerifiedReceipt> {
+  return auditReceiptWith(portableCrypto, receipt, options);
 }
 
 /**

@@ -22,6 +22,7 @@ import {
 } from './outcome.ts';
 import { parseReceipt, requireIncluded } from './receipt.ts';
 import type { ChainBreak } from './recovery.ts';
+import { retiredMark } from './retired.ts';
 import { isCount } from './tree.ts';
 import { readTrust, type Trust } from './verify-receipt.ts';
 
@@ -56,6 +57,8 @@ export interface Vouched {
   readonly signers: readonly Signer[];
   /** Present if the cluster was recovered. */
   readonly breaks?: readonly ChainBreak[];
+  /** Present if the signers' keys are no longer in force, so that whoever has them now could have invented this. */
+  readonly isRetired?: true;
 }
 
 /** What the receipt of a command proves besides its outcome. */
@@ -152,6 +155,7 @@ export function verifyOutcomeEntry(
     epoch: epoch.number,
     signers,
     ...breaksIn(known),
+    ...retiredMark({ epoch, signers }, known, trust),
   };
 }
 

@@ -1,13 +1,21 @@
 import { bytesEqual, encodeUtf8, isBytes, toHex, UsageError } from '../base/index.ts';
 import type { ProofCrypto } from '../crypto/index.ts';
-import { type Policy, type Signer, verifyCheckpoint } from './checkpoint.ts';
+import {
+  type Policy,
+  type SignedCheckpoint,
+  type Signer,
+  verifyCheckpoint,
+  withVerifiedLines,
+} from './checkpoint.ts';
 import { decodeEntry } from './entry.ts';
 import { breaksIn, EpochChain, parseDefinition, type VerifiedEpochs, verifyInEpochs } from './epochs.ts';
 import { ProofError, unknownEntry } from './error.ts';
 import type { TextInput } from './lines.ts';
+import type { NoteSignature } from './note.ts';
 import { parsePolicy } from './policy.ts';
 import { formatReceipt, parseReceipt, type ReceiptParts, requireIncluded } from './receipt.ts';
 import { type ChainBreak, pathToEdge } from './recovery.ts';
+import { retiredMark } from './retired.ts';
 
 /** What the verifier trusts: exactly one of these. */
 export interface Trust {
@@ -17,6 +25,8 @@ export interface Trust {
   readonly epochs?: VerifiedEpochs;
   /** The contents of a policy file. It tells neither the epoch nor the index. */
   readonly policy?: TextInput;
+  /** Whether to refuse what `epochs` show to rest on retired keys. Default: false, and the result has `isRetired`. */
+  readonly refuseRetired?: boolean;
 }
 
 /** Options of `verifyReceipt`. */
@@ -49,10 +59,12 @@ export interface VerifiedReceipt {
   readonly breaks?: readonly ChainBreak[];
   /** Present if the signatures of the receipt do not count, and the recovered definition of `epoch` holds its entry. `signers` is then empty, and `path` ends at the edge in that definition. */
   readonly isByRecovery?: true;
+  /** Present if the signers' keys are no longer in force. Whoever has them now could have invented this, unless `auditReceipt` returned it. */
+  readonly isRetired?: true;
   /** The number of signers that it takes, and the number of members. */
   readonly quorum: number;
   readonly members: number;
-  /** The receipt in its exact form, which outside verifiers demand. */
+  /** The receipt in its exact form, which outside verifiers demand, and without signature lines of unknown keys. */
   readonly text: string;
 }
 
@@ -65,7 +77,7 @@ export function verifyReceiptWith(
   const trusted = readTrust(crypto, options);
   const parts = parseReceipt(receipt);
   const { checkpoint, leaf } = parts;
-  const { policy, epoch, path, ...vouched } = whoVouches(crypto, parts, trusted);
+  const { policy, epoch, path, ...vouched } = whoVouches(crypto, parts, trusted, options);
   const known = 'quorum' in trusted ? undefined : trusted;
   const firstIndex = known?.firstIndex;
   const entry = decodeEntry(parts.entry);
@@ -86,8 +98,21 @@ export function verifyReceiptWith(
     ...(known && breaksIn(known)),
     quorum: policy.quorum,
     members: policy.members.length,
-    text: formatReceipt(parts),
+    text: formatReceipt({
+      ...parts,
+      checkpoint: vouched.isByRecovery
+        ? withPlainLines(checkpoint)
+        : withVerifiedLines(crypto, checkpoint, policy),
+    }),
   };
+}
+
+/** The lines of keys that this verifier lacks stay, if they can be those of members. Their names are a stranger's text otherwise. */
+function withPlainLines(checkpoint: SignedCheckpoint): SignedCheckpoint {
+  const { origin, signatures } = checkpoint;
+  const isPlain = ({ name }: NoteSignature): boolean =>
+    name.startsWith(origin) && /^(?:\/[a-z0-9-]{1,32})?$/.test(name.slice(origin.length));
+  return { ...checkpoint, signatures: signatures.filter(isPlain) };
 }
 
 /** @throws UsageError, ProofError */
@@ -95,17 +120,24 @@ export function readTrust(crypto: ProofCrypto, trust: Trust | undefined): Verifi
   const { cluster, epochs, policy } = trust ?? {};
   if ([cluster, epochs, policy].filter((given) => given !== undefined).length !== 1)
     throw new UsageError('say what you trust with exactly one of the options cluster, epochs and policy');
+  if (!['undefined', 'boolean'].includes(typeof trust?.refuseRetired))
+    throw new UsageError('the option refuseRetired is true or false');
   if (cluster !== undefined) return new EpochChain(crypto, parseDefinition(crypto, cluster));
   return epochs ?? parsePolicy(crypto, policy as TextInput);
 }
 
-interface Vouching extends Pick<VerifiedReceipt, 'signers' | 'size' | 'isByRecovery'> {
+interface Vouching extends Pick<VerifiedReceipt, 'signers' | 'size' | 'isByRecovery' | 'isRetired'> {
   readonly policy: Policy;
   readonly epoch?: number;
   readonly path: readonly Uint8Array[];
 }
 
-function whoVouches(crypto: ProofCrypto, parts: ReceiptParts, trusted: VerifiedEpochs | Policy): Vouching {
+function whoVouches(
+  crypto: ProofCrypto,
+  parts: ReceiptParts,
+  trusted: VerifiedEpochs | Policy,
+  options: Trust,
+): Vouching {
   const { checkpoint } = parts;
   const { size } = checkpoint;
   if ('quorum' in trusted) {
@@ -120,10 +152,11 @@ function whoVouches(crypto: ProofCrypto, parts: ReceiptParts, trusted: VerifiedE
       signers,
       size,
       path: requireIncluded(crypto.sha256, parts),
+      ...retiredMark({ epoch, signers }, trusted, options),
     };
   } catch (error) {
     const isOfOtherKeys =
-      error instanceof ProofError && ['too-few-signatures', 'beyond-epoch'].includes(error.reason);
+      error instanceof ProofError && ['too-few-signatures', 'beyond-epoch', 'retired'].includes(error.reason);
     for (const { recovered, policy, number } of isOfOtherKeys ? trusted.epochs : []) {
       const path = recovered && pathToEdge(crypto.sha256, recovered, parts);
       if (recovered !== undefined && path !== undefined)

@@ -24,6 +24,14 @@ export { MemoryBackend, MemoryStates, type RecordChanges } from './memory.ts';
 export { HASH_BYTES, isUnder, type Path } from './nodes.ts';
 export { checkPiece, type Entry, type MadePiece, makePiece, PIECE_BYTES_MAX, type Piece } from './piece.ts';
 export { checkKeyProof } from './proof.ts';
+export {
+  PROOF_FILE_BYTES_MAX,
+  type ProofFile,
+  type ProofFileOptions,
+  parseProofFile,
+  type VerifiedFile,
+  verifyProofFile,
+} from './proof-file.ts';
 export { type ProvenValue, type VerifiedValue, verifyValue, verifyValueWith } from './proven-value.ts';
 export type { Table, WritableTable } from './records.ts';
 export {

@@ -27,7 +27,7 @@ const DETERMINISM: readonly Ban[] = [
 const MAY_WAIT = /^src\/(?:state|api|store|engine|record|runtime|replica|testing)\//;
 
 /** An audit waits for the files that it fetches. */
-const FETCHES = /^src\/proof\/(?:audit|reader|portable)\.ts$/;
+const FETCHES = /^src\/proof\/(?:audit|audit-receipt|reader|portable)\.ts$/;
 
 const SYNCHRONY: Ban = {
   pattern: /(?<![.\w$])(?:async|await|Promise|PromiseLike)\b/g,

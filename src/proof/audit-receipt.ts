@@ -1,0 +1,59 @@
+// Checks a receipt together with a source of the record, which tells later epochs and confirms what retired keys have signed.
+import { bytesEqual } from '../base/index.ts';
+import type { ProofCrypto } from '../crypto/index.ts';
+import { type AuditOptions, fetchCheckpoint, fetchEpochs, trustedDefinition } from './audit.ts';
+import { type VerifiedEpochs, verifyInEpochs } from './epochs.ts';
+import { ProofError } from './error.ts';
+import type { TextInput } from './lines.ts';
+import { type FetchPath, RecordReader } from './reader.ts';
+import { parseReceipt } from './receipt.ts';
+import { restsOnRetiredKeys, retiredCheckpoint } from './retired.ts';
+import { type VerifiedReceipt, type VerifyReceiptOptions, verifyReceiptWith } from './verify-receipt.ts';
+
+/** A source of the record, and the definition that the verifier trusts: either `cluster` or `digest`. */
+export type SourceTrust = Pick<AuditOptions, 'fetch' | 'cluster' | 'digest'>;
+
+/** Options of `auditReceipt`. */
+export interface AuditReceiptOptions extends SourceTrust, Pick<VerifyReceiptOptions, 'payload'> {}
+
+/** Verifies a receipt in any epoch of a source, and refuses what retired keys have invented. @throws ProofError */
+export async function auditReceiptWith(
+  crypto: ProofCrypto,
+  receipt: TextInput,
+  options: AuditReceiptOptions,
+): Promise<VerifiedReceipt> {
+  const epochs = await allEpochs(crypto, options);
+  const verified = verifyReceiptWith(crypto, receipt, {
+    epochs,
+    ...('payload' in options && { payload: options.payload }),
+  });
+  if (verified.isRetired === true) await requireInRecord(crypto, receipt, epochs, options.fetch);
+  return verified;
+}
+
+/** The epochs of a source after the trusted one, and those before it, which its digest covers. @throws ProofError */
+export async function allEpochs(crypto: ProofCrypto, trust: SourceTrust): Promise<VerifiedEpochs> {
+  return fetchEpochs(crypto, trust.fetch, await trustedDefinition(crypto, trust.fetch, trust), 'all');
+}
+
+/** Demands that the record which keys in force have signed begins with the one that a receipt is of. @throws ProofError */
+export async function requireInRecord(
+  crypto: ProofCrypto,
+  receipt: TextInput,
+  epochs: VerifiedEpochs,
+  fetch: FetchPath,
+): Promise<void> {
+  const { size, root } = parseReceipt(receipt).checkpoint;
+  const tree = await fetchCheckpoint(fetch);
+  const signing = verifyInEpochs(crypto, tree, epochs);
+  if (restsOnRetiredKeys(signing, epochs)) throw retiredCheckpoint(tree.size, signing.epoch.number, epochs);
+  const reader = new RecordReader({ sha256: crypto.sha256, fetch, tree });
+  if (size <= tree.size && bytesEqual(await reader.rootAt(size), root)) return;
+  throw new ProofError(
+    'retired',
+    `retired keys have signed this receipt, and the record that the keys in force have signed does not begin with its ${size} entries`,
+    size <= tree.size
+      ? 'the receipt is forged: somebody has a quorum of the old keys'
+      : `that record has only ${tree.size} entries here: name a newer export`,
+  );
+}

@@ -1,0 +1,49 @@
+// Nobody guards a key once it has left the cluster, so a quorum of such keys may sign anything: docs/receipts.md.
+import { bytesEqual } from '../base/index.ts';
+import type { Signer } from './checkpoint.ts';
+import { newestEpoch, type RecordEpoch, type VerifiedEpochs } from './epochs.ts';
+import { ProofError } from './error.ts';
+
+/** The verified signers of a checkpoint, and the epoch whose keys they used. */
+export interface Signing {
+  readonly epoch: RecordEpoch;
+  readonly signers: readonly Signer[];
+}
+
+/**
+ * Whether a checkpoint rests on retired keys. It does not if every quorum of the newest epoch contains one of the keys that signed:
+ * those are more than f keys in force, so one of them is that of a correct member.
+ */
+export function restsOnRetiredKeys({ epoch, signers }: Signing, known: VerifiedEpochs): boolean {
+  const { members, quorum } = newestEpoch(known).policy;
+  const inForce = epoch.policy.members.filter(
+    ({ name, publicKey }) =>
+      signers.some((signer) => signer.name === name) &&
+      members.some((member) => bytesEqual(member.publicKey, publicKey)),
+  );
+  return inForce.length <= members.length - quorum;
+}
+
+/** The mark of a result that rests on retired keys, to be spread into it. @throws ProofError if the caller refuses those */
+export function retiredMark(
+  signing: Signing,
+  known: VerifiedEpochs,
+  { refuseRetired }: { readonly refuseRetired?: boolean | undefined },
+): { readonly isRetired?: true } {
+  if (!restsOnRetiredKeys(signing, known)) return {};
+  if (refuseRetired !== true) return { isRetired: true };
+  throw new ProofError(
+    'retired',
+    `the keys of epoch ${signing.epoch.number} that signed this are retired in epoch ${newestEpoch(known).number}, and whoever has them now can sign anything`,
+    'fetch the receipt again from a member, or check that of a message against the record with `auditReceipt`',
+  );
+}
+
+/** The error for a source that knows of later epochs, and has nothing that their members signed. */
+export function retiredCheckpoint(size: number, epoch: number, known: VerifiedEpochs): ProofError {
+  return new ProofError(
+    'rolled-back',
+    `only retired keys of epoch ${epoch} have signed this record of ${size} entries, and the source itself shows that epoch ${newestEpoch(known).number} has begun`,
+    'this source is behind, or its record is forged: try again, or ask another',
+  );
+}
