@@ -60,6 +60,39 @@ test('the definitions before a recovery are checked too', async () => {
   expect(await open(files, 3, { cluster: textOf(third) })).toBe('broken-chain');
 });
 
+test('a handover that a gap keeps out of the chain is checked too', async () => {
+  const third = nextEpoch(second);
+  const fourth = recovery(record, third, 5, STRANGERS);
+  const judged = (handover) =>
+    open(record.files(record.checkpoint(fourth), [first, second, third, fourth], [handover]), 4, {
+      cluster: textOf(fourth),
+    });
+  expect(await judged(record.handover(second, 2, namesOf(second)))).toBe('accepted');
+  expect(await judged(record.handover(second, 2, ['acme']))).toBe('broken-chain');
+  expect(await judged(record.handover(second, 2, namesOf(second), 3))).toBe('damaged');
+  expect(await judged(new SampleRecord(2, () => 'other').handover(second, 2, namesOf(second)))).toBe(
+    'damaged',
+  );
+});
+
+test('a record that only retired keys have signed is neither verified nor recovered without a word', async () => {
+  const later = nextEpoch(first, { add: STRANGERS, without: namesOf(first) });
+  const files = record.files(
+    record.checkpoint(first, 3),
+    [first, later],
+    [record.handover(later, 5, STRANGERS)],
+  );
+  files.set('backup.json', Buffer.from(formatManifest(manifestOf(files, 2))));
+  files.set('cluster.json', Buffer.from(textOf(later)));
+  files.set('new.card.json', Buffer.from(serializeCard(makeCard(identity('new'), ['new.example:7000']))));
+  const cwd = writeFiles(temporaryFolder(), files);
+  for (const line of ['backup verify .', 'cluster recover new.card.json --cluster cluster.json --from .']) {
+    const { code, stdout, stderr } = await quorumcast(line.split(' '), { cwd });
+    expect([code, stdout + stderr]).toEqual([1, expect.stringContaining('retired')]);
+    expect((await quorumcast([...line.split(' '), '--trust-unsigned'], { cwd })).code).toBe(0);
+  }
+});
+
 test('a signer whose time no calendar has does not stop a recovery', async () => {
   const files = record.files(record.checkpoint(first, 5, namesOf(first), 2 ** 50), [first]);
   files.set('backup.json', Buffer.from(formatManifest(manifestOf(files, 1))));

@@ -48,6 +48,7 @@ export function backupLines({
   definition,
   checkpoint,
   signers,
+  isRetired,
   end,
   states,
   lacking,
@@ -56,6 +57,7 @@ export function backupLines({
   return [
     `  record    ${origin}, epoch ${definition.epoch}, ${checkpoint.size} entries`,
     `  signed by ${signersText(signers)}`,
+    ...(isRetired ? ['            those keys are RETIRED, and none in force has signed'] : []),
     ...(unsigned === 0 ? [] : [`            ${unsigned} further entries are NOT signed`]),
     ...states.map(
       ({ machine, index, keys, isCertified }) =>
@@ -67,6 +69,6 @@ export function backupLines({
 }
 
 /** Whether a part of it is the word of one member. */
-export function isUnsigned({ end, checkpoint, states }: Backup): boolean {
-  return end.size > checkpoint.size || states.some(({ isCertified }) => !isCertified);
+export function isUnsigned({ end, checkpoint, states, isRetired }: Backup): boolean {
+  return isRetired || end.size > checkpoint.size || states.some(({ isCertified }) => !isCertified);
 }

@@ -1,15 +1,22 @@
-import { bytesEqual, decodeUtf8, encodeUtf8, fromBase64, fromHex, toHex } from '../../base/index.ts';
+import { bytesEqual, encodeUtf8, fromBase64, fromHex, toHex } from '../../base/index.ts';
 import {
   CHECKPOINT_PATH,
+  CONTENTS_PATH,
+  checkedLinks,
   edgeSubtrees,
   encodeSealEntry,
   epochPath,
   type FetchPath,
   firstDefinition,
+  formatContents,
   inclusionPlan,
+  type Link,
+  type OpenRecord,
   openRecord,
   ProofError,
+  parseContents,
   parseDefinition,
+  parseHandover,
   parseReceipt,
   RecordReader,
   type SignedCheckpoint,
@@ -48,7 +55,7 @@ export type BackupTrust =
 
 /** A state whose place in the record is checked, and its receipt if it has one. */
 export interface BackupState extends ListedState {
-  /** Whether a quorum has signed its root. Otherwise it is the word of whoever made the backup. */
+  /** Whether a quorum has signed its root, with keys that are not retired. Otherwise it is the word of whoever made the backup. */
   readonly isCertified: boolean;
   /** Of the outcome log, at `log.size`. */
   readonly edge: TreeEdge;
@@ -61,13 +68,15 @@ export interface Backup {
   readonly origin: string;
   readonly epochs: VerifiedEpochs;
   /** The texts of its definitions, the oldest first, each with the handover that ends its epoch. */
-  readonly links: readonly { readonly definition: string; readonly handover: string | undefined }[];
+  readonly links: readonly Link[];
   /** The newest one. */
   readonly definition: ClusterDefinition;
   /** The index of the message in leaf 0. */
   readonly firstIndex: number;
   readonly checkpoint: SignedCheckpoint;
   readonly signers: readonly Signer[];
+  /** Whether its own definitions show that the checkpoint rests on retired keys. Its record is then the word of whoever made it. */
+  readonly isRetired: boolean;
   /** Where its record ends: at the checkpoint, unless a state that is not certified has applied more. */
   readonly end: TreeHead & { readonly index: number };
   /** Reads the record up to `end`. */
@@ -96,18 +105,20 @@ export async function openBackup(
 export async function backupOf(files: FetchPath, manifest: Manifest, trust: BackupTrust): Promise<Backup> {
   const { fetch, links } = listedFiles(files, manifest);
   const first = await firstDefinition(nativeCrypto, fetch);
-  const chain = await links(first.epoch);
-  const definitions = chain.map(({ definition }) => parseDefinition(nativeCrypto, definition));
+  const given = await links(first.epoch);
+  const definitions = given.map(({ definition }) => parseDefinition(nativeCrypto, definition));
   requireLinked(first, definitions);
   const vouched = requireTrusted(definitions, trust);
   // Only a digest that is trusted leads across a recovery.
   const anchor =
     definitions.slice(0, vouched + 1).findLast(({ recovered }) => recovered !== undefined) ?? first;
   const record = await openRecord(nativeCrypto, { fetch, digest: anchor.digest });
-  const { checkpoint, report } = record;
+  const chain = checkedLinks(nativeCrypto, given);
+  const { checkpoint, report, isRetired } = record;
   const { epochs, signers, origin } = report;
   const { firstIndex } = epochs;
   if (firstIndex === undefined) throw absent('the handover that says where the record began');
+  await requireOwnHandovers(chain, definitions, record, firstIndex);
   const { tail } = manifest;
   const tree = tail === undefined ? checkpoint : { size: tail.size, root: fromHex(tail.root) as Uint8Array };
   const reader = tail === undefined ? record.reader : new RecordReader({ sha256: nativeSha256, fetch, tree });
@@ -124,7 +135,7 @@ export async function backupOf(files: FetchPath, manifest: Manifest, trust: Back
     .sort();
   return {
     ...{ fetch, origin, epochs, links: chain, definition },
-    ...{ firstIndex, checkpoint, signers, end, reader, states, lacking },
+    ...{ firstIndex, checkpoint, signers, isRetired, end, reader, states, lacking },
   };
 }
 
@@ -139,23 +150,26 @@ function namedMachines(own: ClusterDefinition, trust: BackupTrust): readonly str
 function listedFiles(
   files: FetchPath,
   { checkpoint, lastEpoch }: Manifest,
-): { fetch: FetchPath; links: (firstEpoch: number) => Promise<Backup['links']> } {
+): { fetch: FetchPath; links: (firstEpoch: number) => Promise<Link<Uint8Array>[]> } {
   const epochFiles = new Map<string, Uint8Array | undefined>();
   const fetch: FetchPath = async (path) => {
     if (path === CHECKPOINT_PATH) return encodeUtf8(checkpoint);
+    if (path === CONTENTS_PATH) {
+      const contents = await files(path);
+      return contents && encodeUtf8(formatContents(parseContents(contents).firstEpoch, lastEpoch));
+    }
     const epoch = /^epochs\/(\d+)\//.exec(path)?.[1];
     if (epoch === undefined) return files(path);
     if (Number(epoch) > lastEpoch || path === epochPath(lastEpoch, 'handover.json')) return undefined;
     if (!epochFiles.has(path)) epochFiles.set(path, await files(path));
     return epochFiles.get(path);
   };
-  const links = async (firstEpoch: number): Promise<Backup['links']> => {
+  const links = async (firstEpoch: number): Promise<Link<Uint8Array>[]> => {
     const found = [];
     for (let epoch = firstEpoch; epoch <= lastEpoch; epoch += 1) {
       const definition = await fetch(epochPath(epoch, 'cluster.json'));
       if (definition === undefined) throw absent(epochPath(epoch, 'cluster.json'));
-      const handover = await fetch(epochPath(epoch, 'handover.json'));
-      found.push({ definition: decodeUtf8(definition), handover: handover && decodeUtf8(handover) });
+      found.push({ definition, handover: await fetch(epochPath(epoch, 'handover.json')) });
     }
     return found;
   };
@@ -173,6 +187,23 @@ function requireLinked(first: SignedDefinition, definitions: readonly SignedDefi
     if (isLinked) continue;
     const path = epochPath(first.epoch + at, 'cluster.json');
     throw new ProofError('broken-chain', `${path} does not continue the definitions before it`, REPAIR_HINT);
+  }
+}
+
+/** `openRecord` compares only the handovers of its chain with the record, and a missing one keeps all earlier ones out of that. */
+async function requireOwnHandovers(
+  links: readonly Link[],
+  definitions: readonly SignedDefinition[],
+  { reader, checkpoint }: OpenRecord,
+  firstIndex: number,
+): Promise<void> {
+  for (const [at, { handover }] of links.entries()) {
+    const next = definitions[at + 1];
+    if (handover === undefined || next?.record === undefined) continue;
+    const { size, root, ordered } = parseHandover(handover);
+    const isOwn = size > checkpoint.size || bytesEqual(await reader.rootAt(size), root);
+    if (!isOwn || ordered - size + 1 !== firstIndex)
+      throw damaged(epochPath(next.epoch - 1, 'handover.json'), 'it is not of this record');
   }
 }
 
@@ -220,7 +251,7 @@ function checkState(state: ListedState, epochs: VerifiedEpochs): BackupState {
   const edge = TreeEdge.fromBytes(nativeSha256, log.size, fromBase64(log.edge) ?? Uint8Array.of(0));
   if (edge === undefined || firstOutcome > log.size) throw wrong('has no valid outcome log');
   if (receipt === undefined) return { ...state, edge, isCertified: false };
-  const { beginning } = verifyOutcomeEntry(nativeCrypto, receipt, { epochs, machine });
+  const { beginning, isRetired } = verifyOutcomeEntry(nativeCrypto, receipt, { epochs, machine });
   const { entry, leaf, proof, checkpoint } = parseReceipt(receipt);
   const root = fromHex(state.root) as Uint8Array;
   if (seal === undefined || !bytesEqual(entry, encodeSealEntry({ index, root, ...seal })))
@@ -231,5 +262,5 @@ function checkState(state: ListedState, epochs: VerifiedEpochs): BackupState {
   const isEdge = leaf === log.size && left.length === edgeSubtrees(leaf).length;
   if (!isEdge || beginning !== log.base || !bytesEqual(Buffer.concat(left.reverse()), edge.toBytes()))
     throw wrong('has another outcome log than was signed');
-  return { ...state, edge, isCertified: true };
+  return { ...state, edge, isCertified: isRetired !== true };
 }

@@ -1,7 +1,14 @@
 // Reads what a backup holds, and checks each part against the roots that `openBackup` has verified.
 import type { RecordedMessage } from '../../api/index.ts';
 import { assert, fromHex, type Signal } from '../../base/index.ts';
-import { checkedBundles, decodeEntry, ProofError, TILE_WIDTH, type TreeEdge } from '../../proof/index.ts';
+import {
+  checkedBundles,
+  decodeEntry,
+  ProofError,
+  parseReceipt,
+  TILE_WIDTH,
+  type TreeEdge,
+} from '../../proof/index.ts';
 import { checkBlock, type OutcomeBlock } from '../../replica/index.ts';
 import {
   type ByteString,
@@ -125,6 +132,26 @@ export async function outcomeEdges(
     reportProgress(work, `outcomes of "${machine}"`, log.size - edge.size, log.size - firstOutcome);
   }
   return edges.reverse();
+}
+
+/** The entry of an outcome log at this leaf, if a quorum of keys in force has signed that log; undefined if the backup lacks it. */
+export async function certifiedOutcome(
+  backup: Backup,
+  {
+    machine,
+    beginning,
+    leaf,
+  }: { readonly machine: string; readonly beginning: number; readonly leaf: number },
+): Promise<Uint8Array | undefined> {
+  const state = backup.states.find((each) => each.machine === machine && each.log.base === beginning);
+  if (state?.isCertified !== true || leaf > state.log.size) return undefined;
+  if (leaf === state.log.size) return parseReceipt(state.receipt ?? '').entry;
+  for (let { edge } = state; edge.size > state.firstOutcome; ) {
+    const block = await readBlock(backup, state, edge);
+    ({ edge } = block);
+    if (leaf >= edge.size) return block.entries[leaf - edge.size];
+  }
+  return undefined;
 }
 
 /** Yields the entries from a leaf on with their payloads, as far as the backup has those. */

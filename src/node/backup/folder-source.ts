@@ -1,11 +1,11 @@
-import { readFile, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { lstat, readFile, realpath, stat } from 'node:fs/promises';
+import { isAbsolute, join, relative, sep } from 'node:path';
 import { codeOf, reasonOf } from '../../base/index.ts';
 import { type FetchPath, fileBytesMax, ProofError } from '../../proof/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { DISK, type Disk, readIfThere } from '../storage/index.ts';
 
-/** The files of an exported record or a backup, which may be a stranger's. */
+/** The files of an exported record or a backup, which may be a stranger's. Its symbolic links must stay inside it. */
 export function folderSource(dir: string, disk: Disk = DISK): FetchPath {
   if (disk !== DISK) return (path) => readIfThere(join(dir, path), disk);
   return async (path) => {
@@ -15,7 +15,16 @@ export function folderSource(dir: string, disk: Disk = DISK): FetchPath {
       const message = `${file} cannot be read: ${reasonOf(cause)}`;
       throw new QuorumcastError('ERR_USAGE', message, { hint: 'check the path', cause });
     };
-    const found = await stat(file).catch(unreadable);
+    const real = await realpath(file).catch(unreadable);
+    if (real === undefined) return undefined;
+    const way = relative((await realpath(dir).catch(unreadable)) ?? dir, real);
+    if (way.split(sep)[0] === '..' || isAbsolute(way))
+      throw new ProofError(
+        'damaged',
+        `a symbolic link leads from ${file} out of the folder`,
+        'put the files themselves in its place; only the folder as a whole may be a link',
+      );
+    const found = await stat(real).catch(unreadable);
     // A pipe would never end.
     if (found?.isFile() !== true) return undefined;
     const bytesMax = fileBytesMax(path);
@@ -25,6 +34,17 @@ export function folderSource(dir: string, disk: Disk = DISK): FetchPath {
         `${file} is longer than ${bytesMax} bytes, which no file of its kind is`,
       );
     // Files of /proc claim to be empty, and may not end either.
-    return found.size === 0 ? new Uint8Array(0) : readFile(file).catch(unreadable);
+    return found.size === 0 ? new Uint8Array(0) : readFile(real).catch(unreadable);
   };
+}
+
+/** Whether this path in a folder, or a part of it, is a symbolic link. Writing or removing through one would change other files. */
+export async function hasLink(dir: string, path: string): Promise<boolean> {
+  let at = dir;
+  for (const name of path.split('/').filter((part) => part !== '.')) {
+    at = join(at, name);
+    const found = await lstat(at).catch(() => undefined);
+    if (found === undefined || found.isSymbolicLink()) return found !== undefined;
+  }
+  return false;
 }

@@ -2,13 +2,14 @@ export { type Backup, type BackupState, type BackupTrust, backupOf, openBackup }
 export {
   type BackupWork,
   backupMessages,
+  certifiedOutcome,
   checkRecord,
   pieceIn,
   reportProgress,
   verifyBackup,
   walkState,
 } from './contents.ts';
-export { folderSource } from './folder-source.ts';
+export { folderSource, hasLink } from './folder-source.ts';
 export {
   blockPath,
   formatManifest,

@@ -100,6 +100,12 @@ export async function recoverCluster(
   const { backup, report } = await newestOf(sources);
   const definitions = backup.links.map(({ definition }) => parseClusterDefinition(definition, report.dir));
   requireNewKeys(options.cards, [...definitions, trusted]);
+  if (backup.isRetired && options.trustUnsigned !== true)
+    throw new ProofError(
+      'retired',
+      `only keys that were retired by epoch ${report.epoch} have signed the record in ${report.dir}`,
+      'leave that source out; if you trust the member that it comes from, give --trust-unsigned (`trustUnsigned`)',
+    );
   const size = options.trustUnsigned === true ? backup.end.size : backup.checkpoint.size;
   const index = backup.firstIndex + size - 1;
   if (

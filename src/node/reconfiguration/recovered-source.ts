@@ -69,7 +69,7 @@ function isNamed({ machine, index, root, log, seal }: BackupState, { machines }:
   return machines.some((named) => canonicalDocument(named) === canonicalDocument(found));
 }
 
-/** Peers blame a member that passes on a wrong signature, so only right ones are kept. */
+/** Peers blame a member that passes on a wrong signature, so only right ones are kept. As from peers, an end takes f+1 of them. */
 async function takeChain(links: Backup['links'], directory: EpochDirectory): Promise<void> {
   const chain = chainIn(directory, undefined);
   for (const [at, link] of links.entries()) {
@@ -79,6 +79,7 @@ async function takeChain(links: Backup['links'], directory: EpochDirectory): Pro
     const handover = text === undefined ? undefined : parseHandover(text);
     if (handover === undefined || !bytesEqual(handover.next, definition.digest)) continue;
     const signers = handoverSigners(verifyBytes, handover, definition.members);
+    if (signers.length < definition.committee.quorums.adopt) continue;
     chain.addSignatures(
       definition,
       handover,
