@@ -329,7 +329,8 @@ test('a ledger outlives a new member, a new limit, new rules, the loss of one di
   writeFileSync(members.file(outsider, 'first.receipt'), firstReceipt);
   writeFileSync(members.file(outsider, 'first.json'), firstOutcome);
   await members.kill(ALL);
-  for (const command of ['record verify first.receipt', 'state verify first.json'])
+  // This member has fetched its state, so it lacks the early outcomes that would confirm the old keys.
+  for (const command of ['record verify first.receipt', 'state verify first.json --trust-retired'])
     expect(await members.at(outsider, `${command} --cluster recovered.json --epochs backup`)).toContain(
       'RECOVERED',
     );

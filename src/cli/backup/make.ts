@@ -77,6 +77,7 @@ export async function makeBackup(
   try {
     // A backup shows all that the cluster holds. If this fails, so does the first write.
     await makeFolder(dir, 0o700).catch(() => undefined);
+    await folder.requireOwn('.lock');
     const release = await lock(dir);
     return await copyAll(dir, folder, source, options).finally(release);
   } catch (error) {
@@ -96,6 +97,7 @@ async function copyAll(
     folder,
     node: source.isStopped ? withNewerCheckpoint(source.record, folder) : source.record,
     withPayloads: true,
+    takesRetired: true,
     isRepair,
     signal,
     show: ({ checked, total }) => reportProgress(options, 'entries', checked, total),

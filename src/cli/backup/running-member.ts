@@ -1,9 +1,6 @@
 import type { BackupSource, MachineSource } from '../../node/index.ts';
 import type { NodeClient } from '../http-client.ts';
-import { nodeSource } from '../record/sources.ts';
-
-/** Time for one answer of a member under load. */
-const ANSWER_MS = 120_000;
+import { FILE_TIMES, nodeSource } from '../record/sources.ts';
 
 /** A member as its HTTP API shows it. `patienceMs`: how long it waits for a quorum to sign a state. @throws CommandError */
 export async function runningMember(
@@ -11,7 +8,7 @@ export async function runningMember(
   signal: AbortSignal,
   patienceMs: number,
 ): Promise<BackupSource> {
-  const ask = { signal, timeoutMs: ANSWER_MS };
+  const ask = { signal, ...FILE_TIMES };
   const { machines } = await client.json<{ machines: { name: string }[] }>('/v1/machines', { signal });
   const machineOf = ({ name }: { name: string }): MachineSource => {
     const route = `/v1/machines/${encodeURIComponent(name)}`;

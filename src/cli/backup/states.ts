@@ -1,10 +1,11 @@
 // Copies the state of one machine into a backup, and removes what no state needs any more.
 import { readdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fromBase64 } from '../../base/index.ts';
 import {
   type BackupWork,
   blockPath,
+  hasLink,
   type ListedState,
   type MachineSource,
   nativeSha256,
@@ -125,7 +126,9 @@ export async function removeUnused(
   const pieces = piecesFolder(state.machine);
   const names = (folder: string): Promise<string[]> => readdir(join(dir, folder)).catch(() => []);
   const remove = async (path: string): Promise<void> => {
-    if (!paths.has(path)) await rm(join(dir, path), { force: true }).catch(() => undefined);
+    // A stranger's folder may have links to other folders, where nothing must be removed.
+    if (paths.has(path) || (await hasLink(dir, dirname(path)))) return;
+    await rm(join(dir, path), { force: true }).catch(() => undefined);
   };
   for (const group of await names(pieces))
     for (const name of await names(`${pieces}/${group}`))
@@ -134,7 +137,7 @@ export async function removeUnused(
   if (isSuperseded && before.log.size % BLOCK_ENTRIES !== 0) await remove(blockPath(before, before.log.size));
 }
 
-/** A piece, or the draft of one. A stranger's folder may have links to other folders, where nothing else must be removed. */
+/** A piece, or the draft of one. */
 const OWN_FILE = /^(?:[0-9a-f]{62}|\.[0-9a-f]{12}\.tmp)$/;
 
 function dropped(machine: string): CommandError {

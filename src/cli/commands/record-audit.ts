@@ -1,129 +1,88 @@
 import { basename } from 'node:path';
 import { toHex } from '../../base/index.ts';
-import { folderSource, nativeCrypto, shortDigest } from '../../node/index.ts';
+import { nativeCrypto, shortDigest } from '../../node/index.ts';
 import {
-  type AuditMemory,
   type AuditReport,
   auditWith,
-  type FetchPath,
   firstDefinition,
-  PROOF_BYTES_MAX,
   ProofError,
   parseCheckpoint,
-  parseObject,
 } from '../../proof/index.ts';
 import type { Cli } from '../cli.ts';
-import { CommandError } from '../command-error.ts';
 import type { ExitCode } from '../exit.ts';
-import { exists, pathFrom, replaceFile } from '../files.ts';
-import { readToken } from '../http-client.ts';
+import { pathFrom } from '../files.ts';
 import { interruptSignal } from '../interrupt.ts';
-import { runPasses, signersText } from '../record/passes.ts';
-import { readInput, webSource } from '../record/sources.ts';
-import { anchorOf, breakLines } from '../record/trust.ts';
+import { readAuditState, writeAuditState } from '../record/audit-state.ts';
+import { mayPass, runPasses, signersText } from '../record/passes.ts';
+import { isUrl, openSource, type SourceOptions } from '../record/sources.ts';
+import { type AnchorOptions, anchorOf, breakLines } from '../record/trust.ts';
 
-interface AuditFlags {
-  readonly cluster?: string;
-  readonly digest?: string;
+interface AuditFlags extends AnchorOptions, SourceOptions {
   readonly state: string;
   readonly follow?: boolean;
   readonly payloads: boolean;
-  readonly tokenFile?: string;
 }
 
-/** What the file of `--state` keeps. */
-interface AuditState {
-  /** The digest of the definition with which the audit began. */
-  readonly trusted: string;
-  readonly seen: AuditMemory;
-}
+/** How often a long audit notes where it is, in case it is killed. */
+const SAVE_MS = 5_000;
 
-/** Checks a whole record, and remembers what it saw. */
-export async function run(
-  cli: Cli,
-  [source = '']: readonly string[],
-  options: AuditFlags,
-): Promise<ExitCode> {
+/** Checks a whole record, and remembers what it saw. An audit that was interrupted goes on where it stopped. */
+export async function run(cli: Cli, [given = '']: readonly string[], options: AuditFlags): Promise<ExitCode> {
   const signal = interruptSignal();
+  const { payloads } = options;
   const statePath = pathFrom(cli.cwd, options.state);
   const named = await anchorOf(cli, options);
-  let state = await readState(statePath);
-  let fetch: FetchPath | undefined;
+  const fetch = await openSource(cli, given, options, signal);
+  const source = isUrl(given) ? given : pathFrom(cli.cwd, given);
+  let state = await readAuditState(statePath);
   let onlyNew = false;
-  return runPasses(cli, { follow: options.follow === true, signal }, async (onProgress) => {
-    fetch ??= await openSource(cli, source, options, signal);
-    const known = named?.digest ?? state?.trusted;
+  return runPasses(cli, { follow: options.follow === true, signal }, async (show) => {
+    const before = state;
+    const { seen: last, unfinished } = before ?? {};
+    const known = named?.digest ?? before?.trusted;
+    const isFirstUse = known === undefined || (named === undefined && unfinished?.isFirstUse === true);
     const trusted = known ?? toHex((await firstDefinition(nativeCrypto, fetch)).digest);
-    const anchor = named?.cluster === undefined ? { digest: trusted } : { cluster: named.cluster };
-    const last = state?.seen;
+    const from =
+      unfinished?.source === source && unfinished.payloads === payloads ? unfinished.next : undefined;
+    let saving: Promise<unknown> = Promise.resolve();
+    let savedMs = performance.now();
+    const save = (): Promise<void> => {
+      savedMs = performance.now();
+      const saved = saving.then(() => state && writeAuditState(statePath, state));
+      // A failure shows at the last write, which is awaited.
+      saving = saved.catch(() => undefined);
+      return saved;
+    };
     const report = await auditWith(nativeCrypto, {
-      ...anchor,
-      fetch,
-      last,
-      onlyNew,
-      payloads: options.payloads,
-      onProgress,
-      signal,
-    }).catch((error: unknown) => {
+      ...(named?.cluster === undefined ? { digest: trusted } : { cluster: named.cluster }),
+      ...{ fetch, last, from, onlyNew, payloads, signal },
+      onProgress: ({ next, seen, ...progress }) => {
+        show(progress);
+        state = { trusted, seen, unfinished: { source, payloads, next, isFirstUse } };
+        if (performance.now() - savedMs > SAVE_MS) void save().catch(() => undefined);
+      },
+    }).catch(async (error: unknown) => {
+      const hasMoved = state !== before;
+      // After a refusal the next audit reads all again: the source may be mended anywhere.
+      const isRefused = error instanceof ProofError && !mayPass(error);
+      const forgets = isRefused && state?.unfinished?.source === source;
+      if (forgets && state !== undefined) state = { ...state, unfinished: undefined };
+      if (hasMoved || forgets) await save();
       throw last === undefined ? error : withStateHint(error, statePath);
     });
-    const isNews = !onlyNew || report.entries > 0 || report.seen.epoch !== last?.epoch;
+    const isNews = !onlyNew || report.entries > 0 || from !== undefined || report.seen.epoch !== last?.epoch;
     onlyNew = true;
-    if (!isNews) return undefined;
     state = { trusted, seen: report.seen };
-    await replaceFile(statePath, formatState(state));
-    if (known === undefined) cli.terminal.warn(firstUseWarning(trusted));
+    if (!isNews) return undefined;
+    await save();
+    if (isFirstUse) cli.terminal.warn(firstUseWarning(trusted));
     const extended = last && parseCheckpoint(last.checkpoint).size;
     const { epochs: _epochs, seen: _seen, ...facts } = report;
     return {
-      json: { event: 'audited', ...facts, extends: extended, trusted, isFirstUse: known === undefined },
-      text: inWords(report, extended, options),
+      json: { event: 'audited', ...facts, extends: extended, resumedAt: from, trusted, isFirstUse },
+      text: inWords(report, { extended, from }, options),
     };
   });
-}
-
-async function openSource(
-  { cwd }: Cli,
-  source: string,
-  { tokenFile }: AuditFlags,
-  signal: AbortSignal,
-): Promise<FetchPath> {
-  if (!/^https?:\/\//i.test(source)) return folderSource(pathFrom(cwd, source));
-  // The token of the environment is that of the user's own node, which a stranger's server must not get.
-  return webSource(
-    source,
-    tokenFile === undefined ? undefined : await readToken(pathFrom(cwd, tokenFile)),
-    signal,
-  );
-}
-
-function formatState({ trusted, seen }: AuditState): string {
-  return `${JSON.stringify({ quorumcast: 'audit', version: 1, trusted, ...seen, checksum: checksumOf({ trusted, seen }) }, undefined, 2)}\n`;
-}
-
-/** A damaged checkpoint would look like a fork. */
-function checksumOf({ trusted, seen }: AuditState): string {
-  return toHex(
-    nativeCrypto.sha256(Buffer.from(JSON.stringify([trusted, seen.epoch, seen.digest, seen.checkpoint]))),
-  );
-}
-
-async function readState(path: string): Promise<AuditState | undefined> {
-  if (!(await exists(path))) return undefined;
-  try {
-    const { trusted, epoch, digest, checkpoint, checksum } = parseObject(
-      await readInput(path, PROOF_BYTES_MAX),
-      'audit',
-    );
-    const state = { trusted, seen: { checkpoint, epoch, digest } } as AuditState;
-    if (checksum === checksumOf(state)) return state;
-    throw new ProofError('damaged', 'its checksum is wrong');
-  } catch (cause) {
-    if (!(cause instanceof ProofError)) throw cause;
-    throw new CommandError('ERR_CONFIG', `${path} does not tell what was seen last: ${cause.message}`, {
-      hint: 'restore it, or name a new file with --state: a fork before today would then go unnoticed',
-    });
-  }
 }
 
 function withStateHint(error: unknown, path: string): unknown {
@@ -140,12 +99,19 @@ function firstUseWarning(digest: string): string {
   return `the definition came from the source itself, so anybody could have made this record: compare its digest ${short} with the members, or give --cluster`;
 }
 
-function inWords(report: AuditReport, extended: number | undefined, options: AuditFlags): string {
+function inWords(
+  report: AuditReport,
+  { extended, from }: { readonly extended: number | undefined; readonly from: number | undefined },
+  options: AuditFlags,
+): string {
   const { origin, size, epoch, signers, entries, payloads } = report;
   const compared = options.payloads ? `, and the ${payloads} of their payloads that are there` : '';
   return [
     `verified: ${origin} at size ${size}, in epoch ${epoch}`,
     `  entries   ${entries} checked${compared}`,
+    ...(from === undefined
+      ? []
+      : [`            the first ${from} were checked before this audit was interrupted`]),
     `  signed by ${signersText(signers)}`,
     `  extends   ${extended === undefined ? `nothing yet: ${basename(options.state)} keeps this checkpoint for the next audit` : `size ${extended}, which was seen last`}`,
     ...breakLines(report),

@@ -7,6 +7,7 @@ import {
   type CheckedBundle,
   CONTENTS_PATH,
   checkedBundles,
+  checkedLinks,
   encodeBundle,
   encodePayloads,
   epochPath,
@@ -16,7 +17,10 @@ import {
   formatCheckpoint,
   formatContents,
   formatPolicy,
+  type Link,
   longPayloadPath,
+  missing,
+  newestEpoch,
   type OpenRecord,
   openRecord,
   ownDefinition,
@@ -27,6 +31,7 @@ import {
   parsePayloadsPath,
   parseTilePath,
   payloadsPath,
+  requireInForce,
   TILE_WIDTH,
   type Tile,
   tileLevels,
@@ -44,6 +49,8 @@ export interface Pass {
   readonly node: FetchPath;
   readonly withPayloads: boolean;
   readonly isRepair: boolean;
+  /** Whether to copy a record that only retired keys have signed. A backup does, and says so. */
+  readonly takesRetired?: boolean;
   /** The entries from this one on are copied again, for their payloads. */
   readonly again?: number;
   readonly signal: AbortSignal;
@@ -86,7 +93,7 @@ export async function copyTree(pass: Pass, record: Tree, first: number): Promise
 }
 
 /** Verifies that the node's record extends the folder's, and then copies the files of its epochs. */
-async function copyEpochs({ folder, node, isRepair, signal }: Pass): Promise<OpenRecord> {
+async function copyEpochs({ folder, node, isRepair, takesRetired, signal }: Pass): Promise<OpenRecord> {
   // The folder may have epochs that a member who joined later lacks. Only a repair prefers the member's.
   const [preferred, other] = isRepair ? [node, folder.read] : [folder.read, node];
   const contents = await unlessRepaired(isRepair, async () => {
@@ -113,11 +120,27 @@ async function copyEpochs({ folder, node, isRepair, signal }: Pass): Promise<Ope
   const epochs = await fetchEpochs(nativeCrypto, fetch, trusted);
   const last = await unlessRepaired(isRepair, () => seenIn(folder, epochs));
   const record = await openRecord(nativeCrypto, { fetch, digest: trusted.digest, last, signal });
+  if (takesRetired !== true) requireInForce(record);
   if (!isRepair) resumedFrom = record.lastSize;
-  await folder.write(CONTENTS_PATH, formatContents(first.epoch));
-  for (const [path, bytes] of files) await folder.write(path, bytes);
+  const lastEpoch = newestEpoch(record.report.epochs).number;
+  const given: Link<Uint8Array>[] = [];
+  for (let { epoch } = first; epoch <= lastEpoch; epoch += 1) {
+    const path = epochPath(epoch, 'cluster.json');
+    const definition = (await fetch(path)) ?? missing(path);
+    given.push({ definition, handover: await fetch(epochPath(epoch, 'handover.json')) });
+  }
+  const links = checkedLinks(nativeCrypto, given);
+  // This file makes the folder an export, so it comes first. It names an epoch only when the files of that are durable.
+  if (contents === undefined) await folder.write(CONTENTS_PATH, formatContents(first.epoch));
+  for (const [at, { definition, handover }] of links.entries()) {
+    await folder.write(epochPath(first.epoch + at, 'cluster.json'), definition);
+    if (handover !== undefined) await folder.write(epochPath(first.epoch + at, 'handover.json'), handover);
+  }
   for (const { number, policy } of record.report.epochs.epochs)
     await folder.write(epochPath(number, 'policy'), formatPolicy(nativeCrypto, policy));
+  const listed = formatContents(first.epoch, lastEpoch);
+  if (String(await folder.readUnlessDamaged(CONTENTS_PATH)) !== listed)
+    await folder.commit(CONTENTS_PATH, listed);
   return record;
 }
 

@@ -1,7 +1,7 @@
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { bytesEqual, reasonOf } from '../../base/index.ts';
-import { folderSource, makeFolder, nativeSha256, syncFolder } from '../../node/index.ts';
+import { folderSource, hasLink, makeFolder, nativeSha256, syncFolder } from '../../node/index.ts';
 import {
   type BundledPayload,
   type CheckedBundle,
@@ -42,12 +42,25 @@ export class ExportFolder {
   /** Writes a file, unless it is right already. @throws CommandError */
   async write(path: string, contents: string | Uint8Array): Promise<void> {
     const bytes = typeof contents === 'string' ? Buffer.from(contents) : contents;
+    await this.requireOwn(dirname(path));
     const present = await this.readUnlessDamaged(path);
     const file = join(this.#dir, path);
     this.keep(path);
     if (present !== undefined && bytesEqual(present, bytes)) return;
     await makeFolder(dirname(file)).catch(cannotWrite(file));
     await replaceFile(file, bytes);
+  }
+
+  /** A stranger's folder may have links to other folders, where nothing must be written. @throws CommandError */
+  async requireOwn(folder: string): Promise<void> {
+    if (!(await hasLink(this.#dir, folder))) return;
+    throw new CommandError(
+      'ERR_CONFIG',
+      `the way to ${join(this.#dir, folder)} leads through a symbolic link`,
+      {
+        hint: 'remove that link, or put a real folder in its place; only the folder as a whole may be a link',
+      },
+    );
   }
 
   /** The next commit relies on this file. An earlier export may have been interrupted before it synced its name. */
@@ -91,7 +104,7 @@ export class ExportFolder {
     this.#superseded.clear();
   }
 
-  /** Takes a file that is too long for one that is missing. */
+  /** Takes a file that is too long, or outside the folder, for one that is missing. */
   readUnlessDamaged(path: string): Promise<Uint8Array | undefined> {
     return this.read(path).catch((error: unknown) => {
       if (error instanceof ProofError) return undefined;

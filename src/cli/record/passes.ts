@@ -49,7 +49,8 @@ export async function runPasses(
   throw interrupted();
 }
 
-function mayPass(error: unknown): boolean {
+/** Whether the source may be whole and reachable at another time. */
+export function mayPass(error: unknown): boolean {
   if (error instanceof ProofError) return error.reason === 'missing' || error.reason === 'rolled-back';
   return describeError(error).retryable;
 }

@@ -1,18 +1,18 @@
 import { createReadStream } from 'node:fs';
 import { reasonOf } from '../../base/index.ts';
-import { Endpoint, HttpError } from '../../http/index.ts';
-import { CONTENTS_PATH, type FetchPath, fileBytesMax, ProofError } from '../../proof/index.ts';
-import { CommandError, usage } from '../command-error.ts';
-import { interrupted, type NodeClient } from '../http-client.ts';
+import { folderSource } from '../../node/index.ts';
+import { type FetchPath, fileBytesMax, ProofError } from '../../proof/index.ts';
+import type { Cli } from '../cli.ts';
+import { CommandError } from '../command-error.ts';
+import { pathFrom } from '../files.ts';
+import { type NodeClient, readToken } from '../http-client.ts';
+import { RECORD_ROUTE, tooLarge, WebSource } from './web-source.ts';
 
-/** Where a node serves what an exported folder holds. */
-export const RECORD_ROUTE = '/v1/record/';
-
-/** Time for one file, which may have 64 MiB. */
-const FILE_MS = 120_000;
+/** The time until a member under load begins to answer, and until a file of up to 64 MiB is complete. */
+export const FILE_TIMES = { timeoutMs: 120_000, deadlineMs: 900_000 } as const;
 
 /** Reads a stream to its end. @throws ProofError as soon as it is too long */
-export async function readAtMost(
+async function readAtMost(
   chunks: AsyncIterable<Uint8Array>,
   bytesMax: number,
   name: string,
@@ -27,13 +27,6 @@ export async function readAtMost(
   return Buffer.concat(parts);
 }
 
-function tooLarge(name: string, bytesMax: number): ProofError {
-  return new ProofError(
-    'too-large',
-    `${name} is longer than ${bytesMax} bytes, which no file of its kind is`,
-  );
-}
-
 /** Reads a file that the command line names. @throws CommandError, ProofError */
 export function readInput(path: string, bytesMax: number, hint = 'check the path'): Promise<Buffer> {
   return readAtMost(createReadStream(path), bytesMax, path).catch((cause: unknown) => {
@@ -42,70 +35,38 @@ export function readInput(path: string, bytesMax: number, hint = 'check the path
   });
 }
 
+/** Reads a file that the command line names, or standard input for `-`. @throws CommandError, ProofError */
+export function readArgument(cwd: string, file: string, bytesMax: number): Promise<Buffer> {
+  return file === '-'
+    ? readAtMost(process.stdin, bytesMax, 'standard input')
+    : readInput(pathFrom(cwd, file), bytesMax);
+}
+
 /** The record of the node that a command talks to. */
 export function nodeSource(client: NodeClient, signal: AbortSignal): FetchPath {
-  return (path) => client.bytesIfFound(RECORD_ROUTE + path, { signal, timeoutMs: FILE_MS });
+  return (path) =>
+    client.bytesIfFound(RECORD_ROUTE + path, { signal, ...FILE_TIMES, bytesMax: fileBytesMax(path) });
 }
 
-/** The files of a web server. A URL without a path may also be that of a member. @throws CommandError */
-export async function webSource(
-  text: string,
-  token: string | undefined,
+/** The options for a source that is a URL. */
+export interface SourceOptions {
+  readonly tokenFile?: string;
+  readonly timeout?: number;
+}
+
+export function isUrl(source: string): boolean {
+  return /^https?:\/\//i.test(source);
+}
+
+/** An exported folder, its URL, or the URL of a member. @throws CommandError */
+export async function openSource(
+  { cwd }: Cli,
+  source: string,
+  { tokenFile, timeout }: SourceOptions,
   signal: AbortSignal,
 ): Promise<FetchPath> {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  if (url === undefined || url.search !== '' || url.username !== '' || url.password !== '')
-    throw usage(
-      'this is no URL of a folder',
-      'write it without a query and a password; --token-file gives a token',
-    );
-  const folder = new URL(url.pathname.replace(/\/?$/, '/'), url);
-  const plain: FetchPath = (path) => download(new URL(path, folder), fileBytesMax(path), token, signal);
-  if (folder.pathname !== '/' || (await plain(CONTENTS_PATH)) !== undefined) return plain;
-  return (path) => download(new URL(RECORD_ROUTE + path, url), fileBytesMax(path), token, signal);
-}
-
-async function download(
-  url: URL,
-  bytesMax: number,
-  token: string | undefined,
-  signal: AbortSignal,
-): Promise<Uint8Array | undefined> {
-  try {
-    const request = { signal, bytesMax, deadlineMs: FILE_MS, accept: [404, 410] };
-    const { status, bytes } = await new Endpoint(url.href, { token }).bytes('', request);
-    if (status === 200) return bytes;
-    if (status === 404 || status === 410) return undefined;
-    throw refusal(url, status, null);
-  } catch (error) {
-    if (!(error instanceof HttpError)) throw error;
-    const { failure, response, cause } = error;
-    if (failure === 'aborted') throw interrupted();
-    if (failure === 'too-long') throw tooLarge(url.href, bytesMax);
-    if (response !== undefined) throw refusal(url, response.status, response.headers.get('location'));
-    throw new CommandError('ERR_UNREACHABLE', `${url.href} cannot be fetched: ${reasonOf(cause ?? error)}`, {
-      hint: 'check the URL',
-      retryable: true,
-      cause: error,
-    });
-  }
-}
-
-function refusal(url: URL, status: number, location: string | null): CommandError {
-  const hints: Partial<Record<number, string>> = {
-    400: 'a member answers so if its cluster has no record',
-    401: 'name the token with --token-file',
-    403: 'the server must allow reading, and answer 404 for files that it lacks',
-  };
-  return new CommandError(
-    status === 401 || status === 403 ? 'ERR_FORBIDDEN' : 'ERR_UNREACHABLE',
-    `${url.href} answers with status ${status}`,
-    {
-      hint:
-        location === null
-          ? (hints[status] ?? '')
-          : `it points to ${location}: name that folder if you want it`,
-      retryable: status === 429 || status >= 500,
-    },
-  );
+  if (!isUrl(source)) return folderSource(pathFrom(cwd, source));
+  // The token of the environment is that of the user's own node, which a stranger's server must not get.
+  const token = tokenFile === undefined ? undefined : await readToken(pathFrom(cwd, tokenFile));
+  return new WebSource(source, { token, timeoutMs: timeout, signal }).read;
 }

@@ -28,3 +28,19 @@ export function reach(command: Command): Command {
     )
     .option('--token-file <file>', 'its token; default QUORUMCAST_TOKEN_FILE');
 }
+
+/** Adds the options that tell a verifier whose signatures count. */
+export function trusting(command: Command): Command {
+  return command
+    .option('--cluster <file>', 'the definition that you trust; default cluster.json')
+    .option(
+      '--digest <hex>',
+      'or its whole digest; the definition then comes from --epochs, or must be that file',
+    )
+    .option(
+      '--epochs <source>',
+      'an export or a backup, its URL, or the URL of a member: it gives the other epochs',
+    )
+    .option('--token-file <file>', 'the token for that URL')
+    .option('--trust-retired', 'accept what retired keys have signed, also if --epochs cannot confirm it');
+}

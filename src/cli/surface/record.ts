@@ -1,8 +1,36 @@
 import type { Command } from 'commander';
 import type { LoadCommand } from '../program.ts';
-import { duration } from '../values.ts';
+import { duration, integer } from '../values.ts';
 import { jsonHelp } from './member.ts';
-import { reach } from './options.ts';
+import { reach, trusting } from './options.ts';
+
+/** `quorumcast verify`. */
+export function verifyCommand(program: Command, lazily: LoadCommand): void {
+  const verify = program
+    .command('verify')
+    .summary('check any receipt, outcome or proof')
+    .description(
+      'Checks the receipt of a message, the outcome of a command, or the proof of a value, and says what it proves. ' +
+        'Exit code 0: verified; 1: refused. See docs/receipts.md.',
+    )
+    .argument('<file>', 'the receipt or proof; - is standard input');
+  trusting(verify)
+    .option('--payload <file>', 'the message that a receipt should be for')
+    .option('--policy <file>', 'for the receipt of a message: trust this policy instead of a definition')
+    .option('-m, --machine <name>', 'the machine that it must be of; default: any')
+    .option(
+      '--beginning <index>',
+      'the index after which that machine must have begun; default: any',
+      integer(0, Number.MAX_SAFE_INTEGER),
+    )
+    .addHelpText(
+      'after',
+      jsonHelp(
+        '{"verified":true,"kind":"message"|"outcome"|"value"|"seal"|"entry","index","epoch","signers","ignored",…} with the fields of `record verify` or `state verify`; or {"verified":false,"reason","complaint"}',
+      ),
+    )
+    .action(lazily(() => import('../commands/verify.ts')));
+}
 
 /** The commands under `quorumcast record`. */
 export function recordCommands(program: Command, lazily: LoadCommand): void {
@@ -28,24 +56,22 @@ export function recordCommands(program: Command, lazily: LoadCommand): void {
     .addHelpText('after', jsonHelp('{"policy"}'));
   reach(policy).action(lazily(() => import('../commands/record-policy.ts')));
 
-  group
+  const verify = group
     .command('verify')
     .summary('check a receipt')
     .description(
       'Checks a receipt without a node, and says what it proves. Exit code 0: verified; 1: refused.',
     )
     .argument('<receipt>', 'the file; - is standard input')
-    .option('--cluster <file>', 'the definition that you trust; default cluster.json')
     .option('--payload <file>', 'the message that the receipt should be for')
-    .option('--epochs <dir>', 'an exported record, from which later epochs are followed')
     .option('--policy <file>', 'trust this policy instead of a definition')
     .addHelpText(
       'after',
       jsonHelp(
         '{"verified":true,"origin","epoch","index","leaf","from","seq","digest","payloadChecked","size","signers":[{"name","time"}],"quorum","members"} or {"verified":false,"reason","complaint"}',
       ),
-    )
-    .action(lazily(() => import('../commands/record-verify.ts')));
+    );
+  trusting(verify).action(lazily(() => import('../commands/record-verify.ts')));
 
   const exported = group
     .command('export')
@@ -75,10 +101,15 @@ export function recordCommands(program: Command, lazily: LoadCommand): void {
     .option('-f, --follow', 'go on with what is new, until Ctrl-C')
     .option('--no-payloads', 'leave out the messages themselves')
     .option('--token-file <file>', 'the token for the URL')
+    .option(
+      '-t, --timeout <duration>',
+      'how long one file may take, with the pauses that the server asks for; default 2m',
+      duration,
+    )
     .addHelpText(
       'after',
       jsonHelp(
-        '{"event":"audited","origin","size","epoch","signers","entries","payloads","extends","trusted","isFirstUse"}, {"event":"waiting","complaint"}, or {"event":"refused","reason","complaint"}, for a fork with "accused" and "evidence"',
+        '{"event":"audited","origin","size","epoch","signers","entries","payloads","extends","resumedAt","trusted","isFirstUse"}, {"event":"waiting","complaint"}, or {"event":"refused","reason","complaint"}, for a fork with "accused" and "evidence"',
       ),
     )
     .action(lazily(() => import('../commands/record-audit.ts')));

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { LoadCommand } from '../program.ts';
 import { duration, integer } from '../values.ts';
 import { jsonHelp } from './member.ts';
-import { reach } from './options.ts';
+import { reach, trusting } from './options.ts';
 
 const WORDS =
   'A word is a text, unless it is a number, true, false or null, or begins with a quote or a bracket.';
@@ -77,7 +77,7 @@ export function stateCommands(program: Command, lazily: LoadCommand): void {
     .addHelpText('after', jsonHelp('{"index","keys":[{"key","ours","theirs"}],"complete"}'));
   ofMachine(diff).action(lazily(() => import('../commands/state-diff.ts')));
 
-  group
+  const verify = group
     .command('verify')
     .summary('check the proof of an outcome or a value')
     .description(
@@ -90,15 +90,13 @@ export function stateCommands(program: Command, lazily: LoadCommand): void {
       'the index after which that machine must have begun; default: any',
       integer(0, Number.MAX_SAFE_INTEGER),
     )
-    .option('--cluster <file>', 'the definition that you trust; default cluster.json')
-    .option('--epochs <dir>', 'an exported record, from which later epochs are followed')
     .addHelpText(
       'after',
       jsonHelp(
         '{"verified":true,"machine","beginning","index","epoch","signers",…} with "command","result"|"refused","from","repeated" or "key","value","version","now"; or {"verified":false,"reason","complaint"}',
       ),
-    )
-    .action(lazily(() => import('../commands/state-verify.ts')));
+    );
+  trusting(verify).action(lazily(() => import('../commands/state-verify.ts')));
 }
 
 function ofMachine(command: Command): Command {

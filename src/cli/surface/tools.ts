@@ -3,6 +3,7 @@ import type { LoadCommand } from '../program.ts';
 import { duration, integer, localPort } from '../values.ts';
 import { jsonHelp } from './member.ts';
 import { collect } from './options.ts';
+import { verifyCommand } from './record.ts';
 import { settingOptions } from './settings.ts';
 import { simCommands } from './sim.ts';
 
@@ -12,6 +13,7 @@ export function toolCommands(program: Command, lazily: LoadCommand): void {
   demo(program, lazily);
   dev(program, lazily);
   doctor(program, lazily);
+  verifyCommand(program, lazily);
   simCommands(program, lazily);
   studio(program, lazily);
   config(program, lazily);

@@ -1,0 +1,8 @@
+import type { Cli } from '../cli.ts';
+import type { ExitCode } from '../exit.ts';
+import { type VerifyOptions, verifyFile } from '../record/verify.ts';
+
+/** Checks any receipt, outcome or proof, and says what it proves. */
+export function run(cli: Cli, [file = '']: readonly string[], options: VerifyOptions): Promise<ExitCode> {
+  return verifyFile(cli, file, options);
+}

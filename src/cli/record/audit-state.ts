@@ -1,0 +1,55 @@
+// The file of `record audit --state`.
+import { toHex } from '../../base/index.ts';
+import { nativeSha256 } from '../../node/index.ts';
+import { type AuditMemory, PROOF_BYTES_MAX, ProofError, parseObject } from '../../proof/index.ts';
+import { CommandError } from '../command-error.ts';
+import { exists, replaceFile } from '../files.ts';
+import { readInput } from './sources.ts';
+
+/** Where an audit stopped. It holds only for the same source, read in the same way. */
+export interface Unfinished {
+  readonly source: string;
+  readonly payloads: boolean;
+  /** The first entry that is not checked. */
+  readonly next: number;
+  readonly isFirstUse: boolean;
+}
+
+export interface AuditState {
+  /** The digest of the definition with which the audit began. */
+  readonly trusted: string;
+  readonly seen: AuditMemory;
+  readonly unfinished?: Unfinished | undefined;
+}
+
+/** @throws CommandError */
+export function writeAuditState(path: string, state: AuditState): Promise<void> {
+  const { trusted, seen, unfinished } = state;
+  const file = { quorumcast: 'audit', version: 1, trusted, ...seen, unfinished, checksum: checksumOf(state) };
+  return replaceFile(path, `${JSON.stringify(file, undefined, 2)}\n`);
+}
+
+/** A damaged checkpoint would look like a fork. */
+function checksumOf({ trusted, seen, unfinished }: AuditState): string {
+  const fields = [trusted, seen.epoch, seen.digest, seen.checkpoint, ...(unfinished ? [unfinished] : [])];
+  return toHex(nativeSha256(Buffer.from(JSON.stringify(fields))));
+}
+
+/** Undefined if there is no such file. @throws CommandError */
+export async function readAuditState(path: string): Promise<AuditState | undefined> {
+  if (!(await exists(path))) return undefined;
+  try {
+    const { trusted, epoch, digest, checkpoint, unfinished, checksum } = parseObject(
+      await readInput(path, PROOF_BYTES_MAX),
+      'audit',
+    );
+    const state = { trusted, seen: { checkpoint, epoch, digest }, unfinished } as AuditState;
+    if (checksum === checksumOf(state)) return state;
+    throw new ProofError('damaged', 'its checksum is wrong');
+  } catch (cause) {
+    if (!(cause instanceof ProofError)) throw cause;
+    throw new CommandError('ERR_CONFIG', `${path} does not tell what was seen last: ${cause.message}`, {
+      hint: 'restore it, or name a new file with --state: a fork before today would then go unnoticed',
+    });
+  }
+}

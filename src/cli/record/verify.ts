@@ -1,0 +1,214 @@
+// What `verify`, `record verify` and `state verify` do.
+import { readdir, stat } from 'node:fs/promises';
+import { bytesEqual } from '../../base/index.ts';
+import { certifiedOutcome, loadConfig, MANIFEST_PATH, nativeCrypto, openBackup } from '../../node/index.ts';
+import {
+  allEpochs,
+  EpochChain,
+  type FetchPath,
+  newestEpoch,
+  PAYLOAD_BYTES_MAX,
+  PROOF_BYTES_MAX,
+  ProofError,
+  parseDefinition,
+  parseReceipt,
+  requireInRecord,
+  type VerifiedEpochs,
+} from '../../proof/index.ts';
+import {
+  PROOF_FILE_BYTES_MAX,
+  type ProofFile,
+  parseProofFile,
+  type VerifiedFile,
+  verifyProofFile,
+} from '../../state/index.ts';
+import type { Cli } from '../cli.ts';
+import { CommandError, usage } from '../command-error.ts';
+import { EXIT, type ExitCode } from '../exit.ts';
+import { pathFrom } from '../files.ts';
+import { isUrl, openSource, readArgument, readInput, type SourceOptions } from './sources.ts';
+import { type AnchorOptions, anchorOf, refuse } from './trust.ts';
+import { verdictText } from './verdict-text.ts';
+
+/** The options of the three commands. */
+export interface VerifyOptions extends AnchorOptions, SourceOptions {
+  readonly epochs?: string;
+  readonly policy?: string;
+  readonly trustRetired?: boolean;
+  readonly payload?: string;
+  readonly machine?: string;
+  readonly beginning?: number;
+}
+
+/** Whose signatures count, and the source that has told the other epochs. */
+type Trusted =
+  | { readonly policy: Uint8Array; readonly epochs?: undefined; readonly fetch?: undefined }
+  | { readonly epochs: VerifiedEpochs; readonly fetch?: FetchPath };
+
+/** Checks a file, which must be of one of these kinds, and prints what it proves. */
+export async function verifyFile(
+  cli: Cli,
+  name: string,
+  options: VerifyOptions,
+  kinds?: readonly ProofFile['kind'][],
+): Promise<ExitCode> {
+  const { terminal, cwd } = cli;
+  const { machine, beginning } = options;
+  try {
+    await refuseFolder(cwd, name);
+    const { fetch, ...trust } = await trustOf(cli, options);
+    if (fetch === undefined && trust.epochs !== undefined) await tellLaterEpoch(cli, trust.epochs);
+    const given = await readArgument(cwd, name, PROOF_FILE_BYTES_MAX);
+    const payload =
+      options.payload === undefined
+        ? undefined
+        : await readInput(pathFrom(cwd, options.payload), PAYLOAD_BYTES_MAX);
+    const file = parseProofFile(given);
+    if (kinds?.includes(file.kind) === false) throw otherKind(file);
+    const trusted = 'policy' in trust ? { policy: trust.policy } : { epochs: trust.epochs };
+    const verified = verifyProofFile(nativeCrypto, file, { ...trusted, machine, beginning, payload });
+    const isConfirmed =
+      verified.facts.isRetired === true && fetch !== undefined && trust.epochs !== undefined
+        ? await confirm(cli, options, { file, verified, epochs: trust.epochs, fetch })
+        : undefined;
+    const { path: _path, text, ...facts } = { path: undefined, text: undefined, ...verified.facts };
+    const compared = verified.kind === 'message' && { payloadChecked: payload !== undefined };
+    terminal.emit(
+      { verified: true, kind: verified.kind, ...facts, ...compared, isConfirmed, ignored: verified.ignored },
+      verdictText(verified, { payload, isConfirmed }),
+    );
+    if (facts.index === undefined)
+      terminal.talk('  -> the index follows from where the record began: give a definition and --epochs');
+    if (text !== undefined && file.receipt === given && !given.equals(Buffer.from(text)))
+      terminal.talk(
+        '  -> the file was saved in another form or has more text, which proves nothing; other verifiers may refuse it',
+      );
+    return EXIT.ok;
+  } catch (error) {
+    return refuse(terminal, error);
+  }
+}
+
+async function refuseFolder(cwd: string, name: string): Promise<void> {
+  const found = name === '-' ? undefined : await stat(pathFrom(cwd, name)).catch(() => undefined);
+  if (found?.isDirectory() !== true) return;
+  throw usage(
+    `${name} is a folder`,
+    '`quorumcast record audit` checks an export, and `quorumcast backup verify` a backup',
+  );
+}
+
+function otherKind({ kind }: ProofFile): ProofError {
+  const what = kind === 'message' ? 'a message' : 'a state machine';
+  return new ProofError(
+    kind === 'message' || kind === 'outcome' || kind === 'value' ? 'malformed' : 'other-record',
+    `this command does not check such a receipt of ${what}`,
+    '`quorumcast verify` checks all kinds',
+  );
+}
+
+async function trustOf(cli: Cli, options: VerifyOptions): Promise<Trusted> {
+  const { policy, epochs, digest, cluster } = options;
+  if (policy !== undefined) {
+    if ((cluster ?? digest ?? epochs) !== undefined)
+      throw usage('--policy goes with neither --cluster, --digest nor --epochs');
+    return { policy: await readInput(pathFrom(cli.cwd, policy), PROOF_BYTES_MAX) };
+  }
+  const wanted = digest === undefined ? undefined : (await anchorOf(cli, { digest }))?.digest;
+  // Nothing is written, so Ctrl-C may end the process at once.
+  const { signal } = new AbortController();
+  const fetch = epochs === undefined ? undefined : await openSource(cli, epochs, options, signal);
+  if (fetch !== undefined && wanted !== undefined && cluster === undefined)
+    return { fetch, epochs: await allEpochs(nativeCrypto, { fetch, digest: wanted }) };
+  const anchor = await anchorOf(cli, cluster === undefined ? {} : { cluster });
+  if (anchor?.cluster === undefined) throw noDefinition(wanted !== undefined);
+  if (anchor.digest !== (wanted ?? anchor.digest))
+    throw new ProofError(
+      'other-record',
+      `${cluster ?? 'cluster.json'} has the digest ${anchor.digest}, not ${wanted}`,
+      'name that definition with --cluster, or a member or an export that has it with --epochs',
+    );
+  if (fetch !== undefined)
+    return { fetch, epochs: await allEpochs(nativeCrypto, { fetch, cluster: anchor.cluster }) };
+  return { epochs: new EpochChain(nativeCrypto, parseDefinition(nativeCrypto, anchor.cluster)) };
+}
+
+function noDefinition(hasDigest: boolean): CommandError {
+  return new CommandError(
+    'ERR_CLUSTER_INVALID',
+    'there is no cluster.json here, which would tell whose signatures count',
+    {
+      hint: hasDigest
+        ? 'a digest has no keys: add --epochs with the URL of any member or export, or --cluster with the file'
+        : '`quorumcast cluster fetch --out cluster.json` gets it from your own member; or name it with --cluster, or give --digest and --epochs URL',
+    },
+  );
+}
+
+/** Nobody replaces the cluster.json in a member's folder, so it is soon not the definition in force. */
+async function tellLaterEpoch({ terminal, cwd, env }: Cli, { epochs }: VerifiedEpochs): Promise<void> {
+  const dataDir = await loadConfig({ cwd, env, flags: {} }).then(
+    ({ config }) => config.dataDir,
+    () => false as const,
+  );
+  const names = dataDir === false ? [] : await readdir(dataDir).catch(() => []);
+  const latest = names.reduce(
+    (most, name) => Math.max(most, Number(/^epoch-(\d+)(?:-\d+)?$/.exec(name)?.[1] ?? 0)),
+    0,
+  );
+  const used = epochs.at(-1)?.number;
+  if (used === undefined || latest <= used) return;
+  terminal.talk(
+    `note: this definition is of epoch ${used}, and the member in ${dataDir} has reached epoch ${latest}. ` +
+      '`quorumcast cluster fetch --out FILE` gets the one in force, and --epochs with its URL follows all',
+  );
+}
+
+interface Confirming {
+  readonly file: ProofFile;
+  readonly verified: VerifiedFile;
+  readonly epochs: VerifiedEpochs;
+  readonly fetch: FetchPath;
+}
+
+/** Whether keys in force vouch for what retired ones have signed. @throws ProofError if they contradict it, or if it takes them */
+async function confirm(
+  cli: Cli,
+  options: VerifyOptions,
+  { file, verified, epochs, fetch }: Confirming,
+): Promise<boolean> {
+  if (verified.kind === 'message') {
+    try {
+      await requireInRecord(nativeCrypto, file.receipt, epochs, fetch);
+      return true;
+    } catch (error) {
+      const isLacking = error instanceof ProofError && ['missing', 'rolled-back'].includes(error.reason);
+      if (isLacking && options.trustRetired === true) return false;
+      throw error;
+    }
+  }
+  // The record does not cover outcome logs. A backup has them.
+  const { machine, beginning, epoch, index } = verified.facts;
+  const { entry, leaf } = parseReceipt(file.receipt);
+  const { epochs: source = '' } = options;
+  const newest = newestEpoch(epochs);
+  const isBackup = !isUrl(source) && (await fetch(MANIFEST_PATH)) !== undefined;
+  const backup = isBackup
+    ? await openBackup(pathFrom(cli.cwd, source), { digest: newest.digest })
+    : undefined;
+  const found = backup && (await certifiedOutcome(backup, { machine, beginning, leaf }));
+  if (found !== undefined && bytesEqual(found, entry)) return true;
+  if (found === undefined && options.trustRetired === true) return false;
+  const signed = `the keys of epoch ${epoch} that signed this are retired in epoch ${newest.number}`;
+  if (found !== undefined)
+    throw new ProofError(
+      'retired',
+      `${signed}, and the outcome log that the keys in force have signed has another entry in its place`,
+      'the proof is forged: somebody has a quorum of the old keys',
+    );
+  throw new ProofError(
+    'retired',
+    `${signed}, and ${source} has no outcome log that confirms it`,
+    `name a backup that has the outcomes of "${machine}" at index ${index} with --epochs, or ask a member for a new proof; --trust-retired takes the word of the old keys`,
+  );
+}
