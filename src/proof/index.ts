@@ -62,7 +62,6 @@ export {
   verifyInEpochs,
 } from './epochs.ts';
 export { PROOF_REASONS, ProofError, type ProofReason } from './error.ts';
-export { parseExactJson } from './exact-json.ts';
 export { type Fork, type ForkDocument, ForkError, forkDocument, judgeFork, parseFork } from './fork.ts';
 export {
   type EpochEnd,

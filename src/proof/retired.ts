@@ -35,7 +35,7 @@ export function retiredMark(
   throw new ProofError(
     'retired',
     `the keys of epoch ${signing.epoch.number} that signed this are retired in epoch ${newestEpoch(known).number}, and whoever has them now can sign anything`,
-    'fetch the receipt again from a member, or check that of a message against the record with `auditReceipt`',
+    'ask a member for a new proof, or have this one confirmed: by `quorumcast verify --epochs`, or for a message by `auditReceipt`',
   );
 }
 

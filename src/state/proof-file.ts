@@ -1,5 +1,13 @@
 // Reads and verifies whatever users save as a proof: a receipt as text, or an outcome, a value or a seal as JSON.
-import { decodeText, reasonOf, toHex, UsageError } from '../base/index.ts';
+import {
+  decodeText,
+  JsonError,
+  parseExactJson,
+  reasonOf,
+  toHex,
+  UsageError,
+  visible,
+} from '../base/index.ts';
 import type { ProofCrypto } from '../crypto/index.ts';
 import {
   type CallEntry,
@@ -10,7 +18,6 @@ import {
   isObject,
   type MachineTrust,
   ProofError,
-  parseExactJson,
   parseOutcomeOrigin,
   parseReceipt,
   sortedJson,
@@ -31,6 +38,9 @@ import { type ProvenValue, verifyValueWith } from './proven-value.ts';
 
 /** A command and its answer fit, even if all their characters are escaped. */
 export const PROOF_FILE_BYTES_MAX = 16_777_216;
+
+/** Deeper than any command or value, and shallow enough for the stack of every runtime. */
+const NESTING_MAX = 512;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -102,9 +112,10 @@ function kindOf(claim: Fields, entry: Uint8Array): ProofFile['kind'] {
 function fieldsIn(text: string, input: TextInput): Fields {
   try {
     // A receipt may be read in a Windows code page, since all of it that counts is ASCII. A value may not.
-    return parseExactJson(typeof input === 'string' ? text : decodeText(input)) as Fields;
+    return parseExactJson(typeof input === 'string' ? text : decodeText(input), NESTING_MAX) as Fields;
   } catch (error) {
-    throw malformed(reasonOf(error), 'save the file as it was given, and do not edit it');
+    const why = error instanceof JsonError ? `it ${visible(error.message)}` : reasonOf(error);
+    throw malformed(why, 'the file was cut off or changed: save it again as it was given');
   }
 }
 

@@ -134,10 +134,10 @@ describe('verify', () => {
     expect(await verify(text.replace('"result": 30', '"result": 3.0e1'))).toMatchObject({ exit: 0 });
     for (const [file, cause] of [
       [Buffer.from(text.slice(1), 'latin1'), /UTF-8/],
-      [text.slice(0, -20), /cut off/],
+      [text.slice(0, -20), /not valid JSON/],
       [`$ quorumcast state submit\n${text.slice(1)}`, /other text/],
-      [text.replace('"result"', '"result": 1000, "resul\\u0074"'), /"result" twice/],
-      [text.replace('"result": 30', '"result": 30.000000000000000001'), /would be read as 30/],
+      [text.replace('"result"', '"result": 1000, "resul\\u0074"'), /"result" more than once/],
+      [text.replace('"result": 30', '"result": 30.000000000000000001'), /would become 30/],
       [text.replace('"result": 30', '"result": 1e999'), /Infinity/],
       [textOf(first), /kind "cluster"/],
     ])
