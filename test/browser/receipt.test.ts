@@ -112,6 +112,34 @@ describe('receipts in the pages', () => {
     expect(complaints).toEqual([]);
   });
 
+  test('the studio takes an outcome and a value, with a digest alone or with the cluster file', async () => {
+    const { nodes, node, url, cluster } = await recorded();
+    const transact = (tx, { name }) => {
+      tx.put(['name'], name);
+      return 'noted';
+    };
+    const [names] = await Promise.all(nodes.map((each) => replicate(each, { name: 'names', transact })));
+    const outcome = await names.submitWithReceipt({ name: HOSTILE });
+    const { page, strangers } = await open(`${url}/studio#receipt`);
+    await page.getByText('Drop the files').waitFor();
+    await drop(page, { outcome: JSON.stringify(outcome) });
+    await page.getByRole('heading', { name: 'Not verified yet' }).waitFor();
+    const digest = page.getByLabel('Or the digest');
+    await digest.fill(Buffer.from(node.chain()[0].definition.digest).toString('hex'));
+    await page.locator('.finding.verified', { hasText: 'Result "noted"' }).waitFor();
+    await expectDefused(page, ['.finding']);
+    expect(await seriousFindings(page)).toEqual([]);
+    await page.setViewportSize({ width: 360, height: 740 });
+    await expectNoSidewaysScrolling(page);
+    await drop(page, { cluster, outcome: JSON.stringify({ ...outcome, result: 'other' }) });
+    await page.locator('.refused', { hasText: 'another outcome' }).waitFor();
+    await drop(page, { value: JSON.stringify(await names.prove(['name'])) });
+    await page.locator('.finding.verified', { hasText: 'Key ["name"]' }).waitFor();
+    await digest.fill('0'.repeat(64));
+    await page.locator('.refused', { hasText: 'another digest' }).waitFor();
+    expect(strangers).toEqual([]);
+  });
+
   test('the page shows the state machines of its node, and for whom one waits', async () => {
     const { nodes, url } = await recorded();
     const count = (tx) => tx.put(['count'], (tx.get(['count']) ?? 0) + 1);

@@ -1,5 +1,13 @@
-import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { breakText } from '../../src/proof/index.ts';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import { Endpoint } from '../../src/http/index.ts';
+import {
+  breakText,
+  CONTENTS_PATH,
+  fileBytesMax,
+  ProofError,
+  type VerifiedReceipt,
+} from '../../src/proof/index.ts';
+import type { VerifiedFile } from '../../src/state/index.ts';
 import { Icon } from '../common/icon.tsx';
 import { Text } from '../common/text.tsx';
 import { bytes, count, list } from '../common/words.ts';
@@ -12,16 +20,35 @@ type Slot = keyof ReceiptFiles;
 const FILE_BYTES_MAX = 67_108_864;
 
 const SLOTS: readonly (readonly [Slot, string, string])[] = [
-  ['receipt', 'Receipt', 'from the page of a node, or the command "record receipt"'],
+  ['receipt', 'Receipt', 'of a message; or the outcome of a command, or the proof of a value'],
   ['trust', 'Cluster file or policy', 'tells whose signatures count: take it from a source that you trust'],
   ['payload', 'Message', 'optional: is compared with the hash in the receipt'],
 ];
+
+/** A file of the record at the node that has served this page. Nothing that it gives is believed. */
+async function fromNode(path: string): Promise<Uint8Array | undefined> {
+  const request = {
+    accept: path === CONTENTS_PATH ? [] : [404],
+    deadlineMs: 30_000,
+    bytesMax: fileBytesMax(path),
+  };
+  const { status, bytes: body } = await new Endpoint('./v1/record/').bytes(path, request).catch(() => {
+    throw new ProofError(
+      'missing',
+      'a digest has no keys, and the server of this page does not give the record',
+      'add the cluster file',
+    );
+  });
+  return status === 404 ? undefined : body;
+}
 
 /** Checks a receipt in the browser, and shows what it proves. Files can be dropped anywhere, and a receipt can be pasted. */
 export function ReceiptView() {
   const [files, setFiles] = useState<ReceiptFiles>({});
   const [names, setNames] = useState<Partial<Record<Slot, string>>>({});
   const [problem, setProblem] = useState('');
+  const [digest, setDigest] = useState('');
+  const [found, setFound] = useState<Examination>();
   const give = (slot: Slot, name: string | undefined, contents: Uint8Array | string | undefined): void => {
     setFiles((before) => ({ ...before, [slot]: contents }));
     setNames((before) => ({ ...before, [slot]: name }));
@@ -42,7 +69,8 @@ export function ReceiptView() {
       event.preventDefault();
       void open(event.dataTransfer?.files);
     };
-    const onPaste = ({ clipboardData }: ClipboardEvent): void => {
+    const onPaste = ({ clipboardData, target }: ClipboardEvent): void => {
+      if (target instanceof HTMLInputElement && target.type === 'text') return;
       const text = clipboardData?.getData('text') ?? '';
       if (text !== '') give('receipt', 'pasted text', text);
     };
@@ -51,10 +79,18 @@ export function ReceiptView() {
     addEventListener('paste', onPaste, { signal });
     return () => end.abort();
   }, []);
-  const found = useMemo(
-    () => (files.receipt === undefined ? undefined : examine(files.receipt, files)),
-    [files],
-  );
+  useLayoutEffect(() => {
+    let isCurrent = true;
+    // The verdict on earlier files must not stand beside the new ones.
+    setFound(undefined);
+    if (files.receipt !== undefined)
+      void examine(files.receipt, files, { digest, fetch: fromNode }).then(
+        (result) => isCurrent && setFound(result),
+      );
+    return () => {
+      isCurrent = false;
+    };
+  }, [files, digest]);
   return (
     <main class="receipt">
       <p class="quiet">
@@ -94,13 +130,28 @@ export function ReceiptView() {
           </li>
         ))}
       </ul>
+      <label class="digest">
+        Or the digest that you trust
+        <input
+          type="text"
+          spellcheck={false}
+          autocomplete="off"
+          placeholder="64 hexadecimal digits"
+          onInput={({ currentTarget }) => setDigest(currentTarget.value.trim().toLowerCase())}
+        />
+        <small>Without a cluster file, the definitions come from the node that serves this page.</small>
+      </label>
       <p role="alert">
         <Text>{problem}</Text>
       </p>
       <div role="status">{found && <Verdict found={found} hasPayload={files.payload !== undefined} />}</div>
       {found !== undefined && found.verdict !== 'refused' && (
         <>
-          {!(found.verdict === 'verified' && found.verified.isByRecovery) && <Signers found={found} />}
+          {!(
+            found.verdict === 'verified' &&
+            found.verified.kind === 'message' &&
+            found.verified.facts.isByRecovery
+          ) && <Signers found={found} />}
           <MerklePath claim={found.claim} isVerified={found.verdict === 'verified'} />
         </>
       )}
@@ -136,38 +187,40 @@ function Verdict({ found, hasPayload }: { readonly found: Examination; readonly 
         </h2>
         <p>
           The receipt claims that <Text>{placeOf(found.claim, undefined)}</Text>. Anybody can write such a
-          file: add the cluster file to check its signatures.
+          file: add the cluster file or a digest to check its signatures.
         </p>
       </section>
     );
   }
   const { claim, verified, digest } = found;
+  const { facts, ignored } = verified;
   return (
     <section class="finding verified">
       <h2>
         <Icon kind="good" />
         Verified
       </h2>
-      <p>
-        <Text>{placeOf(claim, verified.index)}</Text>.{' '}
-        {verified.isByRecovery
-          ? "The recovered cluster file keeps this entry. The receipt's own signatures do not count."
-          : `${list(verified.signers.map(({ name }) => name))} vouch for it; it takes ${verified.quorum} of ${count(verified.members, 'member')}.`}
-      </p>
-      {verified.breaks?.map((one) => (
+      {verified.kind === 'message' ? (
+        <MessageFacts claim={claim} facts={verified.facts} hasPayload={hasPayload} />
+      ) : (
+        <MachineFacts verified={verified} />
+      )}
+      {facts.isRetired && (
+        <p>Those keys are retired. The keys in force vouch for the same entry, but not for the times.</p>
+      )}
+      {facts.breaks?.map((one) => (
         <p key={one.epoch}>
           <b>{sentence(breakText(one))}</b>
         </p>
       ))}
-      <p>
-        {hasPayload
-          ? 'The given message has the SHA-256 '
-          : 'No message was compared. It must have the SHA-256 '}
-        <code class="foreign">{verified.digest}</code>.
-      </p>
+      {ignored.length > 0 && (
+        <p>
+          No signature covers the fields <Text>{ignored.slice(0, 20).join(', ')}</Text>.
+        </p>
+      )}
       {digest !== undefined && (
         <small>
-          This rests on the cluster file of epoch {verified.epoch}, whose digest is{' '}
+          This rests on the cluster file of epoch {facts.epoch}, whose digest is{' '}
           <code class="foreign">{digest}</code>.
         </small>
       )}
@@ -175,10 +228,81 @@ function Verdict({ found, hasPayload }: { readonly found: Examination; readonly 
   );
 }
 
+function MessageFacts({
+  claim,
+  facts,
+  hasPayload,
+}: {
+  readonly claim: Claim;
+  readonly facts: VerifiedReceipt;
+  readonly hasPayload: boolean;
+}) {
+  return (
+    <>
+      <p>
+        <Text>{placeOf(claim, facts.index)}</Text>.{' '}
+        {facts.isByRecovery
+          ? "The recovered cluster file keeps this entry. The receipt's own signatures do not count."
+          : `${list(facts.signers.map(({ name }) => name))} vouch for it; it takes ${facts.quorum} of ${count(facts.members, 'member')}.`}
+      </p>
+      <p>
+        {hasPayload
+          ? 'The given message has the SHA-256 '
+          : 'No message was compared. It must have the SHA-256 '}
+        <code class="foreign">{facts.digest}</code>.
+      </p>
+    </>
+  );
+}
+
+type OfMachine = Exclude<VerifiedFile, { readonly kind: 'message' }>;
+
+function MachineFacts({ verified }: { readonly verified: OfMachine }) {
+  const { machine, beginning, index, signers } = verified.facts;
+  return (
+    <>
+      <p>
+        {list(signers.map(({ name }) => name))} vouch for this at index {index} of the machine{' '}
+        <Text>{machine}</Text>, which began {beginning === 0 ? 'with the order' : `after index ${beginning}`}:
+      </p>
+      {rowsOf(verified).map(([label, text]) => (
+        <p key={label}>
+          <b>{label}</b> <Text>{text}</Text>
+        </p>
+      ))}
+    </>
+  );
+}
+
+function rowsOf({ kind, facts }: OfMachine): (readonly [label: string, text: string])[] {
+  const json = (value: unknown): string => JSON.stringify(value) ?? 'none';
+  if (kind === 'seal') return [['Seal', `a state under rules version ${facts.version}; it proves no value`]];
+  if (kind === 'value')
+    return [
+      ['Key', json(facts.key)],
+      ['Value', json(facts.value)],
+    ];
+  if (kind === 'entry')
+    return [
+      [
+        facts.accepted ? 'Accepted' : 'Refused',
+        `a ${facts.call} that this file does not show, with the SHA-256 ${facts.input}`,
+      ],
+    ];
+  return [
+    ['From', facts.from],
+    ['Command', json(facts.command)],
+    facts.refused === undefined ? ['Result', json(facts.result)] : ['Refused', facts.refused],
+    ...(facts.repeated
+      ? [['Repeated', 'an earlier command had its key; this one changed nothing'] as const]
+      : []),
+  ];
+}
+
 function Signers({ found }: { readonly found: Exclude<Examination, { readonly verdict: 'refused' }> }) {
   const isVerified = found.verdict === 'verified';
   const timeOf = (member: string): number | undefined =>
-    isVerified ? found.verified.signers.find(({ name }) => name === member)?.time : undefined;
+    isVerified ? found.verified.facts.signers.find(({ name }) => name === member)?.time : undefined;
   return (
     <ul class="signers" aria-label="Who signed the root">
       {(isVerified ? found.members : found.claim.names).map((name, at) => {

@@ -1,26 +1,39 @@
 import { QuorumcastError, toHex } from '../../../src/base/index.ts';
 import { portableCrypto } from '../../../src/crypto/index.ts';
 import {
+  allEpochs,
   decodeEntry,
+  EpochChain,
+  type FetchPath,
   inclusionPlan,
-  type Policy,
   ProofError,
   parseDefinition,
   parsePolicy,
   parseReceipt,
-  policyOf,
   type ReceiptParts,
   requireIncluded,
+  requireInRecord,
   type TextInput,
-  type VerifiedReceipt,
-  verifyReceipt,
+  type VerifiedEpochs,
 } from '../../../src/proof/index.ts';
+import {
+  PROOF_FILE_BYTES_MAX,
+  parseProofFile,
+  type VerifiedFile,
+  verifyProofFile,
+} from '../../../src/state/index.ts';
 
 /** What a user has given to the view. `trust` is a cluster file or a policy. */
 export interface ReceiptFiles {
   readonly receipt?: TextInput;
   readonly trust?: Uint8Array;
   readonly payload?: Uint8Array;
+}
+
+/** The digest that the user trusts, empty if none, and the record of the node that has served the page. */
+export interface DigestTrust {
+  readonly digest: string;
+  readonly fetch: FetchPath;
 }
 
 /** One step from an entry towards the root: the receipt's `sibling` is hashed with what is below, and gives `parent`. */
@@ -53,34 +66,57 @@ export type Examination =
   | {
       readonly verdict: 'verified';
       readonly claim: Claim;
-      readonly verified: VerifiedReceipt;
-      /** All members, and the digest of the cluster file if one was given. */
+      readonly verified: VerifiedFile;
+      /** All members of the epoch that signed, and the digest of its definition unless a policy was given. */
       readonly members: readonly string[];
       readonly digest: string | undefined;
     }
   | { readonly verdict: 'refused'; readonly why: string; readonly hint: string };
 
-/** Checks a receipt as far as the given files allow. */
-export function examine(receipt: TextInput, { trust, payload }: ReceiptFiles): Examination {
+/** Checks a receipt, an outcome or a proof as far as what is given allows. */
+export async function examine(
+  given: TextInput,
+  { trust, payload }: ReceiptFiles,
+  byDigest: DigestTrust,
+): Promise<Examination> {
   try {
-    const claim = claimOf(parseReceipt(receipt));
-    if (trust === undefined) return { verdict: 'unchecked', claim };
-    const definition = kindOf(trust) === 'policy' ? undefined : parseDefinition(portableCrypto, trust);
-    const trusted = definition === undefined ? { policy: trust } : { cluster: trust };
-    const verified = verifyReceipt(receipt, { ...trusted, ...(payload && { payload }) });
-    const policy: Policy | undefined = definition ? policyOf(definition) : parsePolicy(portableCrypto, trust);
-    const members = policy?.members.map(({ name }) => name) ?? [];
-    return { verdict: 'verified', claim, verified, members, digest: definition && toHex(definition.digest) };
+    const file = parseProofFile(given);
+    const claim = claimOf(parseReceipt(file.receipt));
+    if (trust === undefined && byDigest.digest === '') return { verdict: 'unchecked', claim };
+    if (trust !== undefined && byDigest.digest === '' && kindOf(trust) === 'policy') {
+      const verified = verifyProofFile(portableCrypto, file, { policy: trust, payload });
+      const members = parsePolicy(portableCrypto, trust).members.map(({ name }) => name);
+      return { verdict: 'verified', claim, verified, members, digest: undefined };
+    }
+    const epochs = await epochsOf(trust, byDigest);
+    // The record can confirm what retired keys have signed only for messages.
+    const refuseRetired = file.kind !== 'message';
+    const verified = verifyProofFile(portableCrypto, file, { epochs, payload, refuseRetired });
+    if (verified.facts.isRetired) await requireInRecord(portableCrypto, file.receipt, epochs, byDigest.fetch);
+    const epoch = epochs.epochs.find(({ number }) => number === verified.facts.epoch);
+    const members = epoch?.policy.members.map(({ name }) => name) ?? [];
+    return { verdict: 'verified', claim, verified, members, digest: epoch?.digest };
   } catch (error) {
     if (!(error instanceof QuorumcastError)) throw error;
     return { verdict: 'refused', why: error.message, hint: error.hint };
   }
 }
 
+async function epochsOf(
+  cluster: Uint8Array | undefined,
+  { digest, fetch }: DigestTrust,
+): Promise<VerifiedEpochs> {
+  if (cluster === undefined) return allEpochs(portableCrypto, { digest, fetch });
+  const definition = parseDefinition(portableCrypto, cluster);
+  const found = toHex(definition.digest);
+  if (digest === '' || digest === found) return new EpochChain(portableCrypto, definition);
+  throw new ProofError('other-record', `the cluster file has another digest: ${found}`);
+}
+
 /** Guesses what a file is for. Whatever is none of the others may be the message. */
 export function kindOf(file: Uint8Array): 'receipt' | 'cluster' | 'policy' | 'payload' {
   // Without its zero bytes, UTF-16 reads like ASCII.
-  const text = new TextDecoder().decode(file.subarray(0, 65_536).filter((byte) => byte !== 0));
+  const text = new TextDecoder().decode(file.subarray(0, PROOF_FILE_BYTES_MAX).filter((byte) => byte !== 0));
   if (text.includes('c2sp.org/tlog-proof@')) return 'receipt';
   if (/"quorumcast"\s*:\s*"cluster"/.test(text)) return 'cluster';
   return /^witness \S+ \S/m.test(text) ? 'policy' : 'payload';
@@ -96,12 +132,6 @@ function claimOf(parts: ReceiptParts): Claim {
     const sibling = toHex(proof[at] ?? new Uint8Array(0));
     return { side: last <= leaf ? 'left' : 'right', sibling, first, last, parent: parents[at] ?? '' };
   });
-  if (/\/[0-9a-f]{32}\/state\//.test(origin))
-    throw new ProofError(
-      'other-record',
-      'this receipt is for the outcome of a command, not for a message',
-      '`quorumcast state verify` checks it',
-    );
   const entry = decodeEntry(parts.entry);
   const message = entry.ok ? { ...entry.value, digest: toHex(entry.value.digest) } : undefined;
   const names = signatures.flatMap(({ name }) => (name === origin ? [] : name.replace(`${origin}/`, '')));
