@@ -1,9 +1,11 @@
 // A ledger of four members, one of whom lies, and a page that pays: node examples/payments/main.mjs [FIRST_PORT] [--postgres URL]
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { writeFile } from 'node:fs/promises';
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { replicate, serveHttp, servePublic } from 'quorumcast';
+import { replicate, serializeClusterDefinition, serveHttp, servePublic } from 'quorumcast';
 import { fourMembers } from '../four-members.mjs';
 import ledger from './ledger.mjs';
 import { liarBefore } from './liar.mjs';
@@ -54,7 +56,11 @@ async function main() {
     ),
   );
   const [acme, globex, initech, umbrella] = listeners.map(({ address }) => `http://${address}`);
-  const digest = Buffer.from(nodes[0].chain()[0].definition.digest).toString('hex');
+  const [{ definition }] = nodes[0].chain();
+  const digest = Buffer.from(definition.digest).toString('hex');
+  // With this file a receipt can be checked also when the members are gone.
+  const clusterFile = resolve(`payments-${digest.slice(0, 8)}.cluster.json`);
+  await writeFile(clusterFile, serializeClusterDefinition(definition));
 
   // Users reach umbrella only through a proxy that lies.
   const liar = liarBefore(umbrella);
@@ -71,6 +77,7 @@ async function main() {
   Pay in a browser   ${page}/
   Pay from Python    python3 ${fileURLToPath(new URL('pay.py', import.meta.url))} ${acme} bakery 5
   Trust this digest  ${digest}
+  Check a receipt    npx quorumcast verify FILE --cluster ${clusterFile}
 
 ${sink ? 'The balances are in PostgreSQL:' : 'For the balances in SQL, start this with --postgres postgres://USER@HOST/DATABASE, and ask:'}
 

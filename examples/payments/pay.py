@@ -1,6 +1,6 @@
 """Opens an account, pays and reads the balance, with the standard library alone: python3 pay.py URL PAYEE AMOUNT
 
-It believes the one member that it asks, and saves the receipt, which `quorumcast state verify` checks.
+It believes the one member that it asks, and saves the receipt, which `quorumcast verify` checks.
 """
 import hashlib, json, os, struct, sys, time, urllib.error, urllib.parse, urllib.request
 

@@ -1,7 +1,6 @@
 import { execFile } from 'node:child_process';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { get } from 'node:http';
-import { join } from 'node:path';
 import { promisify } from 'node:util';
 import pg from 'pg';
 import { expect, onTestFinished, test } from 'vitest';
@@ -15,23 +14,14 @@ import { startPayments } from './payments.ts';
 const run = promisify(execFile);
 
 test('Python pays and reads, its receipt verifies, the ledger withstands its users, and Ctrl-C ends all', async () => {
-  const { python, member, digest, page, output, stop } = await startPayments();
+  const { python, member, digest, page, verify, output, stop } = await startPayments();
   const cwd = temporaryFolder();
   const { stdout } = await run('python3', python, { cwd, env: { ...process.env, no_proxy: '*' } });
   expect(stdout).toMatch(/^python-\w+ has paid 5 to bakery, and has 95 left\./);
   const [receipt] = readdirSync(cwd);
-  writeFileSync(
-    join(cwd, 'cluster.json'),
-    await (await fetch(`${member}/v1/record/epochs/1/cluster.json`)).text(),
-  );
-  const verified = await quorumcast([
-    'state',
-    'verify',
-    join(cwd, receipt),
-    '--cluster',
-    join(cwd, 'cluster.json'),
-    '--json',
-  ]);
+  const verified = await quorumcast([...verify.map((word) => word.replace(/^FILE$/, receipt)), '--json'], {
+    cwd,
+  });
   expect(JSON.parse(verified.stdout)).toMatchObject({ verified: true, result: { balance: 95 } });
 
   const client = createClient({

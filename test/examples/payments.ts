@@ -1,13 +1,17 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { freeRow } from '../../src/cli/ports.ts';
 import { ROOT } from '../house/rules/tree.ts';
+import { temporaryFolder } from '../kit/folder.ts';
 
 /** Starts the example of payments, and returns what it has printed for its user. It ends with the test. */
 export async function startPayments(args: readonly string[] = []) {
   const port = await freeRow(28_000, 11);
-  const child = spawn(process.execPath, ['examples/payments/main.mjs', String(port), ...args], { cwd: ROOT });
+  const child = spawn(process.execPath, [join(ROOT, 'examples/payments/main.mjs'), String(port), ...args], {
+    cwd: temporaryFolder(),
+  });
   const closed = once(child, 'close');
   const output = { stdout: '', stderr: '' };
   const stop = async (): Promise<number> => {
@@ -31,6 +35,7 @@ export async function startPayments(args: readonly string[] = []) {
     page: printed(/browser +(\S+)/),
     python: printed(/python3 (.*)/).split(' '),
     digest: printed(/digest +(\S+)/),
+    verify: printed(/npx quorumcast (.*)/).split(' '),
     sql: printed(/(select .*);/),
     member,
     output,
