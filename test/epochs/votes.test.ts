@@ -20,6 +20,19 @@ describe('votes', () => {
     expect(cluster.events('proposal.trouble')).toEqual([]);
   });
 
+  it('say only that they are switching while a change goes well', async () => {
+    const cluster = new VirtualEpochs(4);
+    await cluster.run();
+    const said = new Set();
+    cluster.onStep = () => {
+      for (const name of cluster.names)
+        for (const { state, reasons } of cluster.node(name).proposals().proposals)
+          if (state === 'switching') said.add(reasons.join());
+    };
+    await elect(cluster, windowOf(64));
+    expect([...said]).toEqual(['switching to epoch 2']);
+  });
+
   it('are not blocked by two rivals with two votes each, and the loser gets no more', async () => {
     const cluster = new VirtualEpochs(4);
     await cluster.run();

@@ -148,15 +148,18 @@ export class EpochTransition {
   view(node: TransitionView, trouble: readonly string[], wallMs: number): NonNullable<EpochsView['next']> {
     const { epoch, shortDigest: digest, givenUp } = this.next.cluster;
     const members = this.members(node);
-    const agreeing = this.#agreeing(node.member.streams());
-    const reasons = reasonsOf(
-      this.cluster,
-      this.next.cluster,
-      members,
-      agreeing,
-      node.peers(),
-      wallMs - Date.parse(this.since),
+    const streams = node.member.streams();
+    // A member that has not sent its END yet may still send the right one.
+    const open = this.remaining.filter((id) => streams[id]?.ends.length === 0).length;
+    const peers = node.peers();
+    const sinceMs = wallMs - Date.parse(this.since);
+    const wasAway = peers.some(
+      (peer) => !peer.connected && peer.sinceMs > sinceMs && this.#takesPart(peer.name),
     );
+    const reasons =
+      sinceMs < USUAL_MS && !wasAway
+        ? []
+        : reasonsOf(this.cluster, this.next.cluster, members, this.#agreeing(streams) + open, peers, sinceMs);
     return { epoch, digest, since: this.since, givenUp, members, reasons: [...trouble, ...reasons] };
   }
 
@@ -230,6 +233,9 @@ export function reasonsOf(
   }
   return reasons;
 }
+
+/** In every change ENDs are missing and links break for a moment. Only a member that was away before is named within this time. */
+const USUAL_MS = 5_000;
 
 /** A connected member normally ends its stream immediately. After this time it is reported. */
 const MUTE_MS = 10_000;

@@ -24,8 +24,7 @@ export function proposalView(tally: Tally, circumstances: Circumstances): Propos
   const { present, state, trouble, node } = circumstances;
   const isNew = ({ name, publicKey }: ClusterDefinition['members'][number]): boolean =>
     !bytesEqual(publicKey, present.memberNamed(name)?.publicKey ?? new Uint8Array(0));
-  const reasons =
-    state === 'switching' ? (node.epochs().next?.reasons ?? []) : reasonsOf(tally, circumstances);
+  const reasons = state === 'switching' ? switching(definition, node) : reasonsOf(tally, circumstances);
   return {
     digest,
     shortDigest: definition.shortDigest,
@@ -41,6 +40,11 @@ export function proposalView(tally: Tally, circumstances: Circumstances): Propos
     votes,
     reasons: [...(trouble === undefined ? [] : [trouble]), ...reasons],
   };
+}
+
+function switching({ epoch }: ClusterDefinition, node: ClusterNode): readonly string[] {
+  const obstacles = node.epochs().next?.reasons ?? [];
+  return obstacles.length > 0 ? obstacles : [`switching to epoch ${epoch}`];
 }
 
 function reasonsOf(
