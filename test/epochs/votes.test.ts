@@ -33,6 +33,27 @@ describe('votes', () => {
     expect([...said]).toEqual(['switching to epoch 2']);
   });
 
+  it('are lost for an epoch with their file, so that a withdrawn ballot does not count again', async () => {
+    const cluster = new VirtualEpochs(4);
+    await cluster.run();
+    const digest = await propose(cluster, 'p0', windowOf(64));
+    await vote(cluster, ['p1'], digest);
+    await cluster.settle(cluster.node('p1').vote(digest, { withdraw: true }));
+    await cluster.settle(cluster.server('p1').disk.remove(VOTESPATH));
+    cluster.kill('p1');
+    cluster.kill('p2');
+    await cluster.run(['p1', 'p2']);
+    await cluster.until(() => shown(cluster, 'p1', digest) !== undefined);
+    expect(cluster.events('proposal.trouble', 'p1')).toHaveLength(1);
+    const replayed = signBallot({ action: 'vote', digest, serial: 0 }, cluster.key('p1'));
+    await expect(cluster.settle(cluster.node('p1').votes.cast(replayed))).rejects.toMatchObject({
+      code: 'ERR_STORAGE_CORRUPT',
+    });
+    // p2 has restarted without a file too, but never had one.
+    await vote(cluster, ['p2', 'p3'], digest);
+    await inForce(cluster, cluster.names, digest);
+  });
+
   it('are not blocked by two rivals with two votes each, and the loser gets no more', async () => {
     const cluster = new VirtualEpochs(4);
     await cluster.run();

@@ -6,6 +6,8 @@ import { checksummedJson, matchesChecksum } from '../../storage/index.ts';
 import { proposalText, type Signed } from './stance.ts';
 
 export const BOOK_FILE = 'votes.json';
+/** Names the last epoch for which a book was written, so that a missing book differs from one that never was. */
+const MARK_FILE = 'voted.json';
 
 /** What a member has bound itself to in one epoch. It is durable before any peer hears of it. Digests are lower-case hex. */
 export interface Book {
@@ -20,7 +22,7 @@ export interface Book {
   /** The order has no decision up to this index, unless the member has missed it: then `hasGap` is true. */
   readonly index: number;
   readonly hasGap: boolean;
-  /** An earlier file was damaged. The member may have approved something, so it votes no more in this epoch. */
+  /** An earlier file was damaged or lost. The member may have approved something, so it votes no more in this epoch. */
   readonly isSpoilt: boolean;
   /** The definitions of all digests above. */
   readonly definitions: readonly ClusterDefinition[];
@@ -62,14 +64,30 @@ const fileJson = v.pipe(
   v.check((file) => matchesChecksum(file)),
 );
 
-/** Returns the book of the epoch with this digest; undefined if the file is damaged. @throws errors of the file system */
+function markOf(epoch: string): string {
+  return checksummedJson({ quorumcast: 'voted', version: 1, epoch });
+}
+
+/** Notes that this epoch has a book. @throws QuorumcastError ERR_STORAGE_FAILED */
+export async function markBook(files: Files, epoch: string): Promise<void> {
+  const mark = markOf(epoch);
+  if ((await files.read(MARK_FILE).catch(() => undefined)) !== mark) await files.write(MARK_FILE, mark);
+}
+
+/**
+ * Returns the book of the epoch with this digest, or `EMPTY_BOOK` if none was written. Returns undefined if the file is damaged,
+ * deleted or replaced by an older one.
+ * @throws errors of the file system
+ */
 export async function readBook(files: Files, epoch: string): Promise<Book | undefined> {
+  const absent = async (): Promise<Book | undefined> =>
+    (await files.read(MARK_FILE)) === markOf(epoch) ? undefined : EMPTY_BOOK;
   const text = await files.read(BOOK_FILE);
-  if (text === undefined) return EMPTY_BOOK;
+  if (text === undefined) return absent();
   const read = v.safeParse(fileJson, text);
   if (!read.success) return undefined;
   const { quorumcast: _kind, version: _version, checksum: _checksum, epoch: written, ...book } = read.output;
-  if (written !== epoch) return EMPTY_BOOK;
+  if (written !== epoch) return absent();
   return {
     ...book,
     signatures: book.signatures.map((line) => {
@@ -94,5 +112,7 @@ export async function writeBook(files: Files, epoch: string, given: Book): Promi
     definitions: definitions.map(proposalText),
   });
   await files.write(BOOK_FILE, text);
+  // In the other sequence a crash between the two would look like a loss.
+  await markBook(files, epoch);
   return { ...given, signatures, definitions };
 }

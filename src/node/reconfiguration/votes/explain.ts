@@ -111,7 +111,7 @@ export function beaten(definition: ClusterDefinition, winner: ClusterDefinition)
 export function spoilt({ epoch }: ClusterDefinition): QuorumcastError {
   return new QuorumcastError(
     'ERR_STORAGE_CORRUPT',
-    `${BOOK_FILE} was damaged, so this member does not know what it has approved, and has no vote in epoch ${epoch}`,
+    `${BOOK_FILE} was damaged or deleted, so this member does not know what it has approved, and has no vote in epoch ${epoch}`,
     { hint: 'the other members can still make a change, and after it this one votes again; check the disk' },
   );
 }

@@ -15,7 +15,7 @@ import { type Identity, verifyBytes } from '../../membership/identity/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import type { EpochKeys } from '../epoch-keys.ts';
 import type { ClusterNode } from '../surroundings.ts';
-import { BOOK_FILE, type Book, EMPTY_BOOK, readBook, writeBook } from './book.ts';
+import { BOOK_FILE, type Book, EMPTY_BOOK, markBook, readBook, writeBook } from './book.ts';
 import { Decisions } from './decisions.ts';
 import { beaten, proposalView, spoilt, unknownProposal } from './explain.ts';
 import { requireAllMachines } from './machine-list.ts';
@@ -110,6 +110,8 @@ export class Voting {
     const { files, cluster, logger } = options;
     const epoch = toHex(cluster.digest);
     const book = await readBook(files, epoch).catch(() => undefined);
+    // A book of an earlier release has no mark. If this fails, the next save tries again.
+    if (book !== undefined && book !== EMPTY_BOOK) await markBook(files, epoch).catch(() => undefined);
     if (book !== undefined) return new Voting(options, book);
     const { message, hint } = spoilt(cluster);
     logger?.warn('proposal.trouble', { file: BOOK_FILE, message, hint });
