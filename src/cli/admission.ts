@@ -155,6 +155,6 @@ function tell({ terminal }: Cli, next: ClusterDefinition, before: ClusterDefinit
   );
   if (isLost)
     terminal.talk(
-      `next: read this to the other operators: \`quorumcast cluster vote ${shortDigest} --key NAME.key\``,
+      `next: give this to the other operators, in a way that shows who you are: \`quorumcast cluster vote ${toHex(next.digest)} --key NAME.key\``,
     );
 }

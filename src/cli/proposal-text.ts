@@ -7,7 +7,7 @@ const STATES = { open: '', won: ', has won', switching: ', the change has begun'
 export function describeProposal(proposal: ProposalView, votesNeeded: number): string {
   const { shortDigest, epoch, state, proposers, requestedAt, changes, newKeys, votes, reasons } = proposal;
   const by = proposers.length === 0 ? '' : `, proposed by ${proposers.join(', ')}`;
-  const claim = `asked for at ${requestedAt.join(', ')} by somebody who claims to be the lost member: have its operator read the digest to you`;
+  const claim = `asked for at ${requestedAt.join(', ')} by somebody who claims to be the lost member: compare the whole digest with its operator`;
   const lines = [
     ...(changes.length === 0 ? ['nothing changes but the epoch'] : changes),
     ...newKeys.map(({ name, publicKey }) => `key of ${name}: ${publicKey}`),

@@ -219,6 +219,7 @@ export {
   openStoppedMember,
   type ProposalsView,
   type ProposalView,
+  proposalNamed,
   type RecordedMessage,
   type RecordedOptions,
   readEpochsOnDisk,

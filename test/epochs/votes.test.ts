@@ -3,9 +3,10 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../src/base/index.ts';
 import { nextCluster, noteApproval, noteVote, signBallot } from '../../src/node/membership/cluster/index.ts';
+import { proposalNamed, ShownDigests } from '../../src/node/reconfiguration/votes/short-digests.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { VirtualEpochs } from './virtual-kit.ts';
-import { elect, inForce, propose, shown, vote } from './votes-kit.ts';
+import { elect, inForce, knock, propose, shown, vote } from './votes-kit.ts';
 
 const windowOf = (window: number) => ({ limits: { window } });
 
@@ -52,6 +53,35 @@ describe('votes', () => {
     // p2 has restarted without a file too, but never had one.
     await vote(cluster, ['p2', 'p3'], digest);
     await inForce(cluster, cluster.names, digest);
+  });
+
+  it('take a short digest only where no twin can hide behind it', async () => {
+    const cluster = new VirtualEpochs(4);
+    await cluster.run();
+    const usage = { code: 'ERR_USAGE', message: expect.stringContaining('whole digest') };
+    const voteAt = (name, digest) => cluster.settle(cluster.node(name).vote(digest));
+    const joining = await cluster.settle(cluster.node('p0').propose({ cards: [cluster.card('p4')] }));
+    expect(joining.reasons.join()).toContain(`--digest ${joining.digest}`);
+    await expect(voteAt('p1', joining.shortDigest)).rejects.toMatchObject(usage);
+    const knocked = knock(cluster, 'p0', { digest: joining.shortDigest, identity: cluster.key('p4') });
+    await expect(knocked).rejects.toMatchObject(usage);
+
+    const limits = await cluster.settle(cluster.node('p0').propose(windowOf(64)));
+    await voteAt('p1', limits.shortDigest);
+    expect(shown(cluster, 'p1', limits.digest).votes).toEqual(['p0', 'p1']);
+
+    // A real twin takes 2³⁰ hashes, so this one is made up.
+    const twin = { ...limits, digest: limits.digest.slice(0, 15).padEnd(64, 'f') };
+    expect(() => proposalNamed(limits.shortDigest, [twin, limits], 'vote')).toThrow('whole digest');
+    expect(proposalNamed(limits.digest, [twin, limits], 'vote')).toBe(limits);
+    const swapped = { ...twin, isShortDigestAmbiguous: true };
+    expect(() => proposalNamed(limits.shortDigest, [swapped], 'vote')).toThrow('whole digest');
+    const memory = new ShownDigests();
+    memory.add(limits);
+    expect(memory.isUnique(limits)).toBe(true);
+    memory.add(twin);
+    memory.add(limits);
+    expect([memory.isUnique(limits), memory.isUnique(twin)]).toEqual([false, false]);
   });
 
   it('are not blocked by two rivals with two votes each, and the loser gets no more', async () => {

@@ -25,8 +25,8 @@ export function Proposals({ view: { proposals, votesNeeded } }: { readonly view:
           </ul>
           {state === 'open' && requestedAt.length > 0 && (
             <p>
-              Somebody who claims to be the lost member has asked {list(requestedAt)} for this. Have its
-              operator read the digest to you.
+              Somebody who claims to be the lost member has asked {list(requestedAt)} for this. Compare the
+              whole digest with its operator.
             </p>
           )}
           <p>

@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import { toHex } from '../../base/index.ts';
 import {
   approveCluster,
   type ClusterDefinition,
@@ -50,6 +51,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
   requireDigest(definition, options.digest);
   await requireConsentToBeginAnew(cli, definition, options.beginAnew === true);
   terminal.talk(`${describeCluster(definition)}\n`);
+  terminal.talk(`whole digest ${toHex(definition.digest)}\n`);
   tellReaders(terminal, name, definition, before);
   if (signs && before === undefined)
     await compareCard(terminal, join(dirname(keyPath), `${name}.card.json`), definition);

@@ -1,5 +1,12 @@
 import { fromHex } from '../../base/index.ts';
-import { namesDigest, noteVote, plainDigest, shortDigest, unknownProposal } from '../../node/index.ts';
+import {
+  namesDigest,
+  noteVote,
+  plainDigest,
+  proposalNamed,
+  shortDigest,
+  unknownProposal,
+} from '../../node/index.ts';
 import { type BallotOptions, POLL_MS, Voter } from '../ballots.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
@@ -28,7 +35,7 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterVot
   }
   if (isMeant(view) && options.withdraw !== true)
     return voter.report(cli, options, 'voted', view.digest, view);
-  const proposal = view.proposals.find(isMeant);
+  const proposal = proposalNamed(given, view.proposals, options.withdraw === true ? 'withdraw' : 'vote');
   if (proposal === undefined) throw unknownProposal(given, view.epoch);
   const { digest, givenUp } = proposal;
   const next = { digest: bytesOf(digest), shortDigest: shortDigest(bytesOf(digest)), givenUp };

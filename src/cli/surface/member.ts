@@ -254,7 +254,10 @@ function run(program: Command, lazily: LoadCommand): void {
     .description('Runs a member with its HTTP API, until SIGINT or SIGTERM. Logs go to stderr.');
   settingOptions(command)
     .option('--join <host:port>', 'get the definition from this member, once it has been voted for')
-    .option('--digest <digest>', 'with --join: of the proposal; with --lost, of the definition in force')
+    .option(
+      '--digest <digest>',
+      'with --join: the whole one of the proposal; with --lost, of the definition in force',
+    )
     .option(
       '--lost <name>',
       'with --join: this member lost its disk or key; make a new key and ask to return',

@@ -40,7 +40,8 @@ export interface ChangingNode {
   propose(changes: NextClusterOptions): Promise<ProposalView>;
   proposals(): ProposalsView;
   /**
-   * Votes for the proposal with this digest, short or whole. A member may vote for several, and its node approves only the winner.
+   * Votes for the proposal with this digest. The short one is refused for a proposal with a new key, and if two proposals had it.
+   * A member may vote for several, and its node approves only the winner.
    * A program that passes its key as an `Identity` must not also approve another successor with `approveCluster`.
    * @throws QuorumcastError ERR_NOT_FOUND for an unknown proposal, ERR_CLUSTER_MISMATCH as `propose`
    */

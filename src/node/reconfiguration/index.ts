@@ -31,5 +31,6 @@ export {
   type KnownMachines,
   knownMachines,
   machinesToName,
+  proposalNamed,
   unknownProposal,
 } from './votes/index.ts';

@@ -47,6 +47,11 @@ export function plainDigest(text: string): string {
   });
 }
 
+/** Whether a text is a short digest. @throws QuorumcastError ERR_USAGE as `plainDigest` */
+export function isShortDigest(text: string): boolean {
+  return plainDigest(text).length === SHORT_LENGTH;
+}
+
 /** Whether a text names this digest. @throws QuorumcastError ERR_USAGE as `plainDigest` */
 export function namesDigest(text: string, digest: Uint8Array): boolean {
   const given = plainDigest(text);

@@ -11,7 +11,7 @@ export {
   verifyApprovals,
 } from './approvals.ts';
 export { noteApproval, noteVote } from './approved.ts';
-export { type Ballot, ballotBytes, namesDigest, plainDigest, signBallot } from './ballot.ts';
+export { type Ballot, ballotBytes, isShortDigest, namesDigest, plainDigest, signBallot } from './ballot.ts';
 export { describeChanges } from './changes.ts';
 export {
   type BroadcastForm,

@@ -4,6 +4,7 @@ import { type NodeClock, pause } from '../../../runtime/index.ts';
 import {
   type ClusterDefinition,
   follows,
+  isShortDigest,
   namesDigest,
   nextCluster,
   parseClusterDefinition,
@@ -25,7 +26,7 @@ const PATIENCE_MS = 3_000;
 export interface AdmissionOptions {
   /** `host:port` of any member, as in the definition. It need not be trusted. */
   readonly member: string;
-  /** The digest of the proposal, short or whole. With `lost`, the digest of the definition in force. */
+  /** The whole digest of the proposal. With `lost`, the digest of the definition in force, which may be the short one. */
   readonly digest: string;
   /** The key of the new member; a new one for a lost member. */
   readonly identity: Identity;
@@ -48,7 +49,7 @@ export interface AdmissionPorts {
  * Signs the proposal that makes this key a member, and waits until it has won. Resolves to the complete definition: save it, and
  * start with it and an empty data directory.
  * @throws QuorumcastError ERR_UNREACHABLE if the member never answers, ERR_NOT_FOUND or ERR_CLUSTER_MISMATCH if the proposal is
- * unknown or has lost, ERR_NOT_A_MEMBER, ERR_UNVERIFIED if the member lies, ERR_ABORTED
+ * unknown or has lost, ERR_NOT_A_MEMBER, ERR_UNVERIFIED if the member lies, ERR_USAGE for a short digest, ERR_ABORTED
  */
 export async function awaitAdmission(options: AdmissionOptions): Promise<ClusterDefinition> {
   checkCall('awaitAdmission', options, [
@@ -126,6 +127,15 @@ class Applicant {
     this.#options = options;
     this.#digest = plainDigest(options.digest);
     this.#isLost = (options.lost ?? false) !== false;
+    // The proposer could have made a second definition with this short digest, whose other members are all its own.
+    if (!this.#isLost && isShortDigest(options.digest))
+      throw new QuorumcastError(
+        'ERR_USAGE',
+        'a new member needs the whole digest of its proposal, not the short one',
+        {
+          hint: 'ask a member for the 64 digits that its `quorumcast cluster proposals` shows',
+        },
+      );
   }
 
   question(): Uint8Array {

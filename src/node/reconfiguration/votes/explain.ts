@@ -67,9 +67,7 @@ function reasonsOf(
   const reasons =
     lacking > 0 ? [`it needs ${lacking} more ${lacking === 1 ? 'vote' : 'votes'}, of ${others}`] : [];
   for (const name of tally.unsigned)
-    reasons.push(
-      `${name} has to start with \`quorumcast run --join HOST:PORT --digest ${definition.shortDigest}\``,
-    );
+    reasons.push(`${name} has to start with \`quorumcast run --join HOST:PORT --digest ${tally.digest}\``);
   const unready = tally.isCarried ? tally.unready : [];
   const absent = remaining.filter((name) => away.has(name));
   if (absent.length > 0) {

@@ -17,6 +17,7 @@ import type { ClusterNode } from '../surroundings.ts';
 import { Door } from './door.ts';
 import { beaten, unknownProposal } from './explain.ts';
 import { knownMachines, machinesToName } from './machine-list.ts';
+import { proposalNamed } from './short-digests.ts';
 import { parseProposal, proposalText } from './stance.ts';
 import { Voting } from './voting.ts';
 
@@ -145,7 +146,11 @@ export class Governance {
     for (let waitedMs = 0; ; waitedMs += ARRIVAL_LOOK_MS) {
       const voting = await this.#present();
       if (action === 'vote' && namesDigest(digest, voting.cluster.digest)) return;
-      const tally = voting.tallies.find(({ definition }) => namesDigest(digest, definition.digest));
+      const open = proposalNamed(digest, voting.view().proposals, action);
+      // A proposal that has lost is not in the view, and its vote gets an error that names the winner.
+      const tally = voting.tallies.find(({ definition }) =>
+        namesDigest(open?.digest ?? digest, definition.digest),
+      );
       if (tally !== undefined) return this.#castOwn(voting, action, tally.definition);
       if (waitedMs >= ARRIVAL_MS) throw unknownProposal(digest, voting.cluster.epoch);
       await pause(clock, ARRIVAL_LOOK_MS);

@@ -19,6 +19,7 @@ import { BOOK_FILE, type Book, EMPTY_BOOK, markBook, readBook, writeBook } from 
 import { Decisions } from './decisions.ts';
 import { beaten, proposalView, spoilt, unknownProposal } from './explain.ts';
 import { requireAllMachines } from './machine-list.ts';
+import { ShownDigests } from './short-digests.ts';
 import {
   decodeStance,
   encodeStance,
@@ -74,6 +75,7 @@ export class Voting {
   /** By name, with this member's own. */
   readonly #stances = new Map<string, Stance>();
   readonly #peers = new Map<string, { readonly rate: TokenBucket; lines: number }>();
+  readonly #shown = new ShownDigests();
   readonly #stopLooking: Cancel;
   #book: Book;
   #savedMs = 0;
@@ -182,10 +184,14 @@ export class Voting {
 
   view(): ProposalsView {
     const { epoch, committee } = this.cluster;
-    const proposals = this.tallies
+    const views = this.tallies
       .filter(({ definition }) => this.rivalOf(definition) === undefined)
       .map((tally) => this.viewOf(tally))
       .sort((a, b) => b.votes.length - a.votes.length || (a.digest < b.digest ? -1 : 1));
+    for (const proposal of views) this.#shown.add(proposal);
+    const proposals = views.map((one) =>
+      this.#shown.isUnique(one) ? one : { ...one, isShortDigestAmbiguous: true },
+    );
     const { serial } = this.#book;
     return { epoch, digest: this.#epoch, votesNeeded: committee.quorums.approve, serial, proposals };
   }

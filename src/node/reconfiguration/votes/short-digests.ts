@@ -1,0 +1,53 @@
+// The author of a proposal can make two definitions with one short digest in about 2³⁰ tries. This decides when that cannot mislead a voter.
+import type { ProposalView } from '../../../api/index.ts';
+import { fromHex } from '../../../base/index.ts';
+import { isShortDigest, namesDigest } from '../../membership/cluster/index.ts';
+import { QuorumcastError } from '../../platform/errors.ts';
+
+/** A faulty member can have any number of proposals shown. Beyond these, only whole digests work in this epoch. */
+const REMEMBERED_MAX = 4_096;
+
+/** The proposals that a node has shown to its operator in one epoch. */
+export class ShownDigests {
+  /** By short digest: the whole one, or null once there were two. */
+  readonly #wholes = new Map<string, string | null>();
+
+  add({ shortDigest, digest }: Pick<ProposalView, 'shortDigest' | 'digest'>): void {
+    const known = this.#wholes.get(shortDigest);
+    if (known === undefined && this.#wholes.size >= REMEMBERED_MAX) return;
+    this.#wholes.set(shortDigest, known === undefined || known === digest ? digest : null);
+  }
+
+  /** Whether its short digest is known to have stood for no other proposal. */
+  isUnique({ shortDigest, digest }: Pick<ProposalView, 'shortDigest' | 'digest'>): boolean {
+    return this.#wholes.get(shortDigest) === digest;
+  }
+}
+
+/**
+ * Finds the proposal that an operator means; undefined if there is none. Taking a vote back for the wrong one does no harm.
+ * @throws QuorumcastError ERR_USAGE for a short digest that may stand for another proposal
+ */
+export function proposalNamed(
+  given: string,
+  proposals: readonly ProposalView[],
+  action: 'vote' | 'withdraw',
+): ProposalView | undefined {
+  const [named, twin] = proposals.filter(({ digest }) =>
+    namesDigest(given, fromHex(digest) ?? new Uint8Array(0)),
+  );
+  if (named === undefined || !isShortDigest(given)) return named;
+  // The owner of a new key reads the digest out, and may have been shown a twin that this node never saw.
+  const hasNewKeys = named.newKeys.length > 0;
+  const isDoubtful = action === 'vote' && (hasNewKeys || named.isShortDigestAmbiguous === true);
+  if (twin === undefined && !isDoubtful) return named;
+  const why =
+    hasNewKeys && twin === undefined ? 'it brings a new key' : 'another one may have the same short digest';
+  throw new QuorumcastError(
+    'ERR_USAGE',
+    `proposal ${named.shortDigest} must be named by its whole digest: ${why}`,
+    {
+      hint: 'copy its 64 digits from `quorumcast cluster proposals`, and compare them with the owner of each new key',
+    },
+  );
+}
