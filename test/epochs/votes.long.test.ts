@@ -188,7 +188,7 @@ describe('a member that is lost', () => {
     expect(await cluster.order('p3', ['after'])).toMatchObject({ firstSeq: 2 });
   });
 
-  it('can be claimed only while it is away, with the digest, and by one stranger at a time', async () => {
+  it('can be claimed only while it is away, with the digest, and for as long as the claim is repeated', async () => {
     const cluster = await running();
     const claim = (byte: number, more = {}) =>
       knock(cluster, 'p1', {
@@ -205,7 +205,6 @@ describe('a member that is lost', () => {
     const leaving = new AbortController();
     void claim(1, { signal: leaving.signal });
     await cluster.until(() => cluster.node('p0').proposals().proposals.length === 1);
-    await expect(cluster.settle(claim(2))).rejects.toThrow('the request of another key');
     leaving.abort();
     await cluster.until(() => cluster.node('p0').proposals().proposals.length === 0);
     expect(cluster.file('p1', 'votes.json')).toBeUndefined();

@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../src/base/index.ts';
 import { nextCluster, noteApproval, noteVote, signBallot } from '../../src/node/membership/cluster/index.ts';
+import { Identity } from '../../src/node/membership/identity/index.ts';
+import { Claims } from '../../src/node/reconfiguration/votes/claims.ts';
 import { proposalNamed, ShownDigests } from '../../src/node/reconfiguration/votes/short-digests.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { VirtualEpochs } from './virtual-kit.ts';
@@ -82,6 +84,49 @@ describe('votes', () => {
     memory.add(twin);
     memory.add(limits);
     expect([memory.isUnique(limits), memory.isUnique(twin)]).toEqual([false, false]);
+  });
+
+  it('let a lost member return although strangers claim its place at every member', async () => {
+    const cluster = new VirtualEpochs(4);
+    await cluster.run();
+    cluster.kill('p3');
+    const others = ['p0', 'p1', 'p2'];
+    const claim = (at, byte, more = {}) => {
+      const identity = new Identity('p3', new Uint8Array(32).fill(byte));
+      return knock(cluster, at, { digest: cluster.cluster.shortDigest, identity, lost: true, ...more });
+    };
+    for (const name of others) for (const byte of [1, 2]) void claim(name, byte);
+    await cluster.until(() => others.every((name) => cluster.node(name).proposals().proposals.length === 2));
+    let digest: string;
+    const admitted = claim('p1', 9, {
+      onProposal: (next) => {
+        digest = toHex(next.digest);
+      },
+    });
+    await cluster.until(() => digest !== undefined);
+    expect(shown(cluster, 'p1', digest)).toMatchObject({ requestedAt: ['p1'], votes: [] });
+    expect(shown(cluster, 'p1', digest).reasons[0]).toContain('once p1 has voted');
+    expect(shown(cluster, 'p0', digest)).toBeUndefined();
+    await vote(cluster, ['p1', 'p0', 'p2'], digest);
+    expect(toHex((await cluster.settle(admitted)).digest)).toBe(digest);
+  });
+
+  it('keep a bounded number of claims, with the one that is repeated and the one that the operator chose', () => {
+    const claims = new Claims();
+    const numbered = (number) => ({ digest: Uint8Array.of(number) });
+    const supportOf = ({ digest: [number] }) => ({
+      isOwn: number === 1,
+      votes: number === 0 ? 2 : 0,
+      isBeaten: false,
+    });
+    for (let number = 0; number < 200; number += 1) {
+      claims.add(numbered(number), number);
+      if (number % 10 === 2) claims.add(numbered(2), number);
+      claims.review(number, supportOf);
+    }
+    expect(claims.all).toHaveLength(64);
+    expect(claims.all).toContainEqual(numbered(2));
+    expect(claims.passedOn).toEqual(numbered(1));
   });
 
   it('are not blocked by two rivals with two votes each, and the loser gets no more', async () => {

@@ -1,20 +1,19 @@
-import { bytesEqual, fromHex, toHex } from '../../../base/index.ts';
+import { fromHex, toHex } from '../../../base/index.ts';
 import { TokenBucket } from '../../../engine/index.ts';
 import { signedBytes } from '../../../proof/index.ts';
 import { type ClusterDefinition, follows, namesDigest, nextCluster } from '../../membership/cluster/index.ts';
 import { parseCard, verifyBytes } from '../../membership/identity/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import type { ClusterNode } from '../surroundings.ts';
+import { Claims } from './claims.ts';
 import { beaten, unknownProposal } from './explain.ts';
 import { parseProposal, proposalText, type Signed } from './stance.ts';
 import { type Answer, decodeQuestion, encodeVisit, type Question } from './visit.ts';
 import type { Visits, Voting } from './voting.ts';
 
-/** Visitors that know a digest are answered at this rate, all together. */
+/** Visitors that know a digest are answered at this rate, all together. Those that the operator has voted for have the same again. */
 const VISITS_PER_SECOND = 20;
 const SIGNATURES_MAX = 32;
-/** A request without votes lapses this long after its sender's last visit. */
-const LAPSE_MS = 10_000;
 
 /** Options of `Door`. */
 export interface DoorOptions {
@@ -27,8 +26,9 @@ export interface DoorOptions {
 export class Door {
   readonly #options: DoorOptions;
   readonly #rate = new TokenBucket(VISITS_PER_SECOND);
+  readonly #expectedRate = new TokenBucket(VISITS_PER_SECOND);
+  readonly #claims = new Claims();
   #signatures: readonly Signed[] = [];
-  #request: { readonly definition: ClusterDefinition; readonly seenMs: number } | undefined;
 
   constructor(options: DoorOptions) {
     this.#options = options;
@@ -38,15 +38,14 @@ export class Door {
     return this.#options.node.ports.clock.nowMs();
   }
 
+  get claims(): readonly ClusterDefinition[] {
+    return this.#claims.all;
+  }
+
   get visits(): Visits {
     const voting = this.#options.voting();
-    if (this.#request !== undefined && voting !== undefined) {
-      const { definition, seenMs } = this.#request;
-      const hasVotes = (voting.find(toHex(definition.digest))?.votes.length ?? 0) > 0;
-      const hasLapsed = !hasVotes && this.#nowMs - seenMs > LAPSE_MS;
-      if (hasLapsed || voting.rivalOf(definition) !== undefined) this.#request = undefined;
-    }
-    return { request: this.#request?.definition, signatures: this.#signatures };
+    if (voting !== undefined) this.#claims.review(this.#nowMs, (definition) => voting.supportOf(definition));
+    return { request: this.#claims.passedOn, signatures: this.#signatures };
   }
 
   /** Returns undefined if the visitor gets no answer. */
@@ -77,7 +76,7 @@ export class Door {
       .filter(isMeant)
       .find((next) => next.memberWithKey(key) !== undefined);
     if (complete !== undefined) {
-      this.#admit();
+      this.#admit(true);
       const before = node.chain().find(({ definition }) => follows(definition, complete))?.definition;
       if (before === undefined) throw notReady('it lacks the definition before that one');
       return { before: proposalText(before), next: JSON.stringify(complete) };
@@ -87,21 +86,23 @@ export class Door {
         hint: 'ask a member for the digest that its `quorumcast status` shows',
       });
     }
-    const named = question.isLost
-      ? undefined
-      : voting.tallies.map(({ definition }) => definition).find(isMeant);
+    const named = question.isLost ? undefined : voting.sharedDefinitions.find(isMeant);
     if (!question.isLost && named === undefined) throw unknownProposal('with that digest', present.epoch);
-    this.#admit();
+    this.#admit(voting.hasVotedForKey(key));
     const before = proposalText(present);
     const next =
       named ?? (question.card === undefined ? undefined : this.#requested(voting, key, question.card));
     if (next === undefined) return { before };
     const rival = voting.rivalOf(next);
     if (rival !== undefined) throw beaten(next, rival);
-    this.#keepSignature(next, key, question.signature);
+    // A flood of claims must not push out the signatures that count. The visitor repeats its own until that one does.
+    const counts = named !== undefined || voting.supportOf(next).votes > 0;
+    this.#keepSignature(next, key, counts ? question.signature : undefined);
     voting.look();
+    // The first claim is passed on by that look, so its answer would be out of date at once.
+    const isFirst = named === undefined && voting.sharedDefinitions.length === 0;
     const tally = voting.find(toHex(next.digest));
-    const reasons = tally === undefined ? [] : voting.viewOf(tally).reasons;
+    const reasons = tally === undefined || isFirst ? [] : voting.viewOf(tally).reasons;
     return {
       before,
       next: proposalText(next),
@@ -109,26 +110,18 @@ export class Door {
     };
   }
 
-  #admit(): void {
-    if (this.#rate.isOver(this.#nowMs)) throw notReady('it has too many visitors');
-    this.#rate.spend(1, this.#nowMs);
+  #admit(isExpected: boolean): void {
+    const rate = isExpected ? this.#expectedRate : this.#rate;
+    if (rate.isOver(this.#nowMs)) throw notReady('it has too many visitors');
+    rate.spend(1, this.#nowMs);
   }
 
-  /** Returns the proposal that lets a lost member return with this card, and passes it on. */
+  /** Returns the proposal that lets a lost member return with this card, and keeps it as a claim. */
   #requested(voting: Voting, key: Uint8Array, text: string): ClusterDefinition {
     const { node } = this.#options;
     const { cluster: present } = voting;
     const card = parseCard(text, 'the card');
     if (card.publicKey !== toHex(key)) throw mismatch('the card is not that of its sender', '');
-    const held = this.visits.request;
-    const isOwn = (one: ClusterDefinition): boolean =>
-      bytesEqual(one.memberNamed(card.name)?.publicKey ?? new Uint8Array(0), key);
-    if (held !== undefined && !isOwn(held)) {
-      throw mismatch(
-        'this member already passes on the request of another key',
-        'ask another member, or send one your card for `quorumcast cluster propose CARD --give-up NAME`',
-      );
-    }
     if (
       card.name === node.name ||
       node.peers().some(({ name, connected }) => connected && name === card.name)
@@ -136,7 +129,7 @@ export class Door {
       throw mismatch(`${card.name} is running`, 'see that the old member is stopped for good');
     const givenUp = [...voting.givenUp, card.name];
     const definition = parseProposal(proposalText(nextCluster(present, { cards: [card], givenUp })), present);
-    if (voting.rivalOf(definition) === undefined) this.#request = { definition, seenMs: this.#nowMs };
+    if (voting.rivalOf(definition) === undefined) this.#claims.add(definition, this.#nowMs);
     return definition;
   }
 

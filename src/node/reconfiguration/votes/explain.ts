@@ -15,13 +15,16 @@ interface Circumstances {
   readonly isOverdue: boolean;
   /** The members whose stance is known. */
   readonly heard: ReadonlySet<string>;
+  /** Whether a visitor asks this node for it in the name of a lost member. */
+  readonly isClaimed: boolean;
   readonly node: ClusterNode;
 }
 
 /** Describes a proposal for operators. It has no free text: every word is made here, from a definition that was checked. */
 export function proposalView(tally: Tally, circumstances: Circumstances): ProposalView {
   const { definition, digest, proposers, asked, votes } = tally;
-  const { present, state, trouble, node } = circumstances;
+  const { present, state, trouble, isClaimed, node } = circumstances;
+  const isKeptHere = isClaimed && asked.length === 0 && proposers.length === 0;
   const isNew = ({ name, publicKey }: ClusterDefinition['members'][number]): boolean =>
     !bytesEqual(publicKey, present.memberNamed(name)?.publicKey ?? new Uint8Array(0));
   const reasons = state === 'switching' ? switching(definition, node) : reasonsOf(tally, circumstances);
@@ -31,15 +34,23 @@ export function proposalView(tally: Tally, circumstances: Circumstances): Propos
     epoch: definition.epoch,
     state,
     proposers,
-    requestedAt: asked,
+    requestedAt: isKeptHere ? [node.name] : asked,
     changes: describeChanges(present, definition),
     givenUp: definition.givenUp,
     newKeys: definition.members
       .filter(isNew)
       .map(({ name, publicKey }) => ({ name, publicKey: toHex(publicKey) })),
     votes,
-    reasons: [...(trouble === undefined ? [] : [trouble]), ...reasons],
+    reasons: [
+      ...(trouble === undefined ? [] : [trouble]),
+      ...(isKeptHere ? [voteFirst(node.name)] : []),
+      ...reasons,
+    ],
   };
+}
+
+function voteFirst(name: string): string {
+  return `several keys claim to be a lost member, so the others see this proposal once ${name} has voted for it`;
 }
 
 function switching({ epoch }: ClusterDefinition, node: ClusterNode): readonly string[] {

@@ -79,7 +79,12 @@ export class Governance {
       const door = new Door({ node, accepted, voting: () => this.#voting });
       const parts = { cluster, identity, files, accepted, channel: this.#channel, inbox: this.#inbox };
       this.#door = door;
-      this.#voting = await Voting.open({ ...this.#options, ...parts, visits: () => door.visits });
+      this.#voting = await Voting.open({
+        ...this.#options,
+        ...parts,
+        visits: () => door.visits,
+        claims: () => door.claims,
+      });
       if (this.#isStopped) await this.#voting.stop();
       else this.#voting.look();
     })();

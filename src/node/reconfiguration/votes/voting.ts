@@ -16,6 +16,7 @@ import { QuorumcastError } from '../../platform/errors.ts';
 import type { EpochKeys } from '../epoch-keys.ts';
 import type { ClusterNode } from '../surroundings.ts';
 import { BOOK_FILE, type Book, EMPTY_BOOK, markBook, readBook, writeBook } from './book.ts';
+import type { Support } from './claims.ts';
 import { Decisions } from './decisions.ts';
 import { beaten, proposalView, spoilt, unknownProposal } from './explain.ts';
 import { requireAllMachines } from './machine-list.ts';
@@ -59,6 +60,8 @@ export interface VotingOptions {
   /** By peer: the newest stance that is not read yet. It may arrive before its epoch begins here. */
   readonly inbox: Map<string, Uint8Array>;
   readonly visits: () => Visits;
+  /** Returns all that visitors ask for in the name of a lost member. Peers know only of `Visits.request`. */
+  readonly claims: () => readonly ClusterDefinition[];
   /** Returns the definition that the node is switching to. */
   readonly accepted: () => ClusterDefinition | undefined;
   readonly accept: (next: ClusterDefinition) => Promise<void>;
@@ -143,18 +146,37 @@ export class Voting {
     }).catch((cause: unknown) => this.#options.logger?.error('proposal.trouble', { cause }));
   }
 
-  /** All proposals that members have made or pass on, and those that this member holds itself. */
-  get tallies(): readonly Tally[] {
+  /** All proposals that members have made or pass on, and those that this member has voted for or signed. */
+  get sharedDefinitions(): readonly ClusterDefinition[] {
     const told = [...this.#stances.values()].flatMap(({ proposal, request }) => [proposal, request]);
-    const all = [this.#options.accepted()?.unsigned(), ...this.#book.definitions, ...told];
-    const byDigest = new Map(
-      all.flatMap((one) => (one === undefined ? [] : [[toHex(one.digest), one] as const])),
+    return [this.#options.accepted()?.unsigned(), ...this.#book.definitions, ...told].flatMap(
+      (one) => one ?? [],
     );
+  }
+
+  /** The same with the claims that only this member knows. */
+  get tallies(): readonly Tally[] {
+    const all = [...this.sharedDefinitions, ...this.#options.claims()];
+    const byDigest = new Map(all.map((one) => [toHex(one.digest), one]));
     return [...byDigest.values()].map((definition) => new Tally(this.cluster, definition, this.#stances));
   }
 
   find(digest: string): Tally | undefined {
     return this.tallies.find((tally) => tally.digest === digest);
+  }
+
+  supportOf(definition: ClusterDefinition): Support {
+    const { digest, votes } = new Tally(this.cluster, definition, this.#stances);
+    const isBeaten = this.rivalOf(definition) !== undefined;
+    return { isOwn: this.#book.votes.includes(digest), votes: votes.length, isBeaten };
+  }
+
+  /** Whether this member's operator has voted for a proposal that contains this key. */
+  hasVotedForKey(key: Uint8Array): boolean {
+    const { definitions, votes } = this.#book;
+    return definitions.some(
+      (one) => one.memberWithKey(key) !== undefined && votes.includes(toHex(one.digest)),
+    );
   }
 
   /** The definitions that have won here, by votes or as a file. */
@@ -206,6 +228,7 @@ export class Voting {
       trouble: this.#troubles.get(tally.digest),
       isOverdue: nowMs - (this.#carriedMs.get(tally.digest) ?? nowMs) >= OVERDUE_MS,
       heard: new Set(this.#stances.keys()),
+      isClaimed: this.#options.claims().some(({ digest }) => bytesEqual(digest, tally.definition.digest)),
       node,
     });
   }
