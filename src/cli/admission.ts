@@ -151,7 +151,11 @@ function tell({ terminal }: Cli, next: ClusterDefinition, before: ClusterDefinit
   const changes = describeChanges(before, next);
   terminal.emit(
     { event: 'proposed', digest: toHex(next.digest), shortDigest, epoch, changes },
-    [`${shortDigest}  epoch ${epoch} of cluster ${name}`, ...changes].join('\n  '),
+    [
+      `${shortDigest}  epoch ${epoch} of cluster ${name}`,
+      ...changes,
+      `whole digest: ${toHex(next.digest)}`,
+    ].join('\n  '),
   );
   if (isLost)
     terminal.talk(

@@ -42,9 +42,9 @@ describe('votes', () => {
     const digest = await propose(cluster, 'p0', windowOf(64));
     await vote(cluster, ['p1'], digest);
     await cluster.settle(cluster.node('p1').vote(digest, { withdraw: true }));
-    await cluster.settle(cluster.server('p1').disk.remove(VOTESPATH));
     cluster.kill('p1');
     cluster.kill('p2');
+    cluster.server('p1').disk.point('/p1/votes.json', undefined);
     await cluster.run(['p1', 'p2']);
     await cluster.until(() => shown(cluster, 'p1', digest) !== undefined);
     expect(cluster.events('proposal.trouble', 'p1')).toHaveLength(1);

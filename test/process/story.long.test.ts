@@ -202,7 +202,8 @@ class Customers {
   }
 }
 
-const digestIn = (text: string) => /\w{4}-\w{4}-\w{4}/.exec(text)?.[0];
+const digestIn = (text: string) =>
+  /whole digest: (\w{64})/.exec(text)?.[1] ?? /\w{4}-\w{4}-\w{4}/.exec(text)?.[0];
 
 test('a ledger outlives a new member, a new limit, new rules, the loss of one disk and of three', {
   timeout: 900_000,

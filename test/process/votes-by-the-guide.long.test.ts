@@ -9,6 +9,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { shortDigest } from '../../src/node/index.ts';
 import { begin, jsonLines, quorumcast, type Running, temporaryFolder, until } from '../cli/harness.ts';
 import { freePorts } from '../epochs/kit.ts';
 
@@ -62,7 +63,8 @@ test('the recipes with votes work as the guide has them, each typed in the folde
     writeFileSync(file(name, 'sum.mjs'), RULES);
     writeFileSync(file(name, 'quorumcast.json'), JSON.stringify(settings));
   };
-  const digestIn = (text: string) => /\w{4}-\w{4}-\w{4}/.exec(text)?.[0];
+  const digestIn = (text: string) =>
+    /whole digest: (\w{64})/.exec(text)?.[1] ?? /\w{4}-\w{4}-\w{4}/.exec(text)?.[0];
   const ask = (name: string, path: string, init = undefined) => fetch(`http://${http(name)}${path}`, init);
   const epochs = (name: string) =>
     ask(name, '/v1/epochs').then(
@@ -74,7 +76,10 @@ test('the recipes with votes work as the guide has them, each typed in the folde
       await until(`${digest} at ${name}`, async () => {
         const { child, output } = running.get(name);
         expect(child.exitCode, output.stderr).toBeNull();
-        return (await epochs(name)).digest === digest;
+        return (
+          (await epochs(name)).digest ===
+          (digest.length === 64 ? shortDigest(Buffer.from(digest, 'hex')) : digest)
+        );
       });
       await at(name, 'wait --ready');
     }
@@ -122,7 +127,7 @@ test('the recipes with votes work as the guide has them, each typed in the folde
   start('p5', commands(CHANGE, '3. ')[0], { DIGEST: joining });
   await at('p2', vote, { DIGEST: joining });
   expect((await at('p2', list)).stdout).toMatch(
-    /proposed by p1\n {2}p5 joins at .*\n {2}key of p5: .*\n {2}2 of 3 votes: p1, p2\n/,
+    /proposed by p1\n {2}p5 joins at .*\n {2}key of p5: .*\n {2}whole digest: .*\n {2}2 of 3 votes: p1, p2\n/,
   );
   await elect(joining, ['p3'], [...FOUNDERS, 'p5']);
   expect((await at('p4', vote, { DIGEST: joining })).stdout).toContain('is in force: epoch 2');

@@ -1,4 +1,4 @@
-import { fromHex, toHex } from '../../../base/index.ts';
+import { bytesEqual, fromHex, toHex } from '../../../base/index.ts';
 import { TokenBucket } from '../../../engine/index.ts';
 import { signedBytes } from '../../../proof/index.ts';
 import { type ClusterDefinition, follows, namesDigest, nextCluster } from '../../membership/cluster/index.ts';
@@ -95,14 +95,12 @@ export class Door {
     if (next === undefined) return { before };
     const rival = voting.rivalOf(next);
     if (rival !== undefined) throw beaten(next, rival);
-    // A flood of claims must not push out the signatures that count. The visitor repeats its own until that one does.
-    const counts = named !== undefined || voting.supportOf(next).votes > 0;
-    this.#keepSignature(next, key, counts ? question.signature : undefined);
+    // A flood of claims must not push out the signatures of proposals that peers know. Visitors repeat theirs.
+    const isShared = voting.sharedDefinitions.some(({ digest }) => bytesEqual(digest, next.digest));
+    this.#keepSignature(next, key, isShared ? question.signature : undefined);
     voting.look();
-    // The first claim is passed on by that look, so its answer would be out of date at once.
-    const isFirst = named === undefined && voting.sharedDefinitions.length === 0;
     const tally = voting.find(toHex(next.digest));
-    const reasons = tally === undefined || isFirst ? [] : voting.viewOf(tally).reasons;
+    const reasons = tally === undefined ? [] : voting.viewOf(tally).reasons;
     return {
       before,
       next: proposalText(next),

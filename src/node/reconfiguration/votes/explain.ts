@@ -60,7 +60,7 @@ function switching({ epoch }: ClusterDefinition, node: ClusterNode): readonly st
 
 function reasonsOf(
   tally: Tally,
-  { present, state, isOverdue, heard, node }: Circumstances,
+  { present, state, isOverdue, heard, isClaimed, node }: Circumstances,
 ): readonly string[] {
   const { definition, remaining, votes } = tally;
   const need = present.committee.quorums.approve;
@@ -77,7 +77,7 @@ function reasonsOf(
   const lacking = need - votes.length;
   const reasons =
     lacking > 0 ? [`it needs ${lacking} more ${lacking === 1 ? 'vote' : 'votes'}, of ${others}`] : [];
-  for (const name of tally.unsigned)
+  for (const name of isClaimed ? [] : tally.unsigned)
     reasons.push(`${name} has to start with \`quorumcast run --join HOST:PORT --digest ${tally.digest}\``);
   const unready = tally.isCarried ? tally.unready : [];
   const absent = remaining.filter((name) => away.has(name));
