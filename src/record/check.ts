@@ -11,8 +11,8 @@ const STEP_ENTRIES = 1_048_576;
 /** What a check of a Merkle log has found. */
 export interface CheckedLog {
   readonly size: number;
-  /** Whether stored bytes were wrong. */
-  readonly isDamaged: boolean;
+  /** The paths of the files that are damaged or missing. */
+  readonly damaged: readonly string[];
   /** The entries that this damage has destroyed. */
   readonly lost: readonly LeafRange[];
 }
@@ -24,7 +24,7 @@ export async function checkMerkleLog(
   onProgress: (entries: number, total: number) => void,
 ): Promise<CheckedLog> {
   let lost: readonly LeafRange[] = [];
-  let isDamaged = false;
+  const damaged = new Set<string>();
   const log = await MerkleLog.open({
     // A log mends what it finds. Here that stays in its memory.
     folder: {
@@ -35,8 +35,8 @@ export async function checkMerkleLog(
       remove: () => undefined,
     },
     sha256,
-    onDamage: (ranges) => {
-      isDamaged = true;
+    onDamage: (ranges, path) => {
+      damaged.add(path);
       lost = ranges.reduce(withRange, lost);
     },
   });
@@ -48,5 +48,5 @@ export async function checkMerkleLog(
     });
   }
   await log.close();
-  return { size: log.size, isDamaged, lost };
+  return { size: log.size, damaged: [...damaged], lost };
 }

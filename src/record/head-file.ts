@@ -10,7 +10,7 @@ import type { LeafRange } from './ranges.ts';
 import type { TextHash } from './text-hash.ts';
 
 /** Both get the same bytes, one after the other: a crash or damage spoils one at most. */
-const NAMES = ['head-a.qct', 'head-b.qct'] as const;
+export const HEAD_FILES = ['head-a.qct', 'head-b.qct'] as const;
 /** `QCTH`. */
 const TAG = 0x51435448;
 const VERSION = 1;
@@ -57,7 +57,7 @@ export class HeadFile {
   /** Returns the newest valid copy. @throws QuorumcastError ERR_DATA_DIR for a later version */
   *read(): Coroutine<Head | undefined> {
     let newest: Head | undefined;
-    for (const name of NAMES) {
+    for (const name of HEAD_FILES) {
       const reader = yield* this.#open(name);
       const generation = reader?.u64() ?? 0;
       const head = reader && generation > this.#generation ? this.#decode(reader) : undefined;
@@ -79,7 +79,7 @@ export class HeadFile {
     const prefix = new ByteWriter().u32(TAG).u32(VERSION).u32(body.length).take();
     const bytes = withChecksum(this.#sha256, 'head', concatBytes(prefix, body.take()));
     return async () => {
-      for (const name of NAMES) await this.#folder.write(name, [{ position: 0, bytes }]);
+      for (const name of HEAD_FILES) await this.#folder.write(name, [{ position: 0, bytes }]);
       this.#isWritten = true;
     };
   }

@@ -20,7 +20,7 @@ import {
 import { subtreesWithin } from './entry-drafts.ts';
 import { ENTRY_BYTES_MAX, EntryTile } from './entry-tile.ts';
 import type { Folder } from './folder.ts';
-import { type Anchor, type Head, HeadFile } from './head-file.ts';
+import { type Anchor, HEAD_FILES, type Head, HeadFile } from './head-file.ts';
 import { covers, type LeafRange, withoutRange, withRange } from './ranges.ts';
 import { type TextHash, textHashWith } from './text-hash.ts';
 import { TileFiles } from './tile-files.ts';
@@ -42,8 +42,8 @@ export interface MerkleLogOptions {
   readonly sha256: Sha256;
   /** The same hash, where the platform has a faster way to it. */
   readonly textHash?: TextHash | undefined;
-  /** Stored bytes were wrong. `lost` lists the entries that are missing because of it; all else was derived again. */
-  readonly onDamage?: (lost: readonly LeafRange[]) => void;
+  /** The file at `path` is damaged or missing. `lost` lists the entries that are gone with it; all else was derived again. */
+  readonly onDamage?: (lost: readonly LeafRange[], path: string) => void;
   /** A write in the background has failed. Nothing is lost: the next `flush` repeats it. */
   readonly onError?: (error: unknown) => void;
 }
@@ -105,12 +105,35 @@ export class MerkleLog {
   *#open(): Coroutine<MerkleLog> {
     const head = yield* this.#headFile.read();
     if (head !== undefined) this.#restore(head);
-    if (!TileFiles.areIn(yield* wait(this.#options.folder.list()))) return this;
-    if (head === undefined) yield* wait(this.#rebuildHead());
+    const hasTiles = TileFiles.areIn(yield* wait(this.#options.folder.list()));
+    if (hasTiles && head === undefined) yield* wait(this.#rebuildHead());
+    const edge = this.#edge;
+    const onError = (error: unknown): void => this.#options.onError?.(error);
     // A crash may have left later tiles in part. If the disk refuses to remove them, no call reads them before they are replaced.
-    const { size } = this;
-    this.#enqueue(() => this.#files.dropFrom(size)).catch((error: unknown) => this.#options.onError?.(error));
+    if (hasTiles) this.#enqueue(() => this.#files.dropFrom(edge.size)).catch(onError);
+    if (edge.size >= TILE_WIDTH) this.#enqueue(() => this.#restoreEdge(edge)).catch(onError);
     return this;
+  }
+
+  /**
+   * Copies the hashes of the head's edge into the tiles that have lost them. The proof of every future entry needs these hashes,
+   * and the head forgets them as the log grows.
+   */
+  async #restoreEdge({ size, hashes }: TreeEdge): Promise<void> {
+    for (const [i, { level, index }] of edgeSubtrees(size).entries()) {
+      if (level < TILE_HEIGHT) return;
+      const hash = hashes[i] as Uint8Array;
+      const found = await this.#node(level, index);
+      if (found !== undefined && bytesEqual(found, hash)) continue;
+      await this.#files.setNode(level, index, hash);
+      this.#isChanged = true;
+      // An absent hash means lost entries, which the search for it has reported.
+      if (found !== undefined) this.#report([], TileFiles.nameOf(level, index));
+    }
+  }
+
+  #report(lost: readonly LeafRange[], name: string): void {
+    this.#options.onDamage?.(lost, `${this.#options.folder.path}/${name}`);
   }
 
   #restore({ edge, tail, first, missing, anchors, note }: Head): void {
@@ -132,7 +155,7 @@ export class MerkleLog {
     );
     this.#missing = withoutRange(this.#missing, { from: this.size, until: Number.POSITIVE_INFINITY });
     await this.#flush();
-    this.#options.onDamage?.([]);
+    this.#report([], HEAD_FILES[0]);
   }
 
   get size(): number {
@@ -558,7 +581,7 @@ export class MerkleLog {
     lost = this.#missing.reduce(withoutRange, lost);
     this.#missing = lost.reduce(withRange, this.#missing);
     this.#isChanged = true;
-    this.#options.onDamage?.(lost);
+    this.#report(lost, TileFiles.nameOf(TILE_HEIGHT, number));
     return this.#load(number);
   }
 

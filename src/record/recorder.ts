@@ -120,7 +120,7 @@ export class Recorder {
     const { folder, sha256, textHash, warn, onFatal } = options;
     const { record } = start.cluster;
     assert(record !== undefined, 'only a cluster with keys has a record');
-    const onDamage = (lost: readonly LeafRange[]): void => warn(damageWarning(folder.path, lost));
+    const onDamage = (lost: readonly LeafRange[], path: string): void => warn(damageWarning(path, lost));
     const log = yield* wait(MerkleLog.open({ folder, sha256, textHash, onDamage, onError: onFatal }));
     const { origin } = record;
     const note =
@@ -534,7 +534,11 @@ function countIn(ranges: readonly LeafRange[]): number {
 function damageWarning(path: string, lost: readonly LeafRange[]): NodeEvents['warning'] {
   const outcome =
     lost.length === 0 ? 'that part is derived again' : `${countIn(lost)} entries are fetched again`;
-  return { code: 'record-damaged', message: `${path} is damaged: ${outcome}`, hint: 'check the disk' };
+  return {
+    code: 'record-damaged',
+    message: `${path} is damaged or missing: ${outcome}`,
+    hint: 'check the disk',
+  };
 }
 
 function divergedError({ size, peers }: NonNullable<RecordNote['diverged']>): QuorumcastError {

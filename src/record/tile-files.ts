@@ -62,6 +62,11 @@ export class TileFiles {
     return names.some((name) => NAME.test(name));
   }
 
+  /** The name of the file that stores the root of a subtree of level 8 or more. At level 8 it also stores the entries. */
+  static nameOf(level: number, index: number): string {
+    return nodeSlot(level, index).name;
+  }
+
   /** Bytes of the blocks that wait for `save`. */
   get unsavedBytes(): number {
     return this.#unsavedBytes;

@@ -41,8 +41,8 @@ test('doctor finds a whole order and record undamaged, and the order of another 
 
 test.each([
   ['order.qco', /order.qco is valid only before byte \d+/],
-  ['record/tile-1-0.qct', /record is damaged, and has lost 256 of 1000/],
-  ['bank.outcomes/tile-1-0.qct', /bank.outcomes is damaged, and has lost 256 of 1000/],
+  ['record/tile-1-0.qct', /record.tile-1-0.qct is damaged or missing: 256 of 1000/],
+  ['bank.outcomes/tile-1-0.qct', /bank.outcomes.tile-1-0.qct is damaged or missing: 256 of 1000/],
 ])('doctor finds a flipped bit in %s, and changes nothing', async (name, message) => {
   const dir = await dataDir();
   const bytes = readFileSync(join(dir, name));

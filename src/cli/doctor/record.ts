@@ -57,20 +57,17 @@ async function examineEntries(
   const path = join(dataDir, name);
   if (!(await exists(path))) return undefined;
   try {
-    const { size, isDamaged, lost } = await checkMerkleLog(
+    const { size, damaged, lost } = await checkMerkleLog(
       new DiskFolder(dataDir, name, DISK),
       nativeSha256,
       (done, total) => terminal.talk(`             ${done} of ${total} entries of ${name} are read`),
     );
-    if (!isDamaged) return ok('entries', `${name}/ is undamaged, size ${size}`);
+    if (damaged.length === 0) return ok('entries', `${name}/ is undamaged, size ${size}`);
     const entries = lost.reduce((sum, { from, until }) => sum + until - from, 0);
+    const what = `${damaged.join(', ')} ${damaged.length === 1 ? 'is' : 'are'} damaged or missing`;
     return entries === 0
-      ? warn('entries', `${path} is damaged`, 'check the disk; the member derives what it can from the rest')
-      : warn(
-          'entries',
-          `${path} is damaged, and has lost ${entries} of ${size}`,
-          `check the disk; ${remedy}`,
-        );
+      ? warn('entries', what, 'check the disk; the member derives what it can from the rest')
+      : warn('entries', `${what}: ${entries} of ${size} entries are lost`, `check the disk; ${remedy}`);
   } catch (error) {
     return failed('entries', error);
   }
