@@ -1,4 +1,4 @@
-import { QuorumcastError, reasonOf } from '../../base/index.ts';
+import { codeOf, QuorumcastError, reasonOf } from '../../base/index.ts';
 
 /** The error of a commit that the disk has refused. */
 export function cannotCommit(place: string, cause: unknown): QuorumcastError {
@@ -6,6 +6,28 @@ export function cannotCommit(place: string, cause: unknown): QuorumcastError {
     hint: 'free space (bytes and inodes) or repair the disk',
     definite: false,
     retryable: true,
+    cause,
+  });
+}
+
+/** The error of a commit after which lmdb refuses all further ones. It is not ERR_STORAGE_FAILED, which callers repeat. */
+export function needsRestart(place: string, cause: unknown): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_DATA_DIR',
+    `cannot write the state in ${place} until it is opened again: ${reasonOf(cause)}`,
+    {
+      hint: 'free space (bytes and inodes) or repair the disk, and restart the node. The state is whole: leave it where it is',
+      definite: false,
+      cause,
+    },
+  );
+}
+
+/** The error for a state whose files this user may not open; undefined if `cause` is something else. */
+export function notPermitted(place: string, cause: unknown): QuorumcastError | undefined {
+  if (codeOf(cause) !== 'EACCES' && codeOf(cause) !== 'EPERM') return undefined;
+  return new QuorumcastError('ERR_DATA_DIR', `cannot open the state in ${place}: ${reasonOf(cause)}`, {
+    hint: 'all its files must belong to the user that runs the node',
     cause,
   });
 }

@@ -13,7 +13,7 @@ import { nativeHashBytes } from '../platform/sha256.ts';
 import { crc32 } from '../storage/crc32.ts';
 import type { Disk } from '../storage/disk.ts';
 import { readIfThere, replaceFile } from '../storage/files.ts';
-import { cannotCommit } from './failures.ts';
+import { cannotCommit, notPermitted } from './failures.ts';
 import { checkLabel, LABEL, type Label, labelRecord } from './label.ts';
 
 const MAGIC = Buffer.from('quorumcast state journal 1\n');
@@ -41,7 +41,11 @@ export interface JournalOptions {
 export async function openJournalState(options: JournalOptions): Promise<StateStore> {
   const { path, disk, label } = options;
   const bytes = await readIfThere(path, disk).catch((cause: unknown) => {
-    throw new QuorumcastError('ERR_STORAGE_FAILED', `cannot read ${path}: ${reasonOf(cause)}`, { cause });
+    const details = { hint: 'repair the disk, and restart the node', cause };
+    throw (
+      notPermitted(path, cause) ??
+      new QuorumcastError('ERR_STORAGE_FAILED', `cannot read ${path}: ${reasonOf(cause)}`, details)
+    );
   });
   const records: Records = bytes === undefined ? new Map() : replay(bytes, path);
   if (bytes !== undefined) checkLabel({ place: path, get: (name) => records.get(name) }, label);

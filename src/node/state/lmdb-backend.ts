@@ -123,7 +123,8 @@ class WriterThread {
     this.#worker = new Worker(script, { workerData: { task, gate }, execArgv: [] });
     this.#worker.on('message', (reply: WorkerReply) => {
       if (!this.#isClosing) this.#worker.unref();
-      if ('fileBytes' in reply) this.#waiting?.resolve(reply);
+      if (reply === 'closed') void this.#worker.terminate();
+      else if ('fileBytes' in reply) this.#waiting?.resolve(reply);
       else this.#waiting?.reject(new QuorumcastError(reply.code, reply.message, reply.details));
     });
     this.#worker.on('error', (error) => this.#fail(error));

@@ -2,6 +2,7 @@
 // lmdb. The layout is that of mdb.c in the pinned version, on 64-bit little-endian processors.
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { endianness } from 'node:os';
+import { basename } from 'node:path';
 import { damagedState } from '../../state/index.ts';
 
 /** Bytes of a page. */
@@ -33,7 +34,7 @@ export function checkPages(path: string, place: string, whole: boolean): void {
   if (!HAS_KNOWN_LAYOUT) return;
   const fd = openSync(path, 'r');
   try {
-    const file = new PageFile(fd, place);
+    const file = new PageFile(fd, place, basename(path));
     // lmdb does not write pages that it has freed again in the same commit, so a short file need not be a cut one.
     if (whole || file.isShort) file.checkTrees();
   } finally {
@@ -46,12 +47,14 @@ class PageFile {
   readonly isShort: boolean;
   readonly #fd: number;
   readonly #place: string;
+  readonly #name: string;
   readonly #meta: Buffer;
   /** One byte for each page: whether it is known to be in use or free. */
   readonly #taken: Uint8Array;
 
-  constructor(fd: number, place: string) {
+  constructor(fd: number, place: string, name: string) {
     this.#fd = fd;
+    this.#name = name;
     this.#place = place;
     const [first, second] = [0, 1].map((number) => {
       const page = this.#read(number, Buffer.alloc(PAGE_BYTES));
@@ -62,7 +65,7 @@ class PageFile {
         page.readUInt32LE(META.free) === PAGE_BYTES &&
         page.readUInt16LE(META.free + TREE.flags) === FREE_TREE_FLAGS &&
         page.readUInt16LE(META.main + TREE.flags) === 0;
-      if (!isMeta) throw damagedState(place, 'its file does not begin as one of lmdb does');
+      if (!isMeta) throw damagedState(place, `${name} does not begin as a file of lmdb does`);
       return page;
     }) as [Buffer, Buffer];
     // Commits alternate between the two pages.
@@ -73,7 +76,7 @@ class PageFile {
     const { size } = fstatSync(fd);
     this.isShort = size < pages * PAGE_BYTES;
     if (2 * size + 2 ** 24 < pages * PAGE_BYTES) {
-      throw damagedState(place, `its file has ${size} bytes instead of ${pages * PAGE_BYTES}`);
+      throw damagedState(place, `${name} has ${size} bytes instead of ${pages * PAGE_BYTES}`);
     }
     this.#taken = new Uint8Array(pages);
   }
@@ -165,11 +168,12 @@ class PageFile {
 
   #read(number: number, into: Buffer): Buffer {
     if (readSync(this.#fd, into, 0, into.length, number * PAGE_BYTES) === into.length) return into;
-    throw damagedState(this.#place, `its file ends in page ${number}`);
+    throw damagedState(this.#place, `${this.#name} ends in page ${number}`);
   }
 
   #expect(condition: boolean, number: number): void {
-    if (!condition) throw damagedState(this.#place, `page ${number} of its file is not as lmdb wrote it`);
+    if (!condition)
+      throw damagedState(this.#place, `page ${number} of ${this.#name} is not as lmdb wrote it`);
   }
 }
 

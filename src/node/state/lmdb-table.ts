@@ -5,6 +5,7 @@ import type * as Lmdb from 'lmdb';
 import { reasonOf } from '../../base/index.ts';
 import { type ByteString, damagedState, type Snapshot, type WritableTable } from '../../state/index.ts';
 import { crc32 } from '../storage/crc32.ts';
+import { needsRestart } from './failures.ts';
 import { PAGE_BYTES } from './lmdb-pages.ts';
 
 /** The name that lmdb gives its file. */
@@ -81,13 +82,17 @@ export class LmdbTable implements WritableTable {
       // lmdb's types lack the second parameter. The bytes are valid until the next read.
       bytes = (this.#db.getBinaryFast as FastGet).call(this.#db, name, within);
     } catch (error) {
-      throw damagedState(this.place, reasonOf(error));
+      if (isPanic(error)) throw needsRestart(this.place, error);
+      throw damagedState(this.place, `${DATA_FILE}: ${reasonOf(error)}`);
     }
     if (bytes === undefined) return undefined;
     const end = bytes.length - CHECKSUM_BYTES;
     const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     if (end < 0 || crc32(buffer, 0, end) !== buffer.readUInt32BE(end)) {
-      throw damagedState(this.place, `the record ${JSON.stringify(name)} has a wrong checksum`);
+      throw damagedState(
+        this.place,
+        `the record ${JSON.stringify(name)} in ${DATA_FILE} has a wrong checksum`,
+      );
     }
     return buffer.toString('latin1', 0, end);
   }
@@ -108,6 +113,19 @@ export class LmdbTable implements WritableTable {
   /** Commits what `write` sets, durably; or nothing, if it throws. A call inside another counts only with that one. */
   transact(write: () => void): void {
     this.#db.transactionSync(write);
+  }
+
+  /** Whether a write of lmdb's meta page has failed. It then begins no transaction until all threads have closed the file. */
+  get hasPanicked(): boolean {
+    try {
+      this.#db.resetReadTxn();
+      this.#db.doesExist('\0');
+      return false;
+    } catch (error) {
+      return isPanic(error);
+    } finally {
+      this.#db.resetReadTxn();
+    }
   }
 
   /** Returns the last commit of any thread. */
@@ -151,6 +169,11 @@ export class LmdbTable implements WritableTable {
 
 type Stats = Record<'lastPageNumber' | 'treeBranchPageCount' | 'treeLeafPageCount' | 'overflowPages', number>;
 type FastGet = (name: ByteString, options?: Lmdb.GetOptions) => Uint8Array | undefined;
+
+/** lmdb's binding gives this error the code EINVAL, and names it only in the message. */
+function isPanic(error: unknown): boolean {
+  return reasonOf(error).includes('MDB_PANIC');
+}
 
 /** lmdb would make a sparse file and map it, and on a full disk the first write to that is a signal instead of an error. */
 function prepareLock(folder: string): void {

@@ -3,7 +3,7 @@ import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { internalError, QuorumcastError, type QuorumcastErrorCode } from '../../base/index.ts';
 import type { ByteString, Writes } from '../../state/index.ts';
 import { type ExitGate, throughGate } from './exit-gate.ts';
-import { cannotCommit } from './failures.ts';
+import { cannotCommit, notPermitted } from './failures.ts';
 import type { Label } from './label.ts';
 import type { TableSize } from './lmdb-table.ts';
 import { LmdbWriter } from './lmdb-writer.ts';
@@ -26,8 +26,9 @@ export type WorkerRequest =
   | { readonly kind: 'commit'; readonly meta: string; readonly partial: boolean }
   | { readonly kind: 'close' };
 
-/** An error loses its class and its fields on the way between threads. */
+/** An error loses its class and its fields on the way between threads. After `closed` the thread can be terminated safely. */
 export type WorkerReply =
+  | 'closed'
   | TableSize
   | {
       readonly code: QuorumcastErrorCode;
@@ -62,7 +63,7 @@ async function serve(
     } else if (request.kind === 'commit') {
       port.postMessage(await throughGate(gate, () => commit(writer, writes, request.meta, request.partial)));
       writes.clear();
-    } else await writer.close().finally(() => port.close());
+    } else await writer.close().finally(() => port.postMessage('closed'));
   });
   port.postMessage(writer.size);
 }
@@ -72,8 +73,7 @@ if (parentPort !== null) {
   try {
     await serve(parentPort, task, gate);
   } catch (error) {
-    parentPort.postMessage(
-      failure(error instanceof QuorumcastError ? error : cannotCommit(task.folder, error)),
-    );
+    const known = error instanceof QuorumcastError ? error : notPermitted(task.folder, error);
+    parentPort.postMessage(failure(known ?? cannotCommit(task.folder, error)));
   }
 }

@@ -4,7 +4,7 @@ import { QuorumcastError } from '../../base/index.ts';
 import { damagedState, sortWrites, TrieWriter, type Writes } from '../../state/index.ts';
 import { syncFolder } from '../platform/durable-file.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
-import { cannotCommit } from './failures.ts';
+import { cannotCommit, needsRestart } from './failures.ts';
 import { checkLabel, LABEL, type Label, labelRecord } from './label.ts';
 import { checkPages } from './lmdb-pages.ts';
 import { DATA_FILE, LmdbTable, type TableSize, VIEWS_FOLDER } from './lmdb-table.ts';
@@ -26,6 +26,8 @@ const CHILD_WRITES = 4_096;
 export class LmdbWriter {
   readonly #folder: string;
   readonly #table: LmdbTable;
+  /** Once lmdb has given up, it must not be asked for a transaction: its binding would use an uninitialised pointer. */
+  #panic: QuorumcastError | undefined;
 
   private constructor(folder: string, table: LmdbTable) {
     this.#folder = folder;
@@ -62,6 +64,7 @@ export class LmdbWriter {
 
   /** @throws QuorumcastError */
   commit(writes: Writes, meta: string, partial: boolean): void {
+    if (this.#panic !== undefined) throw this.#panic;
     const table = this.#table;
     const writer = new TrieWriter(table, nativeHashBytes);
     const sorted = sortWrites(writes);
@@ -73,11 +76,15 @@ export class LmdbWriter {
             table.transact(() => writer.write(sorted.slice(at, at + CHILD_WRITES), meta, partial));
       });
     } catch (error) {
+      if (table.hasPanicked) {
+        this.#panic = needsRestart(this.#folder, error);
+        throw this.#panic;
+      }
       // lmdb's own errors have a number as their code, which is negative unless it is the system's.
       const code: unknown = (error as { code?: unknown }).code;
       if (error instanceof QuorumcastError || typeof code !== 'number') throw error;
       throw LMDB_DAMAGE.has(code)
-        ? damagedState(this.#folder, String(error))
+        ? damagedState(this.#folder, `${DATA_FILE}: ${String(error)}`)
         : cannotCommit(this.#folder, error);
     }
     this.#extend();
