@@ -84,7 +84,7 @@ interface RecoveryMark {
 // api/machines
 type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
 interface MachineWait {
-    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'majority' | 'differing' | 'operator' | 'clock' | 'standstill' | 'tick';
+    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'damage' | 'majority' | 'differing' | 'operator' | 'clock' | 'standstill' | 'tick';
     readonly members: readonly string[];
     readonly text: string;
 }

@@ -31,6 +31,7 @@ export interface MachineWait {
    * - `migration`: the steps of a migration.
    * - `backlog`: its own work on what is ordered.
    * - `disk`: a write has failed, and is repeated.
+   * - `damage`: a read has found its state or its outcome log damaged. It goes on with what is whole.
    * - `majority`: it has diverged, and no majority of the members has one state.
    * - `differing`: these members have another state or other results. This one goes on.
    * - `operator`: it cannot go on by itself.
@@ -48,6 +49,7 @@ export interface MachineWait {
     | 'migration'
     | 'backlog'
     | 'disk'
+    | 'damage'
     | 'majority'
     | 'differing'
     | 'operator'

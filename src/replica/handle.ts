@@ -14,7 +14,7 @@ import {
   type Signal,
   toBase64,
 } from '../base/index.ts';
-import { decodeOutcomeEntry, isCount } from '../proof/index.ts';
+import { isCount } from '../proof/index.ts';
 import { encodeKey, type Key, type ProvenValue, USER_SPACE } from '../state/index.ts';
 import { aborter } from './abort.ts';
 import { type Answer, withEffect } from './calls.ts';
@@ -156,10 +156,8 @@ export class MachineHandle
     // Entries wait behind the commit of a seal, and for their hashes.
     if (log.size < outcomes) served.afterOutcomes(() => this.#replica.changed.notify());
     while (log.size < outcomes && log.base === base) await this.#replica.nextChange(signal, 'the receipt');
-    for (const leaf of await log.leavesAt(index)) {
-      const entry = decodeOutcomeEntry(await log.entry(leaf));
-      if (entry?.kind === 'command' && entry.position === position) return log.receipt(base, leaf, signal);
-    }
+    const leaf = await log.leafOf(index, position);
+    if (leaf !== undefined) return log.receipt(base, leaf, signal);
     throw new QuorumcastError(
       'ERR_NOT_FOUND',
       `"${this.name}" has applied no command at index ${index}, position ${position}`,

@@ -1,6 +1,7 @@
 import {
   assert,
   bytesEqual,
+  codeOf,
   encodeUtf8,
   fromBase64,
   QuorumcastError,
@@ -15,13 +16,23 @@ import {
   type TreeHead,
   verifyInclusion,
 } from '../proof/index.ts';
-import { type Certified, type Cosigning, type HashedEntries, MerkleLog } from '../record/index.ts';
+import {
+  type Certified,
+  type Cosigning,
+  type HashedEntries,
+  type LeafRange,
+  MerkleLog,
+} from '../record/index.ts';
 import type { Node } from '../runtime/index.ts';
+import type { StateReader } from '../state/index.ts';
+import { DamageReport } from './damage-report.ts';
 import { blockBefore } from './outcome-block.ts';
 import type { Saved } from './saved.ts';
 
 /** A member without a data directory keeps at least so many entries. */
 const VOLATILE_ENTRIES = 65_536;
+const DAMAGE_HINT =
+  'check the disk, and ask another member for lost receipts. The state and new receipts are not affected, and a restart ends this report';
 
 type Position = NonNullable<Saved['log']>;
 
@@ -38,20 +49,43 @@ export class OutcomeLog {
   #base: number | undefined;
   #cosigning: Cosigning | undefined;
   #isMuted = false;
+  /** Stays set if a truncation fails: the log is shorter by then, but its files still have the old hashes. */
+  #isTruncating = false;
+  readonly #damage: DamageReport;
+  /** True if the log has lost its head, and with it the note that names the base of its entries. */
+  #isBaseLost: boolean;
 
-  private constructor(node: Node, machine: string, log: MerkleLog) {
+  private constructor(node: Node, machine: string, log: MerkleLog, damage: DamageReport) {
     this.#node = node;
     this.#machine = machine;
     this.#log = log;
     this.#stored = log.note && String.fromCharCode(...log.note);
+    this.#damage = damage;
+    this.#isBaseLost = log.note === undefined && damage.text !== undefined;
   }
 
-  /** @throws QuorumcastError */
-  static async open(node: Node, machine: string): Promise<OutcomeLog> {
+  /** `state` is the stored state, whose last commit says how many entries there should be. @throws QuorumcastError */
+  static async open(node: Node, machine: string, state: StateReader): Promise<OutcomeLog> {
     const { storage, platform } = node.ports;
     const { sha256, textHash } = platform;
     const folder = storage.openFolder(`${machine}.outcomes`);
-    return new OutcomeLog(node, machine, await MerkleLog.open({ folder, sha256, textHash }));
+    const damage = new DamageReport(node, 'outcomes-damaged');
+    const onDamage = (lost: readonly LeafRange[], path: string): void => {
+      const count = lost.reduce((sum, { from, until }) => sum + until - from, 0);
+      const receipts = count === 0 ? '' : `: this member has lost the receipts of ${count} outcomes`;
+      damage.add(`${path} is damaged or missing${receipts}`, DAMAGE_HINT);
+    };
+    const log = await MerkleLog.open({ folder, sha256, textHash, onDamage });
+    const outcomes = new OutcomeLog(node, machine, log, damage);
+    const until = state.partial ? 0 : outcomesBefore(state.meta);
+    if (until > 0 && log.note === undefined && damage.text === undefined)
+      onDamage([{ from: 0, until }], folder.path);
+    return outcomes;
+  }
+
+  /** Describes the last damage that was found in its files since it was opened. */
+  get damage(): string | undefined {
+    return this.#damage.text;
   }
 
   /** The index after which it begins; undefined while it is not in use. */
@@ -78,19 +112,31 @@ export class OutcomeLog {
       fromBase64(encoded) ?? new Uint8Array(0),
     );
     assert(edge !== undefined, 'a correct member has made this edge');
-    await this.keepOnly(this.#stored === String(base) ? size : 0);
+    const kept = this.#stored === String(base) || this.#isBaseLost ? size : 0;
+    // If damage has taken the hashes at this position, the edge replaces them, and the entries before it survive.
+    if (kept > 0 && kept < log.size && !(await this.#hasEdgeAt(kept))) log.anchor(edge);
+    await this.keepOnly(kept);
     if (log.size === size && !bytesEqual(log.root(), edge.root())) await log.truncate(0);
     log.beginAt(edge);
     this.#stored = String(base);
+    this.#isBaseLost = false;
+    // After a crash, a fetched state without any outcome log would look like one whose log was deleted.
+    if (size > 0 && log.note === undefined) await log.flush(encodeUtf8(this.#stored));
     this.#base = base;
     this.#cosign();
   }
 
   /** Forgets the entries from this one on, or all if those before it are incomplete. @throws QuorumcastError */
   async keepOnly(size: number): Promise<void> {
-    if (size >= this.#log.size) return;
-    const isKnown = (await this.#log.edgeAt(size).catch(() => undefined)) !== undefined;
-    await this.#log.truncate(isKnown ? size : 0);
+    if (size >= this.#log.size && !this.#isTruncating) return;
+    this.#isTruncating = true;
+    const kept = Math.min(size, this.#log.size);
+    await this.#log.truncate((await this.#hasEdgeAt(kept)) ? kept : 0);
+    this.#isTruncating = false;
+  }
+
+  async #hasEdgeAt(size: number): Promise<boolean> {
+    return (await this.#log.edgeAt(size).catch(() => undefined)) !== undefined;
   }
 
   /** Stops cosigning until `continueAt`. */
@@ -183,25 +229,54 @@ export class OutcomeLog {
 
   /** As `blockBefore`. */
   block(until: number): Promise<Uint8Array | undefined> {
-    return blockBefore(this.#log, until);
+    return this.#aroundGaps(() => blockBefore(this.#log, until));
   }
 
-  /** Returns the numbers of the entries at this index of the order. @throws QuorumcastError ERR_RETENTION */
-  async leavesAt(index: number): Promise<number[]> {
+  /**
+   * Returns the number of the entry of a command; undefined if there is no such command.
+   * @throws QuorumcastError ERR_RETENTION if it may be among the entries that this member lacks
+   */
+  leafOf(index: number, position: number): Promise<number | undefined> {
+    return this.#aroundGaps(() => this.#search(index, position));
+  }
+
+  /** Repeats a read that has run into damage. The log then knows the gap, and the next attempt avoids it. */
+  async #aroundGaps<Value>(read: () => Promise<Value>): Promise<Value> {
+    for (;;) {
+      const { missing } = this.#log;
+      try {
+        return await read();
+      } catch (error) {
+        if (this.#log.missing === missing) throw error;
+      }
+    }
+  }
+
+  async #search(index: number, position: number): Promise<number | undefined> {
     const log = this.#log;
-    const indexOf = async (leaf: number): Promise<number> =>
-      decodeOutcomeEntry(await log.entry(leaf))?.index ?? 0;
-    const first = Math.max(log.first, log.missing.at(-1)?.until ?? 0);
-    let [low, high] = [first, log.size];
+    const { first, size, missing } = log;
+    const skipGap = (leaf: number): number =>
+      missing.find(({ from, until }) => from <= leaf && leaf < until)?.until ?? leaf;
+    const entryAt = async (leaf: number) =>
+      leaf < size ? decodeOutcomeEntry(await log.entry(leaf)) : undefined;
+    // A missing entry sorts with the next stored one, so the search ends before any gap that may hold this index.
+    let [low, high] = [first, size];
     while (low < high) {
       const middle = Math.floor((low + high) / 2);
-      if ((await indexOf(middle)) < index) low = middle + 1;
+      const entry = await entryAt(skipGap(middle));
+      if (entry !== undefined && entry.index < index) low = middle + 1;
       else high = middle;
     }
-    const leaves: number[] = [];
-    for (let leaf = low; leaf < log.size && (await indexOf(leaf)) === index; leaf += 1) leaves.push(leaf);
-    if (leaves.length === 0 && low === first && (first > 0 || index <= (this.#base ?? 0))) throw notKept();
-    return leaves;
+    let mayBeLost = low === first && (first > 0 || index <= (this.#base ?? 0));
+    for (let leaf = low; leaf < size; leaf += 1) {
+      mayBeLost ||= skipGap(leaf) > leaf;
+      leaf = skipGap(leaf);
+      const entry = await entryAt(leaf);
+      if (entry?.index !== index) break;
+      if (entry.kind === 'command' && entry.position === position) return leaf;
+    }
+    if (mayBeLost) throw notKept();
+    return undefined;
   }
 
   /** Waits for a quorum, and proves one entry of the log at `base`. @throws QuorumcastError */
@@ -220,7 +295,10 @@ export class OutcomeLog {
       const [entry, proof] = await Promise.all([
         this.#log.entry(leaf),
         this.#log.inclusion(leaf, certified.size),
-      ]);
+      ]).catch((error: unknown) => {
+        // The Merkle log's own hint is to wait for a fetch, but nobody fetches outcomes.
+        throw codeOf(error) === 'ERR_RETENTION' ? notKept() : error;
+      });
       // Entries from before a gap were never compared with those of the others.
       const { sha256 } = this.#node.ports.platform;
       if (!verifyInclusion(sha256, certified, leaf, leafHash(sha256, entry), proof)) throw notKept();
@@ -237,6 +315,12 @@ export class OutcomeLog {
 /** A log that begins elsewhere is another log: no member signs two trees under one name. */
 export function outcomeOrigin(record: string, machine: string, base: number): string {
   return `${record}/state/${machine}${base === 0 ? '' : `@${base}`}`;
+}
+
+/** The size of the outcome log at the commit with this note. */
+function outcomesBefore(meta: string): number {
+  const saved: Partial<Saved> = meta === '' ? {} : JSON.parse(meta);
+  return saved.log?.size ?? 0;
 }
 
 function notKept(): QuorumcastError {

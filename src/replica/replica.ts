@@ -326,7 +326,7 @@ export class Replica implements HostedMachine {
     const { signal } = this.#ending;
     try {
       this.#shelf = await Shelf.open(this.node, this.name, false);
-      this.#log = await OutcomeLog.open(this.node, this.name);
+      this.#log = await OutcomeLog.open(this.node, this.name, this.#shelf.store);
       let next = await this.#first(this.#shelf);
       while (!signal.aborted && this.node.state !== 'closed')
         next = 'saved' in next ? await this.#after(await this.#follow(next)) : await this.#arrive(next);
@@ -698,6 +698,7 @@ export class Replica implements HostedMachine {
       name: this.name,
       failed: this.#failed,
       diskFailure: this.#disk.failure,
+      damage: this.#shelf?.damage ?? this.#log?.damage,
       arrival: this.#arrival,
       follower: this.#follower,
       watch: this.#watch,

@@ -21,6 +21,8 @@ export interface Observed {
   readonly name: string;
   readonly failed: QuorumcastError | undefined;
   readonly diskFailure: QuorumcastError | undefined;
+  /** Describes damage that was found in the state or the outcome log. */
+  readonly damage: string | undefined;
   readonly arrival: Arrival | undefined;
   readonly follower: Follower | undefined;
   readonly watch: DivergenceWatch | undefined;
@@ -60,6 +62,7 @@ export function waitsOf(observed: Observed): MachineWait[] {
   return [
     ...divergenceWaits(observed),
     ...otherBeginnings(observed),
+    ...(observed.damage ? [wait('damage', [], observed.damage)] : []),
     ...(diskFailure ? [wait('disk', [], `it goes on once it can write again: ${diskFailure.message}`)] : []),
     ...(arrival ? [arrivalWait(arrival, observed)] : []),
     ...(follower ? followerWaits(follower, observed) : []),

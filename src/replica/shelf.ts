@@ -1,6 +1,7 @@
 import { fromBase64 } from '../base/index.ts';
 import type { Node } from '../runtime/index.ts';
 import type { StateReader, StateStore } from '../state/index.ts';
+import { DamageReport } from './damage-report.ts';
 import { OFFERS_MAX, type SealOffer } from './peer-messages.ts';
 import { StateTransfer } from './transfer/index.ts';
 
@@ -10,9 +11,12 @@ export class Shelf {
   readonly transfer: StateTransfer;
   /** The newest first. */
   #offers: SealOffer[] = [];
+  readonly #damage: DamageReport;
 
   private constructor(node: Node, machine: string, store: StateStore) {
     this.store = store;
+    this.#damage = new DamageReport(node, 'state-damaged');
+    store.onDamage(({ message, hint }) => this.#damage.add(message, hint));
     this.transfer = new StateTransfer({
       store,
       clock: node.ports.clock,
@@ -26,6 +30,11 @@ export class Shelf {
   static async open(node: Node, machine: string, discard: boolean): Promise<Shelf> {
     const owner = ownerOfStates(node.cluster.name);
     return new Shelf(node, machine, await node.ports.storage.openState(machine, { owner, discard }));
+  }
+
+  /** Describes the last damage that a read of the store has met, whoever asked for it. */
+  get damage(): string | undefined {
+    return this.#damage.text;
   }
 
   /** The last seals whose states are still readable, the newest first. */

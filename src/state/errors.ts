@@ -17,7 +17,7 @@ export class StateInputError extends RangeError {
 /** The error for a stored state that is not as it was written. */
 export function damagedState(place: string, what: string): QuorumcastError {
   return new QuorumcastError('ERR_STORAGE_CORRUPT', `the state in ${place} is damaged: ${what}`, {
-    hint: 'stop the node and move this state away: the member then fetches it from the others',
+    hint: `stop the node, move ${place} away, and start it: the member rebuilds the state from its log or fetches it from the others. If neither has it, recover from a backup`,
   });
 }
 

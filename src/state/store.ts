@@ -3,7 +3,7 @@ import { type ByteString, fromByteString, type HashBytes, textOf } from './byte-
 import { pathOf } from './nodes.ts';
 import { proveKey } from './proof.ts';
 import type { Table } from './records.ts';
-import { Trie } from './trie.ts';
+import { type DamageListener, Trie } from './trie.ts';
 
 /** New values by encoded key; undefined deletes. A value is well-formed text, usually of `encodeValue`. */
 export type Writes = ReadonlyMap<ByteString, string | undefined>;
@@ -57,6 +57,8 @@ export interface StateStore extends StateReader {
    */
   commit(writes: Writes, meta: string, options?: { readonly partial?: boolean }): Promise<Uint8Array>;
   view(): StateView;
+  /** Sets the listener that hears of each ERR_STORAGE_CORRUPT that a read throws, also in a view. */
+  onDamage(listener: DamageListener): void;
   /** Waits for a commit that runs, and releases all views. Idempotent. */
   close(): Promise<void>;
 }
@@ -167,6 +169,7 @@ export class TrieStore extends Reader implements StateStore {
   #current: View;
   #committing: Promise<void> | undefined;
   #closing: Promise<void> | undefined;
+  #onDamage: DamageListener | undefined;
 
   /** @throws QuorumcastError ERR_STORAGE_CORRUPT; the caller then closes the backend */
   constructor(backend: Backend, hash: HashBytes) {
@@ -205,6 +208,10 @@ export class TrieStore extends Reader implements StateStore {
     return new View(this.#current.version, this.#views);
   }
 
+  onDamage(listener: DamageListener): void {
+    this.#onDamage = listener;
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
@@ -220,7 +227,8 @@ export class TrieStore extends Reader implements StateStore {
   #latest(): View {
     const snapshot = this.#backend.snapshot();
     try {
-      return new View({ snapshot, trie: new Trie(snapshot, this.#hash), readers: 0 }, this.#views);
+      const trie = new Trie(snapshot, this.#hash, (error) => this.#onDamage?.(error));
+      return new View({ snapshot, trie, readers: 0 }, this.#views);
     } catch (error) {
       snapshot.release();
       throw error;

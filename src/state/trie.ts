@@ -1,5 +1,6 @@
+import { QuorumcastError } from '../base/index.ts';
 import { BranchCache } from './branch-cache.ts';
-import { findLeaf, leavesOf, type StoredLeaf } from './bucket.ts';
+import { type Bucket, findLeaf, leavesOf, type StoredLeaf } from './bucket.ts';
 import { type ByteString, type HashBytes, textOf } from './byte-string.ts';
 import {
   type Branch,
@@ -18,15 +19,20 @@ export interface Located extends Subtree {
   readonly path: Path;
 }
 
+/** Hears of a damaged record, before the read that met it throws the error. */
+export type DamageListener = (error: QuorumcastError) => void;
+
 /** Reads the trie in a table that does not change. */
 export class Trie {
   readonly head: Head;
   readonly hash: HashBytes;
   readonly #table: Table;
+  readonly #onDamage: DamageListener | undefined;
   #cache: BranchCache | undefined;
 
-  constructor(table: Table, hash: HashBytes) {
+  constructor(table: Table, hash: HashBytes, onDamage?: DamageListener) {
     this.#table = table;
+    this.#onDamage = onDamage;
     this.hash = hash;
     this.head = readHead(table);
   }
@@ -34,7 +40,12 @@ export class Trie {
   /** Returns the value of a key as text. */
   get(key: ByteString): string | undefined {
     this.#cache ??= new BranchCache(this.#table, this.head);
-    const bucket = this.#cache.bucketOf(key);
+    let bucket: Bucket | undefined;
+    try {
+      bucket = this.#cache.bucketOf(key);
+    } catch (error) {
+      this.#fail(error);
+    }
     const leaf = bucket === undefined ? this.#search(key) : findLeaf(bucket, key);
     return leaf && textOf(this.value(leaf));
   }
@@ -42,7 +53,7 @@ export class Trie {
   /** Comes down from the root and compares every prefix, which tells an absent key from a missing record. */
   #search(key: ByteString): StoredLeaf | undefined {
     const node = this.locate(pathOf(key));
-    return node && findLeaf(readBucket(this.#table, node.path, node), key);
+    return node && findLeaf(this.#readBucket(node), key);
   }
 
   /** Frees the branches that it keeps in memory. */
@@ -100,16 +111,37 @@ export class Trie {
   }
 
   branch(node: Located): Branch {
-    return decodeBranch(readBranch(this.#table, node.path, node));
+    try {
+      return decodeBranch(readBranch(this.#table, node.path, node));
+    } catch (error) {
+      this.#fail(error);
+    }
   }
 
   bucket(node: Located): StoredLeaf[] {
-    return leavesOf(readBucket(this.#table, node.path, node), node.path);
+    return leavesOf(this.#readBucket(node), node.path);
+  }
+
+  #readBucket(node: Located): Bucket {
+    try {
+      return readBucket(this.#table, node.path, node);
+    } catch (error) {
+      this.#fail(error);
+    }
   }
 
   /** Returns the value of a leaf in UTF-8. */
   value(leaf: StoredLeaf): ByteString {
-    return readValue(this.#table, leaf);
+    try {
+      return readValue(this.#table, leaf);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #fail(error: unknown): never {
+    if (error instanceof QuorumcastError && error.code === 'ERR_STORAGE_CORRUPT') this.#onDamage?.(error);
+    throw error;
   }
 }
 

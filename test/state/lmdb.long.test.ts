@@ -19,6 +19,7 @@ import { Prng } from '../../dist/base/index.js';
 import { examineStates } from '../../dist/cli/doctor/local.js';
 import { checkState } from '../../dist/node/state/check.js';
 import { openDiskState } from '../../dist/node/state/open.js';
+import { makePiece } from '../../dist/state/index.js';
 import { temporaryFolder } from '../kit/folder.ts';
 import { runs } from '../kit/runs.ts';
 import { until } from '../kit/until.ts';
@@ -219,6 +220,41 @@ describe('the state in lmdb', { timeout: SLOW_MS }, () => {
   );
 });
 
+it.runIf(process.platform === 'linux')(
+  'asks for a restart if a write of the meta page fails, and does not call the state damaged',
+  async () => {
+    const dir = temporaryFolder();
+    // lmdb writes that page, and no other, through a descriptor with O_DSYNC. A full device takes its number.
+    const { line } = startWith(
+      dir,
+      `const fs = await import('node:fs');
+      await store.commit(keys(1, () => 'before'), '');
+      const isMeta = (fd) =>
+        fs.existsSync('/proc/self/fd/' + fd) &&
+        fs.readlinkSync('/proc/self/fd/' + fd).endsWith('data.mdb') &&
+        parseInt(/flags:\\s+(\\d+)/.exec(fs.readFileSync('/proc/self/fdinfo/' + fd))[1], 8) & fs.constants.O_DSYNC;
+      const fd = Number(fs.readdirSync('/proc/self/fd').find(isMeta));
+      fs.closeSync(fd);
+      while (fs.openSync('/dev/full', 'w') < fd);
+      for (const _ of [1, 2])
+        await store.commit(keys(1, () => 'after'), '').catch(({ code, hint }) => console.log(code, hint));
+      await store.close();
+      console.log('closed');`,
+    );
+    for (const _ of [1, 2]) expect(await line()).toMatch(/^ERR_DATA_DIR .*restart the node/);
+    expect(await line()).toBe('closed');
+    const store = await open(dir);
+    expect(store.get('key 0')).toBe('before');
+    await store.commit(
+      keys(1, () => 'after'),
+      '',
+    );
+    await store.close();
+    expect(await check(dir)).toMatchObject({ keys: 1 });
+  },
+  SLOW_MS,
+);
+
 describe('a damaged state in lmdb', { timeout: SLOW_MS }, () => {
   const contents = keys(400, (i) => (i % 100 === 0 ? 'long'.repeat(2_000) : `value ${i}`));
   const intact = temporaryFolder();
@@ -260,7 +296,12 @@ describe('a damaged state in lmdb', { timeout: SLOW_MS }, () => {
     });
     const store = await open(dir);
     const corrupt = expect.objectContaining({ code: 'ERR_STORAGE_CORRUPT' });
+    const heard = [];
+    store.onDamage((error) => heard.push(error));
     expect(() => store.get('key 123')).toThrow(corrupt);
+    // Peers and backups are served from views.
+    expect(() => makePiece(store.view().trie, '')).toThrow(corrupt);
+    expect(heard).toEqual([corrupt, corrupt]);
     await expect(store.commit(new Map([['key 123', '1']]), '')).rejects.toEqual(corrupt);
     expect(store.get('key 399')).toBe('value 399');
     await store.close();

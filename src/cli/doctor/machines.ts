@@ -17,6 +17,13 @@ export function machineFinding(machine: MachineStatus): DoctorFinding {
       `\`quorumcast state diff ${members[0] ?? 'MEMBER'}\` shows the keys`,
       name,
     );
+  if (waitsFor.some(({ code }) => code === 'damage'))
+    return warn(
+      'machine',
+      message,
+      'follow the advice above; while the node is stopped, `doctor` reads all its files',
+      name,
+    );
   const [urgent] = waitsFor;
   if (urgent?.code === 'clock' || urgent?.code === 'standstill')
     return warn('machine', message, CLOCK_HINT, name);
