@@ -53,7 +53,8 @@ const schema = v.object({
 const NAME = /^epoch-([1-9][0-9]{0,9})(-[1-9][0-9]{0,2})?\.json$/;
 /** Names the definition without this member, once no other member needs it any more. */
 const LEFT = 'left';
-const PUT_BACK = 'this file is written by the node and not edited; put the right one back';
+const PUT_BACK =
+  "put this member's own file back. If there is no copy, remove it and start with the definition in force, which `quorumcast cluster fetch` gets from another member";
 /** A node keeps the records of so many epochs in memory. */
 export const RECENT_EPOCHS = 8;
 /** File names of log segments. */
@@ -217,7 +218,20 @@ export class EpochDirectory {
     const earlier = this.#records.filter((record) => record.cluster.epoch === cluster.epoch).length;
     const name = nameOf(cluster.epoch, earlier);
     const folder = this.#records.length === 0 ? '.' : name;
-    const identity = newLogIdentity(this.host.random);
+    const record = await this.write(name, folder, cluster, newLogIdentity(this.host.random));
+    this.oldest = Math.min(this.oldest, cluster.epoch);
+    if (this.#floor !== undefined) this.#floor = Math.max(this.#floor, cluster.epoch - RECENT_EPOCHS + 1);
+    this.#records = [...this.#records, record].filter((one) => one.cluster.epoch >= (this.#floor ?? 0));
+    return record;
+  }
+
+  /** Writes the file `NAME.json` for the log in `folder`. Only a directory that is opened afterwards has it among its records. */
+  async write(
+    name: string,
+    folder: string,
+    cluster: ClusterDefinition,
+    identity: EpochRecord['identity'],
+  ): Promise<EpochRecord> {
     const since = new Date(this.host.clock.wallMs()).toISOString();
     const file = {
       quorumcast: 'epoch',
@@ -230,11 +244,7 @@ export class EpochDirectory {
       ...(this.#member !== undefined && { member: this.#member }),
     };
     await this.#write(`${name}.json`, checksummedJson(file));
-    const record = { cluster, dir: join(this.dir, folder), identity, member: this.#member, since };
-    this.oldest = Math.min(this.oldest, cluster.epoch);
-    if (this.#floor !== undefined) this.#floor = Math.max(this.#floor, cluster.epoch - RECENT_EPOCHS + 1);
-    this.#records = [...this.#records, record].filter((one) => one.cluster.epoch >= (this.#floor ?? 0));
-    return record;
+    return { cluster, dir: join(this.dir, folder), identity, member: this.#member, since };
   }
 
   /** The record of this definition; undefined if there is none. */
@@ -260,7 +270,7 @@ export class EpochDirectory {
 
   /** Whether this epoch has begun here. */
   async hasBegun({ dir }: Pick<EpochRecord, 'dir'>): Promise<boolean> {
-    const names = await this.host.disk.list(dir).catch(() => []);
+    const names = await this.host.disk.list(dir).catch((error: unknown) => absent(dir, error));
     return names.some((name) => SEGMENT.test(name));
   }
 

@@ -21,12 +21,13 @@ import { NODE_PLATFORM } from '../ports/platform.ts';
 import { diskStorage, volatileStorage } from '../ports/storage.ts';
 import type { ChangingNode } from './api.ts';
 import type { BootstrapSession } from './bootstrap-session.ts';
-import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
+import type { EpochDirectory, EpochRecord } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
 import { EpochManager, type EpochManagerOptions, firstLogStart, isSameDefinition } from './epoch-manager.ts';
 import { startFromBackup } from './from-backup.ts';
 import { HistoryDownload, hasHistory, logStartBehind, readStarts, saveStarts } from './history/index.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
+import { openAndMend, refuseMissingFiles } from './missing-files.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
 import { PastShelf } from './past-shelf.ts';
 import type { RecordKeeper } from './record/record-keeper.ts';
@@ -87,7 +88,7 @@ export async function startNode(
   const { clock = HOST.clock, disk = HOST.disk, random = HOST.random } = internals;
   const host = { clock, disk, random };
   const directory =
-    dataDir === false ? undefined : await EpochDirectory.open(dataDir, host, keys.present.name, 'recent');
+    dataDir === false ? undefined : await openAndMend(dataDir, host, keys.present.name, given);
   if (directory !== undefined) await refuseOtherMember(directory);
   await directory?.correctSignatures(given);
   const place = directory && (await startPointOf(directory, given, directory.dir));
@@ -241,6 +242,7 @@ export async function startPointOf(
   const begun = await Promise.all(records.map((record) => directory.hasBegun(record)));
   const at = begun.lastIndexOf(true);
   const now = records[at];
+  await refuseMissingFiles(directory, now);
   if (now === undefined) {
     const fresh = { cluster: given, dir: root };
     const [first] = records;

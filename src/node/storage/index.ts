@@ -12,8 +12,14 @@ export {
   removeLog,
   type StoreNotice,
 } from './open-log.ts';
-export { checkOrderFile, type OrderOwner, openOrderLog, readOrderLog } from './order-file.ts';
-export { deliveredBefore, refuseForeignLog } from './recovery.ts';
+export {
+  checkOrderFile,
+  lastOrderedEpoch,
+  type OrderOwner,
+  openOrderLog,
+  readOrderLog,
+} from './order-file.ts';
+export { deliveredBefore, identityOfLog, refuseForeignLog } from './recovery.ts';
 export { KEEP_ALL, type Retention } from './retention.ts';
 export { markStaleLog, refuseStaleLog } from './stale-log.ts';
 export { KNOWN_SEGMENTS } from './trimmer.ts';

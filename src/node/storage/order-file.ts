@@ -15,7 +15,11 @@ const REWRITE_BYTES = 4_194_304;
 
 /** The member that opens an order, in its present epoch. */
 export interface OrderOwner {
-  readonly cluster: { readonly epoch: number; readonly digest: Uint8Array };
+  readonly cluster: {
+    readonly epoch: number;
+    readonly digest: Uint8Array;
+    readonly previous?: Uint8Array | undefined;
+  };
   /** Its name, which stays the same from epoch to epoch. */
   readonly member: string;
   /** The identity of its log in that epoch. */
@@ -83,6 +87,17 @@ export async function checkOrderFile(
   if (writer !== undefined && writer.member !== member)
     throw foreign(`${path} belongs to member ${writer.member}, not to ${member}`);
   return { path, damagedAt };
+}
+
+/** Returns the last epoch in which this member has ordered; undefined if the file does not say. @throws QuorumcastError ERR_DATA_DIR */
+export async function lastOrderedEpoch(
+  dir: string,
+  member: string | undefined,
+  disk: Disk,
+): Promise<number | undefined> {
+  const { writer, records = [] } = (await decoded(join(dir, NAME), disk)) ?? {};
+  if (writer === undefined || writer.member !== member) return undefined;
+  return Math.max(writer.epoch, records.findLast((record) => record.kind === 'state')?.state.epoch ?? 0);
 }
 
 /** The records of an `OrderLog` in one file, see `docs/storage.md`. */
@@ -206,7 +221,7 @@ async function read(
   const found = await decoded(path, disk);
   if (found === undefined) return [];
   const { version, writer, records, damagedAt } = found;
-  const other = writer && otherOwner(writer, own, inEpoch?.(writer.epoch) ?? []);
+  const other = writer && otherOwner(writer, own, digestsOf(writer.epoch, inEpoch));
   if (other !== undefined) throw foreign(`${path} belongs to ${other}`);
   const verdict = version === 1 && witness ? checkUnnamedOrder(records, own.epoch, witness) : { records };
   if ('misfit' in verdict) throw foreign(`${path} does not fit the log of ${own.member}: ${verdict.misfit}`);
@@ -220,14 +235,17 @@ function foreign(message: string): QuorumcastError {
   });
 }
 
+/** The digests that the data directory knows for an epoch. If its own file is lost, that of the next epoch still names it. */
+function digestsOf(epoch: number, inEpoch: OrderFileOptions['inEpoch'] = () => []): string[] {
+  const own = inEpoch(epoch).map(({ digest }) => digest);
+  const named = own.length > 0 ? own : inEpoch(epoch + 1).flatMap(({ previous }) => previous ?? []);
+  return named.map((digest) => toHex(digest));
+}
+
 /** Says whose file it is, unless this member began it in this epoch or an earlier one. */
-function otherOwner(
-  found: OrderWriter,
-  own: OrderWriter,
-  epochs: readonly OrderOwner['cluster'][],
-): string | undefined {
+function otherOwner(found: OrderWriter, own: OrderWriter, digests: readonly string[]): string | undefined {
   const isPresent = found.cluster === own.cluster;
-  const isEarlier = found.epoch < own.epoch && epochs.some(({ digest }) => toHex(digest) === found.cluster);
+  const isEarlier = found.epoch < own.epoch && digests.includes(found.cluster);
   if (!isPresent && !isEarlier)
     return `epoch ${found.epoch} of cluster ${found.cluster.slice(0, 16)}…, in which this data directory has not been`;
   if (found.member !== own.member) return `member ${found.member}, not to ${own.member}`;

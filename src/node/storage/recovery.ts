@@ -167,6 +167,14 @@ export async function refuseForeignLog(dir: string, owner: Pick<Owner, 'cluster'
   }
 }
 
+/** Reads whose log is in a folder; undefined if there is none, or if its header is not valid. */
+export async function identityOfLog(dir: string, disk: Disk): Promise<LogIdentity | undefined> {
+  const [first] = (await listSegments(dir, disk).catch(() => undefined))?.segments ?? [];
+  const bytes = first && (await disk.read(join(dir, first.name)).catch(() => undefined));
+  const header = bytes === undefined ? 'damaged' : decodeHeader(bytes);
+  return header === 'damaged' || 'unknownVersion' in header ? undefined : header;
+}
+
 /**
  * Returns how many messages were delivered before this log began. Returns undefined if its first segment is gone, or is not
  * valid, which opening the log reports.
