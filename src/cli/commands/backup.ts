@@ -5,6 +5,7 @@ import { backupJson, backupLines, isUnsigned, withProgress } from '../backup/rep
 import { runningMember } from '../backup/running-member.ts';
 import type { Cli } from '../cli.ts';
 import { usage } from '../command-error.ts';
+import { refuseRootIn } from '../data-owner.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { interrupted, NodeClient } from '../http-client.ts';
@@ -33,6 +34,7 @@ export async function run(
   if (dataDir !== undefined && options.http !== undefined)
     throw usage('--data-dir and --http both name the member', 'give --data-dir only if it is stopped');
   if (timeout > PATIENCE_MS_MAX) throw usage('--timeout is at most 60s');
+  if (dataDir !== undefined) await refuseRootIn(pathFrom(cwd, dataDir));
   const signal = interruptSignal();
   try {
     const source =

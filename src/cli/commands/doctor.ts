@@ -20,6 +20,7 @@ import {
 } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';
+import { refuseRootIn } from '../data-owner.ts';
 import { examineRunningEpoch, examineStoppedEpoch, isJoining } from '../doctor/epochs.ts';
 import { type DoctorFinding, failed, ok, warn } from '../doctor/finding.ts';
 import {
@@ -93,6 +94,9 @@ export async function run(cli: Cli, _args: readonly string[], options: DoctorOpt
     if (live.status.storage.durable && dataDir !== false && !(await exists(dataDir)))
       report.add(missingDataDir(dataDir));
   } else {
+    // Reading the files of a stopped member takes its lock.
+    if ((await report.attempt('data', () => refuseRootIn(dataDir).then(() => true))) !== true)
+      return report.conclude();
     const epochs = dataDir !== false && (await report.attempt('epoch', () => readEpochsOnDisk(dataDir)));
     if (epochs) {
       for (const finding of examineStoppedEpoch(epochs, cluster, config.pastEpochs)) report.add(finding);

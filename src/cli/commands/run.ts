@@ -21,6 +21,7 @@ import { type JoinOptions, joinIfAsked } from '../admission.ts';
 import type { Cli } from '../cli.ts';
 import { quorumText } from '../cluster-text.ts';
 import { describeError } from '../command-error.ts';
+import { refuseRootIn } from '../data-owner.ts';
 import { EXIT, type ExitCode, exitCodeOf } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { giveHeapRoom } from '../heap.ts';
@@ -79,6 +80,7 @@ async function start(cli: Cli, options: RunCommandOptions, signal: AbortSignal):
   const loaded = await loadConfig({ cwd, env, flags: flagsOf(options), file: options.config });
   for (const warning of loaded.warnings) terminal.warn(warning);
   const { config } = loaded;
+  await refuseRootIn(config.dataDir);
   const token = await tokenOf(config);
   const identityPath = await joinIfAsked(cli, config, options, signal);
   const cluster = await loadClusterDefinition(config.cluster);

@@ -1,0 +1,43 @@
+import { open, readdir, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { CommandError } from './command-error.ts';
+
+/** The files that every start of a node writes again, so their owner is the user that ran it last. */
+const REWRITTEN = /^(epoch-.+\.json|log-.+\.qcl)$/;
+
+/**
+ * Keeps root out of the data directory of another user's node. Whatever root created there, be it only a lock, would prevent that
+ * node's next start. Other users cannot open its files in the first place. @throws CommandError ERR_DATA_DIR
+ */
+export async function refuseRootIn(dataDir: string | false): Promise<void> {
+  if (dataDir === false || process.geteuid?.() !== 0) return;
+  // Whoever opens the directory next reports what is wrong with it.
+  const owners = await ownersIn(dataDir).catch((): number[] => []);
+  const [owner] = owners;
+  if (owner === undefined || owners.includes(0)) return;
+  if (owners.includes(await ownerOfNewFiles(dataDir).catch(() => owner))) return;
+  throw new CommandError(
+    'ERR_DATA_DIR',
+    `the files in ${dataDir} belong to user ${owner}, who could not open those that root would leave there`,
+    {
+      hint: `run this command as that user: sudo -u '#${owner}' quorumcast …; or give the whole folder to root with \`chown -R\``,
+    },
+  );
+}
+
+async function ownersIn(dir: string): Promise<number[]> {
+  const names = (await readdir(dir)).filter((name) => REWRITTEN.test(name));
+  return Promise.all(names.map(async (name) => (await stat(join(dir, name))).uid));
+}
+
+/** Some file systems, such as folders that a container shares with its host, give all files to one user. */
+async function ownerOfNewFiles(dir: string): Promise<number> {
+  const path = join(dir, `.quorumcast-owner-${process.pid}`);
+  const file = await open(path, 'wx');
+  try {
+    return (await file.stat()).uid;
+  } finally {
+    await file.close();
+    await rm(path, { force: true });
+  }
+}
