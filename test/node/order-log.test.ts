@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { OrderLog, type OrderState } from '../../src/engine/index.ts';
-import { openOrderLog } from '../../src/node/storage/index.ts';
+import { DISK, lastOrderedEpoch, openOrderLog } from '../../src/node/storage/index.ts';
 import { decodeOrder } from '../../src/node/storage/order-format.ts';
 import { errorOf, temporaryFolder } from './kit.ts';
 
@@ -252,4 +252,24 @@ test('a state from before the number of ordered messages was learned never count
     await log.save({ ...state, epoch: 2, ordered: 747 });
     expect(log.isCounted(log.state)).toBe(true);
   }
+});
+
+test('an order that a new member has only downloaded does not show that its own epoch has begun', async () => {
+  const dir = temporaryFolder();
+  const owner = {
+    cluster: { epoch: 5, digest: new Uint8Array(32) },
+    member: 'p4',
+    logId: new Uint8Array(16),
+  };
+  const log = await openOrderLog(dir, owner);
+  log.begin(0);
+  await log.save({
+    epoch: 4,
+    over: true,
+    ordered: 0,
+    checkpoint: { round: 0, cut: [], resting: [], marks: [] },
+  });
+  await log.close();
+  expect(await lastOrderedEpoch(dir, 'p4', DISK)).toBe(4);
+  expect(await lastOrderedEpoch(dir, 'p0', DISK)).toBeUndefined();
 });

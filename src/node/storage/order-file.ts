@@ -97,7 +97,8 @@ export async function lastOrderedEpoch(
 ): Promise<number | undefined> {
   const { writer, records = [] } = (await decoded(join(dir, NAME), disk)) ?? {};
   if (writer === undefined || writer.member !== member) return undefined;
-  return Math.max(writer.epoch, records.findLast((record) => record.kind === 'state')?.state.epoch ?? 0);
+  // The writer's own epoch proves nothing: a member that downloads the history writes this file before it has a log.
+  return records.findLast((record) => record.kind === 'state')?.state.epoch;
 }
 
 /** The records of an `OrderLog` in one file, see `docs/storage.md`. */
