@@ -1,13 +1,16 @@
 import { abortError } from '../api/index.ts';
 import { onAbort, QuorumcastError, type Signal, toHex } from '../base/index.ts';
 import type { NodeClock } from '../runtime/index.ts';
-import type { Machine, Outcome, PreparedCommand } from './machine/index.ts';
+import { isRefusal, type Machine, type Outcome, type PreparedCommand, unconfirmed } from './machine/index.ts';
 import type { OrderAccess } from './order-access.ts';
 
 /** A message of commands is at most this long, unless one command is. */
 const LIST_BYTES = 32_768;
 /** No message takes more commands. */
 const LIST_COMMANDS = 256;
+
+/** How long a refusal waits for the other members to confirm it. */
+const CONFIRMATION_MS = 10_000;
 
 /** What came of a call, and where. */
 export interface Answer {
@@ -55,8 +58,10 @@ export class Calls {
   #putOff: Call[] = [];
   /** So many calls may be on their way. It shrinks when calls are put off, so that few are sent in vain, and grows with each answer. */
   #window = Number.POSITIVE_INFINITY;
-  /** Sent calls that take no room in the window, because no answer to them may ever come out of the order. */
+  /** Sent calls that take no room in the window, because the order may bring no further answer to them. */
   readonly #outsideWindow = new Set<Call>();
+  /** Refusals that may have happened at this member only. They wait until a quorum has the same entry. */
+  readonly #unconfirmed = new Map<Call, { readonly answer: Answer; readonly untilMs: number }>();
   /** By id, in the order in which they were sent. */
   readonly #sent = new Map<string, Message>();
   #count = 0;
@@ -72,8 +77,9 @@ export class Calls {
     return this.#count;
   }
 
+  /** Whether calls wait for something that only time brings about. */
   get isHolding(): boolean {
-    return this.#held.size > 0;
+    return this.#held.size > 0 || this.#unconfirmed.size > 0;
   }
 
   /** Takes a command, or a `sync` if there is none. */
@@ -184,7 +190,19 @@ export class Calls {
   answer(id: string, position: number, answer: Answer): void {
     const call = this.#sent.get(id)?.calls[position];
     this.#window += 1;
-    if (call !== undefined && this.#settle(call)) call.resolve(answer);
+    if (call === undefined || call.isSettled) return;
+    if (answer.outcome?.accepted === false && answer.outcome.needsConfirmation === true) {
+      this.#unconfirmed.set(call, { answer, untilMs: this.#options.clock.nowMs() + CONFIRMATION_MS });
+      this.#outsideWindow.add(call);
+    } else this.#resolve(call, answer);
+  }
+
+  /** Gives out the refusals whose entries a quorum shares, and as not definite those that have waited too long for that. */
+  confirm(isShared: (entry: NonNullable<Answer['entry']>) => boolean): void {
+    const nowMs = this.#options.clock.nowMs();
+    for (const [call, { answer, untilMs }] of this.#unconfirmed)
+      if (answer.entry !== undefined && isShared(answer.entry)) this.#resolve(call, answer);
+      else if (nowMs >= untilMs) this.#resolve(call, withoutConfirmation(answer));
   }
 
   /** The calls of an own message from this position on had no effect. They are held again. */
@@ -203,7 +221,7 @@ export class Calls {
   /** An own `sync` was reached. */
   synced(id: string, index: number): void {
     for (const call of this.#sent.get(id)?.calls ?? [])
-      if (this.#settle(call)) call.resolve({ index, outcome: undefined, entry: undefined });
+      this.#resolve(call, { index, outcome: undefined, entry: undefined });
   }
 
   /**
@@ -211,6 +229,8 @@ export class Calls {
    * their order: those that have no answer when a later `sync` has one will never get any.
    */
   passedOver(error: QuorumcastError): void {
+    // The fetched outcome log may have other entries in their places.
+    for (const call of this.#unconfirmed.keys()) this.#reject(call, error);
     const messages = [...this.#sent.values()];
     if (messages.length === 0) return;
     // A call that is put off meanwhile was not passed over. It is sent again, and gets its answer.
@@ -223,7 +243,7 @@ export class Calls {
       (answer) => {
         for (const call of unanswered())
           if (call.command !== undefined) this.#reject(call, error);
-          else if (this.#settle(call)) call.resolve(answer);
+          else this.#resolve(call, answer);
       },
       () => {
         for (const call of unanswered()) this.#reject(call, error);
@@ -236,6 +256,11 @@ export class Calls {
     const [unsent, sent] = [withEffect(error, 'none'), withEffect(error, 'unknown')];
     for (const call of this.#held) this.#reject(call, call.wasSent ? sent : unsent);
     for (const { calls } of this.#sent.values()) for (const call of calls) this.#reject(call, sent);
+    for (const call of this.#unconfirmed.keys()) this.#reject(call, sent);
+  }
+
+  #resolve(call: Call, answer: Answer): void {
+    if (this.#settle(call)) call.resolve(answer);
   }
 
   #reject(call: Call, error: unknown): void {
@@ -248,6 +273,7 @@ export class Calls {
     call.isSettled = true;
     call.forgetSignal?.();
     this.#count -= 1;
+    this.#unconfirmed.delete(call);
     this.#outsideWindow.delete(call);
     const message = call.sentIn;
     if (message === undefined) this.#held.delete(call);
@@ -261,6 +287,12 @@ export class Calls {
     this.#ids = this.#ids.slice(32);
     return id;
   }
+}
+
+function withoutConfirmation(answer: Answer): Answer {
+  const { outcome } = answer;
+  if (outcome?.accepted !== false || !isRefusal(outcome.error)) return answer;
+  return { ...answer, outcome: { ...outcome, error: unconfirmed(outcome.error) } };
 }
 
 /** Returns the error with the `definite` that fits one call. */

@@ -638,6 +638,14 @@ export class Replica implements HostedMachine {
     if (this.#served === undefined) this.changed.notify();
     this.#review();
     this.#watchClocks();
+    this.calls.confirm(({ base, leaf }) => this.#isShared(base, leaf + 1));
+  }
+
+  /** Whether a quorum has this member's outcome log up to this size. */
+  #isShared(base: number, size: number): boolean {
+    const { names, f } = this.#order.epoch;
+    const agreeing = this.#log?.base === base ? (this.#watch?.comparison.agreeing(size) ?? 0) : 0;
+    return 2 * agreeing > names.length + f;
   }
 
   #watchClocks(): void {

@@ -8,8 +8,11 @@ export class Refusal extends Error {
   override readonly name: 'Refusal';
   /** 1 to 64 letters, digits, ".", "_" and "-". */
   readonly code: string;
-  /** It had no effect, as with a `QuorumcastError` that says so. */
-  readonly definite: true;
+  /**
+   * Whether it is certain to have had no effect, as with a `QuorumcastError`. False only if the guard or a stack overflow refused
+   * the command at this member, and the other members did not confirm that in time.
+   */
+  readonly definite: boolean;
 
   constructor(code: string, message: string = code, options?: { readonly cause?: unknown }) {
     if (!isCode(code))
@@ -26,6 +29,12 @@ export class Refusal extends Error {
     this.code = code;
     this.definite = true;
   }
+}
+
+/** Returns a copy that does not claim that the command had no effect. Rules may throw one instance many times. */
+export function unconfirmed({ code, message, cause }: Refusal): Refusal {
+  const doubt = 'the other members have not confirmed this refusal, and may have applied the command';
+  return Object.assign(new Refusal(code, `${message} (${doubt})`, { cause }), { definite: false });
 }
 
 /** The codes with which the machine itself refuses commands. */

@@ -23,8 +23,14 @@ export interface OrderedMessage {
 /** What came of a command for the member that submitted it. */
 export type Outcome =
   | { readonly accepted: true; readonly result: unknown }
-  /** `error` is what `submit` rejects with. */
-  | { readonly accepted: false; readonly code: string; readonly error: unknown };
+  | {
+      readonly accepted: false;
+      readonly code: string;
+      /** What `submit` rejects with. */
+      readonly error: unknown;
+      /** The guard or the end of the stack had a part in it, so other members may have applied the command. */
+      readonly needsConfirmation?: boolean;
+    };
 
 /** Writes that the machine no longer changes. They are committed in the order in which they were given out. */
 export interface Batch {

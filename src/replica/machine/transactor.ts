@@ -24,6 +24,8 @@ const KEYS_LENGTH_MAX = 4_194_304;
 /** One call of the rules in a transaction. */
 export interface Transacted extends Verdict, Cost {
   readonly thrown?: unknown;
+  /** Whether the stack ran out in it, even if the rules caught that. */
+  readonly hasOverflowed?: boolean;
 }
 
 /** What `validate` of a Standard Schema returns. */
@@ -33,6 +35,8 @@ interface Validated {
     readonly message: string;
     readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
   }[];
+  /** Not of the schema: what it threw. */
+  readonly thrown?: unknown;
 }
 
 class Context implements TransactContext {
@@ -97,8 +101,13 @@ export class Transactor {
     }
     if (!isCurrent) return refused(json, REFUSED.version, isOwn && otherVersion);
     if (this.tickMs !== undefined && now === 0) return refused(json, REFUSED.noTime, isOwn && noTime);
-    const { value, issues } = this.#validate(command);
-    if (issues !== undefined) return refused(json, REFUSED.invalid, isOwn && (() => invalid(issues)));
+    const { guard } = platform;
+    const { objections } = guard;
+    const { value, issues, thrown } = this.#validate(command);
+    if (issues !== undefined) {
+      const applied = refused(json, REFUSED.invalid, isOwn && (() => invalid(issues)));
+      return guard.objections !== objections || isStackOverflow(thrown) ? toConfirm(applied) : applied;
+    }
     const context = new Context(call, this.tickMs === undefined ? undefined : now, this.#ids(call));
     const done = this.run((tx) => this.rules.transact(tx, value, context));
     const { accepted, output, writes, readWork } = done;
@@ -114,7 +123,8 @@ export class Transactor {
     const outcome = accepted
       ? { accepted, result: readText(output) }
       : { accepted, code: output, error: refusalOf(done.thrown) };
-    return { input: json, accepted, output, writes, work, readWork, outcome };
+    const applied = { input: json, accepted, output, writes, work, readWork, outcome };
+    return guard.objections !== objections || done.hasOverflowed === true ? toConfirm(applied) : applied;
   }
 
   /** Calls a function of the rules. Its writes stay only if it returns a value that the state could hold, or undefined. */
@@ -137,7 +147,15 @@ export class Transactor {
       const hasObjected = guard.objections !== objections;
       const cutBy = cutOf(session, thrown) ?? (hasObjected && !isRefusal(thrown) ? 'guard' : undefined);
       const { work, readWork } = this.#costOf(session, cutBy);
-      return { accepted: false, output: code, writes: '', work, readWork, thrown };
+      return {
+        accepted: false,
+        output: code,
+        writes: '',
+        work,
+        readWork,
+        thrown,
+        hasOverflowed: cutBy === 'stack',
+      };
     }
     session.close(true);
     const { work, readWork } = this.#costOf(session, cutOf(session, undefined));
@@ -168,7 +186,9 @@ export class Transactor {
       code,
       `the command with this key was refused when it was first submitted: ${code}`,
     );
-    return { ...applied, outcome: { accepted: false, code, error } };
+    // The key does not record whether the guard or the stack caused the first exception.
+    const needsConfirmation = code === REFUSED.exception;
+    return { ...applied, outcome: { accepted: false, code, error, needsConfirmation } };
   }
 
   #validate(command: unknown): Validated {
@@ -179,7 +199,7 @@ export class Transactor {
       if (!silence(validated)) return validated as Validated;
       return { issues: [{ message: `the schema is asynchronous, or has thrown; ${SYNCHRONOUS_HINT}` }] };
     } catch (error) {
-      return { issues: [{ message: textOf(error) }] };
+      return { issues: [{ message: textOf(error) }], thrown: error };
     }
   }
 
@@ -197,6 +217,13 @@ export class Transactor {
 function cutOf(session: Session, thrown: unknown): Cut | undefined {
   if (session.excess !== undefined) return 'limit';
   return isStackOverflow(thrown) || isStackOverflow(session.lastThrown) ? 'stack' : undefined;
+}
+
+function toConfirm(applied: Applied): Applied {
+  const { outcome } = applied;
+  return outcome?.accepted === false
+    ? { ...applied, outcome: { ...outcome, needsConfirmation: true } }
+    : applied;
 }
 
 function resultJson(result: unknown): string {

@@ -72,15 +72,18 @@ export function problemOfRules(thrown: unknown): HttpProblem {
   if (known !== undefined) return known;
   const text = isError(thrown) ? thrown.message : thrown;
   const detail = typeof text === 'string' ? text : 'the rules threw a value that is no error';
-  return refusal(isRefusal(thrown) ? thrown.code : 'exception', detail.slice(0, DETAIL_CHARS_MAX));
+  const shown = detail.slice(0, DETAIL_CHARS_MAX);
+  if (!isRefusal(thrown)) return refusal('exception', shown);
+  return refusal(thrown.code, shown, undefined, thrown.definite !== false);
 }
 
 /** The response to a command or a query that the rules have refused. */
-export function refusal(refused: string, detail: string, outcome?: object): HttpProblem {
+export function refusal(refused: string, detail: string, outcome?: object, definite = true): HttpProblem {
   return new HttpProblem(422, detail, {
     code: 'ERR_REFUSED',
     hint: 'the rules have refused it: `refused` has their code',
     retryable: refused === 'no-time',
+    definite,
     members: { refused, outcome },
   });
 }
