@@ -9,7 +9,7 @@ import { Brake, type Pace, pinnedBytesMax } from './brake.ts';
 import type { Calls } from './calls.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { type Commit, Committer, type PatientDisk } from './committer.ts';
-import type { Batch, EpochMembers, Machine, RulesWarning, Step } from './machine/index.ts';
+import type { Batch, EpochMembers, LoggedLines, Machine, RulesWarning, Step } from './machine/index.ts';
 import { isLostPlace, type OrderAccess, type OrderedRun } from './order-access.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
@@ -62,6 +62,7 @@ export interface FollowerOptions {
   readonly onRebased: () => void;
   readonly onNote: (text: string, from: string, index: number, epoch: EpochMembers) => void;
   readonly onWarning: (warning: RulesWarning) => void;
+  readonly onLog: (logged: LoggedLines, index: number) => void;
 }
 
 /** Applies the order to one state, from where that was saved, and has it committed. Another state gets another follower. */
@@ -401,6 +402,7 @@ export class Follower {
       else if (step.kind === 'sync') calls.synced(step.id, index);
       else if (step.kind === 'put-off') calls.putOff(step.id, step.position);
       else if (step.kind === 'ask' && step.from !== node.name) pacer.heardAsk();
+      else if (step.kind === 'log') this.#options.onLog(step, index);
       else if (step.kind === 'warning') onWarning(step.warning);
       else if (step.kind === 'note' && epoch !== undefined) this.#hear(step.text, step.from, epoch);
       else if (step.kind === 'seal') {

@@ -34,6 +34,7 @@ import { Peers } from './peers.ts';
 import { LogGap } from './recorded-order.ts';
 import { type Observed, stateOf, waitsOf } from './report.ts';
 import { Resumption } from './resumption.ts';
+import { RulesLog } from './rules-log.ts';
 import {
   decodeSaved,
   encodeSaved,
@@ -458,6 +459,7 @@ export class Replica implements HostedMachine {
     // Nothing else names the cluster through all its epochs.
     const origin = `${node.cluster.name}/${this.name}`;
     const digests = rulesDigests(rules, platform);
+    const rulesLog = new RulesLog(node, this.name);
     const follower = new Follower({
       node,
       order: this.#order,
@@ -492,6 +494,7 @@ export class Replica implements HostedMachine {
       },
       onNote: (...note) => keeper.hear(...note),
       onWarning: (warning) => this.#warn(warning),
+      onLog: (logged, index) => rulesLog.write(logged, index),
     });
     const { version } = follower.machine;
     if (saved.rules !== undefined && saved.rules !== (digests.get(version) ?? saved.rules))

@@ -117,6 +117,11 @@ export class EventReporter {
     else this.#logger?.info(`machine.${to}`, fields);
   }
 
+  /** A line of `context.log`. `dropped`: the number of lines before it that were over the limit. */
+  rulesLogged(line: { machine: string; index: number; text: string; dropped?: number }): void {
+    this.#logger?.info('machine.log', line);
+  }
+
   /** At the start, when nobody listens yet. */
   positionLost(consumer: string): void {
     const hint =

@@ -58,13 +58,13 @@ export class Servers {
   }
 
   /** Begins to start a member. The promise settles while time passes. */
-  launch(id, internals = {}) {
-    const options = { cluster: this.cluster, identity: this.#keys[id], dataDir: `/p${id}` };
+  launch(id, internals = {}, more = {}) {
+    const options = { cluster: this.cluster, identity: this.#keys[id], dataDir: `/p${id}`, ...more };
     return this.servers[id].start().createNode(options, { sizes: SIZES, ...internals });
   }
 
-  async start(ids, internals = {}) {
-    const started = ids.map((id) => this.launch(id, internals));
+  async start(ids, internals = {}, more = {}) {
+    const started = ids.map((id) => this.launch(id, internals, more));
     await Promise.all([...started, this.until(() => ids.every((id) => this.node(id) !== undefined))]);
     await this.run(2 * DIAL_MS);
   }

@@ -17,6 +17,7 @@ export interface Parts {
   readonly keys: KeyMemory;
   readonly platform: MachinePlatform;
   readonly warn: Warn;
+  readonly log: (text: string) => void;
   /** Returns the revision in force. */
   readonly revision: () => Revision;
 }

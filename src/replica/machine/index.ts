@@ -32,6 +32,7 @@ export type { SignedPart } from './signed-list.ts';
 export type {
   Batch,
   EpochMembers,
+  LoggedLines,
   MachineCondition,
   OrderedMessage,
   Outcome,

@@ -6,6 +6,7 @@ import { Debts, type SavedDebts } from './debts.ts';
 import { readText } from './flat-json.ts';
 import { KeyMemory } from './key-memory.ts';
 import { type Call, LeafWriter } from './leaves.ts';
+import { LogBuffer } from './log-buffer.ts';
 import {
   type CommandList,
   type Control,
@@ -92,6 +93,7 @@ export class Machine {
   readonly #leaves: LeafWriter;
   readonly #head: Head;
   readonly #warned = new Set<string>();
+  readonly #logged = new LogBuffer();
   readonly #debts: Debts;
   #revision: Revision;
   #statements: Statements;
@@ -129,6 +131,7 @@ export class Machine {
       keys: new KeyMemory(state, platform),
       platform,
       warn: this.#warn,
+      log: this.#logged.log,
       revision: () => this.#revision,
     };
     this.#messages = new MachineMessages(rules, platform);
@@ -262,7 +265,10 @@ export class Machine {
     assert(migration !== null && transactor !== undefined, 'a machine migrates after a change of version');
     const done = this.#options.platform.guard.during(() =>
       transactor.run((tx) =>
-        transactor.rules.migrate?.(tx, readText(migration.cursor), { state: this.state }),
+        transactor.rules.migrate?.(tx, readText(migration.cursor), {
+          state: this.state,
+          log: this.#logged.log,
+        }),
       ),
     );
     if (!done.accepted)
@@ -552,7 +558,7 @@ export class Machine {
     if (transactor?.rules.onTick === undefined || Math.floor(now / tickMs) <= Math.floor(before / tickMs))
       return;
     const done = this.#options.platform.guard.during(() =>
-      transactor.run((tx) => transactor.rules.onTick?.(tx, now)),
+      transactor.run((tx) => transactor.rules.onTick?.(tx, now, { log: this.#logged.log })),
     );
     const count = (this.#tickFailure?.count ?? 0) + 1;
     this.#tickFailure = done.accepted ? undefined : { text: textOf(done.thrown), count };
@@ -614,6 +620,8 @@ export class Machine {
 
   #drain(): readonly Step[] {
     const steps = this.#steps;
+    const logged = this.#logged.take();
+    if (logged !== undefined) steps.push({ kind: 'log', ...logged });
     if (steps.length === 0) return NO_STEPS;
     this.#steps = [];
     return steps;

@@ -56,8 +56,14 @@ export interface Transaction extends StateView {
   delete(key: Key): void;
 }
 
+/** What `transact`, `onTick` and `migrate` all get. */
+export interface RulesContext {
+  /** Writes a line to this member's log. It has no effect on the state and never throws. Too many lines are dropped. */
+  readonly log: (text: string) => void;
+}
+
 /** What `transact` knows of a command besides its content. The same at every member. */
-export interface TransactContext extends CommandContext {
+export interface TransactContext extends CommandContext, RulesContext {
   /** The name of the member that submitted it, or the key of the client that signed it. It is never a relay. */
   readonly from: string;
   /** The key of the client that signed it, as 64 hexadecimal digits; undefined for the command of a member. Anybody can make keys. */
@@ -71,7 +77,7 @@ export interface TransactContext extends CommandContext {
 }
 
 /** What `migrate` knows besides its cursor. */
-export interface MigrationContext {
+export interface MigrationContext extends RulesContext {
   /** The last state of the previous version if that was a plain object. Do not modify it. */
   readonly state: unknown;
 }
@@ -106,7 +112,7 @@ export interface TransactRules<
   /** Members tell each other their clocks at this interval, which gives `context.now`. Default: 1,000 with `onTick`, else never. */
   readonly tickMs?: number;
   /** Called when the agreed time has reached another multiple of `tickMs`. */
-  onTick?(tx: Transaction, now: number): void;
+  onTick?(tx: Transaction, now: number, context: RulesContext): void;
   /** Whether it also takes commands that clients have signed, which any member may relay. It needs `tickMs`. Default: false. */
   readonly clients?: boolean;
   /** Whether values may contain numbers that are not safe integers. Default: false. */

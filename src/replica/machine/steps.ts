@@ -64,8 +64,17 @@ export type Step =
   | { readonly kind: 'seal'; readonly seal: Seal }
   /** Every member changes to this version of the rules here. */
   | { readonly kind: 'version'; readonly version: number }
+  /** The rules have called `context.log`. */
+  | ({ readonly kind: 'log' } & LoggedLines)
   /** The programmer should know this; the machine goes on. Each kind is reported once. */
   | { readonly kind: 'warning'; readonly warning: RulesWarning };
+
+/** What the rules have logged during one message or one step of a migration. */
+export interface LoggedLines {
+  readonly lines: readonly string[];
+  /** The number of further lines, which were not kept. */
+  readonly dropped: number;
+}
 
 /** A mistake in the rules that does not stop the machine. */
 export interface RulesWarning {

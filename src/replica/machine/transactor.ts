@@ -45,15 +45,17 @@ class Context implements TransactContext {
   readonly via: string | undefined;
   readonly index: number;
   readonly id: () => string;
+  readonly log: Parts['log'];
   readonly #now: number | undefined;
 
-  constructor({ from, index, signed }: Call, now: number | undefined, id: () => string) {
+  constructor({ from, index, signed }: Call, now: number | undefined, id: () => string, log: Parts['log']) {
     // Rules that go by `from` must never take a client for its relay.
     this.from = signed?.client ?? from;
     this.client = signed?.client;
     this.via = signed && from;
     this.index = index;
     this.id = id;
+    this.log = log;
     this.#now = now;
   }
 
@@ -108,7 +110,12 @@ export class Transactor {
       const applied = refused(json, REFUSED.invalid, isOwn && (() => invalid(issues)));
       return guard.objections !== objections || isStackOverflow(thrown) ? toConfirm(applied) : applied;
     }
-    const context = new Context(call, this.tickMs === undefined ? undefined : now, this.#ids(call));
+    const context = new Context(
+      call,
+      this.tickMs === undefined ? undefined : now,
+      this.#ids(call),
+      this.#parts.log,
+    );
     const done = this.run((tx) => this.rules.transact(tx, value, context));
     const { accepted, output, writes, readWork } = done;
     let work = COMMAND_WORK + json.length + done.work;
