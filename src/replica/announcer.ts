@@ -6,6 +6,7 @@ import type { Peers } from './peers.ts';
 import { RevisionTimer } from './revision-timer.ts';
 import type { SealPacer } from './seal-pacer.ts';
 import type { Speaker } from './speaker.ts';
+import { SteadyClock } from './steady-clock.ts';
 
 export interface AnnouncerOptions {
   readonly node: Node;
@@ -23,10 +24,12 @@ export class Announcer {
   readonly #options: AnnouncerOptions;
   readonly #voter: BeginningVoter;
   readonly #revisionTimer: RevisionTimer;
-  #ticks: { readonly everyMs: number; readonly stop: Cancel } | undefined;
+  readonly #time: SteadyClock;
+  #ticks: { readonly everyMs: number; readonly version: number; readonly stop: Cancel } | undefined;
 
   constructor(options: AnnouncerOptions) {
     this.#options = options;
+    this.#time = new SteadyClock(options.node.ports.clock);
     this.#revisionTimer = new RevisionTimer(options.node, options.name);
     this.#voter = new BeginningVoter(options.node.name, 'carry');
   }
@@ -41,6 +44,7 @@ export class Announcer {
   announce(epoch: EpochMembers, isSealAwaited: boolean): void {
     const { node, follower, speaker } = this.#options;
     const { machine, index, base } = follower;
+    this.#time.read();
     this.#keepTime(machine.tickMs);
     // Before the outcome log has begun, members may have read from different indexes, and so have counted different votes.
     const mayRevise = machine.awaitsRevision && base !== undefined && this.#revisionTimer.isDue(epoch);
@@ -94,18 +98,19 @@ export class Announcer {
     if (pacer.isDue(unsealed, node.ports.clock.nowMs())) speaker.say('ask', machine.askMessage());
   }
 
-  /** Tells this member's clock at once and then regularly, for as long as the rules want that. */
+  /** Tells this member's clock at once and then regularly, for as long as the rules want that. A new version may have reset the time. */
   #keepTime(everyMs: number | undefined): void {
-    if (everyMs === this.#ticks?.everyMs) return;
     const { node, follower, speaker } = this.#options;
+    const { version } = follower.machine;
+    if (everyMs === this.#ticks?.everyMs && version === this.#ticks?.version) return;
     const { clock } = node.ports;
     const tell = (): void => {
       // A virtual clock begins at 0, which stands for no time.
-      const nowMs = Math.max(1, clock.wallMs());
+      const nowMs = Math.max(1, this.#time.read());
       if (speaker.isFree('tick', follower.index)) speaker.say('tick', follower.machine.tickMessage(nowMs));
     };
     this.#ticks?.stop();
-    this.#ticks = everyMs === undefined ? undefined : { everyMs, stop: clock.every(everyMs, tell) };
+    this.#ticks = everyMs === undefined ? undefined : { everyMs, version, stop: clock.every(everyMs, tell) };
     if (everyMs !== undefined) tell();
   }
 }

@@ -86,17 +86,21 @@ test('status, doctor, log and metrics name a wrong clock and a failing `onTick`,
   const scene = await Scene.open();
   const logged = [];
   scene.node(0).addEventListener('warning', ({ detail }) => logged.push(detail.code));
-  await scene.replicate(scene.ids, {
+  const rules = {
     transact: (tx, isBroken) => tx.put(['broken'], isBroken),
     onTick(tx) {
       if (tx.get(['broken'])) throw new Error('a bad entry');
     },
-  });
+  };
+  await scene.replicate(scene.ids, rules);
   await scene.submit(0, false);
   expect(scene.status(0)).toMatchObject({ waitsFor: [], now: expect.any(Number) });
   const { clock } = scene.node(3).ports;
   const { wallMs } = clock;
   clock.wallMs = () => wallMs() + 5 * HOUR;
+  // A machine that runs would hold back the jump for a minute.
+  await scene.done(scene.machines[3].close());
+  await scene.replicate([3], rules);
   await scene.submit(0, true);
   await scene.run(3_000);
   const status = scene.status(0);

@@ -116,6 +116,8 @@ function transactVersion(fields: Fields): Version {
       '`clients` is true or false',
       'decide in `transact`, by `context.client`, which clients may do what',
     );
+  if (fields['resetTime'] !== undefined && typeof fields['resetTime'] !== 'boolean')
+    throw usage('`resetTime` is true or false', 'the clocks of the members give the new time');
   if (fields['clients'] === true && tickMs === undefined)
     throw usage(
       'rules with `clients` need `tickMs`',

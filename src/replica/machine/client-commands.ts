@@ -7,6 +7,7 @@ import { DIGEST_DIGITS, IdMemory, SLOT_DIGITS } from './id-memory.ts';
 import type { Call } from './leaves.ts';
 import type { ListedCommand } from './messages.ts';
 import { REFUSED, Refusal } from './refusal.ts';
+import { FIRST_REVISION } from './revision.ts';
 import type { Signed } from './signed-list.ts';
 import type { OrderedMessage } from './steps.ts';
 import { otherVersion, type Transactor } from './transactor.ts';
@@ -30,6 +31,8 @@ export interface Standing {
   readonly transactor: Transactor;
   readonly version: number;
   readonly now: number;
+  /** The last version that has reset the time; 0 if none has. */
+  readonly timeResetIn: number;
 }
 
 /** Why a signed command is turned away, without an entry. */
@@ -114,13 +117,18 @@ export class ClientCommands {
     const { transactor, now } = standing;
     const untimely = untimelyAt(signed, now);
     if (untimely !== undefined) return turnedAway(untimely, isOwn);
+    // Its id is forgotten although it has not expired, so a refusal might contradict an earlier outcome.
+    if (version < standing.timeResetIn) return turnedAway('forgotten', isOwn);
+    // The version that it names may reset the time, so it has not expired for good.
+    if (version > standing.version && now > expires && this.#parts.revision() !== FIRST_REVISION)
+      return turnedAway('ahead', isOwn);
     const { hexDigest } = this.#parts.platform;
     const slot = hexDigest(client + id).slice(0, SLOT_DIGITS);
     const digest = hexDigest(`${expires} ${version} ${json}`).slice(0, DIGEST_DIGITS);
     const known = this.#ids.get(slot);
     if (known !== undefined && known.command !== digest) return turnedAway('reused', isOwn);
     if (known !== undefined) return repetitionOf({ ...known, length: 0 }, digest, json, isOwn);
-    // Neither the time nor the version ever falls, so these two are final without being remembered.
+    // The version never falls, nor does the time within one version, so these two are final without being remembered.
     if (now > expires) return refused(json, REFUSED.expired, isOwn && expired);
     if (version < standing.version) return refused(json, REFUSED.version, isOwn && otherVersion);
     if (version > standing.version) return turnedAway('ahead', isOwn);
@@ -138,6 +146,10 @@ export class ClientCommands {
     if (Math.floor(now / SEAL_MS) <= Math.floor(before / SEAL_MS)) return false;
     this.#ids.forget(now);
     return true;
+  }
+
+  forgetAll(): void {
+    this.#ids.forget(Number.POSITIVE_INFINITY);
   }
 
   /** Completes the pending writes. */

@@ -61,6 +61,8 @@ interface Head {
   version: number;
   /** The version in which the members opened the machine for clients. */
   openedIn?: number;
+  /** The last version that has reset the time. */
+  timeResetIn?: number;
   /** The store holds the pieces of a plain object. */
   hasObject: boolean;
   /** While a migration runs: the JSON of its cursor, and the steps that are done. */
@@ -263,6 +265,8 @@ export class Machine {
     const { migration } = head;
     const transactor = this.#transactor;
     assert(migration !== null && transactor !== undefined, 'a machine migrates after a change of version');
+    // Not at the change itself: a member may pass that without having the new rules.
+    if (migration.steps === 0 && transactor.rules.resetTime === true) this.#resetTime();
     const done = this.#options.platform.guard.during(() =>
       transactor.run((tx) =>
         transactor.rules.migrate?.(tx, readText(migration.cursor), {
@@ -472,7 +476,12 @@ export class Machine {
     const isOwn = message.from === this.#options.self;
     if (clients === undefined) return () => turnedAway('closed', isOwn);
     const count = this.#options.countSigned?.(message) ?? 0;
-    const standing = { transactor, version: this.version, now: this.now };
+    const standing = {
+      transactor,
+      version: this.version,
+      now: this.now,
+      timeResetIn: this.#head.timeResetIn ?? 0,
+    };
     const n = message.epoch.names.length;
     return (command, call) =>
       call.position < count ? clients.apply(command, call, standing, n, isOwn) : turnedAway('forged', isOwn);
@@ -584,6 +593,13 @@ export class Machine {
     this.#seal(index);
   }
 
+  #resetTime(): void {
+    this.#head.now = 0;
+    this.#head.timeResetIn = this.version;
+    this.#statements.forgetClocks();
+    this.#clients?.forgetAll();
+  }
+
   #open(index: number): void {
     this.#head.openedIn ??= this.version;
     this.#clients ??= new ClientCommands(this.#parts, this.#options.idsBytes);
@@ -661,7 +677,8 @@ export class Machine {
     if (next?.form !== 'transact') return NOT_READY;
     const { transact, migrate, onTick, fractions = false } = next.rules;
     const source = [transact, migrate, onTick, next.tickMs, fractions].join().replace(/\s+/g, '');
-    const text = `${next.rules.fingerprint ?? source}${next.rules.clients === true ? '\0clients' : ''}`;
+    const flags = (['clients', 'resetTime'] as const).filter((flag) => next.rules[flag] === true);
+    const text = [next.rules.fingerprint ?? source, ...flags].join('\0');
     const fingerprint = platform.hexDigest(text).slice(0, ID_DIGITS);
     return { version, fingerprint, force: rules.force };
   }

@@ -70,7 +70,7 @@ export interface TransactContext extends CommandContext, RulesContext {
   readonly client?: string | undefined;
   /** The member that relayed a client's command. Any member that sees the command can be that one. */
   readonly via?: string | undefined;
-  /** The agreed time in milliseconds since 1970. It never falls. Reading it throws unless the rules have `tickMs` or `onTick`. */
+  /** The agreed time in milliseconds since 1970. It never falls, except by `resetTime`. Reading it throws unless the rules have `tickMs` or `onTick`. */
   readonly now: number;
   /** Returns a new id of 32 hexadecimal digits at each call. Members can predict it: it is no secret and no lot. */
   readonly id: () => string;
@@ -122,6 +122,8 @@ export interface TransactRules<
    * call returned. Undefined or null ends the migration.
    */
   migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
+  /** Whether the change to this version forgets the agreed time, which wrong clocks have moved far ahead. Default: false. */
+  readonly resetTime?: boolean;
   /** Members change to this version only if theirs are equal. Default: a digest of the source text of its functions. */
   readonly fingerprint?: string;
 }

@@ -84,6 +84,10 @@ export class Statements {
     return [...this.#clocks.values()].sort((a, b) => b - a)[f] ?? 0;
   }
 
+  forgetClocks(): void {
+    this.#clocks.clear();
+  }
+
   /** Returns whether the version changes here. `next`: the only version that counts. */
   ready(from: string, { version, fingerprint, force }: Ready, next: number, epoch: EpochMembers): boolean {
     if (version !== next) {

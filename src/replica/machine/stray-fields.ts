@@ -31,6 +31,7 @@ const TRANSACT: Form = {
   clients: isBoolean,
   fractions: isBoolean,
   migrate: isFunction,
+  resetTime: isBoolean,
   fingerprint: never,
 };
 const PLAIN: Form = { name: never, initial: never, apply: never, save: never, load: never };

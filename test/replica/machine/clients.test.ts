@@ -11,6 +11,7 @@ import { checkRules } from '../../../src/replica/index.ts';
 import { describeMessage } from '../../../src/replica/machine/describe.ts';
 import { ownKey } from '../../../src/replica/machine/index.ts';
 import { BinaryMessages } from '../../../src/replica/machine/messages.ts';
+import { REVISION_VOTE } from '../../../src/replica/machine/revision.ts';
 import { runs } from '../../kit/runs.ts';
 import { ledger, newClient, relayed } from '../signing.ts';
 import { entryOf, epochOf, Member, Order, thrownBy } from './kit.ts';
@@ -201,6 +202,22 @@ test.each([4, 5, 6, 7, 10])(
     expect([theirs, order.machine.version]).toEqual([ours, 1]);
   },
 );
+
+test('after a reset of the time no command gets a second outcome', () => {
+  const desk = new Desk({ versions: { 1: ledger(), 2: ledger({ resetTime: true }) } });
+  const applied = desk.sign(PAY);
+  expect(desk.relay(applied)).toBe('70');
+  desk.at(START + 31_536_000_000);
+  desk.relay(desk.sign(PAY));
+  const ready = desk.machine.readyMessage(desk.epoch);
+  const vote = messages.encode({ kind: 'ready', version: 2, fingerprint: REVISION_VOTE, force: false });
+  for (const name of ['p0', 'p1']) desk.send(name, vote);
+  expect(desk.relay(desk.sign(PAY, { version: 2, expires: desk.machine.now - 1 }))).toBe('(ahead)');
+  for (const name of desk.epoch.names) desk.send(name, ready);
+  desk.at(START);
+  expect(desk.machine.clients.usedBy('p0', 4)).toBe(0);
+  expect([desk.relay(applied), desk.relay(desk.sign(PAY))]).toEqual(['(forgotten)', '10']);
+});
 
 test('rules with `clients` need a time, and differ in their fingerprint', () => {
   for (const wrong of [{ tickMs: undefined }, { clients: 'yes' }])
