@@ -51,6 +51,12 @@ describe('a line', () => {
     ]);
   });
 
+  test('is no repeat if rules have logged it', () => {
+    const { log, lines } = recorded();
+    for (const text of ['one', 'two']) log.info('machine.log', { machine: 'state', index: 1, text });
+    expect(objects(lines)).toMatchObject([{ text: 'one' }, { text: 'two' }]);
+  });
+
   test('is no repeat if it is about another change of epoch', () => {
     const { log, lines } = recorded({});
     for (const next of [2, 3]) log.info('epoch.ending', { next });

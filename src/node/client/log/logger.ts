@@ -88,7 +88,8 @@ export function createLogger(options: LoggerOptions = {}): ClosableLogger {
       if (!lines.isLevelEnabled(name)) return;
       const now = shared;
       const write = (last: Readonly<Record<string, unknown>>): void => lines[name](line(now, event, last));
-      if (!collapses) write(fields);
+      // The lines of rules all differ, and their machine limits their rate.
+      if (!collapses || event === 'machine.log') write(fields);
       else if (!isChange(event, fields)) repeats.pass(name, event, fields, write);
       else
         changes.pass(name, event, fields, (last) => {
