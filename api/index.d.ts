@@ -1202,7 +1202,7 @@ type FaultCode = (typeof FAULT_CODES)[number];
 declare class Refusal extends Error {
     readonly name: 'Refusal';
     readonly code: string;
-    readonly definite: true;
+    readonly definite: boolean;
     constructor(code: string, message?: string, options?: {
         readonly cause?: unknown;
     });
@@ -1237,14 +1237,17 @@ interface Transaction extends StateView {
     put(key: Key, value: unknown): void;
     delete(key: Key): void;
 }
-interface TransactContext extends CommandContext {
+interface RulesContext {
+    readonly log: (text: string) => void;
+}
+interface TransactContext extends CommandContext, RulesContext {
     readonly from: string;
     readonly client?: string | undefined;
     readonly via?: string | undefined;
     readonly now: number;
     readonly id: () => string;
 }
-interface MigrationContext {
+interface MigrationContext extends RulesContext {
     readonly state: unknown;
 }
 interface CommandSchema<Input = unknown, Output = Input> {
@@ -1264,10 +1267,11 @@ interface TransactRules<Command = unknown, Result = unknown, Named extends Queri
     transact(tx: Transaction, command: Command, context: TransactContext): Result;
     readonly queries?: Named;
     readonly tickMs?: number;
-    onTick?(tx: Transaction, now: number): void;
+    onTick?(tx: Transaction, now: number, context: RulesContext): void;
     readonly clients?: boolean;
     readonly fractions?: boolean;
     migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
+    readonly resetTime?: boolean;
     readonly fingerprint?: string;
 }
 type RulesVersion = TransactRules<never, unknown, Queries, unknown> | TransactRules<unknown, unknown, Queries, unknown> | {

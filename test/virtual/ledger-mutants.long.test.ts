@@ -63,6 +63,14 @@ const MUTANTS = [
     checker: /^(version|errors):/,
   },
   {
+    name: 'the revision is not stored',
+    file: 'replica/machine/machine.js',
+    find: 'this.#head.format = LATEST_REVISION.number;',
+    replace: '',
+    plan: FETCHING,
+    checker: /^(divergence|outcomes|errors):/,
+  },
+  {
     name: 'the order is acknowledged before the commit',
     file: 'replica/follower.js',
     find: 'this.#markSaving(index);',
