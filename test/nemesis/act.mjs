@@ -52,7 +52,10 @@ class Play {
   }
 
   get #over() {
-    return this.#signal.aborted || this.violations.length > 0 || performance.now() >= this.#untilMs;
+    // The first faults of a plan are one of each kind. A slow machine must not leave any of them out.
+    const kinds = new Set(this.#act.faults.map(({ kind }) => kind)).size;
+    const isTimeUp = this.#next >= kinds && performance.now() >= this.#untilMs;
+    return this.#signal.aborted || this.violations.length > 0 || isTimeUp;
   }
 
   async run() {

@@ -254,10 +254,12 @@ test('demo ledger: all members have the same balances, despite a liar and a kill
   for (const { ordered } of members) expect(ordered).toEqual(members[0]?.['ordered']);
   const books = members[0]?.['ordered'] as { readonly balances: Record<string, number> } | undefined;
   expect(Object.values(books?.balances ?? {}).reduce((sum, balance) => sum + balance, 0)).toBe(400);
+  // Without the order the balances almost always differ, but nothing forces them to.
+  const unordered = new Set(members.map(({ delivered }) => JSON.stringify(delivered.balances)));
   expect(seen.at(-1)).toMatchObject({
     event: 'verdict',
     ledger: 'holds',
-    withoutOrder: 'differs',
+    withoutOrder: unordered.size === 1 ? 'same' : 'differs',
     submitted: 108,
   });
   expect(seen.slice(-3, -1)).toMatchObject([

@@ -29,10 +29,13 @@ const ROWS = 50;
 
 /** Version 1 adds rows, version 2 moves them to other keys. A file in the member's folder makes it die at that place. */
 const RULES = `
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, rmSync, statSync } from 'node:fs';
 import { Refusal } from 'quorumcast';
 
-setInterval(() => undefined, 1000);
+// A download commits every 2 MiB, and this state has 12. The member has to exit although this timer runs.
+setInterval(() => {
+  if (statSync('data/rows.state/data.mdb', { throwIfNoEntry: false })?.size > 2 ** 21) mayDie('die-in-download');
+}, existsSync('die-in-download') ? 1 : 1000);
 
 function mayDie(place) {
   if (!existsSync(place)) return;
@@ -101,10 +104,10 @@ async function organisations() {
         return { exit: code, ...jsonLines(stdout + stderr).at(-1) };
       },
       /** Resolves to the first status of its machine that fits. */
-      async reaches(what, fits, pollMs = 200) {
+      async reaches(what, fits) {
         let status = {};
         const isThere = async () => {
-          await pause(pollMs);
+          await pause(200);
           const response = await fetch(`${url}/v1/machines/rows`).catch(() => undefined);
           status = await response?.json();
           return response?.ok === true && fits(status);
@@ -184,13 +187,7 @@ test('members without a program of their own outlive kill -9 in seals, a downloa
     'waits for p3',
     ({ waitsFor: [wait] }) => wait?.code === 'version' && `${wait.members}` === 'p3',
   );
-  p3.start('v1.mjs');
-  await p3.reaches(
-    'downloads',
-    ({ progress }) => progress?.pieces > 1 && progress.pieces < progress.of / 2,
-    0,
-  );
-  await p3.end('SIGKILL');
+  await p3.dies('die-in-download', () => p3.start('v1.mjs'));
   p3.start('v1.mjs');
   await p3.runs(1);
   expect(await p3.cli('state', 'diff', 'p0')).toMatchObject({ exit: 0, keys: [] });

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { jsonLines } from '../cli/harness.ts';
+import { FAULT_KINDS } from '../nemesis/plan.mjs';
 
 const MAIN = fileURLToPath(new URL('../nemesis/main.mjs', import.meta.url));
 
@@ -33,13 +34,13 @@ function nemesis(
 
 describe('the nemesis', () => {
   test('in short form keeps all guarantees under every kind of fault, with and without a liar', async () => {
-    const { code, lines, stderr } = await nemesis(['--quick']);
+    const { code, lines, stderr } = await nemesis(['--minutes', '0.1']);
     const verdict = lines.at(-1);
     expect(stderr).toBe('');
     expect(verdict).toMatchObject({ event: 'verdict', violations: [] });
     expect(code).toBe(0);
-    expect(Object.keys(verdict?.['kinds'] as object).length).toBeGreaterThanOrEqual(8);
-    expect(verdict?.['faults']).toBeGreaterThan(15);
+    expect(Object.keys(verdict?.['kinds'] as object).length).toBe(FAULT_KINDS.length);
+    expect(verdict?.['faults']).toBeGreaterThanOrEqual(2 * FAULT_KINDS.length - 1);
     expect(verdict?.['messages']).toBeGreaterThan(100);
     expect(verdict?.['slowestStartMs']).toBeLessThan(10_000);
   }, 300_000);
