@@ -30,6 +30,8 @@ function filesOf(tier: string): string[] {
     .filter((file) => file.endsWith('.test.ts') && !file.startsWith('browser/'));
   if (tier === 'short') return all.filter((file) => !isLong(file));
   if (tier === 'long') return all.filter((file) => isLong(file) || hasRandomLoops(file));
+  // `.ci/run` gives the random loops of the short files their size in `npm test`, and so runs no file twice.
+  if (tier === 'ci') return all.filter(isLong);
   return all;
 }
 
@@ -67,9 +69,10 @@ export default defineConfig(({ mode }) => {
       server: { deps: { external: [/\/(dist|quorumcast-[^/]+)\/.*\.js$/] } },
       globalSetup: ['test/house/build.setup.ts'],
       reporters: ['./scripts/closing-line.mjs', 'default'],
-      env: mode === 'short' ? { RUNS_FACTOR: '0.02' } : {},
+      setupFiles: ['test/house/processor-time.setup.ts'],
+      env: mode === 'short' ? { RUNS_FACTOR: process.env['RUNS_FACTOR'] ?? '0.02' } : {},
       // Two cores are the smallest machine that the tiers must pass on.
-      ...(mode === 'short' || mode === 'long' ? { maxWorkers: 2 } : {}),
+      ...(['short', 'long', 'ci'].includes(mode) ? { maxWorkers: 2 } : {}),
       testTimeout: 180_000,
       hookTimeout: 120_000,
       projects: [

@@ -1,16 +1,20 @@
-const SLOWEST = 10;
+/** `SLOWEST=100 npm test` lists more files. */
+const SLOWEST = Number(process.env['SLOWEST'] ?? 10);
 
 /** @param {readonly TestModule[]} modules */
 function slowest(modules) {
-  const lines = modules
-    .map((module) => {
-      const { collectDuration, duration } = module.diagnostic();
-      return { file: module.relativeModuleId, ms: collectDuration + duration };
-    })
-    .sort((a, b) => b.ms - a.ms)
+  const files = modules.map((module) => {
+    const { collectDuration, duration } = module.diagnostic();
+    const { processorMs = 0 } = /** @type {{ processorMs?: number }} */ (module.meta());
+    return { file: module.relativeModuleId, ms: collectDuration + duration, processorMs };
+  });
+  const seconds = (/** @type {number} */ ms) => `${(ms / 1_000).toFixed(1).padStart(8)} s`;
+  const lines = files
+    .sort((a, b) => b.processorMs - a.processorMs || b.ms - a.ms)
     .slice(0, SLOWEST)
-    .map(({ file, ms }) => `${(ms / 1_000).toFixed(1).padStart(8)} s  ${file}`);
-  return `\nThe slowest files:\n${lines.join('\n')}\n`;
+    .map(({ file, ms, processorMs }) => `${seconds(processorMs)}${seconds(ms)}  ${file}`);
+  const total = files.reduce((sum, { processorMs }) => sum + processorMs, 0);
+  return `\n processor   elapsed\n${lines.join('\n')}\n${seconds(total)}${' '.repeat(10)}  all files\n`;
 }
 
 /** @param {TestModule} module @param {TestCase} test */
@@ -32,7 +36,7 @@ export default class ClosingLine {
    * @param {readonly unknown[]} errors
    */
   onTestRunEnd(modules, errors) {
-    if (modules.length > SLOWEST) process.stdout.write(slowest(modules));
+    if (modules.length > 10) process.stdout.write(slowest(modules));
     let passed = 0;
     const failed = errors.map(() => 'an error outside any test');
     for (const module of modules) {
