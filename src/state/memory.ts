@@ -33,7 +33,7 @@ export interface MemoryBackendOptions {
 /** Keeps the records of a trie in a `Map`. */
 export class MemoryBackend implements Backend {
   readonly #options: MemoryBackendOptions;
-  /** Each open snapshot keeps the records that were replaced since it was taken. */
+  /** Each open snapshot keeps the records that were replaced since it was taken: at most those of its state, and the present names. */
   readonly #replaced = new Set<RecordChanges>();
 
   constructor(options: MemoryBackendOptions) {
@@ -94,7 +94,11 @@ export class MemoryBackend implements Backend {
   #apply(changes: RecordChanges): void {
     const { records } = this.#options;
     for (const [name, record] of changes) {
-      for (const replaced of this.#replaced) if (!replaced.has(name)) replaced.set(name, records.get(name));
+      for (const replaced of this.#replaced) {
+        if (!replaced.has(name)) replaced.set(name, records.get(name));
+        // A record that came and went since the snapshot needs no note, or the notes would grow with every write.
+        if (record === undefined && replaced.get(name) === undefined) replaced.delete(name);
+      }
       if (record === undefined) records.delete(name);
       else records.set(name, record);
     }

@@ -8,6 +8,32 @@ import { expectContents, histories, playAgainstModel } from './model.ts';
 const OWNER = { owner: 'a cluster' };
 
 describe('the state in memory', () => {
+  it('keeps nothing for a view of the records that have come and gone since', async () => {
+    const hash = nativeHashBytes;
+    const records = new Map();
+    const backend = new MemoryBackend({ place: 'memory', hash, records });
+    await backend.commit(new Map([['old', 'o'.repeat(200)]]), '', false);
+    const snapshot = backend.snapshot();
+    const old = snapshot.get('vold');
+    await backend.commit(
+      new Map([
+        ['old', undefined],
+        ['new', 'n'.repeat(200)],
+      ]),
+      '',
+      false,
+    );
+    expect([records.has('vnew'), snapshot.get('vnew')]).toEqual([true, undefined]);
+    await backend.commit(new Map([['new', undefined]]), '', false);
+    // A snapshot that had a note for this name would not look into the records.
+    records.set('vnew', 'unnoted');
+    expect([snapshot.get('vnew'), snapshot.get('vold'), records.has('vold')]).toEqual([
+      'unnoted',
+      old,
+      false,
+    ]);
+  });
+
   it('agrees with a model, and leaves no record behind when it is emptied', async () => {
     await fc.assert(
       fc.asyncProperty(histories, async (history) => {
