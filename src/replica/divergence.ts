@@ -1,8 +1,8 @@
 import type { Divergence } from '../api/index.ts';
-import { QuorumcastError, type Signal } from '../base/index.ts';
+import { QuorumcastError, type Signal, toHex } from '../base/index.ts';
 import { decodeOutcomeEntry } from '../proof/index.ts';
 import { type NodeClock, pause } from '../runtime/index.ts';
-import { USER_SPACE } from '../state/index.ts';
+import { type ByteString, fromByteString, USER_SPACE } from '../state/index.ts';
 import { aborter } from './abort.ts';
 import type { Comparison, Dissent } from './comparison.ts';
 import { describeKey } from './machine/index.ts';
@@ -63,7 +63,7 @@ export async function differingKeys(
         ...others.filter(({ key }) => key.startsWith(USER_SPACE)),
         ...others.filter(({ key }) => !key.startsWith(USER_SPACE)),
       ];
-      const named = [...(paths ?? []), ...byUse.map((one) => ({ ...one, key: describeKey(one.key) }))];
+      const named = [...(paths ?? []), ...byUse.map((one) => ({ ...one, key: nameOf(one.key) }))];
       return {
         index: own.index,
         keys: named.slice(0, wanted.limit),
@@ -72,6 +72,15 @@ export async function differingKeys(
     }
   }
   throw new QuorumcastError('ERR_ABORTED', 'the comparison of keys was aborted');
+}
+
+/** A liar's state can have any bytes as a key. */
+function nameOf(key: ByteString): string {
+  try {
+    return describeKey(key);
+  } catch {
+    return `the malformed key ${toHex(fromByteString(key))}`;
+  }
 }
 
 /** Finds where a dissent begins and which keys it concerns. What the others do not tell in time stays open. Never rejects. */

@@ -63,7 +63,7 @@ export function piecesLacking(
   for (let subtree = left.pop(), length = 0; subtree !== undefined; subtree = left.pop()) {
     if (trie.subtree(subtree.path).hash === subtree.hash) continue;
     const bytes = pieceAt(subtree.path) ?? '';
-    const piece = checkPiece(trie.hash, bytes, subtree.hash);
+    const piece = checkPiece(trie.hash, bytes, subtree);
     length += bytes.length;
     if (piece === undefined || length > PIECES_BYTES_MAX) return undefined;
     pieces.push([subtree.path, toBase64(fromByteString(bytes))]);

@@ -21,7 +21,7 @@ export {
   USER_SPACE,
 } from './key.ts';
 export { MemoryBackend, MemoryStates, type RecordChanges } from './memory.ts';
-export { HASH_BYTES, isUnder, type Path } from './nodes.ts';
+export { HASH_BYTES, type Path } from './nodes.ts';
 export { checkPiece, type Entry, type MadePiece, makePiece, PIECE_BYTES_MAX, type Piece } from './piece.ts';
 export { checkKeyProof } from './proof.ts';
 export {

@@ -3,12 +3,19 @@ import { type ByteString, type HashBytes, u16, u16At, u32, u32At } from './byte-
 import { KEY_BYTES_MAX } from './key.ts';
 import {
   BUCKET_KEYS_MAX,
+  CHILD_BYTES,
+  childrenAt,
+  countOf,
+  DIGITS,
   decodeBranch,
   encodeBranch,
   isBranch,
+  isUnder,
+  KEY_END,
   type Leaf,
   leafHash,
   type Path,
+  prefixOf,
   subtreeHash,
 } from './nodes.ts';
 import { childrenOf, type Located, type Trie } from './trie.ts';
@@ -21,6 +28,8 @@ const ENTRY_HEAD_BYTES = 6;
 /** A larger subtree is sent as its branch, so that checking a piece takes a few milliseconds. */
 const PIECE_KEYS_MAX = 2_048;
 const USUAL_BYTES_MAX = 131_072;
+/** The keys of a branch differ, so what they share is shorter than the longest key. */
+const PREFIX = new RegExp(`^[0-9a-f]{0,${2 * KEY_BYTES_MAX - 1}}$`);
 
 /** The longest piece is a bucket with the longest keys and values. */
 export const PIECE_BYTES_MAX = 1 + BUCKET_KEYS_MAX * (ENTRY_HEAD_BYTES + KEY_BYTES_MAX + VALUE_BYTES_MAX);
@@ -67,10 +76,16 @@ function branchPiece(trie: Trie, node: Located, readBefore: number): MadePiece {
   return { bytes, readBytes: readBefore + bytes.length, longChild: childrenOf(branch).find(holdsMost)?.path };
 }
 
-/** Decodes untrusted bytes; undefined unless they are a piece of the subtree with the hash `wanted`. */
-export function checkPiece(hash: HashBytes, bytes: ByteString, wanted: ByteString): Piece | undefined {
-  if (isBranch(bytes))
-    return hash(bytes) === wanted ? { children: childrenOf(decodeBranch(bytes)) } : undefined;
+/**
+ * Decodes untrusted bytes; undefined unless they are the piece of this subtree. A liar may have chosen the root and so every hash,
+ * so the piece must also be one that a trie can have at this path. A walk then meets no key and no piece twice.
+ */
+export function checkPiece(
+  hash: HashBytes,
+  bytes: ByteString,
+  wanted: Pick<Located, 'path' | 'hash'>,
+): Piece | undefined {
+  if (isBranch(bytes)) return hash(bytes) === wanted.hash ? branchIn(bytes, wanted.path) : undefined;
   if (!bytes.startsWith(ENTRIES)) return undefined;
   const entries: Entry[] = [];
   for (let at = 1; at < bytes.length; ) {
@@ -80,10 +95,29 @@ export function checkPiece(hash: HashBytes, bytes: ByteString, wanted: ByteStrin
     const before = entries.at(-1);
     if (end > bytes.length || key.length > KEY_BYTES_MAX || entries.length === PIECE_KEYS_MAX)
       return undefined;
-    if (before !== undefined && key <= before.key) return undefined;
+    if ((before !== undefined && key <= before.key) || !isUnder(key, wanted.path)) return undefined;
+    if (end - keyEnd > VALUE_BYTES_MAX) return undefined;
     const value = bytes.slice(keyEnd, end);
     entries.push({ key, value, hash: leafHash(hash, key, hash(value)) });
     at = end;
   }
-  return subtreeHash(hash, entries) === wanted ? { entries } : undefined;
+  if (entries.length === 0 && wanted.path !== '') return undefined;
+  return subtreeHash(hash, entries) === wanted.hash ? { entries } : undefined;
+}
+
+function branchIn(bytes: ByteString, path: Path): Piece | undefined {
+  const prefix = prefixOf(bytes);
+  const count = (bytes.length - childrenAt(prefix)) / CHILD_BYTES;
+  if (!PREFIX.test(prefix) || !prefix.startsWith(path)) return undefined;
+  if (!Number.isInteger(count) || count < 2 || count > DIGITS.length) return undefined;
+  const branch = decodeBranch(bytes);
+  // Keys end after whole bytes.
+  const digits = prefix.length % 2 === 0 ? DIGITS : DIGITS.replace(KEY_END, '');
+  const isOrdered = branch.children.every(
+    ({ digit, count }, at) =>
+      count > 0 && digits.includes(digit) && digit > (branch.children[at - 1]?.digit ?? ''),
+  );
+  return isOrdered && countOf(branch.children) > BUCKET_KEYS_MAX
+    ? { children: childrenOf(branch) }
+    : undefined;
 }

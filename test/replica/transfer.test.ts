@@ -1,6 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { encodeKey, PIECE_BYTES_MAX, toByteString } from '../../dist/state/index.js';
+import { nativeHashBytes } from '../../dist/node/platform/sha256.js';
+import { partsOf } from '../../dist/replica/transfer/messages.js';
+import { u16, u32 } from '../../dist/state/byte-string.js';
+import { encodeKey, fromByteString, PIECE_BYTES_MAX, toByteString } from '../../dist/state/index.js';
 import { runs } from '../kit/runs.ts';
 import { applyTo, expectContents, histories } from '../state/model.ts';
 import { account, accounts, stateOf, TransferWorld } from './transfer-kit.ts';
@@ -242,10 +245,96 @@ describe('a lying giver', () => {
     seal();
     const taker = await world.add('taker');
     await world.finish(taker.transfer.fetch(stateOf(honest, ['liar', 'honest'])), 10_000);
-    expect([
-      taker.store.size,
-      world.sent.some(({ from, kind }) => from === 'honest' && kind === 'gone'),
-    ]).toEqual([10, true]);
+    const asked = world.sent.filter(({ kind }) => kind === 'ask').map(({ to }) => to);
+    expect([taker.store.size, asked]).toEqual([10, ['liar', 'honest']]);
+  });
+});
+
+describe('a correct giver', () => {
+  it('that was slow once is asked again, although a liar stays just fast enough and brings about new seals', async () => {
+    const world = new TransferWorld();
+    const honest = await world.add(
+      'honest',
+      accounts(10),
+      (message, send) => world.nowMs > 7_000 && send(message),
+    );
+    await world.add('liar', accounts(10), ({ id }, send) =>
+      world.clock.after(2_500, () => send({ kind: 'gone', id })),
+    );
+    const seal = () => {
+      void honest.seal(new Map([[account(0), String(world.nowMs)]]));
+      world.clock.after(200, seal);
+    };
+    seal();
+    const taker = await world.add('taker');
+    await world.finish(taker.transfer.fetch(stateOf(honest, ['honest', 'liar'])), 20_000);
+    expect(taker.store.size).toBe(10);
+  });
+
+  it('that has sent one false piece is reported, and asked again', async () => {
+    const world = new TransferWorld();
+    let parts = 0;
+    const giver = await world.add('giver', accounts(10), (m, send) =>
+      send(parts++ === 0 ? { ...m, bytes: `${m.bytes.slice(0, -1)}y` } : m),
+    );
+    const taker = await world.add('taker');
+    await world.finish(taker.transfer.fetch(stateOf(giver)), 1_000);
+    expect([taker.store.size, world.faults]).toEqual([10, ['giver: false-piece']]);
+  });
+
+  it('that loses its link loses its turn, however much patience it has earned', async () => {
+    const world = new TransferWorld();
+    await world.add('silent', accounts(10), () => undefined);
+    const [other, taker] = [await world.add('other', accounts(10)), await world.add('taker')];
+    const peers = ['silent'];
+    const fetching = taker.transfer.fetch(stateOf(other, peers));
+    await world.advance(50_000);
+    peers.push('other');
+    taker.channels.linkDown('silent');
+    await world.finish(fetching, 4_000);
+  });
+});
+
+describe('a comparison with a root that a liar has chosen', () => {
+  const child = (digit, count = 20) => `${digit}${u32(count)}${'h'.repeat(32)}`;
+  const branch = (prefix, ...children) => `\x02${u16(prefix.length)}${prefix}${children.join('')}`;
+  const hashOf = (piece) => (piece === '\x03' ? nativeHashBytes('\x01') : nativeHashBytes(piece));
+  /** The root has this piece at the path "01". */
+  const below = (piece, hash = hashOf(piece)) => [branch('0', `1${u32(20)}${hash}`, child('2')), piece];
+  const entry = (key, value) => [
+    `\x03${u16(key.length)}${u32(value.length)}${key}${value}`,
+    nativeHashBytes(`\x01${nativeHashBytes(`\x00${nativeHashBytes(value)}${key}`)}`),
+  ];
+  const pieces = {
+    'too many children': [branch('', ...Array(3_000).fill(child('1')))],
+    'one child': [branch('', child('1', 40))],
+    'children out of order': [branch('', child('2'), child('1'))],
+    'a child that is no digit': [branch('', child('1'), child('x'))],
+    'a key that ends within a byte': [branch('0', child('.'), child('1'))],
+    'an empty child': [branch('', child('1', 0), child('2', 40))],
+    'too few keys for a branch': [branch('', child('1', 1), child('2', 1))],
+    'half a child': [branch('', child('1'), child('2'), '3')],
+    'a prefix that is no path': [branch('xy', child('1'), child('2'))],
+    'a prefix longer than any key': [branch('0'.repeat(1_024), child('1'), child('2'))],
+    'a branch that leads back up': below(branch('', child('1'), child('2'))),
+    'an empty bucket below a branch': below('\x03'),
+    'a key outside its subtree': below(...entry('k', '1')),
+    'a value that is too long': below(...entry('\x01', 'x'.repeat(65_537))),
+  };
+
+  it.each(Object.keys(pieces))('refuses %s', async (name) => {
+    const [top, lower] = pieces[name];
+    const world = new TransferWorld();
+    const told = [top, lower];
+    await world.add('liar', undefined, ({ id }, send) => {
+      for (const part of partsOf(id, told.shift() ?? '', 60_000)) send(part);
+    });
+    const taker = await world.add('taker', accounts(3));
+    const root = fromByteString(hashOf(top));
+    const listing = taker.transfer.diff({ root, peers: ['liar'], base: taker.store, limit: 10 });
+    expect(await world.finish(listing)).toMatchObject({ complete: false });
+    const asked = world.sent.filter(({ kind }) => kind === 'ask').length;
+    expect([world.faults, asked]).toEqual([['liar: false-piece'], lower === undefined ? 1 : 3]);
   });
 });
 
@@ -324,6 +413,18 @@ describe('a giver', () => {
     expect(held()).toEqual([7, 19]);
     await world.advance(30 * 60_000);
     expect(held()).toEqual([19]);
+  });
+
+  it('holds the seal that it keeps for any time, until it keeps another', async () => {
+    const world = new TransferWorld();
+    const giver = await world.add('giver');
+    const kept = await giver.seal(accounts(1, 'kept'));
+    giver.transfer.keep(kept);
+    for (let i = 0; i < 20; i += 1) await giver.seal(accounts(1, `${i}`));
+    await world.advance(3_600_000);
+    expect(giver.transfer.offered(kept).get(account(0))).toBe('kept');
+    giver.transfer.keep(giver.store.root);
+    expect(giver.transfer.offered(kept)).toBeUndefined();
   });
 
   it('survives any bytes', async () => {

@@ -32,16 +32,16 @@ const MUTANTS = [
   {
     name: 'pieces are not checked',
     file: 'state/piece.js',
-    find: 'subtreeHash(hash, entries) === wanted',
+    find: 'subtreeHash(hash, entries) === wanted.hash',
     replace: 'true',
     plan: { ...FETCHING, lies: ['false piece'] },
     checker: /^errors: .* a complete walk leaves the certified state/,
   },
   {
     name: 'f offers are believed',
-    file: 'replica/arrival.js',
-    find: 'Math.max(peersMin, epoch.f + 1)',
-    replace: 'Math.max(peersMin, epoch.f)',
+    file: 'replica/seal-search.js',
+    find: 'first - 1), epoch.f + 1)',
+    replace: 'first - 1), epoch.f)',
     plan: { ...FETCHING, lies: ['false seal', 'false edge'] },
     // A joiner that believes a false root may wait for its pieces for ever.
     checker: /^(divergence|outcomes|confirmed|progress):/,

@@ -10,14 +10,7 @@ import {
   type TreeEdge,
 } from '../../proof/index.ts';
 import { checkBlock, type OutcomeBlock } from '../../replica/index.ts';
-import {
-  type ByteString,
-  checkPiece,
-  isUnder,
-  type Located,
-  type Piece,
-  toByteString,
-} from '../../state/index.ts';
+import { type ByteString, checkPiece, type Located, type Piece, toByteString } from '../../state/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { nativeHashBytes, nativeSha256 } from '../platform/sha256.ts';
 import type { Backup, BackupState } from './backup.ts';
@@ -51,23 +44,9 @@ export function rootOf({ root }: ListedState): ByteString {
   return toByteString(fromHex(root) as Uint8Array);
 }
 
-/**
- * Decodes untrusted bytes; undefined unless they are the piece of this subtree. A root that nobody has signed may be of any tree, so
- * the piece must also lie under its path: no walk then meets a piece twice.
- */
-export function pieceIn(bytes: Uint8Array, { path, hash }: Subtree): Piece | undefined {
-  const piece = checkPiece(nativeHashBytes, toByteString(bytes), hash);
-  if (piece === undefined) return undefined;
-  if ('entries' in piece) {
-    const isPlaced = piece.entries.every(({ key }) => isUnder(key, path));
-    return isPlaced && (piece.entries.length > 0 || path === '') ? piece : undefined;
-  }
-  const { children } = piece;
-  const isPlaced = children.every(
-    (child, at) =>
-      child.path.startsWith(path) && child.path !== path && child.path > (children[at - 1]?.path ?? ''),
-  );
-  return isPlaced && children.length > 1 ? piece : undefined;
+/** Decodes untrusted bytes; undefined unless they are the piece of this subtree. */
+export function pieceIn(bytes: Uint8Array, subtree: Subtree): Piece | undefined {
+  return checkPiece(nativeHashBytes, toByteString(bytes), subtree);
 }
 
 /** Goes through all pieces of a state, a few at a time. @throws what `read` throws; ProofError if the keys are not as many as listed */

@@ -2,12 +2,10 @@ import type { Channel, NodeClock } from '../../runtime/index.ts';
 import type { ByteString, HashBytes, Path } from '../../state/index.ts';
 import { type Ask, encodeMessage, type Gone, type Part, questionId } from './messages.ts';
 
-/** A peer may keep a taker waiting this long, */
-const PATIENCE_MS = 3_000;
-/** and earns another millisecond with this many bytes, up to that limit. */
+/** A peer earns back a millisecond of the taker's patience with this many bytes. */
 const BYTES_PER_MS_LEAST = 256;
-/** Each level of leniency halves that rate. The first three also double the patience. */
-export const LENIENCY_MAX = 6;
+/** How often a taker that waits checks that the peer is still connected. */
+const LINK_CHECK_MS = 3_000;
 
 /** Why a source gives no more pieces. */
 export type SourceEnd = 'gone' | 'slow' | 'false' | 'stopped';
@@ -22,8 +20,8 @@ interface Question {
 export interface SourceOptions {
   readonly peer: string;
   readonly root: ByteString;
-  /** From 0 to `LENIENCY_MAX`. */
-  readonly leniency: number;
+  /** How long the peer may keep the taker waiting. What it earns back never adds up to more. */
+  readonly patienceMs: number;
   readonly channel: Channel;
   readonly clock: NodeClock;
   readonly hash: HashBytes;
@@ -35,7 +33,6 @@ export class Source {
   readonly #options: SourceOptions;
   /** By id, oldest first. */
   readonly #questions = new Map<ByteString, Question>();
-  readonly #patienceMsMax: number;
   #patienceMs: number;
   #end: SourceEnd | undefined;
   #wake: (() => void) | undefined;
@@ -43,8 +40,7 @@ export class Source {
   constructor(options: SourceOptions) {
     this.peer = options.peer;
     this.#options = options;
-    this.#patienceMsMax = PATIENCE_MS * 2 ** Math.min(options.leniency, 3);
-    this.#patienceMs = this.#patienceMsMax;
+    this.#patienceMs = options.patienceMs;
   }
 
   ask(path: Path): void {
@@ -70,24 +66,25 @@ export class Source {
     }
     // An answer to a repeated question begins with the parts that have come already.
     if (message.offset !== question.bytes.length) return;
-    const { channel, leniency } = this.#options;
+    const { channel } = this.#options;
     question.bytes += message.bytes;
     question.isAnswered = question.bytes.length === message.length;
     channel.expect(this.peer, message.bytes.length);
-    this.#patienceMs += (message.bytes.length * 2 ** leniency) / BYTES_PER_MS_LEAST;
+    this.#patienceMs += message.bytes.length / BYTES_PER_MS_LEAST;
     this.#wake?.();
   }
 
   /** Resolves to the answer to the oldest question, or to the reason why there is none. */
   async next(): Promise<{ readonly bytes: ByteString } | SourceEnd> {
-    const { clock } = this.#options;
+    const { clock, channel, patienceMs } = this.#options;
     const [[id, question]] = this.#questions as unknown as [[ByteString, Question]];
     while (this.#end === undefined && !question.isAnswered) {
-      this.#patienceMs = Math.min(this.#patienceMs, this.#patienceMsMax);
+      this.#patienceMs = Math.min(this.#patienceMs, patienceMs);
+      const waitMs = Math.min(Math.ceil(this.#patienceMs), LINK_CHECK_MS);
       const beganMs = clock.nowMs();
       await new Promise<void>((resolve) => {
         // If this process was held up, the answer may be waiting in its socket.
-        const cancel = clock.after(Math.ceil(this.#patienceMs), () => clock.soon(resolve));
+        const cancel = clock.after(waitMs, () => clock.soon(resolve));
         this.#wake = () => {
           cancel();
           resolve();
@@ -95,6 +92,7 @@ export class Source {
       });
       this.#patienceMs -= clock.nowMs() - beganMs;
       if (this.#patienceMs < 1) this.end('slow');
+      else if (!question.isAnswered && !channel.peers().includes(this.peer)) this.end('gone');
     }
     this.#questions.delete(id);
     return this.#end ?? question;

@@ -2,8 +2,12 @@ import type { QuorumcastError } from '../../base/index.ts';
 import type { Channel, NodeClock } from '../../runtime/index.ts';
 import type { HashBytes } from '../../state/index.ts';
 import type { Gone, Part } from './messages.ts';
-import { LENIENCY_MAX, Source } from './source.ts';
+import { Source } from './source.ts';
 import type { Difference, Walk } from './walk.ts';
+
+/** How long a peer may keep the taker waiting in its first turn. That doubles whenever it was too slow, up to the second value. */
+const PATIENCE_MS = 3_000;
+const PATIENCE_MS_MAX = 30 * 60_000;
 
 /** How a peer has broken the rules of a transfer. */
 export type TransferFault = 'malformed-transfer' | 'false-piece';
@@ -16,17 +20,14 @@ export interface TakerOptions {
   readonly onFault: (peer: string, fault: TransferFault) => void;
 }
 
-/** Chooses the peers for one fetch or comparison, one at a time, and remembers how each of them did. */
+/**
+ * Asks the peers of one fetch or comparison in turn. None is ever left out, and patience with a slow one grows, so a correct peer
+ * gets a turn that is long enough. A liar wastes only its own turns.
+ */
 export class Taker {
   readonly #options: TakerOptions;
-  readonly #liars = new Set<string>();
-  readonly #slow = new Set<string>();
-  /**
-   * The peers that were asked first or have sent pieces, the latest last. One that keeps dropping its view, or stalls until the
-   * others have dropped theirs, thus leaves the next seal to another.
-   */
-  readonly #served = new Set<string>();
-  #leniency = 0;
+  /** By peer, the one whose turn began last at the end: the patience for its next turn. */
+  readonly #patienceMs = new Map<string, number>();
   #source: Source | undefined;
   #stopped: QuorumcastError | undefined;
   #wake: (() => void) | undefined;
@@ -35,51 +36,42 @@ export class Taker {
     this.#options = options;
   }
 
+  /** The connected one of these peers whose last turn is longest ago. */
+  next(peers: readonly string[]): string | undefined {
+    const connected = this.#options.channel.peers();
+    const asked = [...this.#patienceMs.keys()];
+    return peers
+      .filter((peer) => connected.includes(peer))
+      .sort((a, b) => asked.indexOf(a) - asked.indexOf(b))[0];
+  }
+
   /**
-   * Yields the differences of a walk with the peer that showed them, and lets other work run in between. Ends when the walk is
-   * complete, or none of `peers` is left. @throws the reason of `stop`
+   * Yields the differences that one peer shows, and lets other work run in between. Ends when the walk is complete, or the peer
+   * fails. @throws the reason of `stop`
    */
-  async *run(walk: Walk, peers: readonly string[]): AsyncGenerator<[Difference[], peer: string]> {
+  async *turn(walk: Walk, peer: string): AsyncGenerator<Difference[]> {
     const { channel, clock, hash, onFault } = this.#options;
-    const tried = new Set<string>();
-    while (!walk.isComplete) {
-      this.throwIfStopped();
-      const peer = this.#choose(peers.filter((name) => !tried.has(name)));
-      if (peer === undefined) return;
-      if (tried.size === 0) this.#moveBack(peer);
-      tried.add(peer);
-      const source = new Source({ peer, root: walk.root, leniency: this.#leniency, channel, clock, hash });
-      this.#source = source;
-      try {
-        const pieces = walk.differences(source);
-        let step = await pieces.next();
-        for (; !step.done; step = await pieces.next()) {
-          this.#moveBack(peer);
-          yield [step.value, peer];
-          await new Promise<void>((resolve) => clock.soon(resolve));
-          this.throwIfStopped();
-        }
-        if (step.value === 'slow') this.#slow.add(peer);
-        if (step.value === 'false' && !this.#liars.has(peer)) {
-          this.#liars.add(peer);
-          onFault(peer, 'false-piece');
-        }
-      } finally {
-        source.end('stopped');
-        this.#source = undefined;
+    const patienceMs = this.#patienceMs.get(peer) ?? PATIENCE_MS;
+    this.#patienceMs.delete(peer);
+    this.#patienceMs.set(peer, patienceMs);
+    this.throwIfStopped();
+    const source = new Source({ peer, root: walk.root, patienceMs, channel, clock, hash });
+    this.#source = source;
+    try {
+      const pieces = walk.differences(source);
+      let step = await pieces.next();
+      for (; !step.done; step = await pieces.next()) {
+        yield step.value;
+        await new Promise<void>((resolve) => clock.soon(resolve));
+        this.throwIfStopped();
       }
+      this.throwIfStopped();
+      if (step.value === 'slow') this.#patienceMs.set(peer, Math.min(2 * patienceMs, PATIENCE_MS_MAX));
+      if (step.value === 'false') onFault(peer, 'false-piece');
+    } finally {
+      source.end('stopped');
+      this.#source = undefined;
     }
-  }
-
-  /** Gives slow peers another chance, on easier terms: the fault may be this member's link. */
-  relent(): void {
-    if (this.#slow.size > 0) this.#leniency = Math.min(this.#leniency + 1, LENIENCY_MAX);
-    this.#slow.clear();
-  }
-
-  /** Tells whether one of these peers has not yet lied or been slow. */
-  trustsOneOf(peers: readonly string[]): boolean {
-    return this.#choose(peers) !== undefined;
   }
 
   /** @throws the reason of `stop` */
@@ -103,10 +95,9 @@ export class Taker {
     if (this.#source?.peer === peer) this.#source.repeat();
   }
 
-  /** Asks this peer no more. */
-  distrust(peer: string): void {
-    this.#liars.add(peer);
-    if (this.#source?.peer === peer) this.#source.end('false');
+  /** Ends the turn of this peer, if it has one. */
+  interrupt(peer: string): void {
+    if (this.#source?.peer === peer) this.#source.end('stopped');
   }
 
   stop(reason: QuorumcastError): void {
@@ -117,18 +108,5 @@ export class Taker {
 
   throwIfStopped(): void {
     if (this.#stopped !== undefined) throw this.#stopped;
-  }
-
-  #moveBack(peer: string): void {
-    this.#served.delete(peer);
-    this.#served.add(peer);
-  }
-
-  #choose(peers: readonly string[]): string | undefined {
-    const connected = this.#options.channel.peers();
-    const served = [...this.#served];
-    return peers
-      .filter((peer) => connected.includes(peer) && !this.#liars.has(peer) && !this.#slow.has(peer))
-      .sort((a, b) => served.indexOf(a) - served.indexOf(b))[0];
   }
 }

@@ -15,7 +15,7 @@ import { PartialWriter } from './partial-writer.ts';
 import { Taker, type TransferFault } from './taker.ts';
 import { type Difference, Walk } from './walk.ts';
 
-/** A fetch that no peer serves asks again after this time. */
+/** The pause between two turns of a fetch. */
 const RETRY_MS = 250;
 /** Stands for the size of a key and its value where the store has no file to measure. */
 const KEY_BYTES_GUESS = 1_024;
@@ -31,7 +31,7 @@ export interface TransferOptions {
   readonly onError?: (error: unknown) => void;
 }
 
-/** A state whose root the caller trusts. */
+/** A state, by its root. */
 export interface TransferTarget {
   readonly root: Uint8Array;
   /** The members that may hold it, in the order in which to try them. They need not be correct. */
@@ -56,7 +56,7 @@ export interface FetchProgress {
 
 /** Options of `StateTransfer.fetch`. */
 export interface FetchOptions<Target extends FetchTarget> {
-  /** Returns the newest certified seal. It is called again whenever no peer serves the one before. */
+  /** Returns the newest certified seal. It is called before the turn of each peer. */
   readonly target: () => Target | undefined;
   readonly signal?: Signal | undefined;
   readonly onProgress?: (progress: FetchProgress) => void;
@@ -147,8 +147,8 @@ export class StateTransfer {
   }
 
   /**
-   * Lists up to `limit` keys in which `base` differs from a certified state, and writes nothing. The list is not `complete` if
-   * there are more, or if the peers have dropped that state.
+   * Lists up to `limit` keys in which `base` differs from another state, and writes nothing. A liar may have chosen the root. The
+   * list is not `complete` if there are more, or if no peer has given that state in one turn.
    * @throws QuorumcastError ERR_ABORTED, ERR_CLOSED, ERR_STORAGE_CORRUPT
    */
   diff({
@@ -161,7 +161,10 @@ export class StateTransfer {
     return this.#withTaker(signal, async (taker) => {
       const walk = new Walk(base, toByteString(root));
       const keys: Difference[] = [];
-      for await (const [differences] of taker.run(walk, peers)) if (keys.push(...differences) > limit) break;
+      for (const peer of peers) {
+        if (walk.isComplete || keys.length > limit || taker.next([peer]) === undefined) continue;
+        for await (const differences of taker.turn(walk, peer)) if (keys.push(...differences) > limit) break;
+      }
       keys.sort((a, b) => (a.key < b.key ? -1 : 1));
       return { keys: keys.slice(0, limit), complete: keys.length <= limit && walk.isComplete };
     });
@@ -193,14 +196,17 @@ export class StateTransfer {
           bytesBefore += walk?.bytes ?? 0;
           walk = new Walk(store, root);
         }
-        for await (const [differences, peer] of taker.run(walk, seal.peers)) {
-          await writer.add(differences);
-          onProgress?.({
-            keys: walk.keys,
-            keysTotal: walk.keysTotal ?? 0,
-            bytes: bytesBefore + walk.bytes,
-            peer,
-          });
+        const peer = walk.isComplete ? undefined : taker.next(seal.peers);
+        if (peer !== undefined) {
+          for await (const differences of taker.turn(walk, peer)) {
+            await writer.add(differences);
+            onProgress?.({
+              keys: walk.keys,
+              keysTotal: walk.keysTotal ?? 0,
+              bytes: bytesBefore + walk.bytes,
+              peer,
+            });
+          }
         }
         await writer.flush();
         if (walk.isComplete) {
@@ -210,10 +216,6 @@ export class StateTransfer {
         }
       }
       await taker.pause(RETRY_MS);
-      const next = target();
-      // A newer seal is worth a try with the peers that have only dropped the old one.
-      const isNewer = next !== undefined && toByteString(next.root) !== walk?.root;
-      if (!isNewer || !taker.trustsOneOf(next.peers)) taker.relent();
     }
   }
 
@@ -246,7 +248,7 @@ export class StateTransfer {
     const message = decodeMessage(body);
     if (message === 'unknown-version') return;
     if (message === 'malformed') {
-      for (const taker of this.#takers) taker.distrust(from);
+      for (const taker of this.#takers) taker.interrupt(from);
       this.#options.onFault(from, 'malformed-transfer');
     } else if (message.kind === 'ask' || message.kind === 'done') this.#giver.receive(from, message);
     else for (const taker of this.#takers) taker.receive(from, message);

@@ -28,7 +28,7 @@ export interface Pieces {
   next(): Promise<{ readonly bytes: ByteString } | SourceEnd>;
 }
 
-/** Compares a local state with a certified one from the root down, and skips the subtrees that are equal. */
+/** Compares a local state with another from the root down, and skips the subtrees that are equal. */
 export class Walk {
   readonly root: ByteString;
   /** The keys of the certified state that have been compared. */
@@ -71,9 +71,7 @@ export class Walk {
       if (subtree === undefined) return undefined;
       const answer = await source.next();
       const piece =
-        typeof answer === 'string'
-          ? undefined
-          : checkPiece(this.#local.trie.hash, answer.bytes, subtree.hash);
+        typeof answer === 'string' ? undefined : checkPiece(this.#local.trie.hash, answer.bytes, subtree);
       if (typeof answer === 'string' || piece === undefined) {
         this.#left.push(...asked.reverse());
         return typeof answer === 'string' ? answer : 'false';
