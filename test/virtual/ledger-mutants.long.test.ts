@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
+import { SITUATIONS } from '../../src/virtual/index.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Most runs of these plans expose their bug, so one of so many seeds does. */
@@ -27,6 +28,7 @@ const QUIET = {
 };
 /** A correct member joins after a liar, which has the state by then. */
 const FETCHING = { changeMs: 400, lyingJoiners: 1, joinDelayMs: 4_000 };
+const HALF = { ...SITUATIONS.half, form: 'object', changeMs: 400, patienceMs: 20_000 };
 
 const MUTANTS = [
   {
@@ -45,6 +47,30 @@ const MUTANTS = [
     plan: { ...FETCHING, lies: ['false seal', 'false edge'] },
     // A joiner that believes a false root may wait for its pieces for ever.
     checker: /^(divergence|outcomes|confirmed|progress):/,
+  },
+  {
+    name: 'proofs of seals are not checked',
+    file: 'replica/seal-search.js',
+    find: 'if (isTrue)',
+    replace: 'if (true)',
+    plan: { ...HALF, lies: ['false seal'] },
+    checker: /^(divergence|outcomes|confirmed|once|progress):/,
+  },
+  {
+    name: 'members do not state their seals before an epoch ends',
+    file: 'replica/replica.js',
+    find: 'this.#keeper?.state();',
+    replace: ';',
+    plan: HALF,
+    checker: /^progress: .* p4 .*"state":"fetching"/,
+  },
+  {
+    name: 'members do not keep the signatures of a seal',
+    file: 'replica/seal-keeper.js',
+    find: 'signatures.length === 0',
+    replace: 'true',
+    plan: { ...SITUATIONS.away, form: 'object', patienceMs: 30_000 },
+    checker: /^progress: .* p1 .*"state":"fetching".* p2 has no node/,
   },
   {
     name: 'the time is that of the highest clock',

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
-import { ledgerSweep, runLedger } from '../../src/virtual/index.ts';
+import { ledgerSweep, runLedger, SITUATIONS } from '../../src/virtual/index.ts';
 
 const USUAL = { seed: 1, faultsMs: 4_000, attacksBroadcast: false, upgrade: 'none', startsLate: false };
 /** The member errs early in the run, and no crash takes that back. */
 const ERRING = { changeMs: 400, writesPerFault: 1_000_000, absence: { fromMs: 0, ms: 0 } };
+const BRIEF = { form: 'object', faultsMs: 2_000, isLarge: false, joinDelayMs: 0 };
 const FORCED = { glitch: 'none', lyingJoiners: 1, force: true };
 
 test.each([
@@ -15,7 +16,10 @@ test.each([
     ['migrated'],
   ],
   [{ n: 6, seed: 2, form: 'keys', recordFrom: 'never', glitch: 'result', ...ERRING }, ['repaired']],
-  [{ n: 7, form: 'object', recordFrom: 1, glitch: 'none', lyingJoiners: 0, joiners: 2 }, ['joiner fetched']],
+  [{ ...SITUATIONS.shrink, form: 'object', recordFrom: 1 }, ['change: shrink']],
+  [{ ...SITUATIONS.half, ...BRIEF }, ['change: half', 'hidden state', 'fetched from one holder']],
+  [{ ...SITUATIONS.grow, ...BRIEF }, ['change: grow', 'hidden state', 'fetched from one holder']],
+  [{ ...SITUATIONS.away, ...BRIEF }, ['away in turn', 'fetched from one holder']],
 ])('all correct members end with one ledger, and each payment is in it once: %j', async (plan, paths) => {
   const { violations, seen } = await runLedger({ ...USUAL, ...plan });
   expect(violations).toEqual([]);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ledgerPlan, runLedger } from '../../src/virtual/index.ts';
+import { ledgerPlan, runLedger, SITUATIONS } from '../../src/virtual/index.ts';
 
 test('a ledger with a liar, failing disks, a change of epoch and a joiner repeats byte for byte', async () => {
   const options = { seed: 1, n: 4, faultsMs: 2_000, glitch: 'none', lyingJoiners: 0, joiners: 1 };
@@ -13,7 +13,9 @@ test('a ledger with a liar, failing disks, a change of epoch and a joiner repeat
 test('seeds choose among all sizes and both forms, and never among more than f faulty members', () => {
   const plans = Array.from({ length: 500 }, (_, seed) => ledgerPlan(seed));
   expect(new Set(plans.map(({ n, form }) => `${n} ${form}`)).size).toBe(12);
-  for (const { n, glitch, joiners, lyingJoiners } of plans) {
+  const situations = plans.map(({ change, hides, awayInTurn }) => `${change} ${hides} ${awayInTurn}`);
+  expect(new Set(situations).size).toBe(Object.keys(SITUATIONS).length);
+  for (const { n, glitch, joiners, lyingJoiners } of plans.filter(({ change }) => change === 'liars')) {
     const f = Math.floor((n - 1) / 3);
     const faulty = lyingJoiners + (glitch === 'none' ? 0 : 1);
     expect(n - f + joiners + lyingJoiners).toBeGreaterThan(3 * faulty);

@@ -19,6 +19,7 @@ import { FINGERPRINT, type Payment } from './rules.ts';
 
 export const PEER_TOPIC = 'machine/state';
 export const PIECE_TOPIC = 'pieces/state';
+const COSIGNING_TOPIC = /^(outcomes|keyless)\//;
 /** The messages of one burst. */
 const BURST = 24;
 /** A clock that is a year ahead. */
@@ -28,12 +29,14 @@ type Control = Parameters<MachineMessages['binary']['encode']>[0];
 
 export interface LiarOptions {
   readonly lies: readonly Lie[];
+  /** Whether it withholds all that would show that it has the true state. */
+  readonly hides: boolean;
   readonly prng: Prng;
   /** Rules with all versions. */
   readonly rules: CheckedRules;
   /** Sends a frame past its own node. */
   readonly inject: (frame: Uint8Array, to: string) => void;
-  readonly onLie: (lie: Lie) => void;
+  readonly onLie: (lie: Lie | 'hidden state') => void;
 }
 
 /**
@@ -62,13 +65,16 @@ export class MachineLiar {
     this.#last.set(topic, body);
     if (topic === PIECE_TOPIC) return this.#bendPiece(body);
     const message = topic === PEER_TOPIC ? decodePeerMessage(body) : undefined;
-    return message === undefined ? body : encodePeerMessage(this.#bendAnswer(message));
+    if (message === undefined) return this.#options.hides && COSIGNING_TOPIC.test(topic) ? undefined : body;
+    const bent = this.#answer(message);
+    return bent && encodePeerMessage(bent);
   }
 
   /** Offers seals unasked. A member that fetches turns first to the peer whose offer has come first. */
   offer(offers: readonly SealOffer[], to: string): void {
-    if (offers.length === 0) return;
-    const body = encodePeerMessage(this.#bendAnswer({ kind: 'offers', offers }));
+    const bent = offers.length === 0 ? undefined : this.#answer({ kind: 'offers', offers });
+    if (bent === undefined) return;
+    const body = encodePeerMessage(bent);
     this.#options.inject(channelFrame({ topic: PEER_TOPIC, body }, nativeSha256), to);
   }
 
@@ -111,12 +117,25 @@ export class MachineLiar {
     return prng.chance(1, 2) ? encodeTransferMessage({ kind: 'gone', id: message.id }) : undefined;
   }
 
+  /** A liar that hides its state still offers false ones. */
+  #answer(message: PeerMessage): PeerMessage | undefined {
+    const { hides, onLie } = this.#options;
+    const bent = this.#bendAnswer(message);
+    if (!hides || bent !== message) return bent;
+    if (message.kind === 'hello') return { ...message, base: undefined, isNew: true };
+    if (message.kind !== 'offers' && message.kind !== 'proven') return message;
+    onLie('hidden state');
+    return undefined;
+  }
+
   #bendAnswer(message: PeerMessage): PeerMessage {
     const { prng } = this.#options;
     if (message.kind === 'hello' && this.#tells('false base'))
       return { ...message, base: prng.chance(1, 4) ? undefined : prng.pick([0, 1, (message.base ?? 0) + 1]) };
     if (message.kind === 'roots' && this.#tells('false outcomes'))
       return { ...message, roots: message.roots.map(([size, root]) => [size, flipped(root)]) };
+    if (message.kind === 'proven' && this.#tells('false seal'))
+      return { ...message, offer: falseSeal(message.offer) };
     if (message.kind !== 'offers') return message;
     if (this.#tells('false seal')) return { ...message, offers: message.offers.map(falseSeal) };
     if (!this.#tells('false edge')) return message;

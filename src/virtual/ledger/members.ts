@@ -22,14 +22,12 @@ import type { Auditor } from './auditor.ts';
 import type { Cast, Role } from './cast.ts';
 import { booksOf, Customer, MEMO, type Session } from './customer.ts';
 import { MachineLiar, PEER_TOPIC, PIECE_TOPIC } from './liar.ts';
+import type { Operator } from './operator.ts';
 import type { LedgerPlan, Strike } from './plan.ts';
 import { ledgerRules, type Observer, TICK_MS } from './rules.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
-const SIZES = {
-  segmentBytes: 65_536,
-  retention: { bytes: ALL, messages: 8, ageMs: ALL, laggardBytes: ALL },
-};
+const SEGMENT_BYTES = 65_536;
 const WAIT_MS = 200;
 /** A disk that is struck full stays so for this long. */
 const FULL_MS = 1_200;
@@ -64,13 +62,21 @@ export interface Stage {
   readonly record: RecordChecker;
   readonly log: ((line: string) => void) | undefined;
   readonly correct: () => readonly CorrectMember[];
+  readonly operator: Operator;
+}
+
+/** Logs keep eight messages. If one member may have to prove a seal, they must reach back to that until it is fetched. */
+function retentionOf({ change, awayInTurn }: LedgerPlan) {
+  const unlimited = { bytes: ALL, messages: ALL, ageMs: ALL, laggardBytes: ALL };
+  if (awayInTurn) return { ...unlimited, bytes: 8 * SEGMENT_BYTES };
+  return change === 'half' || change === 'grow' ? unlimited : { ...unlimited, messages: 8 };
 }
 
 abstract class Member {
   readonly name: string;
   readonly server: VirtualServer;
   protected readonly stage: Stage;
-  protected readonly role: Role;
+  readonly role: Role;
   protected readonly accounts: readonly string[];
 
   constructor(stage: Stage, role: Role) {
@@ -93,9 +99,9 @@ abstract class Member {
   }
 
   protected get isStartDue(): boolean {
-    const { plan, prng, planMs } = this.stage;
+    const { plan, prng, planMs, operator } = this.stage;
     const { joins, lies } = this.role;
-    const dueMs = joins ? plan.changeMs + (lies ? 0 : plan.joinDelayMs) : -ALL;
+    const dueMs = joins ? (operator.changeMs ?? ALL) + (lies ? 0 : plan.joinDelayMs) : -ALL;
     return !this.server.isRunning && planMs() >= dueMs && prng.chance(1, 2);
   }
 
@@ -108,7 +114,7 @@ abstract class Member {
     const { identity, joins } = this.role;
     return process.createNode(
       { cluster: joins ? next : first, identity, dataDir: `/${this.name}`, ...(logger && { logger }) },
-      { sizes: SIZES, ...internals },
+      { sizes: { segmentBytes: SEGMENT_BYTES, retention: retentionOf(this.stage.plan) }, ...internals },
     );
   }
 }
@@ -123,6 +129,7 @@ export class LyingMember extends Member {
     const { plan, prng, network, auditor } = stage;
     this.liar = new MachineLiar({
       lies: plan.lies,
+      hides: plan.hides,
       prng,
       rules: checkRules(this.#rules(true)),
       inject: (frame, to) => network.inject(frame, this.name, to),
@@ -255,15 +262,14 @@ export class CorrectMember extends Member {
 
   /** Starts it if it does not run, and hands it the next definition and the next program when they are due. */
   look(): void {
-    const { plan, prng, cast, auditor } = this.stage;
+    const { prng, cast, auditor, operator } = this.stage;
     const planMs = this.stage.planMs();
-    const { fromMs, ms } = plan.absence;
-    if (this.name === 'p1' && planMs >= fromMs && planMs < fromMs + ms) this.server.kill('before', false);
+    if (operator.isAway(this)) this.server.kill('before', false);
     else if (this.isStartDue) this.#start(planMs);
     const [{ node }, life] = [this.server, this.#life];
     if (node === undefined || life === undefined || this.node === undefined) return;
     this.isTrimmed ||= (this.node.readers.order?.store.log.first ?? 1) > 1;
-    if (planMs >= plan.changeMs && node.cluster.epoch === 1 && prng.chance(1, 5))
+    if (planMs >= (operator.changeMs ?? ALL) && node.cluster.epoch === 1 && prng.chance(1, 5))
       node.changeEpoch(cast.next).catch(() => auditor.note('change refused'));
     if (planMs >= this.#upgradeMs && !life.isUpgraded && !life.isClosing) void this.#close(life, node);
     this.#checkAccusations(node);
@@ -274,7 +280,7 @@ export class CorrectMember extends Member {
   step(): void {
     if (this.server.isWriting) {
       this.#checkAcknowledged();
-      if (this.isStormy) this.#strike();
+      if (this.isStormy && !this.stage.operator.isSpared(this)) this.#strike();
     }
     this.server.step();
   }
@@ -370,7 +376,11 @@ export class CorrectMember extends Member {
       node,
       ledgerRules(plan, this.accounts, life.isUpgraded, this.#observer(life)),
       {
-        onProgress: () => auditor.note(this.role.joins ? 'joiner fetched' : 'founder fetched'),
+        onProgress: () => {
+          auditor.note(this.role.joins ? 'joiner fetched' : 'founder fetched');
+          const givers = node.status().machines?.[0]?.waitsFor.find(({ code }) => code === 'pieces')?.members;
+          if (givers?.length === 1) auditor.note('fetched from one holder');
+        },
       },
     );
     if (!process.isAlive()) return;
@@ -408,7 +418,9 @@ export class CorrectMember extends Member {
       migrates: (step) => {
         if (life.step !== step - 1) auditor.note(step === 0 ? 'migrated' : 'migration resumed');
         life.step = step;
-        const unready = correct().filter((member) => !member.hasUpgraded && !member.role.joins);
+        const unready = correct().filter(
+          (member) => !member.hasUpgraded && !member.role.joins && !member.role.leaves,
+        );
         if (unready.length > 0 && !plan.force)
           auditor.report(`version: the rules change before ${unready.map(({ name }) => name)} have them`);
       },

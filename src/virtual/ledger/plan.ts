@@ -40,11 +40,20 @@ export interface Strike {
 export interface LedgerPlan {
   /** The members of the first epoch. As many of them lie as it tolerates. */
   readonly n: number;
+  /**
+   * How the members change. Joiners replace the `liars`; or two joiners replace `half` of four; or four `grow` to ten; or seven
+   * `shrink` to four. In the last three a liar stays.
+   */
+  readonly change: 'liars' | 'half' | 'grow' | 'shrink';
+  /** Whether the liars say that they have no state, and neither offer nor cosign a true one. */
+  readonly hides: boolean;
+  /** Whether p1 and then p2 are away for longer than the logs reach, before the change. p2 leaves when p1 begins to fetch. */
+  readonly awayInTurn: boolean;
   /** The form of the first version of the rules. */
   readonly form: 'object' | 'keys';
   /** The epoch from which on the cluster has a record. */
   readonly recordFrom: 1 | 2 | 'never';
-  /** The correct members and the liars that replace the liars of the first epoch. */
+  /** The correct members and the liars that join with the second epoch. */
   readonly joiners: number;
   readonly lyingJoiners: number;
   /** The lies of this run. All liars tell the same ones, as if they colluded. */
@@ -74,8 +83,49 @@ export interface LedgerPlan {
   readonly strike?: Strike | undefined;
 }
 
-/** Draws the plan of a seed. What is `fixed` changes none of the independent draws. */
-export function ledgerPlan(seed: number, fixed: Partial<LedgerPlan> = {}): LedgerPlan {
+/** What every plan needs in which one correct member may have to give the state. Its proof rests on the record. */
+const FEW_HOLDERS = {
+  n: 4,
+  recordFrom: 1,
+  glitch: 'none',
+  attacksBroadcast: false,
+  upgrade: 'none',
+  startsLate: false,
+} as const;
+
+/** Kinds of run, each with what it fixes. Seeds take turns with them, unless the number of members is given. */
+export const SITUATIONS = {
+  usual: {},
+  hiding: { hides: true, startsLate: false },
+  half: { ...FEW_HOLDERS, change: 'half', hides: true, joiners: 2, lyingJoiners: 0 },
+  grow: { ...FEW_HOLDERS, change: 'grow', hides: true, joiners: 5, lyingJoiners: 1 },
+  shrink: {
+    n: 7,
+    change: 'shrink',
+    glitch: 'none',
+    attacksBroadcast: false,
+    startsLate: false,
+    force: true,
+    joiners: 0,
+    lyingJoiners: 0,
+  },
+  away: { ...FEW_HOLDERS, awayInTurn: true, hides: true },
+} as const satisfies Record<string, Partial<LedgerPlan>>;
+
+/** Whether the operator waits with the change until the machine runs, and names it in the next definition. */
+export function namesMachine({ change, awayInTurn, startsLate, lyingJoiners }: LedgerPlan): boolean {
+  // After a change that names no machines, a liar that has joined can keep a new one from beginning.
+  return change !== 'liars' || awayInTurn || (startsLate && lyingJoiners > 0);
+}
+
+/** Draws the plan of a seed. What is `given` changes none of the independent draws. */
+export function ledgerPlan(seed: number, given: Partial<LedgerPlan> = {}): LedgerPlan {
+  const { usual, ...rare } = SITUATIONS;
+  const situations: Partial<LedgerPlan>[] = Object.values(rare).flatMap((one) => [usual, one]);
+  const fixed: Partial<LedgerPlan> = {
+    ...(given.n === undefined && situations[seed % situations.length]),
+    ...given,
+  };
   const prng = new Prng(seed);
   const draw = <Name extends keyof LedgerPlan>(
     name: Name,
@@ -92,6 +142,9 @@ export function ledgerPlan(seed: number, fixed: Partial<LedgerPlan> = {}): Ledge
   const eighths = (...counts: number[]): number[] => counts.map((count) => (count * faultsMs) / 8);
   return {
     n,
+    change: fixed.change ?? 'liars',
+    hides: fixed.hides ?? false,
+    awayInTurn: fixed.awayInTurn ?? false,
     faultsMs,
     glitch,
     lyingJoiners,

@@ -11,12 +11,12 @@ import { Auditor } from './auditor.ts';
 import { castOf } from './cast.ts';
 import { booksOf } from './customer.ts';
 import { CorrectMember, LyingMember, type Stage } from './members.ts';
+import { Operator } from './operator.ts';
 import { type LedgerPlan, LIES, ledgerPlan } from './plan.ts';
 
 const STEP_MS = 5;
 /** Members dial this often, and operators look at their servers. */
 const LOOK_MS = 200;
-/** What has not happened by then counts as never. */
 const PATIENCE_MS = 240_000;
 
 /** A long campaign fails unless each of these is `seen` in some run. */
@@ -28,6 +28,12 @@ export const LEDGER_PATHS: readonly string[] = [
   'commit repeated',
   'joiner fetched',
   'founder fetched',
+  'fetched from one holder',
+  'hidden state',
+  'change: half',
+  'change: grow',
+  'change: shrink',
+  'away in turn',
   'fault in a fetch',
   'begun late',
   'migrated',
@@ -43,6 +49,8 @@ export const LEDGER_PATHS: readonly string[] = [
 /** Options of `runLedger`. The seed draws what they leave open. */
 export interface LedgerOptions extends Partial<LedgerPlan> {
   readonly seed: number;
+  /** What has not happened after so much virtual time counts as never. Default: four minutes. */
+  readonly patienceMs?: number;
   /** Hears every line that a correct member logs. */
   readonly log?: (line: string) => void;
 }
@@ -61,7 +69,7 @@ export interface LedgerResult {
 
 /**
  * Runs a replicated ledger on whole nodes in virtual time, as `createNode` and `replicate` make them: with liars, short
- * retention, failing disks, an upgrade of the rules, and a change of epoch in which joiners replace the liars. The same options
+ * retention, failing disks, an upgrade of the rules, and a change of members. The same options
  * give the same bytes on every link and disk.
  */
 export function runLedger(options: LedgerOptions): Promise<LedgerResult> {
@@ -71,14 +79,18 @@ export function runLedger(options: LedgerOptions): Promise<LedgerResult> {
 class LedgerRun {
   readonly #stage: Stage;
   readonly #correct: readonly CorrectMember[];
+  /** Those of them that are members of the second epoch. */
+  readonly #last: readonly CorrectMember[];
   readonly #members: ReadonlyMap<string, CorrectMember | LyingMember>;
   readonly #hash = createHash('sha256');
+  readonly #patienceMs: number;
   #nowMs = 0;
   #isEnding = false;
   /** When members were allowed to start the machine. */
   #beganMs: number | undefined;
 
-  constructor({ seed, log, ...fixed }: LedgerOptions) {
+  constructor({ seed, log, patienceMs = PATIENCE_MS, ...fixed }: LedgerOptions) {
+    this.#patienceMs = patienceMs;
     const prng = new Prng(seed);
     const plan = ledgerPlan(seed, fixed);
     const nowMs = (): number => this.#nowMs;
@@ -92,7 +104,7 @@ class LedgerRun {
     );
     const record = new RecordChecker((member, violation) => auditor.report(`${violation}, at ${member}`));
     const planMs = (): number => (this.#beganMs === undefined ? -1 : this.#nowMs - this.#beganMs);
-    const stage = {
+    const shared = {
       plan,
       cast,
       prng,
@@ -105,21 +117,24 @@ class LedgerRun {
       log,
       correct: () => this.#correct,
     };
+    const stage = { ...shared, operator: new Operator(shared) };
     const members = cast.roles.map((role) =>
       role.lies ? new LyingMember(stage, role) : new CorrectMember(stage, role),
     );
     this.#stage = stage;
     this.#members = new Map(members.map((member) => [member.name, member]));
     this.#correct = members.filter((member) => member instanceof CorrectMember);
+    this.#last = this.#correct.filter(({ role }) => !role.leaves);
   }
 
   async run(): Promise<LedgerResult> {
-    const { auditor } = this.#stage;
-    const correct = this.#correct;
+    const { auditor, plan } = this.#stage;
+    const correct = this.#last;
     await this.#runUntil('the payments', () => correct.every(({ isDone }) => isDone));
     this.#isEnding = true;
     await this.#await('the last calls', (member) => member.lastCalls());
     await this.#runUntil('one certified state', () => this.#isOneState());
+    if (auditor.violations.size === 0) auditor.note(`change: ${plan.change}`);
     if (auditor.violations.size === 0) for (const member of correct) member.judge(this.#liarBytes());
     // Machines with a clock never let the record come to rest.
     for (const member of this.#members.values()) member.endMachine();
@@ -136,19 +151,21 @@ class LedgerRun {
   }
 
   async #runUntil(what: string, isDone: () => boolean): Promise<void> {
-    const { plan, auditor, network } = this.#stage;
+    const { plan, auditor, network, operator } = this.#stage;
     while (auditor.violations.size === 0) {
       if (this.#nowMs % LOOK_MS === 0) {
         if (isDone()) return;
         if (!plan.startsLate || this.#correct.every(({ isTrimmed }) => isTrimmed))
           this.#beganMs ??= this.#nowMs;
-        if (this.#nowMs >= PATIENCE_MS)
+        if (this.#nowMs >= this.#patienceMs)
           auditor.report(
             `progress: in vain for ${what}: ${this.#correct.map((member) => member.describe()).join(' | ')}`,
           );
+        operator.look();
         for (const member of this.#members.values()) member.look();
         network.dial();
       }
+      operator.step();
       network.deliver();
       for (const member of this.#members.values()) member.step();
       // All code that can run does so before time moves. Now and then the process gets to hear Ctrl-C.
@@ -159,8 +176,8 @@ class LedgerRun {
 
   async #await(what: string, work: (member: CorrectMember) => Promise<void>): Promise<void> {
     if (this.#stage.auditor.violations.size > 0) return;
-    let waiting = this.#correct.length;
-    for (const member of this.#correct)
+    let waiting = this.#last.length;
+    for (const member of this.#last)
       void work(member).finally(() => {
         waiting -= 1;
       });
@@ -188,13 +205,13 @@ class LedgerRun {
 
   /** Whether all correct members stand at one index, with one state and one outcome log that a quorum has signed. */
   #isOneState(): boolean {
-    const ledgers = this.#correct.flatMap(({ ledger }) => ledger ?? []);
+    const ledgers = this.#last.flatMap(({ ledger }) => ledger ?? []);
     const places = ledgers.map((ledger) => {
       const { ready, index, outcomes } = ledger.status();
       return ready && outcomes !== undefined && outcomes.certified === outcomes.size && { index, outcomes };
     });
     const areEqual = (all: readonly unknown[]): boolean =>
       all.every((one) => one && isDeepStrictEqual(one, all[0]));
-    return ledgers.length === this.#correct.length && areEqual(places) && areEqual(ledgers.map(booksOf));
+    return ledgers.length === this.#last.length && areEqual(places) && areEqual(ledgers.map(booksOf));
   }
 }

@@ -1,0 +1,105 @@
+import { MEMO } from './customer.ts';
+import type { CorrectMember, Stage } from './members.ts';
+import { namesMachine } from './plan.ts';
+
+/** Members that are away miss so many long messages at each look. */
+const FILLER = [MEMO, MEMO, MEMO, MEMO, MEMO, MEMO, MEMO, MEMO];
+
+/** The steps of a run in which p1 and then p2 are away for longer than the logs reach. */
+type Rota = 'not begun' | 'p1 away' | 'p1 back' | 'p2 away' | 'over';
+
+/**
+ * Decides when members are away and when the epoch changes. Where a plan leaves the state with few correct members, it acts as a
+ * careful operator does: it waits until they are well, and their machines do not fail until the others have the state too.
+ */
+export class Operator {
+  readonly #stage: Omit<Stage, 'operator'>;
+  #rota: Rota;
+  /** What was ordered when the member that is away left. */
+  #leftAt = 0;
+  #isHandedOver = false;
+  /** The time of the plan at which it handed over the next definition. */
+  changeMs: number | undefined;
+
+  constructor(stage: Omit<Stage, 'operator'>) {
+    this.#stage = stage;
+    this.#rota = stage.plan.awayInTurn ? 'not begun' : 'over';
+    if (!namesMachine(stage.plan)) this.changeMs = stage.plan.changeMs;
+  }
+
+  /** Whether this member must not run now. */
+  isAway({ name, role }: CorrectMember): boolean {
+    const { plan, planMs } = this.#stage;
+    if (role.leaves && this.#staying.every(({ node }) => node?.cluster.epoch === 2)) return true;
+    if (this.#rota === `${name} away`) return true;
+    const { fromMs, ms } = plan.absence;
+    return name === 'p1' && !this.#isCareful && planMs() >= fromMs && planMs() < fromMs + ms;
+  }
+
+  /** Whether its process and its disk must not fail now. */
+  isSpared({ name, role }: CorrectMember): boolean {
+    return this.#isCareful && !role.joins && (name !== 'p1' || this.#rota === 'over');
+  }
+
+  get #isCareful(): boolean {
+    const isRota = this.#rota !== 'not begun' && this.#rota !== 'over';
+    const isFew = this.#stage.plan.change === 'half' || this.#stage.plan.change === 'grow';
+    return isRota || (isFew && this.changeMs !== undefined && !this.#isHandedOver);
+  }
+
+  get #staying(): readonly CorrectMember[] {
+    return this.#stage.correct().filter(({ role }) => !role.joins && !role.leaves);
+  }
+
+  #member(name: string): CorrectMember {
+    return this.#stage.correct().find((member) => member.name === name) as CorrectMember;
+  }
+
+  /** Whether all correct members of the first epoch run the machine, and a quorum has signed a seal of each. */
+  get #isWell(): boolean {
+    return this.#stage.correct().every(({ role, ledger }) => {
+      const { ready, seal, outcomes } = ledger?.status() ?? {};
+      return role.joins || (ready === true && seal !== undefined && (outcomes?.certified ?? 0) > 0);
+    });
+  }
+
+  look(): void {
+    const { plan, planMs, correct } = this.#stage;
+    if (this.#rota === 'not begun' && this.#isWell) this.#send('p1');
+    else if (this.#rota === 'p1 away' && this.#hasLeftBehind()) this.#rota = 'p1 back';
+    // Until p1 has the state again, p0 is the only correct member that can give it.
+    else if (this.#rota === 'p2 away' && this.#member('p1').ledger?.status().ready && this.#hasLeftBehind()) {
+      this.#rota = 'over';
+      this.#stage.auditor.note('away in turn');
+    }
+    if (this.#rota === 'over' && planMs() >= plan.changeMs && this.changeMs === undefined && this.#isWell)
+      this.changeMs = planMs();
+    this.#isHandedOver ||=
+      correct().filter(({ role, ledger }) => role.joins && ledger !== undefined).length > 1;
+  }
+
+  /** p2 leaves at the very moment when p1 needs a state. */
+  step(): void {
+    if (this.#rota === 'p1 back' && this.#member('p1').isFetching) this.#send('p2');
+  }
+
+  #send(name: 'p1' | 'p2'): void {
+    this.#rota = `${name} away`;
+    this.#leftAt = this.#member('p0').node?.status().order?.ordered ?? 0;
+    this.#member(name).server.kill('before', false);
+  }
+
+  /** Whether the logs of those that stay have dropped what the member that is away needs next. If not, it fills them. */
+  #hasLeftBehind(): boolean {
+    const present = this.#staying.filter((member) => !this.isAway(member));
+    // The member that is away may have been a little ahead.
+    const isDropped = present.every(
+      ({ node }) => (node?.status().order?.first ?? 0) > this.#leftAt + FILLER.length,
+    );
+    if (!isDropped)
+      this.#member('p0')
+        .node?.broadcastMany(FILLER)
+        .catch(() => undefined);
+    return isDropped;
+  }
+}
