@@ -1,5 +1,7 @@
+import { types } from 'node:util';
 import { QuorumcastError } from '../../base/index.ts';
 import type { Guard } from '../../replica/index.ts';
+import { isPortableDate, isPortableUrl } from './portable-text.ts';
 
 type Callable = (...args: unknown[]) => unknown;
 type Owner = Record<string, unknown>;
@@ -21,6 +23,13 @@ const ZONE = 'use the methods with UTC in their names, `Date.UTC` and `toISOStri
 const ROUNDING =
   'its last digits differ between versions of Node: compute with whole numbers, or with BigInt';
 const LATER = 'rules are synchronous: keep a deadline in the state, and act on it in `onTick`';
+const DATE_TEXT = 'write it as 2030-01-31 or 2030-01-31T12:00:00Z';
+const URL_TEXT =
+  'versions of Node read it differently: use only the characters of RFC 3986, no international host, and no "." or ".." in the path';
+
+const TEMPORAL_NOW = 'instant timeZoneId zonedDateTimeISO plainDateTimeISO plainDateISO plainTimeISO';
+const TEMPORAL_TYPES =
+  'Instant ZonedDateTime PlainDateTime PlainDate PlainTime PlainYearMonth PlainMonthDay Duration';
 
 /** ECMAScript lets engines approximate these. `Math.sqrt` is exact. */
 const APPROXIMATED =
@@ -32,15 +41,17 @@ const LOCAL_TIME =
 class GlobalGuard implements Guard {
   lifted = false;
   objections = 0;
-  #traps: Trap[] | undefined;
+  #traps: { readonly basic: Trap[]; readonly strict: Trap[] } | undefined;
   #isUp = false;
+  #isStrict = true;
 
-  during<Value>(run: () => Value): Value {
+  during<Value>(run: () => Value, isStrict = true): Value {
     if (this.#isUp) return run();
     this.#traps ??= this.#allTraps();
-    const traps = this.#traps;
+    const traps = isStrict ? this.#traps.strict : this.#traps.basic;
     let raised = 0;
     this.#isUp = true;
+    this.#isStrict = isStrict;
     try {
       for (const trap of traps) {
         const original = trap.owner[trap.key];
@@ -71,7 +82,7 @@ class GlobalGuard implements Guard {
     );
   }
 
-  #allTraps(): Trap[] {
+  #allTraps(): { basic: Trap[]; strict: Trap[] } {
     const functions = (owner: object, label: string, keys: string, hint: string): Trap[] =>
       keys.split(' ').flatMap((key) =>
         trapOf(
@@ -86,7 +97,8 @@ class GlobalGuard implements Guard {
             }),
         ),
       );
-    return [
+    const Url = URL;
+    const basic = [
       ...functions(Math, 'Math.', 'random', CHANCE),
       ...functions(Math, 'Math.', APPROXIMATED, ROUNDING),
       ...functions(Object.getPrototypeOf(crypto), 'crypto.', 'randomUUID getRandomValues', CHANCE),
@@ -101,7 +113,51 @@ class GlobalGuard implements Guard {
       ...functions(BigInt.prototype, '', 'toLocaleString', LOCALE),
       ...trapOf(globalThis, 'Intl', (original) => this.#intl(original)),
       ...trapOf(globalThis, 'Date', (original) => this.#date(original)),
+      ...trapOf(Url, 'canParse', (original) => this.#canParse(original, Url)),
     ];
+    // Node has it from version 26 on.
+    const temporal: Record<string, { prototype?: object }> = Reflect.get(globalThis, 'Temporal') ?? {};
+    const further = [
+      ...functions(Date.prototype, 'Date.prototype.', 'getYear setYear', ZONE),
+      ...trapOf(Date.prototype, 'constructor', (original) => this.#date(original)),
+      ...functions(temporal['Now'] ?? {}, 'Temporal.Now.', TEMPORAL_NOW, CLOCK),
+      ...TEMPORAL_TYPES.split(' ').flatMap((type) =>
+        functions(temporal[type]?.prototype ?? {}, '', 'toLocaleString', LOCALE),
+      ),
+      ...trapOf(Url, 'parse', (original) => this.#url(original)),
+      ...trapOf(globalThis, 'URL', (original) => this.#url(original)),
+    ];
+    return { basic, strict: [...basic, ...further] };
+  }
+
+  #url(original: Callable): unknown {
+    return new Proxy(original, {
+      apply: (target, self, args) => Reflect.apply(target, self, this.#urlArguments(args)),
+      construct: (target, args, newTarget) => Reflect.construct(target, this.#urlArguments(args), newTarget),
+    });
+  }
+
+  /** On Node 20 and 22 the original changes its answer for some hosts once V8 has optimised the caller. The constructor does not. */
+  #canParse(original: Callable, Url: typeof URL): unknown {
+    return (...given: unknown[]): unknown => {
+      if (given.length === 0) return original();
+      const [url, base] = this.#urlArguments(given);
+      try {
+        return new Url(url as string, base) instanceof Url;
+      } catch {
+        return false;
+      }
+    };
+  }
+
+  /** Converts the URL and its base to text once, and checks them. */
+  #urlArguments(given: readonly unknown[]): (string | undefined)[] {
+    const texts = given.slice(0, 2).map((one, at) => (at === 1 && one === undefined ? undefined : `${one}`));
+    // Without a scheme it is no URL in any version, and rules may well ask about such a text.
+    const mayBeUrl = texts.some((text) => text?.includes(':'));
+    if (this.#isStrict && mayBeUrl && !texts.every((text) => text === undefined || isPortableUrl(text)))
+      this.#check('this URL', URL_TEXT);
+    return texts;
   }
 
   #intl(original: object): unknown {
@@ -118,7 +174,8 @@ class GlobalGuard implements Guard {
       this.#check('Date.now()', CLOCK);
       return Reflect.get(original, 'now')();
     };
-    const parse = (text: unknown): unknown => {
+    const parse = (given: unknown): unknown => {
+      const text = this.#isStrict ? `${given}` : given;
       this.#checkDateText(text);
       return Reflect.get(original, 'parse')(text);
     };
@@ -131,17 +188,30 @@ class GlobalGuard implements Guard {
       construct: (target, args, newTarget) => {
         if (args.length === 0) this.#check('new Date()', CLOCK);
         else if (args.length > 1) this.#check('new Date(year, month)', ZONE);
-        else this.#checkDateText(args[0]);
-        return Reflect.construct(target, args, newTarget);
+        const value = args.length === 1 && this.#isStrict ? dateArgument(args[0]) : args[0];
+        if (args.length === 1) this.#checkDateText(value);
+        return Reflect.construct(target, args.length === 1 ? [value] : args, newTarget);
       },
     });
   }
 
   /** Every other text is read in the member's own time zone, or as the engine likes. */
   #checkDateText(text: unknown): void {
-    if (typeof text === 'string' && !/^\d{4}(?:-\d\d){0,2}(?:T[\d:.]+(?:Z|[+-]\d\d:\d\d))?$/.test(text))
-      this.#check('a date without a time zone', 'write it as 2030-01-31 or 2030-01-31T12:00:00Z');
+    if (typeof text !== 'string') return;
+    if (!/^\d{4}(?:-\d\d){0,2}(?:T[\d:.]+(?:Z|[+-]\d\d:\d\d))?$/.test(text))
+      this.#check('a date without a time zone', DATE_TEXT);
+    else if (this.#isStrict && !isPortableDate(text)) this.#check('a date that does not exist', DATE_TEXT);
   }
+}
+
+/** Converts an object as `new Date(object)` would: a list such as `['2030-01-31T12:00']` becomes text. */
+function dateArgument(given: unknown): unknown {
+  if (Object(given) !== given || types.isDate(given)) return given;
+  const object = given as Record<PropertyKey, Callable | undefined>;
+  const convert = object[Symbol.toPrimitive];
+  if (convert !== undefined) return convert.call(object, 'default');
+  const value = typeof object.valueOf === 'function' ? object.valueOf() : object;
+  return Object(value) === value ? `${given}` : value;
 }
 
 function trapOf(owner: object, key: string, standInFor: Trap['standInFor']): Trap[] {

@@ -267,7 +267,7 @@ export class Machine {
     assert(migration !== null && transactor !== undefined, 'a machine migrates after a change of version');
     // Not at the change itself: a member may pass that without having the new rules.
     if (migration.steps === 0 && transactor.rules.resetTime === true) this.#resetTime();
-    const done = this.#options.platform.guard.during(() =>
+    const done = this.#guarded(() =>
       transactor.run((tx) =>
         transactor.rules.migrate?.(tx, readText(migration.cursor), {
           state: this.state,
@@ -437,7 +437,7 @@ export class Machine {
     const isOwn = from === this.#options.self;
     const bytesEach = Math.floor(payload.length / commands.length);
     const applySigned = commands[0]?.signed && this.#signedIn(message, transactor);
-    guard.during(() => {
+    this.#guarded(() => {
       for (let position = first; position < commands.length; position += 1) {
         // The caller reads its clock, which the rules may not.
         guard.lifted = true;
@@ -566,7 +566,7 @@ export class Machine {
     // A faulty member can move the time in steps of a millisecond, which must not call the rules for each.
     if (transactor?.rules.onTick === undefined || Math.floor(now / tickMs) <= Math.floor(before / tickMs))
       return;
-    const done = this.#options.platform.guard.during(() =>
+    const done = this.#guarded(() =>
       transactor.run((tx) => transactor.rules.onTick?.(tx, now, { log: this.#logged.log })),
     );
     const count = (this.#tickFailure?.count ?? 0) + 1;
@@ -634,6 +634,10 @@ export class Machine {
     return this.#state.freeze();
   }
 
+  #guarded<Value>(run: () => Value): Value {
+    return this.#options.platform.guard.during(run, this.#revision.hasStrictGuard);
+  }
+
   #drain(): readonly Step[] {
     const steps = this.#steps;
     const logged = this.#logged.take();
@@ -658,9 +662,7 @@ export class Machine {
   #writeInitial(): void {
     const transactor = this.#transactor;
     if (transactor?.rules.initial === undefined) return;
-    const done = this.#options.platform.guard.during(() =>
-      transactor.run((tx) => transactor.rules.initial?.(tx)),
-    );
+    const done = this.#guarded(() => transactor.run((tx) => transactor.rules.initial?.(tx)));
     if (!done.accepted) throw this.#failed('`initial`', done.thrown, 'nothing was written');
     if (done.output !== '')
       throw this.#usage(

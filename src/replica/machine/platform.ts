@@ -1,7 +1,10 @@
 /** Makes what differs among members throw, while rules run. */
 export interface Guard {
-  /** Calls `run` under the guard, and restores everything however it ends. */
-  during<Value>(run: () => Value): Value;
+  /**
+   * Calls `run` under the guard, and restores everything however it ends. With `isStrict` false it lets pass what the first
+   * revision of a machine lets pass: odd dates, any URL, and `Temporal`.
+   */
+  during<Value>(run: () => Value, isStrict?: boolean): Value;
   /** While true the guarded functions work as usual: the store may need a clock. */
   lifted: boolean;
   /** How often it has thrown. The count shows an objection even if the rules catch it. */

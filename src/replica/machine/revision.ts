@@ -14,6 +14,8 @@ const MIB = 1_048_576;
 export interface Revision {
   readonly number: number;
   readonly limits: ReadLimits;
+  /** Whether the guard also refuses odd dates, odd URLs and the clock of `Temporal`. */
+  readonly hasStrictGuard: boolean;
   /** Returns what counts of a call's cost, if the place where the call ended may differ between processes. */
   readonly costOf: (cost: Cost, cutBy: Cut) => Cost;
 }
@@ -33,6 +35,7 @@ export type Cut = 'stack' | 'limit' | 'guard';
  */
 export const FIRST_REVISION: Revision = {
   number: 1,
+  hasStrictGuard: false,
   limits: { reads: 5_000_000, length: 1_024 * MIB, rangeLength: 128 * MIB },
   costOf: (cost, cutBy) =>
     cutBy === 'stack' ? { work: levelled(cost.work), readWork: levelled(cost.readWork) } : cost,
@@ -45,6 +48,7 @@ function levelled(work: number): number {
 
 export const LATEST_REVISION: Revision = {
   number: 2,
+  hasStrictGuard: true,
   limits: { reads: 200_000, length: 64 * MIB, rangeLength: 64 * MIB },
   // One recursion can end at the limit in one process and with the stack in another, so both cost the same. The guard may object
   // at one member only, which must not pause itself and send again what the others have applied.
