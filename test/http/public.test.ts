@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { replicate, serializeClusterDefinition, serveHttp, servePublic } from '../../src/node/index.ts';
+import { replicate, serveHttp, servePublic } from '../../src/node/index.ts';
 import { hostMachine } from '../../src/node/replicate/index.ts';
 import { Allowance } from '../../src/node/server/http/public/allowance.ts';
 import { ClientAddresses } from '../../src/node/server/http/public/client-address.ts';
@@ -8,37 +8,7 @@ import { checkRules } from '../../src/replica/index.ts';
 import { audit, verifyOutcome, verifySeal, verifyValue } from '../../src/verify.ts';
 import { TestCluster, until } from '../node/kit.ts';
 import { ledger, newClient } from '../replica/signing.ts';
-
-const COMMANDS = '/v1/machines/state/commands';
-const PAY = { to: 'bob', amount: 30 };
-
-/** Real members with the ledger and a private machine. */
-async function members(count = 1) {
-  const nodes = await new TestCluster({ members: count, ordered: true }).startAll();
-  const machines = await Promise.all(nodes.map((node) => replicate(node, ledger({ tickMs: 50 }))));
-  await Promise.all(nodes.map((node) => replicate(node, { name: 'private', transact: () => 1 })));
-  const seal = await machines[0].clients.seal({ time: 1 });
-  await Promise.all(machines.map(({ clients }) => clients.seal({ time: 1 })));
-  const trust = { cluster: serializeClusterDefinition(nodes[0].current.definition), machine: 'state' };
-  return { nodes, machines, seal, trust };
-}
-
-async function listen(node, options = {}) {
-  const server = await servePublic(node, { listen: '127.0.0.1:0', ...options });
-  onTestFinished(() => server.close());
-  const ask = async (path, init = {}) => {
-    const response = await fetch(`http://${server.address}${path}`, init);
-    const text = await response.text();
-    const isJson = response.headers.get('content-type')?.includes('json');
-    return { status: response.status, headers: response.headers, body: isJson ? JSON.parse(text) : text };
-  };
-  const post = (path, body, headers = {}) =>
-    ask(path, { method: 'POST', body: JSON.stringify(body), headers });
-  return { address: server.address, ask, post };
-}
-
-const proofOf = (key, more = '') =>
-  `/v1/machines/state/proof?key=${encodeURIComponent(JSON.stringify(key))}${more}`;
+import { COMMANDS, listen, members, PAY, proofOf } from './public-kit.ts';
 
 test('a client pays through one member, repeats through another, and verifies all that it is told', async () => {
   const { nodes, trust } = await members(4);

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { clearTimeout, setTimeout } from 'node:timers';
-import { JsonError, parseExactJson } from '../../../base/index.ts';
+import { JsonError, onAbort, parseExactJson, type Signal } from '../../../base/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { HttpProblem } from './problem.ts';
 import type { HttpConnection } from './route.ts';
@@ -36,33 +36,45 @@ export class BodyBudget {
   }
 }
 
-/** The part of a `BodyBudget` that one request uses. */
-export interface BodyShare {
+/** The limits under which one body is read. */
+export interface BodyLimits {
   readonly timeoutMs: number;
-  /** False if there is no room for this many more bytes. A single request always gets room. */
+  /** Default: any number. */
+  readonly chunksMax?: number;
+  /** Fires if the memory is taken back. */
+  readonly revoked?: Signal;
+  /** False if there is no room for this many more bytes. */
   take(bytes: number): boolean;
+}
+
+/** The part of a `BodyBudget` that one request uses. A single request always gets room. */
+export interface BodyShare extends BodyLimits {
   release(): void;
 }
 
 /**
- * Reads the body of a request, and checks its length meanwhile.
- * @throws HttpProblem 408 if it stops arriving, 413 beyond `bytesMax`, 429 when `share` has no room
+ * Reads the body of a request, and checks its length meanwhile. The chunks are copied into one buffer, since each of them takes
+ * hundreds of bytes however short it is.
+ * @throws HttpProblem 400 for too many chunks, 408 if it stops arriving, 413 beyond `bytesMax`, 429 when `share` has no room
  * @throws QuorumcastError ERR_ABORTED if the client disconnected
  */
-export function readBody(incoming: IncomingMessage, bytesMax: number, share: BodyShare): Promise<Buffer> {
-  const announced = Number(incoming.headers['content-length'] ?? 0);
+export function readBody(incoming: IncomingMessage, bytesMax: number, share: BodyLimits): Promise<Buffer> {
+  const announced = Number(incoming.headers['content-length'] ?? bytesMax);
   if (announced > bytesMax) return Promise.reject(tooLarge(bytesMax));
+  const { timeoutMs, chunksMax = Number.POSITIVE_INFINITY, revoked } = share;
   return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = [];
+    let buffer = Buffer.alloc(0);
     let bytes = 0;
-    const timer = setTimeout(
-      () => fail(new HttpProblem(408, 'the body did not come in time')),
-      share.timeoutMs,
-    );
+    let chunks = 0;
+    const timer = setTimeout(() => fail(new HttpProblem(408, 'the body did not come in time')), timeoutMs);
+    const forget = revoked && onAbort(revoked, () => fail(noRoom()));
     const settle = (act: () => void): void => {
       clearTimeout(timer);
+      forget?.();
       incoming.off('data', onData).off('end', onEnd).off('close', onGone).off('error', onGone);
       act();
+      // The stack trace of an error keeps this scope alive.
+      buffer = Buffer.alloc(0);
     };
     const fail = (error: Error): void => {
       settle(() => {
@@ -71,19 +83,34 @@ export function readBody(incoming: IncomingMessage, bytesMax: number, share: Bod
         reject(error);
       });
     };
-    const onData = (chunk: Buffer): void => {
-      bytes += chunk.length;
-      if (bytes > bytesMax) fail(tooLarge(bytesMax));
-      else if (!share.take(chunk.length)) fail(noRoom());
-      else chunks.push(chunk);
+    const makeRoom = (needed: number): boolean => {
+      if (needed <= buffer.length) return true;
+      const capacity = Math.max(needed, Math.min(announced, 2 * buffer.length));
+      if (!share.take(capacity - buffer.length)) return false;
+      buffer = Buffer.concat([buffer], capacity);
+      return true;
     };
-    const onEnd = (): void => settle(() => resolve(Buffer.concat(chunks, bytes)));
+    const onData = (chunk: Buffer): void => {
+      chunks += 1;
+      if (bytes + chunk.length > bytesMax) fail(tooLarge(bytesMax));
+      else if (chunks > chunksMax) fail(tooManyChunks(chunksMax));
+      else if (!makeRoom(bytes + chunk.length)) fail(noRoom());
+      else bytes += chunk.copy(buffer, bytes);
+    };
+    const onEnd = (): void =>
+      settle(() => resolve(bytes === buffer.length ? buffer : Buffer.from(buffer.subarray(0, bytes))));
     const onGone = (): void => {
       settle(() =>
         reject(new QuorumcastError('ERR_ABORTED', 'the client went away before its request ended')),
       );
     };
     incoming.on('data', onData).on('end', onEnd).on('close', onGone).on('error', onGone);
+  });
+}
+
+function tooManyChunks(chunksMax: number): HttpProblem {
+  return new HttpProblem(400, `the body comes in more than ${chunksMax} chunks`, {
+    hint: 'write it at once, with Content-Length',
   });
 }
 

@@ -5,7 +5,7 @@ import {
   type ServerResponse,
   STATUS_CODES,
 } from 'node:http';
-import { type AddressInfo, isIPv4 } from 'node:net';
+import { type AddressInfo, isIPv4, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import { getRequestListener } from '@hono/node-server';
@@ -19,9 +19,11 @@ import { isToken } from '../token.ts';
 import { createApp, problemResponse } from './app.ts';
 import { BodyBudget } from './body.ts';
 import { EventHub } from './event-hub.ts';
+import { FairPool, takePlace } from './fair-pool.ts';
 import { type GuardOptions, guard, TokenCheck } from './guard.ts';
 import { HTTP_LIMITS_DEFAULT, type HttpLimits } from './limits.ts';
 import { HttpProblem, logRefusal, problemOf, problemParts } from './problem.ts';
+import { rareWarnings } from './rare-warnings.ts';
 import { ResponseBudget } from './response-budget.ts';
 import type { Api } from './route.ts';
 import { ROUTES } from './routes/index.ts';
@@ -68,9 +70,12 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   const api = apiOf(options, ROUTES, closing.signal);
   const check = options.token === undefined ? undefined : new TokenCheck(options.token);
   const guardOptions = guardOf(listen, options.allowedHosts ?? []);
-  const server = serverOf(api, check, (incoming) => {
-    guard(incoming, guardOptions);
-    return true;
+  const server = serverOf(api, check, {
+    connect: connectionLimit(api),
+    admit: (incoming) => {
+      guard(incoming, guardOptions);
+      return true;
+    },
   });
   const bound = await bind(server, listen);
   if (options.token === undefined && !isLoopback(bound.host)) {
@@ -120,12 +125,28 @@ function takeSamples({ node, metrics, closing }: Api): void {
   closing.addEventListener('abort', () => clearInterval(timer));
 }
 
-/** `admit` sees each request first. It throws a problem, or returns false if it answers by itself. */
-export function serverOf(
-  api: Api,
-  check: TokenCheck | undefined,
-  admit: (incoming: IncomingMessage, outgoing: ServerResponse) => boolean,
-): Server {
+/** Closes the connections for which there is no place. One address cannot keep probes and other hosts out. */
+function connectionLimit({ limits: { connections }, logger }: Api): Admission['connect'] {
+  const pool = new FairPool(connections);
+  const warn = rareWarnings(logger);
+  return (socket) => {
+    if (takePlace(pool, socket.remoteAddress ?? '', socket)) return;
+    warn('http.full', { connections });
+    socket.destroy();
+  };
+}
+
+/** What decides about connections and requests before the routes see them. */
+export interface Admission {
+  /** Sees each new connection, and may destroy it. */
+  connect(socket: Socket): void;
+  /** Sees each request when its headers are read. */
+  arrive?(incoming: IncomingMessage, outgoing: ServerResponse): void;
+  /** Sees each request when it has its turn. It throws a problem, or returns false if it answers by itself. */
+  admit(incoming: IncomingMessage, outgoing: ServerResponse): boolean;
+}
+
+export function serverOf(api: Api, check: TokenCheck | undefined, admission: Admission): Server {
   const { limits, logger } = api;
   const app = createApp(api, check);
   const listener = getRequestListener(app.fetch, {
@@ -144,7 +165,7 @@ export function serverOf(
     stuck.watch(outgoing);
     harden(outgoing);
     try {
-      if (!admit(incoming, outgoing)) return;
+      if (!admission.admit(incoming, outgoing)) return;
     } catch (error) {
       const problem = problemOf(error);
       logRefusal(logger, problem);
@@ -166,12 +187,14 @@ export function serverOf(
       connectionsCheckingInterval: limits.checkIntervalMs,
       requireHostHeader: false,
     },
-    (incoming, outgoing) => turns.enter(incoming.socket, outgoing, () => onRequest(incoming, outgoing)),
+    (incoming, outgoing) => {
+      admission.arrive?.(incoming, outgoing);
+      turns.enter(incoming.socket, outgoing, () => onRequest(incoming, outgoing));
+    },
   );
   server.timeout = limits.idleTimeoutMs;
-  server.maxConnections = limits.connections;
   server.maxHeadersCount = 100;
-  server.on('drop', () => logger.warn('http.full', { connections: limits.connections }));
+  server.on('connection', (socket) => admission.connect(socket));
   answerBadSockets(server, turns);
   server.once('listening', () => {
     const timer = setInterval(() => stuck.check(monotonicMs()), limits.checkIntervalMs).unref();

@@ -7,7 +7,7 @@ export interface PublicCounts {
   /** By status. */
   readonly requests: Map<number, number>;
   readonly commands: { accepted: number; refused: number; failed: number };
-  readonly limited: { address: number; key: number; connections: number };
+  readonly limited: { address: number; key: number; connections: number; total: number; memory: number };
   connections: number;
 }
 
@@ -19,7 +19,7 @@ export function publicCountsOf(node: Pick<QuorumcastNode, 'status'>): PublicCoun
   const counts = COUNTS.get(owner) ?? {
     requests: new Map(),
     commands: { accepted: 0, refused: 0, failed: 0 },
-    limited: { address: 0, key: 0, connections: 0 },
+    limited: { address: 0, key: 0, connections: 0, total: 0, memory: 0 },
     connections: 0,
   };
   COUNTS.set(owner, counts);
@@ -62,7 +62,7 @@ export const PUBLIC: readonly MetricDefinition[] = [
   by(
     'counter',
     'quorumcast_public_limited_total',
-    'What it has refused because of the limit for an address, a key or connections',
+    'What it has refused because of the limit for an address, a key, connections, all addresses or memory',
     'limit',
     ({ limited }) => Object.entries(limited),
   ),

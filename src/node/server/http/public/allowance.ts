@@ -2,6 +2,10 @@
 const BURST_SECONDS = 4;
 /** Names are free to make, so only the latest are kept: between this many and twice as many. */
 const NAMES_MAX = 65_536;
+/** This part of the bucket of all addresses is reserved for those that have used no more than this part of their own. */
+const RESERVE = 0.25;
+/** What a token costs an address when only that reserve is left. */
+const PRICE_MAX = 16;
 
 /** Keeps a value for each of the names that were used last. */
 export class Recent<Value> {
@@ -34,16 +38,70 @@ export class Allowance {
 
   /** Takes the tokens and returns 0 if at least `needed` are left. Otherwise returns the milliseconds until then. */
   take(name: string, tokens: number, needed = 1): number {
+    const waitMs = this.waitMs(name, needed);
+    if (waitMs === 0) this.charge(name, tokens);
+    return waitMs;
+  }
+
+  /** The milliseconds until `needed` tokens are left. */
+  waitMs(name: string, needed: number): number {
+    return Math.max(0, this.#refillMs(name) + needed * this.#msPerToken - BURST_SECONDS * 1_000);
+  }
+
+  /** The part of the bucket that is used up if `more` tokens are taken; above 1 in debt. */
+  used(name: string, more = 0): number {
+    return (this.#refillMs(name) + more * this.#msPerToken) / (BURST_SECONDS * 1_000);
+  }
+
+  #refillMs(name: string): number {
     const nowMs = this.#nowMs();
-    const waitMs =
-      (this.#fullAtMs.get(name) ?? nowMs) + needed * this.#msPerToken - nowMs - BURST_SECONDS * 1_000;
-    if (waitMs > 0) return waitMs;
-    this.charge(name, tokens);
-    return 0;
+    return Math.max(0, (this.#fullAtMs.get(name) ?? nowMs) - nowMs);
   }
 
   charge(name: string, tokens: number): void {
     const nowMs = this.#nowMs();
     this.#fullAtMs.set(name, Math.max(nowMs, this.#fullAtMs.get(name) ?? nowMs) + tokens * this.#msPerToken);
+  }
+}
+
+/** Which bucket is empty, and for how long. */
+export interface Denial {
+  readonly limit: 'address' | 'total';
+  readonly waitMs: number;
+}
+
+/**
+ * A bucket for each address, and one for all of them. Once that one is half empty, everything costs each address more and more.
+ * So the busiest addresses slow down first, and there are tokens left for those that ask little.
+ */
+export class SharedAllowance {
+  readonly #each: Allowance;
+  readonly #all: Allowance;
+  readonly #reserve: number;
+
+  /** Both rates are tokens a second. */
+  constructor(rate: number, totalRate: number, nowMs: () => number) {
+    this.#each = new Allowance(rate, nowMs);
+    this.#all = new Allowance(totalRate, nowMs);
+    this.#reserve = RESERVE * BURST_SECONDS * totalRate;
+  }
+
+  /** Takes the tokens if at least `needed` are left in both buckets. */
+  take(address: string, tokens: number, needed = 1): Denial | undefined {
+    const isModest = this.#each.used(address, tokens) <= RESERVE;
+    const ownMs = this.#each.waitMs(address, needed);
+    const totalMs = this.#all.waitMs('', isModest ? needed : needed + this.#reserve);
+    if (ownMs > 0) return { limit: 'address', waitMs: ownMs };
+    if (totalMs > 0) return { limit: 'total', waitMs: totalMs };
+    this.charge(address, tokens);
+    this.#all.charge('', tokens);
+    return undefined;
+  }
+
+  /** Charges only the address. Such costs have no bound, so one address could put all others into debt. */
+  charge(address: string, tokens: number): void {
+    if (tokens === 0) return;
+    const pressure = Math.min(1, Math.max(0, (this.#all.used('') - 0.5) / (0.5 - RESERVE)));
+    this.#each.charge(address, tokens * (1 + pressure * (PRICE_MAX - 1)));
   }
 }

@@ -24,8 +24,8 @@ export class ClientAddresses {
   }
 
   /**
-   * Returns the name under which a client's requests are counted. Each proxy appends the address that it saw to X-Forwarded-For,
-   * so the header is read from its end, and believed only as far as known proxies have written it.
+   * Returns the name under which a client's requests are counted. Each proxy must append the address that it saw to X-Forwarded-For
+   * (nginx does not by default). The header is read from its end, and believed only as far as known proxies have written it.
    */
   clientOf(peer: string, forwardedFor?: string): string {
     let address = peer;
@@ -46,7 +46,8 @@ function familyOf(address: string): 'ipv4' | 'ipv6' {
 
 /** One customer of a provider has a whole /64 of IPv6, which therefore counts as one address. */
 function networkOf(address: string): string {
-  if (!address.includes(':')) return address;
+  // The name is kept for long, and a substring would keep the whole header in memory.
+  if (!address.includes(':')) return address.split('.').join('.');
   // A URL writes every address in one way, with hexadecimal groups alone.
   const [head = [], tail = []] = new URL(`http://[${address.replace(/%.*/, '')}]`).hostname
     .slice(1, -1)

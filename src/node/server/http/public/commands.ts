@@ -4,18 +4,21 @@ import { COMMAND_GRACE_MS, type SignedCommand } from '../../../../proof/index.ts
 import { VALUE_DEPTH_MAX } from '../../../../state/index.ts';
 import { CLOCK } from '../../../platform/clock.ts';
 import type { AnyMachine } from '../../../replicate/index.ts';
-import { parseJson, readBody } from '../body.ts';
+import { parseJson } from '../body.ts';
 import { MACHINE, TIMEOUT, within } from '../machine-access.ts';
 import { HttpProblem } from '../problem.ts';
 import { type HttpConnection, jsonResponse, type Route, route } from '../route.ts';
 import { PUBLIC_SCHEMAS } from '../schemas.ts';
 import { respondText, STATE_ANSWER_BYTES_MAX } from '../state-json.ts';
+import { BODY_BYTES_MAX, type HeldRequest } from './held-request.ts';
 import { offeredMachine, type PublicParts, publicProblem } from './offer.ts';
 import { atOnce } from './settings.ts';
 
 /** A body has so many bytes besides its command. */
 const FIELDS_BYTES = 1_024;
-const LIST_BYTES = 262_144;
+/** Parsed JSON takes about this much memory for each byte, and for each value. `[{},{}]` grows twentyfold. */
+const PARSED_BYTES_PER_BYTE = 2;
+const PARSED_BYTES_PER_VALUE = 64;
 /** A list puts three levels around each command. */
 const LIST_LEVELS = 3;
 /** A command costs one token for each time so long that members must remember it, */
@@ -44,10 +47,10 @@ export function commandRoutes(parts: PublicParts): Route[] {
     answers: { 200: jsonResponse('SignedOutcome', 'Its result, or the code of its refusal') },
     problems: [404, 409, 410, 413, 504],
     handle: (call) =>
-      withBody(call, bodyBytes, PUBLIC_SCHEMAS.SignedCommand, (signed) => {
+      withBody(parts.gate.held(call.incoming), bodyBytes, PUBLIC_SCHEMAS.SignedCommand, (signed) => {
         const machine = offeredMachine(call.api, call.path.machine);
         parts.gate.take(call.incoming, costOf(signed, parts) - 1);
-        return untilOutcome(call, call.query.timeout, async (signal) =>
+        return untilOutcome(parts, call, call.query.timeout, async (signal) =>
           respondText(call, await relay(parts, call, machine, signed, signal)),
         );
       }),
@@ -64,68 +67,79 @@ export function commandRoutes(parts: PublicParts): Route[] {
     answers: { 200: jsonResponse('SignedOutcomes', 'What came of each command') },
     problems: [404, 413],
     handle: (call) =>
-      withBody(call, LIST_BYTES, PUBLIC_SCHEMAS.SignedCommands, ({ commands }) => {
-        if (commands.length > listMax)
-          throw new HttpProblem(413, `this member takes at most ${listMax} commands in a list`, {
-            code: 'ERR_PAYLOAD_TOO_LARGE',
-            hint: 'send shorter lists',
+      withBody(
+        parts.gate.held(call.incoming),
+        BODY_BYTES_MAX,
+        PUBLIC_SCHEMAS.SignedCommands,
+        ({ commands }) => {
+          if (commands.length > listMax)
+            throw new HttpProblem(413, `this member takes at most ${listMax} commands in a list`, {
+              code: 'ERR_PAYLOAD_TOO_LARGE',
+              hint: 'send shorter lists',
+            });
+          const machine = offeredMachine(call.api, call.path.machine);
+          parts.gate.take(
+            call.incoming,
+            commands.reduce((sum, signed) => sum + costOf(signed, parts), -1),
+          );
+          return untilOutcome(parts, call, call.query.timeout, async (signal) => {
+            let room = STATE_ANSWER_BYTES_MAX;
+            const outcomes = commands.map(async (signed) => {
+              try {
+                const text = await relay(parts, call, machine, signed, signal);
+                room -= text.length;
+                if (room < 0) throw noRoom();
+                parts.gate.held(call.incoming).hold(text.length);
+                return text;
+              } catch (error) {
+                return JSON.stringify({ problem: publicProblem(error) });
+              }
+            });
+            return respondText(call, `{"outcomes":[${(await Promise.all(outcomes)).join()}]}`);
           });
-        const machine = offeredMachine(call.api, call.path.machine);
-        parts.gate.take(
-          call.incoming,
-          commands.reduce((sum, signed) => sum + costOf(signed, parts), -1),
-        );
-        return untilOutcome(call, call.query.timeout, async (signal) => {
-          let room = STATE_ANSWER_BYTES_MAX;
-          const outcomes = commands.map(async (signed) => {
-            try {
-              const text = await relay(parts, call, machine, signed, signal);
-              room -= text.length;
-              if (room < 0) throw noRoom();
-              return text;
-            } catch (error) {
-              return JSON.stringify({ problem: publicProblem(error) });
-            }
-          });
-          return respondText(call, `{"outcomes":[${(await Promise.all(outcomes)).join()}]}`);
-        });
-      }),
+        },
+      ),
   });
   return [one, many];
 }
 
-/** Reads a body of JSON, whatever type it claims. It counts against the memory of all bodies until `use` has ended. */
+/** Parses the body as JSON, whatever type it claims. */
 async function withBody<Body>(
-  { api, incoming }: HttpConnection,
+  request: HeldRequest,
   bytesMax: number,
   schema: v.GenericSchema<unknown, Body>,
   use: (body: Body) => Promise<Response>,
 ): Promise<Response> {
   const hint = 'a signed command has "log", "client", "id", "expires", "version", "command" and "signature"';
-  const share = api.bodies.open();
-  try {
-    const bytes = await readBody(incoming, bytesMax, share).catch((error: unknown) => {
-      throw error instanceof HttpProblem && error.status === 413 ? tooLong('the body', bytesMax) : error;
-    });
-    const body = parseJson(bytes, { nestingMax: VALUE_DEPTH_MAX + LIST_LEVELS, hint });
-    const parsed = v.safeParse(schema, body, { abortEarly: true });
-    if (parsed.success) return await use(parsed.output);
-    const [issue] = parsed.issues;
-    throw new HttpProblem(400, `${v.getDotPath(issue) ?? 'the body'}: ${issue.message}`.slice(0, 256), {
-      hint,
-    });
-  } finally {
-    share.release();
-  }
+  const bytes = await request.body().catch((error: unknown) => {
+    throw error instanceof HttpProblem && error.status === 413 ? tooLong('the body', bytesMax) : error;
+  });
+  if (bytes.length > bytesMax) throw tooLong('the body', bytesMax);
+  request.hold(parsedBytes(bytes));
+  const body = parseJson(bytes, { nestingMax: VALUE_DEPTH_MAX + LIST_LEVELS, hint });
+  const parsed = v.safeParse(schema, body, { abortEarly: true });
+  if (parsed.success) return use(parsed.output);
+  const [issue] = parsed.issues;
+  throw new HttpProblem(400, `${v.getDotPath(issue) ?? 'the body'}: ${issue.message}`.slice(0, 256), {
+    hint,
+  });
+}
+
+/** Estimates the memory of a JSON text once it is parsed. Each value but the first follows a comma, a colon or a bracket. */
+function parsedBytes(json: Buffer): number {
+  let values = 1;
+  for (const byte of json) if (byte === 0x2c || byte === 0x3a || byte === 0x5b) values += 1;
+  return PARSED_BYTES_PER_BYTE * json.length + PARSED_BYTES_PER_VALUE * values;
 }
 
 /** A result is paid for when it is known, so neither a short timeout nor hanging up ends the wait for it. */
 function untilOutcome(
-  { api }: HttpConnection,
+  { gate }: PublicParts,
+  { api, incoming }: HttpConnection,
   timeoutMs: number,
   work: (signal: AbortSignal) => Promise<Response>,
 ): Promise<Response> {
-  return within({ api, gone: api.closing }, Math.max(timeoutMs, TIMEOUT_MS_MIN), work);
+  return within({ api, gone: gate.held(incoming).evicted }, Math.max(timeoutMs, TIMEOUT_MS_MIN), work);
 }
 
 /** The tokens that a command takes from its address. @throws HttpProblem 413 */

@@ -1,3 +1,4 @@
+import { abortError } from '../../../../api/index.ts';
 import { whole } from '../fields.ts';
 import { MACHINE, TIMEOUT, within } from '../machine-access.ts';
 import { describeApi } from '../openapi.ts';
@@ -12,6 +13,8 @@ import { offeredMachine, offeredMachines, type PublicParts, publicProblem } from
 
 /** Reading payloads can ask the disk and all peers. */
 const PAYLOADS_TOKENS = 4;
+/** Payloads are read, and then copied into the answer. */
+const PAYLOADS_COPIES = 2;
 
 const RECENT = {
   index: whole(
@@ -53,8 +56,9 @@ export function publicRoutes(parts: PublicParts): Route[] {
     open: true,
     problems: [...(one.problems ?? []), 429],
     run: async (call) => {
+      const request = parts.gate.held(call.incoming);
       try {
-        return await one.run(call);
+        return await request.handle(() => one.run({ ...call, gone: request.gone }));
       } catch (error) {
         const problem = publicProblem(error);
         // A bug is logged with its cause.
@@ -165,12 +169,18 @@ function proof({ settings: { values } }: PublicParts): Route {
   });
 }
 
+/** An address gets one such answer made at a time, and its memory counts for that address. */
 function costly(one: Route, { gate }: PublicParts): Route {
   return {
     ...one,
     run: (call) => {
+      const request = gate.held(call.incoming);
+      const take = (bytes: number): undefined => void request.hold(PAYLOADS_COPIES * bytes);
       gate.take(call.incoming, PAYLOADS_TOKENS);
-      return one.run(call);
+      return gate.inTurn(call.incoming, () => {
+        if (call.gone.aborted) throw abortError(call.gone, 'reading payloads');
+        return one.run({ ...call, share: { ...call.share, take } });
+      });
     },
   };
 }

@@ -26,7 +26,7 @@ export interface PublicServer {
 }
 
 /** Strangers get less patience than the operator, and more connections. */
-const LIMITS = { connections: 4_096, pipelined: 4, requestTimeoutMs: 10_000 };
+const LIMITS = { connections: 4_096, pipelined: 4, requestTimeoutMs: 10_000, memoryBytes: 134_217_728 };
 
 /**
  * Serves clients that sign their commands and verify their answers. It shares no route that changes or describes the member with
@@ -39,7 +39,7 @@ export async function startPublic(options: PublicOptions): Promise<PublicServer>
   const settings = publicSettings(options);
   const cors = new Cors(settings.origins);
   const counts = publicCountsOf(node);
-  const gate = new Gate(settings, counts, logger);
+  const gate = new Gate(settings, LIMITS, counts, logger);
   const closing = new AbortController();
   // A stranger's refused request is no news for the operator: the metrics count it.
   const quiet: Logger = {
@@ -50,15 +50,18 @@ export async function startPublic(options: PublicOptions): Promise<PublicServer>
   };
   const routes = publicRoutes({ settings, gate, counts });
   const api = apiOf({ ...options, logger: quiet, limits: LIMITS }, routes, closing.signal);
-  const server = serverOf(api, undefined, (incoming, outgoing) => {
-    // Pages must be able to read a 429 too, so their headers are set first.
-    const refusal = cors.allow(incoming, outgoing);
-    if (!gate.admit(incoming, outgoing)) return false;
-    if (refusal !== undefined) throw refusal;
-    requireTarget(incoming);
-    return true;
+  const server = serverOf(api, undefined, {
+    connect: (socket) => gate.connect(socket),
+    arrive: (incoming, outgoing) => gate.arrive(incoming, outgoing),
+    admit: (incoming, outgoing) => {
+      // Pages must be able to read a 429 too, so their headers are set first.
+      const refusal = cors.allow(incoming, outgoing);
+      if (!gate.admit(incoming, outgoing)) return false;
+      if (refusal !== undefined) throw refusal;
+      requireTarget(incoming);
+      return true;
+    },
   });
-  server.on('connection', (socket) => gate.connect(socket));
   const address = formatAddress(await bind(server, listen));
   logger.info('http.public', { address, values: String(settings.values), record: String(settings.record) });
   let closed: Promise<void> | undefined;

@@ -1,0 +1,79 @@
+import type { Socket } from 'node:net';
+
+/** What one connection or request holds of a `FairPool`. */
+export interface PoolShare {
+  /** Changes its amount. Returns false, and keeps the amount, if there is no room or the share was released. */
+  resize(amount: number): boolean;
+  /** Idempotent. */
+  release(): void;
+}
+
+interface Holder {
+  amount: number;
+  /** The functions that evict its shares, oldest first. */
+  readonly evictions: Set<() => void>;
+}
+
+/**
+ * Divides a limited resource among addresses (max-min fairness). When it is used up, the address that holds most loses its
+ * oldest shares to one that holds less. So a few addresses cannot keep the others out.
+ */
+export class FairPool {
+  readonly #max: number;
+  readonly #holderMax: number;
+  readonly #holders = new Map<string, Holder>();
+  #used = 0;
+
+  /** `holderMax`: the most that one address may hold. */
+  constructor(max: number, holderMax = max) {
+    this.#max = max;
+    this.#holderMax = holderMax;
+  }
+
+  /** Opens an empty share. `onEvicted` is called after it was released in favour of another address, and must free what it stood for. */
+  open(address: string, onEvicted: () => void): PoolShare {
+    const holder = this.#holders.get(address) ?? { amount: 0, evictions: new Set() };
+    let held = 0;
+    const set = (amount: number): void => {
+      holder.amount += amount - held;
+      this.#used += amount - held;
+      held = amount;
+    };
+    const release = (): void => {
+      if (!holder.evictions.delete(evict)) return;
+      set(0);
+      if (holder.evictions.size === 0) this.#holders.delete(address);
+    };
+    const evict = (): void => {
+      release();
+      onEvicted();
+    };
+    holder.evictions.add(evict);
+    this.#holders.set(address, holder);
+    const resize = (amount: number): boolean => {
+      const fits = holder.evictions.has(evict) && (amount <= held || this.#makeRoom(holder, amount - held));
+      if (fits) set(amount);
+      return fits;
+    };
+    return { resize, release };
+  }
+
+  #makeRoom(holder: Holder, growth: number): boolean {
+    if (holder.amount + growth > this.#holderMax) return false;
+    while (this.#used + growth > this.#max) {
+      let largest = holder;
+      for (const other of this.#holders.values()) if (other.amount > largest.amount) largest = other;
+      const [evict] = largest.evictions;
+      if (evict === undefined || largest.amount <= holder.amount + growth) return false;
+      evict();
+    }
+    return true;
+  }
+}
+
+/** Gives a connection a place in the pool until it closes. Returns false if there is none for this address. */
+export function takePlace(pool: FairPool, address: string, socket: Socket): boolean {
+  const share = pool.open(address, () => socket.destroy());
+  socket.once('close', share.release);
+  return share.resize(1);
+}

@@ -1,0 +1,54 @@
+import type { Socket } from 'node:net';
+import { Trigger } from '../deadline.ts';
+import { FairPool, takePlace } from '../fair-pool.ts';
+
+/** One open connection of a public listener. */
+export interface Connection {
+  readonly closed: Trigger;
+  /** Its requests that have no complete answer yet; undefined before the first. */
+  requests: number | undefined;
+}
+
+/** Limits the connections of each address and of all together. Named proxies have places of their own. */
+export class Connections {
+  readonly #perAddress: number;
+  readonly #direct: FairPool;
+  readonly #proxied: FairPool;
+  readonly #states = new WeakMap<Socket, Connection>();
+  readonly #byAddress = new Map<string, Set<Socket>>();
+
+  constructor(total: number, perAddress: number) {
+    this.#perAddress = perAddress;
+    this.#direct = new FairPool(total);
+    this.#proxied = new FairPool(total);
+  }
+
+  of(socket: Socket): Connection {
+    const known = this.#states.get(socket);
+    if (known !== undefined) return known;
+    const connection = { closed: new Trigger(), requests: undefined };
+    socket.once('close', () => connection.closed.fire(undefined));
+    this.#states.set(socket, connection);
+    return connection;
+  }
+
+  /** Returns false if there is no place for it. */
+  addProxy(address: string, socket: Socket): boolean {
+    return takePlace(this.#proxied, address, socket);
+  }
+
+  /** Returns false if there is no place for it. An address at its limit gives up a connection that is only being kept alive. */
+  add(address: string, socket: Socket): boolean {
+    const sockets = this.#byAddress.get(address) ?? new Set();
+    if (sockets.size >= this.#perAddress) {
+      const idle = [...sockets].find((other) => this.#states.get(other)?.requests === 0);
+      if (idle === undefined) return false;
+      sockets.delete(idle.destroy());
+    }
+    this.#byAddress.set(address, sockets.add(socket));
+    socket.once('close', () => {
+      if (sockets.delete(socket) && sockets.size === 0) this.#byAddress.delete(address);
+    });
+    return takePlace(this.#direct, address, socket);
+  }
+}
