@@ -6,7 +6,9 @@ import {
   encodeKey,
   encodeValue,
   type Key,
+  MACHINE_SPACE,
   type ProvenValue,
+  proofStaysWithin,
   type StateReader,
   USER_SPACE,
 } from '../state/index.ts';
@@ -28,6 +30,8 @@ import type { ClientAccess, ProvenSeal, RelayOptions, SealOptions, SignedOutcome
 
 /** Rules choose the text of their refusals. */
 const MESSAGE_LENGTH_MAX = 1_024;
+
+type ProveOptions = NonNullable<Parameters<ClientAccess['prove']>[1]>;
 
 /** What a member does for clients that trust nobody: it relays their commands, and proves seals and values. */
 export class ClientDesk implements ClientAccess {
@@ -61,7 +65,7 @@ export class ClientDesk implements ClientAccess {
     );
   }
 
-  prove(key: Key, options: SealOptions = {}): Promise<ProvenValue & ProvenSeal> {
+  prove(key: Key, options: ProveOptions = {}): Promise<ProvenValue & ProvenSeal> {
     return this.#driven(this.#prove(key, options), 'the proof');
   }
 
@@ -167,10 +171,24 @@ export class ClientDesk implements ClientAccess {
     return check;
   }
 
-  async #prove(key: Key, options: SealOptions): Promise<ProvenValue & ProvenSeal> {
+  async #prove(key: Key, options: ProveOptions): Promise<ProvenValue & ProvenSeal> {
+    checkCall('prove', options, ['index', 'time', 'signal', 'shown']);
+    const { shown, ...recent } = options;
+    if (shown !== undefined && !Array.isArray(shown))
+      throw new QuorumcastError('ERR_USAGE', '`shown` is a list of the first parts of keys');
     const encoded = encodeKey(key, USER_SPACE);
-    return this.#atSeal('prove', options, (state) => {
+    const prefixes = shown?.map((part) => encodeKey([part], USER_SPACE));
+    if (prefixes?.some((prefix) => encoded.startsWith(prefix)) === false)
+      throw new QuorumcastError('ERR_FORBIDDEN', 'this member does not show this key');
+    return this.#atSeal('prove', recent, (state) => {
       const text = state.get(encoded);
+      // The machine's own keys hold only counters and the names of members.
+      if (
+        text === undefined &&
+        prefixes &&
+        !proofStaysWithin(state.trie, encoded, [MACHINE_SPACE, ...prefixes])
+      )
+        throw hiddenNeighbour();
       return {
         key: [...key],
         ...(text !== undefined && { value: JSON.parse(text) }),
@@ -286,6 +304,16 @@ function partOf(signed: SignedCommand): { readonly part: SignedPart; readonly js
       cause,
     });
   }
+}
+
+function hiddenNeighbour(): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_FORBIDDEN',
+    'the key has no value, but the proof of that would disclose a key that this member does not show',
+    {
+      hint: 'the rules can store a key on each side of the shown ones: see "Proofs of absence" in docs/public.md',
+    },
+  );
 }
 
 /** The text of an exception is for the operator, not for strangers. */

@@ -123,8 +123,15 @@ export interface ClientAccess<Result = unknown> {
   relay(signed: SignedCommand, options?: RelayOptions): Promise<SignedOutcome<Result>>;
   /** Resolves to the newest seal that a quorum has signed. @throws QuorumcastError ERR_NOT_READY; ERR_USAGE without a record */
   seal(options?: SealOptions): Promise<ProvenSeal>;
-  /** Proves the value of a key, or that it has none, at that seal. `verifyValue` checks it. @throws as `seal` */
-  prove(key: Key, options?: SealOptions): Promise<ProvenValue & ProvenSeal>;
+  /**
+   * Proves the value of a key, or that it has none, at that seal. `verifyValue` checks it. A proof of absence contains other keys.
+   * `shown` lists the first parts of the keys that the caller may see; by default it may see all.
+   * @throws QuorumcastError ERR_FORBIDDEN if the key is not shown, or if its proof would contain one that is not; as `seal`
+   */
+  prove(
+    key: Key,
+    options?: SealOptions & { readonly shown?: readonly string[] },
+  ): Promise<ProvenValue & ProvenSeal>;
 }
 
 /** A running state machine of either form. `state` is undefined with `transact`. */

@@ -23,7 +23,7 @@ export {
 export { MemoryBackend, MemoryStates, type RecordChanges } from './memory.ts';
 export { HASH_BYTES, type Path } from './nodes.ts';
 export { checkPiece, type Entry, type MadePiece, makePiece, PIECE_BYTES_MAX, type Piece } from './piece.ts';
-export { checkKeyProof } from './proof.ts';
+export { checkKeyProof, proofStaysWithin } from './proof.ts';
 export {
   PROOF_FILE_BYTES_MAX,
   type ProofFile,

@@ -1,4 +1,5 @@
 import { portableSha256, type Sha256 } from '../crypto/index.ts';
+import type { StoredLeaf } from './bucket.ts';
 import {
   type ByteString,
   fromByteString,
@@ -9,6 +10,7 @@ import {
   utf8Of,
 } from './byte-string.ts';
 import {
+  type Branch,
   BUCKET_KEYS_MAX,
   bucketHash,
   decodeBranch,
@@ -17,6 +19,7 @@ import {
   isBranch,
   isUnder,
   leafHash,
+  pathOf,
 } from './nodes.ts';
 import { childrenOf, type Located, type Trie } from './trie.ts';
 
@@ -28,21 +31,44 @@ const VERSION = '\x01';
  * leaves before and after its place follow, each as the hash of its value and its key.
  */
 export function proveKey(trie: Trie, key: ByteString): Uint8Array {
-  const parts: ByteString[] = [];
+  const { branches, leaves, neighbours } = wayTo(trie, key);
+  const parts = branches.map(encodeBranch);
+  if (leaves !== undefined) parts.push(leaves.map((leaf) => leaf.hash).join(''));
+  for (const leaf of neighbours) parts.push(trie.hash(trie.value(leaf)) + leaf.key);
+  return fromByteString(VERSION + parts.map((part) => u16(part.length) + part).join(''));
+}
+
+/**
+ * Tells whether the proof of a key spells out only keys that begin with one of these encoded prefixes. A proof of absence contains
+ * whole neighbouring keys, or the common beginning of the keys under its last branch.
+ */
+export function proofStaysWithin(trie: Trie, key: ByteString, prefixes: readonly ByteString[]): boolean {
+  const { branches, neighbours } = wayTo(trie, key);
+  const allowed = prefixes.map((prefix) => pathOf(prefix, 2 * prefix.length));
+  const spelled = [branches.at(-1)?.prefix ?? '', ...neighbours.map((leaf) => pathOf(leaf.key))];
+  return spelled.every((path) => allowed.some((other) => path.startsWith(other) || other.startsWith(path)));
+}
+
+/** What a proof is made of. `leaves` is undefined if the way ends at a branch. */
+interface Way {
+  readonly branches: readonly Branch[];
+  readonly leaves: readonly StoredLeaf[] | undefined;
+  readonly neighbours: readonly StoredLeaf[];
+}
+
+function wayTo(trie: Trie, key: ByteString): Way {
+  const branches: Branch[] = [];
   let node: Located | undefined = trie.root;
   while (node !== undefined && node.count > BUCKET_KEYS_MAX) {
     const branch = trie.branch(node);
-    parts.push(encodeBranch(branch));
+    branches.push(branch);
     node = childrenOf(branch).find(({ path }) => isUnder(key, path));
   }
-  if (node !== undefined) {
-    const leaves = trie.bucket(node);
-    parts.push(leaves.map((leaf) => leaf.hash).join(''));
-    const place = leaves.filter((leaf) => leaf.key < key).length;
-    const neighbours = leaves[place]?.key === key ? [] : leaves.slice(Math.max(0, place - 1), place + 1);
-    for (const leaf of neighbours) parts.push(trie.hash(trie.value(leaf)) + leaf.key);
-  }
-  return fromByteString(VERSION + parts.map((part) => u16(part.length) + part).join(''));
+  if (node === undefined) return { branches, leaves: undefined, neighbours: [] };
+  const leaves = trie.bucket(node);
+  const place = leaves.filter((leaf) => leaf.key < key).length;
+  const neighbours = leaves[place]?.key === key ? [] : leaves.slice(Math.max(0, place - 1), place + 1);
+  return { branches, leaves, neighbours };
 }
 
 /**

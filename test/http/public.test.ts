@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { replicate, serveHttp, servePublic } from '../../src/node/index.ts';
+import { replicate, serializeClusterDefinition, serveHttp, servePublic } from '../../src/node/index.ts';
 import { hostMachine } from '../../src/node/replicate/index.ts';
 import { Allowance } from '../../src/node/server/http/public/allowance.ts';
 import { ClientAddresses } from '../../src/node/server/http/public/client-address.ts';
@@ -249,4 +249,58 @@ test('a machine that has no state yet is busy, and one that does not exist is no
   await hostMachine(node, checkRules({ ...ledger({ tickMs: 50 }), initial }));
   expect((await ask('/v1/machines/state/seal')).status).toBe(503);
   expect((await ask('/v1/machines/other/seal')).status).toBe(404);
+});
+
+test('no proof of absence spells out a hidden key, and a key on each side of the shown ones makes all provable', async () => {
+  const [node] = await new TestCluster({ members: 1, ordered: true }).startAll();
+  const transact = (tx, keys) => {
+    for (const key of keys) tx.put(key, 1);
+  };
+  const machine = await replicate(node, ledger({ tickMs: 50, transact }));
+  const trust = { cluster: serializeClusterDefinition(node.current.definition), machine: 'state' };
+  const { ask } = await listen(node, { values: ['vouch'] });
+  const statusesAfter = async (keys) => {
+    await machine.submit(keys);
+    const asked = [
+      ['vouch', 'a'],
+      ['vouch', 'm'],
+      ['vouch', 'z'],
+    ];
+    const answers = await Promise.all(asked.map((key) => ask(proofOf(key, `&index=${machine.index}`))));
+    for (const { body } of answers.filter(({ status }) => status === 200)) {
+      expect(verifyValue(body, trust).index).toBe(body.index);
+      const proof = Buffer.from(body.proof, 'base64').toString('latin1');
+      expect(proof).not.toMatch(new RegExp(`anna|${Buffer.from('anna').toString('hex')}`));
+    }
+    return answers.map(({ status }) => status);
+  };
+  // All that these have in common is the prefix of one branch.
+  const many = Array.from({ length: 40 }, (_, at) => ['voucher', 'anna', at]);
+  expect(await statusesAfter(many)).toEqual([403, 403, 403]);
+  expect(await statusesAfter([['vouch', 'm']])).toEqual([200, 200, 200]);
+  await expect(machine.clients.prove(many[0], { shown: ['vouch'] })).rejects.toMatchObject({
+    code: 'ERR_FORBIDDEN',
+  });
+
+  // Here shown and hidden keys share a bucket.
+  const { ask: askOther } = await listen(node, { values: ['b'] });
+  const absent = async (keys) => {
+    await machine.submit(keys);
+    const asked = [
+      ['b', 'a'],
+      ['b', 'z'],
+    ];
+    return Promise.all(
+      asked.map(async (key) => (await askOther(proofOf(key, `&index=${machine.index}`))).status),
+    );
+  };
+  expect(
+    await absent([
+      ['a', 'anna'],
+      ['b', 'm'],
+      ['c', 'anna'],
+    ]),
+  ).toEqual([403, 403]);
+  expect(await absent([['b']])).toEqual([200, 403]);
+  expect(await absent([['b', '\u{10ffff}']])).toEqual([200, 200]);
 });

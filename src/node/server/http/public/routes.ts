@@ -144,13 +144,16 @@ const seal = route({
 });
 
 function proof({ settings: { values } }: PublicParts): Route {
-  const shown = new Set<unknown>(values === true ? ['*'] : values || []);
+  const parts = values === true ? ['*'] : values || [];
+  const only = parts.includes('*') ? {} : { shown: parts };
+  const shown = new Set<unknown>(parts);
   return route({
     method: 'GET',
     path: '/v1/machines/{machine}/proof',
     operationId: 'getSealedValue',
     summary: 'The value of a key at that seal, or its absence, with the proof',
-    description: 'Answers 403 unless the operator shows keys with this first part.',
+    description:
+      'Answers 403 unless the operator shows keys with this first part, and if a proof of absence would contain another key.',
     parameters: { path: { machine: MACHINE }, query: { key: KEY, ...RECENT } },
     answers: { 200: jsonResponse('SealedValue', 'What `verifyValue` takes') },
     problems: [404, 504],
@@ -162,7 +165,7 @@ function proof({ settings: { values } }: PublicParts): Route {
       return within(call, timeout, async (signal) =>
         respondText(
           call,
-          JSON.stringify({ machine, ...(await clients.prove(key, { index, time, signal })) }),
+          JSON.stringify({ machine, ...(await clients.prove(key, { index, time, signal, ...only })) }),
         ),
       );
     },
