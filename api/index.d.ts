@@ -1367,7 +1367,9 @@ interface ClientAccess<Result = unknown> {
     readonly accepted: boolean;
     relay(signed: SignedCommand, options?: RelayOptions): Promise<SignedOutcome<Result>>;
     seal(options?: SealOptions): Promise<ProvenSeal>;
-    prove(key: Key, options?: SealOptions): Promise<ProvenValue & ProvenSeal>;
+    prove(key: Key, options?: SealOptions & {
+        readonly shown?: readonly string[];
+    }): Promise<ProvenValue & ProvenSeal>;
 }
 interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown> extends Replicated<State, Command, Result> {
     readonly name: string;

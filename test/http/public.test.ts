@@ -131,6 +131,49 @@ test('pages of the allowed origins can read its answers, and others are refused'
     expect(await from(other)).toEqual([403, null, null]);
 });
 
+test('apps and extensions can be named as origins', async () => {
+  const { nodes } = await members();
+  const origins = [
+    'capacitor://localhost',
+    'tauri://localhost/',
+    'safari-web-extension://AB-12',
+    'moz-extension://*',
+  ];
+  const { ask } = await listen(nodes[0], { origins });
+  const allowed = async (origin) =>
+    (await ask('/', { headers: { origin } })).headers.get('access-control-allow-origin');
+  for (const origin of [
+    'capacitor://localhost',
+    'tauri://localhost',
+    'safari-web-extension://AB-12',
+    'moz-extension://7',
+  ])
+    expect(await allowed(origin)).toBe(origin);
+  for (const origin of ['capacitor://other', 'chrome-extension://7', 'https://localhost', 'null'])
+    expect(await allowed(origin)).toBe(null);
+  for (const wrong of ['https://*', 'capacitor://', 'capacitor://localhost/page', 'file://host', 'null'])
+    await expect(listen(nodes[0], { origins: [wrong] })).rejects.toMatchObject({ code: 'ERR_CONFIG' });
+});
+
+test('caches may keep full tiles once a quorum has signed them, and balancers their connections', async () => {
+  const { nodes } = await members();
+  const { ask } = await listen(nodes[0], { record: 'payloads' });
+  const caching = async (path) => {
+    const { status, headers } = await ask(`/v1/record/${path}`);
+    return `${status} ${headers.get('cache-control')}`;
+  };
+  await nodes[0].broadcastMany(Array(256).fill('m'), { waitFor: 'certified' });
+  for (const path of ['tile/0/000', 'tile/entries/000'])
+    expect(await caching(path)).toBe('200 public, max-age=600, s-maxage=3600');
+  for (const path of ['tile/0/000.p/7', 'checkpoint', 'payloads/000'])
+    expect(await caching(path)).toBe('200 no-store');
+  expect(await caching('tile/1/000')).toBe('404 no-store');
+
+  const { headers, body } = await ask('/openapi.json');
+  expect(headers.get('keep-alive')).toBe('timeout=65');
+  expect(new URL(body.servers[0].url, 'https://a.example/bank/openapi.json').pathname).toBe('/bank/');
+});
+
 test('size, key and address are limited, and nobody can use up the rate of another', async () => {
   const { nodes, seal } = await members();
   const { post, ask } = await listen(nodes[0], {

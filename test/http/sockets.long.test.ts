@@ -262,7 +262,7 @@ describe('starting', () => {
       streams: 128,
       headersTimeoutMs: 5_000,
       requestTimeoutMs: 30_000,
-      keepAliveTimeoutMs: 5_000,
+      keepAliveTimeoutMs: 65_000,
       checkIntervalMs: 1_000,
       heartbeatMs: 15_000,
     });

@@ -18,7 +18,7 @@ export interface HttpLimits {
   readonly headersTimeoutMs: number;
   /** From the same moment to the end of the body. */
   readonly requestTimeoutMs: number;
-  /** Between two requests on one connection. */
+  /** Between two requests on one connection. Balancers reuse a connection for 60 s, and answer 502 if it was closed meanwhile. */
   readonly keepAliveTimeoutMs: number;
   /** Without traffic in either direction. Also applies to clients that do not read. */
   readonly idleTimeoutMs: number;
@@ -42,7 +42,7 @@ export const HTTP_LIMITS_DEFAULT: HttpLimits = {
   streams: 128,
   headersTimeoutMs: 5_000,
   requestTimeoutMs: 30_000,
-  keepAliveTimeoutMs: 5_000,
+  keepAliveTimeoutMs: 65_000,
   idleTimeoutMs: 90_000,
   checkIntervalMs: 1_000,
   heartbeatMs: 15_000,

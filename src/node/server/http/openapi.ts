@@ -60,7 +60,8 @@ export function describeApi(
       description: about.description,
       license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     },
-    servers: [{ url: '/' }],
+    // Relative to this document, so that it holds below a path of a proxy too.
+    servers: [{ url: '.' }],
     paths,
     components: {
       schemas: componentSchemas(about),

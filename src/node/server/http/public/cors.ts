@@ -7,7 +7,11 @@ import { HttpProblem } from '../problem.ts';
 export class Cors {
   readonly #origins: ReadonlySet<string>;
 
-  /** `origins`: such as `https://shop.example`, `http://localhost:*` for any port, or `*`. @throws QuorumcastError ERR_CONFIG */
+  /**
+   * `origins`: such as `https://shop.example`, `capacitor://localhost`, `http://localhost:*` for any port,
+   * `moz-extension://*` for any host of a scheme that is not the web's, or `*`.
+   * @throws QuorumcastError ERR_CONFIG
+   */
   constructor(origins: readonly string[]) {
     this.#origins = new Set(origins.map(normalOrigin));
   }
@@ -19,16 +23,8 @@ export class Cors {
   ): HttpProblem | undefined {
     outgoing.setHeader('Vary', 'Origin');
     if (origin === undefined) return undefined;
-    const allowed = this.#origins;
-    const isAny = allowed.has('*');
-    if (
-      !(
-        isAny ||
-        allowed.has(origin) ||
-        allowed.has(`${origin.replace(/:\d+$/, '')}:*`) ||
-        isOwn(origin, host)
-      )
-    )
+    const isAny = this.#origins.has('*');
+    if (!(isAny || this.#isNamed(origin) || isOwn(origin, host)))
       return new HttpProblem(403, `pages of ${origin.slice(0, 256)} may not use this server`, {
         code: 'ERR_FORBIDDEN',
         hint: 'its operator can add them with --public-origins',
@@ -41,14 +37,26 @@ export class Cors {
     outgoing.setHeader('Access-Control-Max-Age', '7200');
     return undefined;
   }
+
+  #isNamed(given: string): boolean {
+    // Safari writes the ids of extensions in capitals.
+    const origin = given.toLowerCase();
+    const patterns = [origin, `${origin.replace(/:\d+$/, '')}:*`, origin.replace(/:\/\/.+$/, '://*')];
+    return patterns.some((pattern) => this.#origins.has(pattern));
+  }
 }
+
+/** Apps and extensions have schemes of their own. `URL` gives all of those the origin "null". */
+const APP_ORIGIN = /^(?!https?:|file:)[a-z][a-z0-9+.-]*:\/\/(?:\*|[a-z0-9._-]+(?::(?:\d{1,5}|\*))?)(?=\/?$)/i;
 
 function normalOrigin(given: string): string {
   if (given === '*') return given;
+  const [app] = APP_ORIGIN.exec(given) ?? [];
+  if (app !== undefined) return app.toLowerCase();
   const base = given.replace(/:\*$/, '');
   const url = /^https?:\/\/[^/*?#@]+\/?$/i.test(base) && URL.canParse(base) ? new URL(base) : undefined;
   if (url !== undefined) return base === given ? url.origin : `${url.origin}:*`;
-  throw new QuorumcastError('ERR_CONFIG', `"${given}" is not the origin of a web page`, {
-    hint: 'write for example https://shop.example, http://localhost:* for any port, or * for all pages',
+  throw new QuorumcastError('ERR_CONFIG', `"${given}" is not the origin of a web page or an app`, {
+    hint: 'write for example https://shop.example, capacitor://localhost, http://localhost:* for any port, or * for all pages',
   });
 }

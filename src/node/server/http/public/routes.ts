@@ -1,11 +1,21 @@
 import { abortError } from '../../../../api/index.ts';
+import { parseTilePath, TILE_WIDTH } from '../../../../proof/index.ts';
 import { whole } from '../fields.ts';
 import { MACHINE, TIMEOUT, within } from '../machine-access.ts';
 import { describeApi } from '../openapi.ts';
 import { HttpProblem } from '../problem.ts';
 import { jsonResponse, type Route, respond, route } from '../route.ts';
 import { KEY, keyIn } from '../routes/machines.ts';
-import { checkpoint, contents, epochFile, payloads, policy, receipt, tile } from '../routes/record.ts';
+import {
+  checkpoint,
+  contents,
+  epochFile,
+  payloads,
+  policy,
+  receipt,
+  recordOf,
+  tile,
+} from '../routes/record.ts';
 import { PUBLIC_SCHEMAS } from '../schemas.ts';
 import { respondText } from '../state-json.ts';
 import { commandRoutes } from './commands.ts';
@@ -15,6 +25,12 @@ import { offeredMachine, offeredMachines, type PublicParts, publicProblem } from
 const PAYLOADS_TOKENS = 4;
 /** Payloads are read, and then copied into the answer. */
 const PAYLOADS_COPIES = 2;
+
+/**
+ * A recovery can give a tile other contents, so none is cached for ever. An operator can purge a shared cache, but not those of
+ * browsers.
+ */
+const TILE_CACHING = 'public, max-age=600, s-maxage=3600';
 
 const RECENT = {
   index: whole(
@@ -30,7 +46,7 @@ const RECENT = {
 /** All routes of a public listener. What its operator does not show is there too, and says so. */
 export function publicRoutes(parts: PublicParts): Route[] {
   const { record } = parts.settings;
-  const entries = [tile, receipt].map((one) =>
+  const entries = [cacheable(tile), receipt].map((one) =>
     record === false ? hidden(one, 'the order', 'entries') : one,
   );
   const messages =
@@ -170,6 +186,22 @@ function proof({ settings: { values } }: PublicParts): Route {
       );
     },
   });
+}
+
+/** Lets caches keep the full tiles that a quorum has signed. A crash can take back later entries. */
+function cacheable(one: Route): Route {
+  return {
+    ...one,
+    run: async (call) => {
+      const response = await one.run(call);
+      const served = parseTilePath(`tile/${call.path['rest']}`);
+      if (served?.width !== TILE_WIDTH) return response;
+      const leaves = (served.index + 1) * TILE_WIDTH ** (served.level === 'entries' ? 1 : served.level + 1);
+      if (leaves <= recordOf(call.api).record.cosigning.certifiedSize)
+        response.headers.set('Cache-Control', TILE_CACHING);
+      return response;
+    },
+  };
 }
 
 /** An address gets one such answer made at a time, and its memory counts for that address. */

@@ -2,7 +2,7 @@ import { QuorumcastError } from '../../../platform/errors.ts';
 
 /** What a public listener shows, to whom, and how much. */
 export interface PublicSettings {
-  /** The web pages that may use it: `https://shop.example`, `http://localhost:*` for any port, or `*`. Default: none. */
+  /** The pages and apps that may use it: `https://shop.example`, `capacitor://localhost`, `http://localhost:*` for any port, or `*`. Default: none. */
   readonly origins: readonly string[];
   /** The keys whose values anybody may read, by their first part: `['balance']`. True or `['*']` shows all. Default: none. */
   readonly values: boolean | readonly string[];
