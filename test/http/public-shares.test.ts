@@ -2,9 +2,11 @@
 import { EventEmitter, once } from 'node:events';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
+import { serveHttp } from '../../src/node/index.ts';
 import { FairPool } from '../../src/node/server/http/fair-pool.ts';
 import { SharedAllowance } from '../../src/node/server/http/public/allowance.ts';
 import { Connections } from '../../src/node/server/http/public/connections.ts';
+import { idPrice } from '../../src/node/server/http/public/id-price.ts';
 import { publicCountsOf } from '../../src/node/server/metrics/index.ts';
 import { until } from '../node/kit.ts';
 import { newClient } from '../replica/signing.ts';
@@ -79,6 +81,26 @@ test('many busy addresses together get the total rate, and a modest one is never
   expect(served).toBeGreaterThan(55_000);
   expect(served).toBeLessThanOrEqual(68_000);
   expect(refusedModest).toBe(0);
+});
+
+test('commands cost more once the memory for ids is half full', () => {
+  const priceAt = (idsUsed) => idPrice({ status: () => ({ clients: { idsUsed } }) });
+  expect([0, 0.5, 0.75, 1.01].map(priceAt)).toEqual([1, 1, 16.5, 32]);
+});
+
+test("the operator's listener keeps no body that comes without the token", async () => {
+  const { nodes } = await members();
+  const token = 'correct-horse-battery-staple';
+  const server = await serveHttp(nodes[0], { listen: '127.0.0.1:0', token });
+  const body = Buffer.alloc(2 ** 25);
+  const sent = send(
+    server.address,
+    `GET /v1/events HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer ${token}\r\n\r\n` +
+      `POST /v1/broadcasts HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n`,
+  );
+  // The first answer never ends, so this is written only if the member discards it.
+  expect(await new Promise((resolve) => sent.socket.write(body, resolve))).toBeFalsy();
+  expect(sent.answer).not.toContain('HTTP/1.1 401');
 });
 
 test('a body may come byte by byte, up to a number of chunks, and its address pays for them', async () => {

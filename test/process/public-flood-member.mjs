@@ -11,7 +11,10 @@ import {
 import { publicCountsOf } from '../../dist/node/server/metrics/index.js';
 
 const identity = generateIdentity('p0');
-const cluster = signCluster(initCluster([makeCard(identity, ['127.0.0.1:9'])], { name: 'flooded', ordered: true }), identity);
+const cluster = signCluster(
+  initCluster([makeCard(identity, ['127.0.0.1:9'])], { name: 'flooded', ordered: true }),
+  identity,
+);
 const node = await createNode({ cluster, identity, listen: '127.0.0.1:0', dataDir: false, logger: false });
 const machine = await replicate(node, {
   clients: true,

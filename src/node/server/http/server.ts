@@ -72,6 +72,10 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   const guardOptions = guardOf(listen, options.allowedHosts ?? []);
   const server = serverOf(api, check, {
     connect: connectionLimit(api),
+    // No route reads a body without the token. Node would keep its chunks while a pipelined request waits.
+    arrive: (incoming) => {
+      if (check?.accepts(incoming) === false) incoming.resume();
+    },
     admit: (incoming) => {
       guard(incoming, guardOptions);
       return true;

@@ -11,6 +11,7 @@ import { type HttpConnection, jsonResponse, type Route, route } from '../route.t
 import { PUBLIC_SCHEMAS } from '../schemas.ts';
 import { respondText, STATE_ANSWER_BYTES_MAX } from '../state-json.ts';
 import { BODY_BYTES_MAX, type HeldRequest } from './held-request.ts';
+import { idPrice } from './id-price.ts';
 import { offeredMachine, type PublicParts, publicProblem } from './offer.ts';
 import { atOnce } from './settings.ts';
 
@@ -154,19 +155,23 @@ function costOf({ command, expires }: SignedCommand, { settings }: PublicParts):
 
 /** Resolves to the JSON of an outcome. */
 async function relay(
-  { gate, counts }: PublicParts,
+  parts: PublicParts,
   { incoming }: HttpConnection,
   machine: AnyMachine,
   signed: SignedCommand,
   signal: AbortSignal,
 ): Promise<string> {
+  const { gate, counts } = parts;
+  const price = idPrice(machine);
+  if (price > 1) gate.charge(incoming, costOf(signed, parts) * (price - 1));
   try {
     const outcome = await machine.clients.relay(signed, {
       signal,
       reuseReceipt: true,
       onVerified: () => gate.takeForKey(signed),
     });
-    gate.charge(incoming, Math.floor((JSON.stringify(outcome.result)?.length ?? 0) / RESULT_BYTES_PER_TOKEN));
+    const resultTokens = Math.floor((JSON.stringify(outcome.result)?.length ?? 0) / RESULT_BYTES_PER_TOKEN);
+    gate.charge(incoming, resultTokens * price);
     counts.commands[outcome.refused === undefined ? 'accepted' : 'refused'] += 1;
     return JSON.stringify({ machine: machine.name, ...outcome });
   } catch (error) {
