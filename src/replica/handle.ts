@@ -316,7 +316,8 @@ export class MachineHandle
 
   #notReady(why: string): QuorumcastError {
     return new QuorumcastError('ERR_NOT_READY', `the state machine "${this.name}" ${why}`, {
-      hint: this.status().reasons[0] ?? 'try again',
+      // Clients see this hint, and a report of damage names files and keys.
+      hint: this.status().waitsFor.find(({ code }) => code !== 'damage')?.text ?? 'try again',
       retryable: true,
     });
   }

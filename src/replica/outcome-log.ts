@@ -27,7 +27,7 @@ import type { Node } from '../runtime/index.ts';
 import type { StateReader } from '../state/index.ts';
 import { DamageReport } from './damage-report.ts';
 import { blockBefore } from './outcome-block.ts';
-import type { Saved } from './saved.ts';
+import { outcomesOf, type Saved } from './saved.ts';
 
 /** A member without a data directory keeps at least so many entries. */
 const VOLATILE_ENTRIES = 65_536;
@@ -77,7 +77,7 @@ export class OutcomeLog {
     };
     const log = await MerkleLog.open({ folder, sha256, textHash, onDamage });
     const outcomes = new OutcomeLog(node, machine, log, damage);
-    const until = state.partial ? 0 : outcomesBefore(state.meta);
+    const until = outcomesOf(state);
     if (until > 0 && log.note === undefined && damage.text === undefined)
       onDamage([{ from: 0, until }], folder.path);
     return outcomes;
@@ -315,12 +315,6 @@ export class OutcomeLog {
 /** A log that begins elsewhere is another log: no member signs two trees under one name. */
 export function outcomeOrigin(record: string, machine: string, base: number): string {
   return `${record}/state/${machine}${base === 0 ? '' : `@${base}`}`;
-}
-
-/** The size of the outcome log at the commit with this note. */
-function outcomesBefore(meta: string): number {
-  const saved: Partial<Saved> = meta === '' ? {} : JSON.parse(meta);
-  return saved.log?.size ?? 0;
 }
 
 function notKept(): QuorumcastError {

@@ -62,10 +62,11 @@ export function waitsOf(observed: Observed): MachineWait[] {
   return [
     ...divergenceWaits(observed),
     ...otherBeginnings(observed),
-    ...(observed.damage ? [wait('damage', [], observed.damage)] : []),
     ...(diskFailure ? [wait('disk', [], `it goes on once it can write again: ${diskFailure.message}`)] : []),
     ...(arrival ? [arrivalWait(arrival, observed)] : []),
     ...(follower ? followerWaits(follower, observed) : []),
+    // The first entry explains why calls wait, and damage makes none wait.
+    ...(observed.damage ? [wait('damage', [], observed.damage)] : []),
   ];
 }
 

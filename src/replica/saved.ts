@@ -65,6 +65,12 @@ export function decodeSaved(meta: string, machine: string, definition: EpochDefi
   return saved;
 }
 
+/** The number of entries that the outcome log had at the last commit of a state; 0 while that state is being fetched. */
+export function outcomesOf({ partial, meta }: { readonly partial: boolean; readonly meta: string }): number {
+  const saved: Partial<Saved> = partial || meta === '' ? {} : JSON.parse(meta);
+  return saved.log?.size ?? 0;
+}
+
 /** The digest of the definition under which a state with this note was saved, in hexadecimal. */
 export function savedUnder(meta: string): string {
   return JSON.parse(meta).cluster.digest;

@@ -1,6 +1,7 @@
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { examineStates } from '../../src/cli/doctor/local.ts';
 import { machineFinding } from '../../src/cli/doctor/machines.ts';
 import {
   approveCluster,
@@ -153,6 +154,28 @@ describe('the files of a data directory', { timeout: 60_000 }, () => {
     }
   });
 
+  test.each([
+    ['left', 'fails'],
+    ['epoch-2/disowned', 'fails'],
+    ['kv.state.journal', 'fails'],
+    ['kv.state.json', 'fails'],
+    ['kv.state/starts', 'silent'],
+    ['record-keys.json', 'silent'],
+  ])('%s, which only some members have, is damaged: %s', async (file, result) => {
+    const dir = copy();
+    const path = join(dir, file);
+    // The other forms of a state count only without this one.
+    if (file.startsWith('kv.state.')) remove(join(dir, 'kv.state'));
+    writeFileSync(path, 'what no member has written');
+    if (result === 'fails') {
+      const { message, hint } = await run(dir, expectWhole).catch((error) => error);
+      expect(`${message} ${hint}`).toContain(path);
+      expect(hint).toMatch(/remove (it|the file)|move \S+ away/);
+      remove(path);
+    }
+    await run(dir, expectWhole);
+  });
+
   test("a founder's lost log is named, and no new one is begun", async () => {
     const dir = temporaryFolder();
     await run(dir, (kv) => kv.submit(1), { cluster: first });
@@ -206,6 +229,15 @@ describe('damage to the outcome log', { timeout: 60_000 }, () => {
   const removeHeads = (dir) => {
     for (const name of ['a', 'b']) remove(join(dir, `kv.outcomes/head-${name}.qct`));
   };
+
+  test('doctor names a lost folder while the member is stopped', async () => {
+    const dir = copy();
+    remove(join(dir, 'kv.outcomes'));
+    expect(await examineStates(dir, { talk() {} })).toMatchObject([
+      { level: 'ok' },
+      { level: 'warn', message: `${join(dir, 'kv.outcomes')} is missing` },
+    ]);
+  });
 
   test.each([
     ['a flipped bit', flipThirdBlock, 'tile-1-0.qct', [0, 1, 3, 4]],

@@ -167,7 +167,7 @@ describe('the state in lmdb', { timeout: SLOW_MS }, () => {
     // An open store that is idle does not keep its process alive.
     child.stdin.end();
     expect(await once(child, 'exit')).toEqual([0, null]);
-    expect(await check(dir)).toEqual({ keys: 5_000, partial: false });
+    expect(await check(dir)).toMatchObject({ keys: 5_000, partial: false });
   });
 
   it('moves a view that is held for long out of its file, which then stops growing', async () => {
@@ -260,7 +260,7 @@ describe('a damaged state in lmdb', { timeout: SLOW_MS }, () => {
   const intact = temporaryFolder();
   beforeAll(async () => {
     const store = await open(intact);
-    for (const meta of ['first', 'second']) await store.commit(contents, meta);
+    for (const meta of ['{"index":1}', '{"index":2}']) await store.commit(contents, meta);
     await store.close();
   });
 

@@ -19,6 +19,7 @@ import {
   verifySignatures,
 } from '../../node/index.ts';
 import { storedEntryBytes } from '../../record/index.ts';
+import { outcomesOf } from '../../replica/index.ts';
 import { signatureLine } from '../cluster-text.ts';
 import { exists } from '../files.ts';
 import { listenError } from '../ports.ts';
@@ -114,11 +115,16 @@ export async function examineStates(dataDir: string, terminal: Terminal): Promis
   const findings: DoctorFinding[] = [];
   for (const machine of await storedMachines(dataDir)) {
     try {
-      const { keys, partial } = await checkState(dataDir, machine, (done, total) =>
+      const { keys, partial, meta } = await checkState(dataDir, machine, (done, total) =>
         terminal.talk(`             ${done} of ${total} keys of the machine ${machine} are checked`),
       );
       const text = `undamaged, ${count(keys, 'key')}`;
       findings.push(ok('state', partial ? `${text}; the next start goes on fetching it` : text, machine));
+      const outcomes = join(dataDir, `${machine}.outcomes`);
+      if (!(await exists(outcomes)) && outcomesOf({ partial, meta }) > 0) {
+        const hint = 'check the disk; only other members can give the receipts of earlier commands';
+        findings.push(warn('entries', `${outcomes} is missing`, hint));
+      }
     } catch (error) {
       findings.push(failed('state', error, machine));
     }

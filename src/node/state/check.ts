@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { checkTrie, damagedState, type StateStore, type Trie, TrieStore } from '../../state/index.ts';
+import { checkTrie, damagedState, type StateStore, TrieStore } from '../../state/index.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
 import { DISK, type Disk } from '../storage/disk.ts';
 import { openJournalState } from './journal.ts';
@@ -18,6 +18,8 @@ export interface CheckedState {
   readonly keys: number;
   /** Whether a fetch was under way. */
   readonly partial: boolean;
+  /** The note of its last commit. */
+  readonly meta: string;
 }
 
 /** Hears how far a check has come. */
@@ -44,7 +46,7 @@ export async function checkState(
   const lock = await DISK.lock(dir);
   try {
     const store = await readState(dir, machine);
-    return await checkAll(store.trie, onProgress).finally(() => store.close());
+    return await checkAll(store, onProgress).finally(() => store.close());
   } finally {
     await lock.release();
   }
@@ -79,7 +81,7 @@ export async function readState(dir: string, machine: string, disk: Disk = DISK)
   }
 }
 
-async function checkAll(trie: Trie, onProgress: StateProgress): Promise<CheckedState> {
+async function checkAll({ trie, meta }: StateStore, onProgress: StateProgress): Promise<CheckedState> {
   const { count, partial } = trie.head;
   let reported = 0;
   for (const keys of checkTrie(trie)) {
@@ -88,5 +90,5 @@ async function checkAll(trie: Trie, onProgress: StateProgress): Promise<CheckedS
     onProgress(keys, count);
     await setImmediate();
   }
-  return { keys: count, partial };
+  return { keys: count, partial, meta };
 }
