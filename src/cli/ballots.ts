@@ -1,4 +1,5 @@
 import { fromHex } from '../base/index.ts';
+import { pause } from '../http/index.ts';
 import {
   type Ballot,
   type ClusterDefinition,
@@ -19,7 +20,6 @@ import { EXIT, type ExitCode } from './exit.ts';
 import { exists, pathFrom } from './files.ts';
 import { interrupted, NodeClient } from './http-client.ts';
 import { interruptSignal } from './interrupt.ts';
-import { pause } from './pause.ts';
 import { describeProposal } from './proposal-text.ts';
 import type { ReachOptions } from './surface/client.ts';
 

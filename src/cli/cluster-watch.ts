@@ -1,12 +1,12 @@
 import { RESERVED_PREFIX } from '../api/index.ts';
 import { visible } from '../base/index.ts';
+import { pause } from '../http/index.ts';
 import type { MemberProcess } from './cluster-processes.ts';
 import { CommandError } from './command-error.ts';
 import { DeliveryClient, type DeliveryLine, type GapLine, numberOf, preview } from './delivery-log.ts';
 import { eventStyle, eventText, MEMBER_EVENTS, type MemberEvent } from './event-text.ts';
 import { NodeClient } from './http-client.ts';
 import { aborted } from './interrupt.ts';
-import { pause } from './pause.ts';
 import { COLUMNS, count, cut, fold, jsonLine, type Terminal } from './terminal.ts';
 
 /** Most deliveries shown at a time; if more arrive together, the last ones are shown. And the interval. */

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { codeOf, isError, toHex } from '../../base/index.ts';
+import { pause } from '../../http/index.ts';
 import {
   type Backup,
   type BackupSource,
@@ -37,7 +38,6 @@ import {
   tilePath,
 } from '../../proof/index.ts';
 import { CommandError, describeError } from '../command-error.ts';
-import { pause } from '../pause.ts';
 import { copyTree, exportOnce, type Pass } from '../record/export.ts';
 import { ExportFolder } from '../record/folder.ts';
 import { type CopiedState, copyState, removeUnused } from './states.ts';

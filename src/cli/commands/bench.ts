@@ -1,9 +1,9 @@
+import { pause } from '../../http/index.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { NodeClient } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
-import { pause } from '../pause.ts';
 import type { ReachOptions } from '../surface/client.ts';
 import { formatBytes, formatDuration } from '../terminal.ts';
 

@@ -1,4 +1,5 @@
 import { fromHex } from '../../base/index.ts';
+import { pause } from '../../http/index.ts';
 import {
   namesDigest,
   noteVote,
@@ -10,7 +11,6 @@ import {
 import { type BallotOptions, POLL_MS, Voter } from '../ballots.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
-import { pause } from '../pause.ts';
 
 /** Options of `cluster vote`. */
 export interface ClusterVoteOptions extends BallotOptions {

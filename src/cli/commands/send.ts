@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { pause } from '../../http/index.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, describeError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
@@ -8,7 +9,6 @@ import { NodeClient } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
 import { LineKeys, randomKey } from '../line-keys.ts';
 import { openLines, type TextLines } from '../lines.ts';
-import { pause } from '../pause.ts';
 import { type PayloadOptions, readPayload } from '../payload.ts';
 import { fetchReceipt } from '../record/receipt.ts';
 import { checkForFileName, isBinary, isBlank } from '../slips.ts';

@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { pause } from '../../http/index.ts';
 import type { NodeStatus, PeerView } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, describeError, usage } from '../command-error.ts';
@@ -7,7 +8,6 @@ import { pathFrom, readText } from '../files.ts';
 import { NodeClient } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
 import { machineText, reasonLines } from '../machine-text.ts';
-import { pause } from '../pause.ts';
 import type { ReachOptions } from '../surface/client.ts';
 import { count, formatBytes, formatDuration, type Terminal } from '../terminal.ts';
 

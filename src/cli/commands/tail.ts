@@ -1,4 +1,5 @@
 import { visible } from '../../base/index.ts';
+import { pause } from '../../http/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
@@ -13,7 +14,6 @@ import {
 import { EXIT, type ExitCode } from '../exit.ts';
 import { NodeClient } from '../http-client.ts';
 import { interruptSignal, unlessAborted } from '../interrupt.ts';
-import { pause } from '../pause.ts';
 import type { ReachOptions } from '../surface/client.ts';
 import type { Terminal } from '../terminal.ts';
 

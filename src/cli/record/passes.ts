@@ -1,4 +1,5 @@
 import { toHex } from '../../base/index.ts';
+import { pause } from '../../http/index.ts';
 import { nativeSha256 } from '../../node/index.ts';
 import { ForkError, ProofError, type Signer } from '../../proof/index.ts';
 import type { Cli } from '../cli.ts';
@@ -6,7 +7,6 @@ import { describeError } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom, replaceFile } from '../files.ts';
 import { interrupted } from '../http-client.ts';
-import { pause } from '../pause.ts';
 import { StatusLine } from '../sim/progress.ts';
 
 /** Between two passes of `--follow`. */

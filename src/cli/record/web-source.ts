@@ -1,6 +1,6 @@
 // Reads a record over HTTP, from a member or from any host of static files.
 import { bytesEqual, reasonOf, visible } from '../../base/index.ts';
-import { Endpoint, HttpError } from '../../http/index.ts';
+import { Endpoint, HttpError, pause } from '../../http/index.ts';
 import {
   CONTENTS_PATH,
   type FetchPath,
@@ -10,7 +10,6 @@ import {
 } from '../../proof/index.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { interrupted } from '../http-client.ts';
-import { pause } from '../pause.ts';
 
 /** Where a node serves what an exported folder holds. */
 export const RECORD_ROUTE = '/v1/record/';
