@@ -108,6 +108,7 @@ const FILES = {
   'epoch-1.json': ['silent', 'fails'],
   'epoch-2.json': ['fails', 'fails'],
   [`epoch-2/${LOG}`]: ['fails', 'lost'],
+  'kv.offer.json': ['silent', 'silent'],
   'kv.outcomes/head-a.qct': ['silent', 'silent'],
   'kv.outcomes/head-b.qct': ['silent', 'silent'],
   [TILE]: ['warns', 'warns'],
