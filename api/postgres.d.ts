@@ -71,6 +71,11 @@ type BridgeEvent =
     readonly hint: string;
 } | {
     readonly event: 'resumed';
+}
+ | {
+    readonly event: 'warning';
+    readonly message: string;
+    readonly hint: string;
 };
 interface BridgeOptions {
     readonly member?: string | undefined;

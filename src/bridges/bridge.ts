@@ -25,7 +25,9 @@ export type BridgeEvent =
   | { readonly event: 'refused'; readonly id: string; readonly message: string }
   /** Something is in the way, and the bridge tries again. It says each reason once. */
   | { readonly event: 'waiting'; readonly code: string; readonly message: string; readonly hint: string }
-  | { readonly event: 'resumed' };
+  | { readonly event: 'resumed' }
+  /** The bridge goes on, and its operator should know this. */
+  | { readonly event: 'warning'; readonly message: string; readonly hint: string };
 
 /** Options of both bridges. */
 export interface BridgeOptions {

@@ -1,4 +1,5 @@
-import { onAbort, QuorumcastError, visible } from '../base/index.ts';
+import { codeOf, onAbort, QuorumcastError } from '../base/index.ts';
+import { databaseError, passwordsOf } from './database-errors.ts';
 
 /** The part of a `Client` of the package `pg` that is used. */
 export interface PostgresClient {
@@ -16,26 +17,19 @@ export interface PostgresPool extends PostgresClient {
 /** Runs one statement, and returns its rows. Nothing checks their type. */
 export type Sql = <Row = never>(text: string, values?: unknown[]) => Promise<Row[]>;
 
-/** The SQLSTATEs of a lost connection or a server that stops or starts. */
-const LOST = /^(08|57P0[1-35]|25P03)/;
-/** Those of other troubles that pass: a conflict of transactions, a lack of room, a timeout, a standby that awaits its promotion. */
-const PASSING = /^(40|53|55P03|57014|25006)/;
+/** The time for one statement. It doubles whenever one needs more, so that a slow one is not repeated in vain. */
+const STATEMENT_MS_MIN = 30_000;
+const STATEMENT_MS_MAX = 960_000;
+/** The server cancels a statement in time. If not even that answer comes within this margin, the connection is dead. */
+const MARGIN_MS = 5_000;
+const QUERY_CANCELED = '57014';
 
-const HINTS: Readonly<Record<string, string>> = {
-  '23505':
-    'the table has rows beyond its position in quorumcast.position: drop the table to copy everything again',
-  '28000': 'check the name of the user, and pg_hba.conf',
-  '28P01': 'check the user and the password; PGPASSWORD and ~/.pgpass can hold it',
-  '3D000': 'create the database first',
-  '42501':
-    'the user needs CREATE on the database once, and then the right to read and write the tables of the schema quorumcast',
-  '53100': 'make room on the disk of the database',
-};
-
+/** All settings end with the transaction, so they are safe behind a pooler. */
 const BEGIN = [
   'begin isolation level read committed',
   // A bridge that hangs must not lock out the one that replaces it.
   "set local idle_in_transaction_session_timeout = '2min'",
+  "set local lock_timeout = '20s'",
   // Statistics know nothing of rows that this transaction has written, and every statement here has an index.
   'set local enable_seqscan = off',
   'set local jit = off',
@@ -43,13 +37,19 @@ const BEGIN = [
 
 const ignore = (): void => undefined;
 
-/** The user's client or pool. Its errors come as QuorumcastErrors without a cause, since that could hold the password. */
+/** The database has not answered in time. */
+class Silence extends Error {}
+
+/** The user's client or pool. Every statement has a deadline, and every error is a QuorumcastError. */
 export class Database {
   readonly #given: PostgresClient;
   readonly #pool: PostgresPool | undefined;
   readonly #signal: AbortSignal;
   /** A single client serves one caller at a time. */
   #queue: Promise<unknown> = Promise.resolve();
+  /** The connections that have missed a deadline. A further statement would only wait behind that one. */
+  readonly #dead = new WeakMap<PostgresClient, Silence>();
+  #statementMs = STATEMENT_MS_MIN;
   #hasAnswered = false;
 
   constructor(given: PostgresClient | PostgresPool, signal: AbortSignal) {
@@ -68,33 +68,39 @@ export class Database {
     this.#given.off('error', ignore);
   }
 
-  /** Runs one statement, which is atomic by itself. */
-  readonly sql: Sql = (text, values) => this.#use((sql) => sql(text, values));
+  /** Runs one statement. It gets a transaction of its own, which carries its timeouts to the server. */
+  readonly sql: Sql = (text, values) => this.transaction((sql) => sql(text, values));
 
   /** Commits if `work` resolves. */
   transaction<Value>(work: (sql: Sql) => Promise<Value>): Promise<Value> {
-    return this.#use(async (sql) => {
+    return this.#use(async (client) => {
+      const statementMs = this.#statementMs;
+      const sql: Sql = (text, values) => this.#query(client, text, values, statementMs);
       try {
-        await sql(BEGIN);
+        await this.#query(client, `${BEGIN}; set local statement_timeout = ${statementMs}`);
         const value = await work(sql);
         await sql('commit');
         return value;
       } catch (error) {
-        await sql('rollback').catch(ignore);
+        await this.#query(client, 'rollback').catch(ignore);
         throw error;
       }
     });
   }
 
-  async #use<Value>(work: (sql: Sql) => Promise<Value>): Promise<Value> {
+  async #use<Value>(work: (client: PostgresClient) => Promise<Value>): Promise<Value> {
     if (this.#pool === undefined) {
-      const done = this.#queue.then(() => work(this.#sqlOf(this.#given)));
+      const done = this.#queue.then(() => work(this.#given));
       this.#queue = done.catch(ignore);
       return done;
     }
-    const client = await this.#pool.connect().catch((error: unknown) => {
-      throw this.#failure(error);
-    });
+    const connecting = this.#pool.connect();
+    const client = await within(connecting, STATEMENT_MS_MIN + MARGIN_MS, this.#signal).catch(
+      (error: unknown) => {
+        connecting.then((late) => late.release(), ignore);
+        throw this.#failure(error);
+      },
+    );
     let isReleased = false;
     const release = (destroy: boolean): void => {
       if (!isReleased) client.release(destroy);
@@ -105,7 +111,7 @@ export class Database {
     // Closing the connection ends a statement that waits for a lock or for a server that is gone.
     const forget = onAbort(this.#signal, () => release(true));
     try {
-      const value = await work(this.#sqlOf(client));
+      const value = await work(client);
       if (!isReleased) release(false);
       return value;
     } finally {
@@ -114,60 +120,53 @@ export class Database {
     }
   }
 
-  #sqlOf(client: PostgresClient): Sql {
-    return async <Row>(text: string, values?: unknown[]) => {
-      try {
-        const { rows } = await client.query(text, values);
-        this.#hasAnswered = true;
-        return rows as Row[];
-      } catch (error) {
-        throw this.#failure(error);
-      }
-    };
+  /** Without `statementMs` the statement is one that takes no time. */
+  async #query<Row>(
+    client: PostgresClient,
+    text: string,
+    values?: unknown[],
+    statementMs?: number,
+  ): Promise<Row[]> {
+    if (this.#dead.has(client)) throw this.#failure(this.#dead.get(client));
+    try {
+      const { rows } = await within(
+        client.query(text, values),
+        (statementMs ?? STATEMENT_MS_MIN) + MARGIN_MS,
+      );
+      this.#hasAnswered = true;
+      return rows as Row[];
+    } catch (error) {
+      if (error instanceof Silence) this.#dead.set(client, error);
+      if (statementMs !== undefined && (error instanceof Silence || codeOf(error) === QUERY_CANCELED))
+        this.#statementMs = Math.min(2 * statementMs, STATEMENT_MS_MAX);
+      throw this.#failure(error);
+    }
   }
 
   #failure(error: unknown): QuorumcastError {
-    const { code = '', message, severity } = Object(error) as Partial<Record<string, string>>;
-    const text = visible(this.#withoutPassword(message || code));
-    if (severity !== undefined && !LOST.test(code)) {
-      const retryable = PASSING.test(code);
-      return new QuorumcastError(
-        retryable ? 'ERR_STORAGE_FAILED' : 'ERR_CONFIG',
-        `PostgreSQL: ${text} (${code})`,
-        {
-          hint: HINTS[code] ?? 'the log of the database may say more',
-          retryable,
-        },
-      );
-    }
-    const canReconnect = this.#pool !== undefined;
-    return new QuorumcastError('ERR_UNREACHABLE', `no connection to PostgreSQL: ${text}`, {
-      hint: canReconnect
-        ? 'check its address, the password, and that it runs'
-        : 'call again with a new client, or pass a `Pool`, which connects again by itself',
-      // An address that has never answered is more likely wrong than down.
-      retryable: canReconnect && (this.#hasAnswered || severity !== undefined),
+    return databaseError(error, {
+      canReconnect: this.#pool !== undefined,
+      hasAnswered: this.#hasAnswered,
+      passwords: passwordsOf(this.#given),
     });
   }
+}
 
-  /** Messages name the user and the database, and the password is sometimes the same word. */
-  #withoutPassword(text: string): string {
-    const { options = this.#given } = this.#given as { options?: unknown };
-    const { password, connectionString } = Object(options) as Record<string, unknown>;
-    const url = URL.canParse(String(connectionString)) ? new URL(String(connectionString)) : undefined;
-    const decoded = new URLSearchParams(
-      `p=${url?.password.replaceAll('+', '%2B').replaceAll('&', '%26') ?? ''}`,
-    );
-    return [
-      password,
-      decoded.get('p'),
-      url?.searchParams.get('password'),
-      process.env['PGPASSWORD'],
-    ].reduce<string>(
-      (rest, secret) => (typeof secret === 'string' && secret !== '' ? rest.replaceAll(secret, '***') : rest),
-      text,
-    );
-  }
+/** Rejects with `Silence` after this time, or when the signal fires. */
+function within<Value>(answer: Promise<Value>, ms: number, signal?: AbortSignal): Promise<Value> {
+  return new Promise((resolve, reject) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      forget?.();
+    };
+    const giveUp = (): void => {
+      end();
+      reject(new Silence(`no answer within ${ms / 1_000} s`));
+    };
+    const timer = setTimeout(giveUp, ms);
+    const forget = signal && onAbort(signal, giveUp);
+    answer.finally(end).then(resolve, reject);
+  });
 }
 
 const BYTEA = 17;

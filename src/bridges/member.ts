@@ -9,6 +9,15 @@ const BROADCAST_TIMEOUT = '5s';
 /** A member waits at most a minute for its state. */
 const DEADLINE_MS = 70_000;
 const LINE_FEED = 0x0a;
+const OPENING_BRACE = 0x7b;
+/** A member answers 503 with these too, and waiting does not mend them. */
+const LASTING: readonly string[] = [
+  'ERR_CONFIG',
+  'ERR_DATA_DIR',
+  'ERR_STORAGE_CORRUPT',
+  'ERR_STATE_LOST',
+  'ERR_STATE_ROLLED_BACK',
+];
 
 /** Ordered messages. `payloads` has them one after another. */
 export interface OrderPage extends OrderPageHead {
@@ -101,7 +110,9 @@ export class Member {
   /** Whether the member remembers a broadcast with this idempotency key. */
   async knows(key: string): Promise<boolean> {
     const bytes = await this.#ask(`/v1/broadcasts?${new URLSearchParams({ key })}`, { accept: [404] });
-    return this.#json<{ seq?: number }>(bytes).seq !== undefined;
+    const { seq, code } = this.#json<{ seq?: number; code?: string }>(bytes);
+    if (seq === undefined && code === undefined) throw this.#stranger();
+    return seq !== undefined;
   }
 
   async #ask(path: string, request: HttpRequest = {}): Promise<Buffer> {
@@ -112,6 +123,8 @@ export class Member {
         signal: this.#signal,
         deadlineMs: DEADLINE_MS,
       });
+      // A proxy may show a page of its own while the member is down.
+      if (bytes[0] !== OPENING_BRACE) throw new HttpError('garbled', 'the answer is no JSON');
       this.#served.add(route);
       return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     } catch (error) {
@@ -121,17 +134,15 @@ export class Member {
 
   #failure({ problem, response, message }: HttpError, route: string): QuorumcastError {
     const { url } = this.#endpoint;
-    if (problem === undefined)
-      return new QuorumcastError('ERR_UNREACHABLE', `no member answers at ${url}: ${visible(message)}`, {
-        hint: 'start it, or name another with --http URL',
-        // An address that has never answered is more likely wrong than down.
-        retryable: this.#served.size > 0,
-      });
-    const code = ERROR_CODES.find((known) => known === problem.code) ?? 'ERR_INTERNAL';
     const status = response?.status ?? 0;
+    if (problem === undefined) return this.#withoutMember(status, message);
+    const code = ERROR_CODES.find((known) => known === problem.code) ?? 'ERR_INTERNAL';
     if (status === 404 && route.startsWith('/v1/feeds/'))
-      return new QuorumcastError('ERR_NOT_FOUND', `the member at ${url} runs a release that has no feeds`, {
-        hint: 'upgrade that member; the others may stay as they are',
+      return new QuorumcastError('ERR_NOT_FOUND', `the member at ${url} has no feeds`, {
+        hint:
+          new URL(url).pathname === '/'
+            ? 'upgrade that member; the others may stay as they are'
+            : 'the proxy must take its own path off the requests; or the member runs an earlier release',
       });
     if (status === 410 && route.startsWith('/v1/feeds/'))
       return new QuorumcastError('ERR_GAP', `a gap: ${visible(problem.detail)}`, {
@@ -143,11 +154,48 @@ export class Member {
         hint: 'check the network between the bridge and its member',
         retryable: true,
       });
+    // The request itself was altered on its way, whatever rows it carries.
+    if (
+      code === 'ERR_USAGE' &&
+      ([405, 411, 415].includes(status) || problem.detail.startsWith('the body is'))
+    )
+      return new QuorumcastError('ERR_CONFIG', visible(problem.detail), {
+        hint: `check what a proxy before ${url} does to requests`,
+      });
     // A program that restarts may serve HTTP before it has started its machine again.
     const isStarting = status === 404 && this.#served.has(route);
     return new QuorumcastError(code, visible(problem.detail), {
       hint: status === 401 ? 'give the token of that member, with --token-file' : visible(problem.hint),
-      retryable: [429, 503, 504].includes(status) || isStarting,
+      retryable: ([429, 503, 504].includes(status) && !LASTING.includes(code)) || isStarting,
+    });
+  }
+
+  /** The error for a request that no member has answered: the connection failed, or a proxy answered with this status. */
+  #withoutMember(status: number, message: string): QuorumcastError {
+    const { url } = this.#endpoint;
+    if (status === 413)
+      return new QuorumcastError(
+        'ERR_PAYLOAD_TOO_LARGE',
+        `the request is too long for the proxy at ${url} (HTTP 413)`,
+        {
+          hint: 'raise its limit, in nginx client_max_body_size',
+        },
+      );
+    if (status >= 300 && status < 500 && ![404, 408, 425, 429].includes(status))
+      return new QuorumcastError(
+        'ERR_CONFIG',
+        `a proxy or another program at ${url} answers HTTP ${status}`,
+        {
+          hint:
+            status < 400
+              ? 'redirects are not followed: give the final URL with --http, perhaps with https://'
+              : 'check the URL, and that the proxy lets the requests of the bridge pass',
+        },
+      );
+    return new QuorumcastError('ERR_UNREACHABLE', `no member answers at ${url}: ${visible(message)}`, {
+      hint: 'start it, or name another with --http URL',
+      // An address that has never answered is more likely wrong than down.
+      retryable: this.#served.size > 0 || status === 429,
     });
   }
 

@@ -3,16 +3,24 @@ import { pause } from '../http/index.ts';
 import { type Bridge, START } from './bridge.ts';
 import { byteaArray } from './database.ts';
 import type { OrderPage } from './member.ts';
-import { MOVE, moveValues, openTable, type Position, readPosition, requireContinuation } from './tables.ts';
+import {
+  fileOf,
+  MOVE,
+  moveValues,
+  openTable,
+  type Position,
+  readPosition,
+  requireContinuation,
+} from './tables.ts';
 
 /** An acknowledgement costs the member a write, and only serves its retention. */
 const ACKNOWLEDGE_MS = 1_000;
 /** A sink that has caught up lets messages gather for so long, since each transaction has a price of its own. */
 const GATHER_MS = 20;
 
-/** One statement, so the rows are written if and only if the position moves. */
+/** One statement, so the rows are written if and only if the position moves, and only into the file $10 that was checked. */
 const WRITE = `
-  with moved as (${MOVE}),
+  with moved as (${MOVE} and ${fileOf('messages')} = $10 returning 1),
   written as (
     insert into quorumcast.messages (index, sender, seq, payload)
     select $2 + n, sender, seq, payload
@@ -25,6 +33,7 @@ export function sinkMessages(bridge: Bridge, skipGap: boolean): Promise<number> 
   const { database, member, follows } = bridge;
   let end: number | undefined;
   let maySkip = skipGap;
+  let hasWarned = false;
   let acknowledged = { index: 0, atMs: Number.NEGATIVE_INFINITY };
 
   const acknowledge = async ({ consumer, index }: Position, isDue: boolean): Promise<void> => {
@@ -32,14 +41,39 @@ export function sinkMessages(bridge: Bridge, skipGap: boolean): Promise<number> 
       return;
     acknowledged = { index, atMs: performance.now() };
     // The member may have dropped that message, or another sink acknowledges at this moment. The next one makes up for it.
-    await member.acknowledge(consumer, index).catch(() => undefined);
+    await member.acknowledge(consumer, index).catch((error: unknown) => {
+      const isForbidden =
+        error instanceof QuorumcastError && ['ERR_FORBIDDEN', 'ERR_CONFIG'].includes(error.code);
+      if (!isForbidden || hasWarned) return;
+      hasWarned = true;
+      const message = `the member keeps no messages for this sink, which cannot acknowledge: ${error.message}`;
+      bridge.report({ event: 'warning', message, hint: error.hint });
+    });
   };
+
+  /** Reads the position. If the table was truncated or restored since that was written, it must still end there. */
+  const checkedPosition = (): Promise<Position> =>
+    database.transaction(async (sql) => {
+      const stored = await readPosition(sql, 'messages');
+      const [{ file = '', last = '0' } = {}] = await sql<{ file: string; last: string }>(
+        `select ${fileOf('messages')} as file, coalesce(max(index), 0)::text as last from quorumcast.messages`,
+      );
+      if (file === stored.notes.file) return stored;
+      if (Number(last) < stored.index) {
+        if (!maySkip) throw truncated(stored, Number(last));
+        bridge.report({ event: 'skipped', from: Number(last) + 1, to: stored.index });
+      }
+      const checked = { ...stored, notes: { ...stored.notes, file } };
+      await sql(MOVE, moveValues(stored, checked));
+      return checked;
+    });
 
   return bridge.persist(async (progressed) => {
     const head = await member.order(START, 'skip');
     if (!head.ordered) throw unordered();
     end ??= follows ? Number.POSITIVE_INFINITY : head.length;
-    let position = await openTable(database, 'messages', head);
+    await openTable(bridge, 'messages', head);
+    let position = await checkedPosition();
     /** The next page is fetched while the database writes this one. */
     let ahead: { readonly of: Position; readonly page: Promise<OrderPage> } | undefined;
     for (let isIdle = false; ; ) {
@@ -51,11 +85,8 @@ export function sinkMessages(bridge: Bridge, skipGap: boolean): Promise<number> 
       const isGap = page.first > position.index + 1 && page.index === position.index;
       if (isGap || page.index === position.index) {
         // Another sink may have written what is missing, or the database may have been restored to an earlier time.
-        const stored = await readPosition(database.sql, 'messages');
-        if (stored.index !== position.index) {
-          position = stored;
-          continue;
-        }
+        position = await checkedPosition();
+        if (position.index !== page.index) continue;
         if (isGap && !maySkip) throw gap(position, page);
       }
       const moved = isGap
@@ -65,12 +96,16 @@ export function sinkMessages(bridge: Bridge, skipGap: boolean): Promise<number> 
       if (next.index > position.index) {
         if (next.index < Math.min(page.length, end)) ahead = { of: next, page: member.order(next) };
         ahead?.page.catch(() => undefined);
-        const [isOurs] = await database.sql(WRITE, [...moveValues(position, next), ...columnsOf(page)]);
+        const [isOurs] = await database.sql(WRITE, [
+          ...moveValues(position, next),
+          ...columnsOf(page),
+          position.notes.file,
+        ]);
         if (isOurs !== undefined && isGap)
           bridge.report({ event: 'skipped', from: position.index + 1, to: next.index });
         else if (isOurs !== undefined)
           bridge.report({ event: 'messages', index: next.index, rows: next.index - position.index });
-        position = isOurs === undefined ? await readPosition(database.sql, 'messages') : next;
+        position = isOurs === undefined ? await checkedPosition() : next;
       }
       maySkip &&= isGap;
       progressed();
@@ -100,6 +135,16 @@ function gap({ index }: Position, { member, first }: OrderPage): QuorumcastError
     `a gap: the database needs the messages ${index + 1} to ${first - 1}, and ${member} does not have them`,
     {
       hint: 'name a member that still has them, or do without them for good with --skip-gap',
+    },
+  );
+}
+
+function truncated({ index }: Position, last: number): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_GAP',
+    `quorumcast.messages lacks the messages ${last + 1} to ${index}, which it once had: it was truncated, or restored without them`,
+    {
+      hint: `copy them again after "update quorumcast.position set index = ${last}, cursor = null where name = 'messages'", or do without them with --skip-gap`,
     },
   );
 }

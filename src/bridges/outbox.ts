@@ -104,7 +104,7 @@ class Relay {
 
   async run(progressed: () => void): Promise<void> {
     const { database, member, follows, signal } = this.#bridge;
-    await openTable(database, 'outbox', await member.order(START, 'skip'));
+    await openTable(this.#bridge, 'outbox', await member.order(START, 'skip'));
     const bound = follows ? '9223372036854775807' : 'coalesce(max(id), 0) from quorumcast.outbox';
     const [last] = await database.sql<{ id: string }>(`select id::text from (select ${bound}) as bound (id)`);
     this.#lastId ??= last?.id;
@@ -180,7 +180,7 @@ class Relay {
       .broadcast(rows, head.ordered ? 'ordered' : 'delivered')
       .catch((error: unknown) => {
         if (error instanceof QuorumcastError && REFUSALS.includes(error.code)) return error;
-        throw error;
+        throw error instanceof QuorumcastError ? aboutRows(error, rows) : error;
       });
     if (accepted instanceof QuorumcastError) {
       if (rows.length > 1) {
@@ -188,6 +188,9 @@ class Relay {
         const early = await this.#broadcast(rows.slice(0, rows.length >> 1), head);
         return [...early, ...(await this.#broadcast(rows.slice(rows.length >> 1), head))];
       }
+      // A proxy refuses without asking the member, which may have got the row from an earlier relay.
+      if (accepted.code === 'ERR_PAYLOAD_TOO_LARGE' && (await member.knows(first.key)))
+        throw aboutRows(accepted, rows);
       const refuse = `update quorumcast.outbox set error = $2 where id = $1 and ${OPEN} returning 1`;
       const [isOurs] = await database.sql(refuse, [first.id, accepted.message]);
       if (isOurs !== undefined) this.#refused(first.id, accepted.message);
@@ -315,6 +318,19 @@ async function requireDurable(sql: Sql): Promise<void> {
   await sql(
     "select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off'",
   );
+}
+
+/** Names the rows in an error that holds them up, and all later ones. */
+function aboutRows(
+  { code, message, hint, retryable }: QuorumcastError,
+  rows: readonly Row[],
+): QuorumcastError {
+  const which = rows.length === 1 ? `row ${rows[0]?.id}` : `rows ${rows[0]?.id} to ${rows.at(-1)?.id}`;
+  return new QuorumcastError(code, `${which} of the outbox: ${message}`, {
+    hint,
+    retryable,
+    definite: false,
+  });
 }
 
 function doubtOf({ sender, rows }: List, { member }: FeedHead): BridgeEvent {

@@ -1,7 +1,8 @@
 // The tables of the schema quorumcast, and the positions that say what they hold: docs/postgres.md.
 import type { FeedCluster, FeedHead } from '../api/index.ts';
 import { QuorumcastError, visible } from '../base/index.ts';
-import type { Database, Sql } from './database.ts';
+import type { Bridge } from './bridge.ts';
+import type { Sql } from './database.ts';
 
 /** The version of these tables. */
 const FORMAT = 1;
@@ -49,6 +50,19 @@ const TABLES = {
 /** Which table a position belongs to, and for a state, which machine. */
 export type PositionName = 'messages' | 'outbox' | `state/${string}`;
 
+/**
+ * What a position was written for. It is stored as the key `notes` of the column `cluster`, so that tables of earlier releases need
+ * no change, for which a bridge may lack the right. Those releases write no notes.
+ */
+export interface Notes {
+  /** The identifiers of the server and of the database. A copy of the database has others. */
+  readonly database?: string | undefined;
+  /** The file of the table. `truncate` and a restore give it another. */
+  readonly file?: string | undefined;
+  /** The number of keys of a state. */
+  readonly rows?: number | undefined;
+}
+
 /** How far a table has the cluster's data. It moves in the same transaction as they do. */
 export interface Position {
   readonly name: PositionName;
@@ -59,12 +73,18 @@ export interface Position {
   readonly cluster: FeedCluster;
   /** The name under which members keep messages for this table. */
   readonly consumer: string;
+  readonly notes: Notes;
+}
+
+/** The expression for `Notes.file`. A partitioned table has no file of its own. */
+export function fileOf(table: 'messages' | 'state'): string {
+  return `coalesce(pg_relation_filenode('quorumcast.${table}'), 0)::text`;
 }
 
 /** Moves the position $1 from the index $2 and the cursor $3 to $4 and $5 of the cluster $6, unless another bridge has moved it. */
 export const MOVE = `
   update quorumcast.position set index = $4, cursor = $5, cluster = $6, updated_at = now()
-  where name = $1 and index = $2 and cursor is not distinct from $3 returning 1`;
+  where name = $1 and index = $2 and cursor is not distinct from $3`;
 
 /** The values for `MOVE`. */
 export function moveValues(from: Position, to: Position): unknown[] {
@@ -74,14 +94,18 @@ export function moveValues(from: Position, to: Position): unknown[] {
     from.cursor ?? null,
     to.index,
     to.cursor ?? null,
-    JSON.stringify(to.cluster),
+    JSON.stringify({ ...to.cluster, notes: to.notes }),
   ];
 }
 
-/** Creates what is missing, and returns the position. @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CONFIG */
-export function openTable(database: Database, name: PositionName, { cluster }: FeedHead): Promise<Position> {
+/** Creates what is missing. @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CONFIG */
+export async function openTable(
+  { database, report }: Bridge,
+  name: PositionName,
+  { cluster }: FeedHead,
+): Promise<void> {
   const table = name.replace(/\/.*/, '') as keyof typeof TABLES;
-  return database.transaction(async (sql) => {
+  const formerConsumer = await database.transaction(async (sql) => {
     await sql(`select pg_advisory_xact_lock(${CREATION_LOCK})`);
     // `if not exists` would need the right to create, also where everything is there.
     const [schema] = await sql("select from pg_namespace where nspname = 'quorumcast'");
@@ -103,8 +127,35 @@ export function openTable(database: Database, name: PositionName, { cluster }: F
        select $1, $2 where not exists (select from quorumcast.position where name = $1)`,
       [name, JSON.stringify(cluster)],
     );
-    return readPosition(sql, name);
+    return name === 'outbox' ? undefined : noteDatabase(sql, name);
   });
+  if (formerConsumer !== undefined && name === 'messages')
+    report({
+      event: 'warning',
+      message: 'this database is a copy of another one, so its sink is a new consumer',
+      hint: `if the original has no sink any more, run \`quorumcast consumers delete ${visible(formerConsumer)}\``,
+    });
+}
+
+/**
+ * Notes which database this is. A copy gets a consumer of its own, or its acknowledgements would release messages that the original
+ * still needs. Returns the consumer of the original in that case.
+ */
+async function noteDatabase(sql: Sql, name: PositionName): Promise<string | undefined> {
+  const [mayAsk] = await sql("select where has_function_privilege('pg_control_system()', 'execute')");
+  const server = mayAsk === undefined ? '0' : '(select system_identifier from pg_control_system())';
+  const [{ database = '' } = {}] = await sql<{ database: string }>(
+    `select ${server} || '/' || oid as database from pg_database where datname = current_database()`,
+  );
+  const { notes, consumer } = await readPosition(sql, name);
+  if (notes.database === database) return undefined;
+  const isCopy = notes.database !== undefined;
+  // The file of a restored table may have the same number by chance, so the notes about the table are dropped.
+  await sql(
+    `update quorumcast.position set cluster = jsonb_set(cluster, '{notes}', $2) ${isCopy ? ', consumer = default' : ''} where name = $1`,
+    [name, JSON.stringify({ database })],
+  );
+  return isCopy ? consumer : undefined;
 }
 
 /** Returns whether the table was missing. */
@@ -131,8 +182,9 @@ export async function readPosition(
     throw new QuorumcastError('ERR_CONFIG', `the row "${name}" of quorumcast.position was deleted`, {
       hint: 'start again',
     });
-  const { index, cursor, cluster, consumer } = row;
-  return { name, index: Number(index), cursor: cursor ?? undefined, cluster: JSON.parse(cluster), consumer };
+  const { index, cursor, consumer } = row;
+  const { notes = {}, ...cluster } = JSON.parse(row.cluster) as FeedCluster & { notes?: Notes };
+  return { name, index: Number(index), cursor: cursor ?? undefined, cluster, consumer, notes };
 }
 
 function requireCluster(ours: FeedCluster, theirs: FeedCluster): void {
@@ -155,6 +207,14 @@ function isSameCluster(one: FeedCluster, other: FeedCluster): boolean {
   return late.epoch > early.epoch + 1 || late.previous === early.digest;
 }
 
+/** The last index that a recovery has kept, if the position is of the time before it and lies beyond that. */
+export function keptBefore({ index, cluster }: Position, { recoveries = [] }: FeedHead): number | undefined {
+  const kept = Math.min(
+    ...recoveries.filter(({ epoch }) => epoch > cluster.epoch).map((recovery) => recovery.index),
+  );
+  return kept < index ? kept : undefined;
+}
+
 /**
  * Checks that a member can continue a position. `reached`: how far it has what the position counts.
  * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_DIVERGED; ERR_NOT_READY, which passes, if the member is behind
@@ -170,10 +230,13 @@ export function requireContinuation(
   // A member begins an epoch only with the whole order of the earlier ones.
   const isLater = cluster.epoch >= position.cluster.epoch && cluster.digest !== position.cluster.digest;
   const isLost = head.ordered && length < index && isLater;
-  if (isLost || head.matches === false) {
-    const what = isLost
+  const kept = keptBefore(position, head);
+  if (isLost || head.matches === false || kept !== undefined) {
+    const difference = isLost
       ? `the cluster's order ends at ${length}`
       : `${member} has other messages up to there`;
+    const what =
+      kept === undefined ? difference : `${difference}: a recovery has kept the order up to index ${kept}`;
     throw new QuorumcastError(
       'ERR_DIVERGED',
       `the database has "${name}" up to index ${index}, but ${what}`,

@@ -195,6 +195,28 @@ describe.runIf(postgres.isThere)('the sink', () => {
       );
       expect(texts.flat()).toEqual(['first', 'kept', 'other', 'same', 'more']);
     }
+    expect(node.consumers()).toMatchObject([{ lag: 0 }, { lag: 0 }]);
+
+    // Other readers are told too, and the command line builds the cursors of the recovered cluster.
+    const tail = (...args) =>
+      quorumcast(['tail', '--ordered', '--no-follow', '--raw', '--http', member, ...args]);
+    const isVoid = { code: 1, stderr: expect.stringContaining('"o4" is void') };
+    expect(await tail('--from', 'o4')).toMatchObject(isVoid);
+    expect(await quorumcast(['consumers', 'ack', 'books', 'o4', '--http', member])).toMatchObject(isVoid);
+    expect(await tail('--last', '2')).toMatchObject({ stdout: 'same\nmore\n' });
+    expect(await tail('--consumer', 'books', '--limit', '2')).toMatchObject({ stdout: 'other\nsame\n' });
+    expect(await tail('--consumer', 'books')).toMatchObject({ stdout: 'more\n' });
+
+    // The cursor of a plain object is only its index, which the lost cluster may have reached with other commands.
+    await (await replicate(node, { initial: () => ({ n: 0 }), apply: (state) => ++state.n })).submit(null);
+    const copyState = () =>
+      sinkToPostgres(ahead.pool, { member, machines: 'all', messages: false, follow: false });
+    await copyState();
+    await ahead.rows(`
+      update quorumcast.state set value = '{"n":7}';
+      update quorumcast.position set cluster = cluster || '{"epoch":1}' where name like 'state/%'`);
+    await copyState();
+    expect(await ahead.value('select value from quorumcast.state')).toEqual({ n: 1 });
   });
 
   test('shows a state at one index at any moment, and then writes only what changes', async () => {

@@ -4,7 +4,8 @@ import { jsonHelp } from './member.ts';
 import { reach } from './options.ts';
 
 const URL_HELP = 'postgres://USER@HOST/DATABASE; PGPASSWORD or ~/.pgpass can hold the password';
-const WAITING = '{"event":"waiting","code","message","hint"}, {"event":"resumed"}';
+const WAITING =
+  '{"event":"waiting","code","message","hint"}, {"event":"resumed"}, {"event":"warning","message","hint"}';
 
 /** The commands under `quorumcast sink` and `quorumcast outbox`. */
 export function bridgeCommands(program: Command, lazily: LoadCommand): void {
