@@ -4,9 +4,11 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { BridgeEvent, BridgeOptions, PostgresPool } from '../bridges/index.ts';
 import type { Cli } from './cli.ts';
-import { CommandError, usage } from './command-error.ts';
+import { CommandError } from './command-error.ts';
 import { NodeClient } from './http-client.ts';
 import { interruptSignal } from './interrupt.ts';
+import { FailoverPool, type PoolClass } from './postgres-pool.ts';
+import { parsePostgresUrl } from './postgres-url.ts';
 import type { ReachOptions } from './surface/options.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -15,9 +17,12 @@ export interface PostgresOptions extends ReachOptions {
   readonly follow: boolean;
 }
 
-type PoolClass = new (options: object) => PostgresPool & { end(): Promise<void> };
+/** The part of the package pg that is used. */
+interface Pg {
+  readonly Pool: PoolClass;
+  readonly Client: new () => { connect(done: (error?: Error) => void): void; end(done: () => void): void };
+}
 
-const CONNECT_MS = 10_000;
 /** People get a line of progress of each kind this often. */
 const PROGRESS_MS = 5_000;
 
@@ -28,43 +33,21 @@ export async function withPostgres<Report>(
   options: PostgresOptions,
   bridge: (pool: PostgresPool, options: BridgeOptions) => Promise<Report>,
 ): Promise<Report> {
-  const connectionString = checkedUrl(url);
+  const target = parsePostgresUrl(url, cli);
   const { reach } = await NodeClient.of(cli, options);
-  const Pool = poolClass(cli.cwd);
-  const pool = new Pool({
-    connectionString,
-    fallback_application_name: 'quorumcast',
-    connectionTimeoutMillis: CONNECT_MS,
-    keepAlive: true,
-    keepAliveInitialDelayMillis: CONNECT_MS,
-    // Each machine needs a connection for as long as its keys are copied.
-    max: 32,
-  });
-  pool.on('error', () => undefined);
+  const onEvent = printer(cli.terminal);
+  const warn = (message: string, hint: string): void => onEvent({ event: 'warning', message, hint });
+  if (target.ignored.length > 0)
+    warn(`the URL has parameters without effect: ${target.ignored.join(', ')}`, 'see docs/postgres.md');
+  // pg reads the path only from the environment, and announces at each use of that file that its version 9 will not read it.
+  if (target.passfile !== undefined) process.env['PGPASSFILE'] = target.passfile;
+  Reflect.set(process, 'noDeprecation', true);
+  const pool = new FailoverPool(poolClass(cli.cwd), target, warn);
   try {
-    return await bridge(pool, {
-      ...reach,
-      follow: options.follow,
-      signal: interruptSignal(),
-      onEvent: printer(cli.terminal),
-    });
+    return await bridge(pool, { ...reach, follow: options.follow, signal: interruptSignal(), onEvent });
   } finally {
     await pool.end();
   }
-}
-
-/** No error repeats the text. */
-function checkedUrl(text = ''): string {
-  const [, rest] = /^postgres(?:ql)?:\/\/[^/?#]*(.*)$/s.exec(text) ?? [];
-  // An unescaped "/" in a password would turn its parts into the names of host and database, which errors repeat.
-  const isCut =
-    /:.*@/s.test(text.replace(/^\w+:/, '')) &&
-    !/^\w+:\/\/[^/?#]*@[^@]*$|^\w+:\/\/[^/?#]*@[^?#@]*\?/s.test(text);
-  if (rest !== undefined && !isCut && URL.canParse(text.replace('@/', '@localhost/'))) return text;
-  throw usage(
-    text === '' ? 'the URL of the database is missing' : 'that is no URL of a database',
-    'write postgres://USER@HOST:PORT/DATABASE. In a password write / ? # as %2F %3F %23, or put it into PGPASSWORD',
-  );
 }
 
 /** Looks in the present folder first, and then beside this program. */
@@ -77,11 +60,28 @@ function poolClass(cwd: string): PoolClass {
     } catch {
       continue;
     }
-    return createRequire(path)(path).Pool;
+    return closingPool(createRequire(path)(path));
   }
   throw new CommandError('ERR_CONFIG', 'this command needs the package pg, which is not installed here', {
-    hint: 'run `npm install pg` in this folder, or `npm install --global pg` if quorumcast is installed that way',
+    hint: 'run `npm install pg@8` in this folder, or `npm install --global pg@8` if quorumcast is installed that way',
   });
+}
+
+/** pg leaves the socket open if it gives up a login itself, as without a password. The command would wait for the server to close it. */
+function closingPool({ Pool, Client }: Pg): PoolClass {
+  class ClosingClient extends Client {
+    override connect(done: (error?: Error) => void): void {
+      super.connect((error) => {
+        if (error) this.end(() => undefined);
+        done(error);
+      });
+    }
+  }
+  return class extends Pool {
+    constructor(options: object) {
+      super({ ...options, Client: ClosingClient });
+    }
+  };
 }
 
 function printer(terminal: Terminal): (event: BridgeEvent) => void {
@@ -113,6 +113,8 @@ function printer(terminal: Terminal): (event: BridgeEvent) => void {
         return terminal.warn(`row ${event.id} cannot be broadcast: ${event.message}`);
       case 'waiting':
         return terminal.warn(`${event.message}; trying again${event.hint && ` (${event.hint})`}`);
+      case 'warning':
+        return terminal.warn(`${event.message} (${event.hint})`);
       case 'resumed':
         return terminal.talk('working again');
     }

@@ -6,12 +6,12 @@ import { afterwards } from '../node/kit.ts';
 import { isInstalled, startPostgres } from './servers.mjs';
 
 /** One server for all tests of a file, each of which gets a database of its own. */
-export function postgresForFile() {
+export function postgresForFile(options = {}) {
   const isThere = isInstalled('PostgreSQL');
   let server: Awaited<ReturnType<typeof startPostgres>>;
   let count = 0;
   beforeAll(async () => {
-    if (isThere) server = await startPostgres();
+    if (isThere) server = await startPostgres(options);
   });
   afterAll(() => server?.stop());
   const poolOf = (url: string) => {
@@ -22,6 +22,15 @@ export function postgresForFile() {
   return {
     isThere,
     restart: () => server.restart(),
+    files: () => server.files,
+    poolOf,
+    /** A database can be copied only while nobody is connected to it. */
+    async copyOf(url: string) {
+      const name = new URL(url).pathname.slice(1);
+      const ending = 'select pg_terminate_backend(pid) from pg_stat_activity where datname = $1';
+      await poolOf(server.url()).query(ending, [name]);
+      return this.database(`template ${name}`);
+    },
     async database(options = '') {
       count += 1;
       await poolOf(server.url()).query(`create database d${count} ${options}`);

@@ -59,8 +59,11 @@ export async function startServer(program, args, ready, ending, options = {}) {
   };
 }
 
-/** @param {{ durable?: boolean }} [options] Whether it syncs, which only a failure of the whole machine would show. */
-export async function startPostgres({ durable = false } = {}) {
+/**
+ * @param {{ durable?: boolean, tls?: boolean }} [options] Whether it syncs, which only a failure of the whole machine would show, and
+ *   whether it offers TLS, with a certificate of its own for the name db.invalid. That takes `openssl`.
+ */
+export async function startPostgres({ durable = false, tls = false } = {}) {
   const initdb = findInitdb();
   if (initdb === undefined) throw new Error('PostgreSQL is not installed: there is no initdb');
   const folder = mkdtempSync(join(tmpdir(), 'quorumcast-postgres-'));
@@ -72,13 +75,34 @@ export async function startPostgres({ durable = false } = {}) {
   const made = spawnSync(initdb, flags, { ...as, encoding: 'utf8' });
   if (made.status !== 0) throw new Error(`initdb has failed: ${made.error ?? made.stderr}`);
   const [port] = await freePorts(1);
-  const args = ['-D', data, '-h', '127.0.0.1', '-p', String(port), '-k', '', ...(durable ? [] : ['-F'])];
+  const args = ['-D', data, '-h', '127.0.0.1', '-p', String(port), '-k', folder, ...(durable ? [] : ['-F'])];
+  const certificate = join(data, 'server.crt');
+  if (tls) {
+    const key = [
+      '-newkey',
+      'ec',
+      '-pkeyopt',
+      'ec_paramgen_curve:P-256',
+      '-nodes',
+      '-keyout',
+      join(data, 'server.key'),
+    ];
+    const signed = spawnSync(
+      'openssl',
+      ['req', '-x509', ...key, '-subj', '/CN=db.invalid', '-out', certificate],
+      as,
+    );
+    if (signed.status !== 0) throw new Error(`openssl has failed: ${signed.error ?? signed.stderr}`);
+    args.push('-c', 'ssl=on');
+  }
   // SIGQUIT ends it without a checkpoint, so the next start is a recovery from a crash.
   const start = () =>
     startServer(join(dirname(initdb), 'postgres'), args, /ready to accept conn/, 'SIGQUIT', as);
   let end = await start();
   return {
     url: (database = 'postgres') => `postgres://app:${PASSWORD}@127.0.0.1:${port}/${database}`,
+    /** `folder` has its socket. */
+    files: { folder, certificate },
     /** Crashes it, and starts it again. */
     async restart() {
       await end();

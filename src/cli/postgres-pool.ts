@@ -1,0 +1,152 @@
+import { visible } from '../base/index.ts';
+import type { PostgresPool } from '../bridges/index.ts';
+import type { PostgresTarget, Server } from './postgres-url.ts';
+
+type Pool = PostgresPool & { end(): Promise<void> };
+type Client = Awaited<ReturnType<Pool['connect']>>;
+/** The class `Pool` of the package pg. */
+export type PoolClass = new (options: object) => Pool;
+
+/** One server, with or without TLS. */
+interface Route {
+  readonly server: Server;
+  readonly hasTls: boolean;
+  readonly pool: Pool;
+}
+
+const KEEP_ALIVE_MS = 10_000;
+const READ_ONLY = "select from pg_settings where name = 'transaction_read_only' and setting = 'on'";
+/** The errors after which libpq tries the same server the other way: TLS has failed, or pg_hba.conf refuses this way. */
+const OTHER_WAY = /^28000 |SSL|ERR_TLS_|CERT|UNABLE_TO_|INVALID_(CA|PURPOSE)/;
+
+/** A pool for all servers of a URL. It stays with the first that can be written, until a connection to that fails. */
+export class FailoverPool implements PostgresPool {
+  readonly #target: PostgresTarget;
+  readonly #routes: readonly Route[];
+  readonly #warn: (message: string, hint: string) => void;
+  readonly #warned = new Set<Server>();
+  #current: Route | undefined;
+
+  constructor(Pool: PoolClass, target: PostgresTarget, warn: (message: string, hint: string) => void) {
+    this.#target = target;
+    this.#warn = warn;
+    this.#routes = target.servers.flatMap((server) =>
+      server.ways.map((ssl) => {
+        const pool = new Pool({
+          ...target.options,
+          host: server.host,
+          port: server.port,
+          ssl,
+          ...(ssl === false && { sslnegotiation: 'postgres' }),
+          keepAlive: true,
+          keepAliveInitialDelayMillis: KEEP_ALIVE_MS,
+          // An idle connection to a server that is gone never closes, and must not keep the command from ending.
+          allowExitOnIdle: true,
+          // Each machine needs a connection for as long as its keys are copied.
+          max: 32,
+        });
+        // The next statement reports a lost connection.
+        pool.on('error', () => undefined);
+        return { server, hasTls: ssl !== false, pool };
+      }),
+    );
+  }
+
+  /** A bridge looks here for the password, which it keeps out of its messages. */
+  get options(): object {
+    return this.#target.options;
+  }
+
+  get totalCount(): number {
+    return this.#routes.reduce((count, { pool }) => count + pool.totalCount, 0);
+  }
+
+  on(event: 'error', listener: (error: Error) => void): void {
+    for (const { pool } of this.#routes) pool.on(event, listener);
+  }
+
+  off(event: 'error', listener: (error: Error) => void): void {
+    for (const { pool } of this.#routes) pool.off(event, listener);
+  }
+
+  async end(): Promise<void> {
+    await Promise.all(this.#routes.map(({ pool }) => pool.end()));
+  }
+
+  async query(text: string, values?: unknown[]): ReturnType<Pool['query']> {
+    const client = await this.connect();
+    return client.query(text, values).finally(() => client.release());
+  }
+
+  async connect(): Promise<Client> {
+    const client = await (this.#current?.pool.connect() ?? this.#find()).catch((error: unknown) => {
+      this.#current = undefined;
+      throw error;
+    });
+    const { release } = client;
+    // The server may have become a standby, so after any failure all servers are considered again.
+    client.release = (destroy) => {
+      if (destroy === true) this.#current = undefined;
+      release(destroy);
+    };
+    return client;
+  }
+
+  async #find(): Promise<Client> {
+    const errors: unknown[] = [];
+    let givenUp: Server | undefined;
+    for (const route of this.#routes) {
+      if (route.server === givenUp) continue;
+      try {
+        const client = await route.pool.connect();
+        if (this.#target.servers.length > 1) await this.#requireWritable(client);
+        this.#current = route;
+        this.#remarkOn(route);
+        return client;
+      } catch (error) {
+        errors.push(error);
+        const { code, message } = Object(error) as Partial<Record<string, string>>;
+        if (!OTHER_WAY.test(`${code} ${message}`)) givenUp = route.server;
+      }
+    }
+    // What a server has said tells more than a refused connection.
+    throw errors.findLast((error) => 'severity' in Object(error)) ?? errors.at(-1);
+  }
+
+  /** Gives the client back unless its server can be written. */
+  async #requireWritable(client: Client): Promise<void> {
+    const ignore = (): void => undefined;
+    let isReleased = false;
+    const close = (): void => {
+      if (!isReleased) client.release(true);
+      isReleased = true;
+    };
+    client.on('error', ignore);
+    // Closing the connection makes the query fail.
+    const timer = setTimeout(close, Number(this.#target.options['connectionTimeoutMillis']));
+    try {
+      const { rows } = await client.query(READ_ONLY);
+      if (rows.length > 0)
+        throw Object.assign(new Error('no server that answers can be written'), {
+          severity: 'ERROR',
+          code: '25006',
+        });
+      client.off('error', ignore);
+    } catch (error) {
+      close();
+      throw error;
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  #remarkOn({ server, hasTls }: Route): void {
+    const isLocal = /^(\/|localhost$|127\.\d+\.\d+\.\d+$|::1$)/i.test(server.host);
+    if (hasTls || isLocal || this.#target.isTlsDisabled || this.#warned.has(server)) return;
+    this.#warned.add(server);
+    this.#warn(
+      `the connection to PostgreSQL at ${visible(server.host)} is not encrypted`,
+      'use TLS there and write sslmode=verify-full, or write sslmode=disable if the network is yours',
+    );
+  }
+}

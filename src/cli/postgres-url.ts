@@ -1,0 +1,228 @@
+// Reads the URL of a database as libpq does. The package pg knows only one host, and gives `sslmode` other meanings.
+import { existsSync, readFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { join, resolve } from 'node:path';
+import type { ConnectionOptions } from 'node:tls';
+import { codeOf, visible } from '../base/index.ts';
+import type { Cli } from './cli.ts';
+import { CommandError, usage } from './command-error.ts';
+
+/** One server. `host` is a name, an address, or the folder of a socket. */
+export interface Server {
+  readonly host: string;
+  readonly port: number;
+  /** The ways to connect, in the order in which they are tried. False is without TLS. */
+  readonly ways: readonly (ConnectionOptions | false)[];
+}
+
+export interface PostgresTarget {
+  readonly servers: readonly Server[];
+  /** The options of pg that all servers share. */
+  readonly options: Readonly<Record<string, unknown>>;
+  /** Whether the user has asked for no TLS. */
+  readonly isTlsDisabled: boolean;
+  readonly passfile: string | undefined;
+  /** The names of the parameters that have no effect here. */
+  readonly ignored: readonly string[];
+}
+
+type Place = Pick<Cli, 'env' | 'cwd'>;
+type Settings = ReadonlyMap<string, string>;
+
+const CONNECT_S = 10;
+const URL_HINT =
+  'write postgres://USER@HOST:PORT/DATABASE. In a password write / ? # % as %2F %3F %23 %25, or put it into PGPASSWORD';
+
+/** The parameters that are read here, with the variables of the environment that stand in for them. */
+const VARIABLES: Readonly<Record<string, string | undefined>> = {
+  host: 'PGHOST',
+  hostaddr: 'PGHOSTADDR',
+  port: 'PGPORT',
+  dbname: 'PGDATABASE',
+  user: 'PGUSER',
+  password: 'PGPASSWORD',
+  passfile: 'PGPASSFILE',
+  connect_timeout: 'PGCONNECT_TIMEOUT',
+  target_session_attrs: 'PGTARGETSESSIONATTRS',
+  channel_binding: 'PGCHANNELBINDING',
+  sslmode: 'PGSSLMODE',
+  sslrootcert: 'PGSSLROOTCERT',
+  sslcert: 'PGSSLCERT',
+  sslkey: 'PGSSLKEY',
+  sslcrl: 'PGSSLCRL',
+  sslpassword: undefined,
+  ssl: undefined,
+  uselibpqcompat: undefined,
+};
+/** The parameters that pg reads itself. */
+const PASSED_ON = [
+  'application_name',
+  'fallback_application_name',
+  'options',
+  'client_encoding',
+  'sslnegotiation',
+  'statement_timeout',
+  'lock_timeout',
+  'idle_in_transaction_session_timeout',
+];
+const SSL_MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'];
+/** URLs that were written for pg say `ssl=` or `sslmode=no-verify`, and keep their meaning. */
+const MODE_OF_PG: Readonly<Record<string, string>> = {
+  true: 'verify-full',
+  1: 'verify-full',
+  false: 'disable',
+  0: 'disable',
+  'no-verify': 'require',
+};
+
+/** No error repeats the text, which may hold a password. @throws CommandError */
+export function parsePostgresUrl(text: string | undefined, place: Place): PostgresTarget {
+  if (text === undefined || text === '') throw usage('the URL of the database is missing', URL_HINT);
+  const given = parametersOf(text);
+  const settings = new Map(given);
+  for (const [name, variable] of Object.entries(VARIABLES)) {
+    const value = variable && place.env[variable];
+    if (value && !given.has(name)) settings.set(name, value);
+  }
+  if (!['any', 'read-write', 'primary'].includes(settings.get('target_session_attrs') ?? 'any'))
+    throw usage('target_session_attrs asks for a standby, and a bridge writes', 'leave it out');
+  const mode = modeOf(given, settings);
+  const seconds = Number(settings.get('connect_timeout') ?? 0);
+  if (!Number.isInteger(seconds)) throw usage('connect_timeout is a whole number of seconds');
+  return {
+    servers: serversOf(settings, () => waysOf(mode, settings, place)),
+    options: {
+      fallback_application_name: 'quorumcast',
+      ...Object.fromEntries([...given].filter(([name]) => PASSED_ON.includes(name))),
+      user: settings.get('user'),
+      password: settings.get('password'),
+      database: settings.get('dbname'),
+      connectionTimeoutMillis: 1_000 * (seconds > 0 ? seconds : CONNECT_S),
+      enableChannelBinding: settings.get('channel_binding') === 'require',
+    },
+    isTlsDisabled: mode === 'disable',
+    passfile: given.get('passfile'),
+    ignored: [...given.keys()].filter((name) => !Object.hasOwn(VARIABLES, name) && !PASSED_ON.includes(name)),
+  };
+}
+
+/** Gives the parts of the URL the names of libpq's parameters. Those of the query win. */
+function parametersOf(text: string): Settings {
+  const parts = /^postgres(?:ql)?:\/\/(?:([^/?#]*)@)?([^/?#]*)(?:\/([^?#]*))?(?:\?([^#]*))?$/s.exec(text);
+  const [, credentials, hosts = '', database = '', query = ''] = parts ?? [];
+  const addresses = hosts.split(',').map((one) => /^(?:\[([^\]]+)\]|([^:]*))(?::(\d*))?$/.exec(one));
+  const pairs = query.split('&').flatMap((pair) => (pair === '' ? [] : [/^([\w.-]+)=(.*)$/s.exec(pair)]));
+  // An unescaped "/" or "?" in a password would turn its parts into the names of host and database, which errors repeat.
+  const isCut =
+    database.includes('@') || (parts?.[3] === undefined && hosts.includes(':') && query.includes('@'));
+  if (parts === null || isCut || addresses.includes(null) || pairs.includes(null))
+    throw usage('that is no URL of a database', URL_HINT);
+  const [user = '', ...password] = credentials?.split(':') ?? [];
+  const all: [string, string][] = [
+    ['user', user],
+    ['password', password.join(':')],
+    ['host', addresses.map((address) => address?.[1] ?? address?.[2]).join()],
+    [
+      'port',
+      addresses.some((address) => address?.[3]) ? addresses.map((address) => address?.[3]).join() : '',
+    ],
+    ['dbname', database],
+    ...pairs.map((pair): [string, string] => [pair?.[1] ?? '', pair?.[2] ?? '']),
+  ];
+  return new Map(
+    all.filter(([, value]) => value !== '').map(([name, value]) => [name, decoded(name, value)]),
+  );
+}
+
+/** A percent sign that begins no escape stands for itself, and in `options` a plus for a space, as in pg. */
+function decoded(name: string, value: string): string {
+  const spaced = name === 'options' ? value.replaceAll('+', ' ') : value;
+  return spaced.replace(/(?:%[0-9a-f]{2})+/gi, (bytes) =>
+    Buffer.from(bytes.replaceAll('%', ''), 'hex').toString(),
+  );
+}
+
+function serversOf(settings: Settings, tlsWays: () => Server['ways']): Server[] {
+  const [names = [], addresses = [], ports = []] = ['host', 'hostaddr', 'port'].map((name) =>
+    settings.get(name)?.split(','),
+  );
+  const count = Math.max(1, names.length, addresses.length);
+  if (ports.length > 1 && ports.length !== count)
+    throw usage(
+      'the URL of the database has more or fewer ports than hosts',
+      'give one port for all, or one for each',
+    );
+  return Array.from({ length: count }, (_, at) => at).flatMap((at): Server[] => {
+    const port = Number(ports[ports.length > 1 ? at : 0] || 5432);
+    if (!Number.isInteger(port) || port < 1 || port > 65_535)
+      throw usage('the port of the database is no port', URL_HINT);
+    const name = names[at] ?? '';
+    const host = addresses[at] || name;
+    if (host.startsWith('/')) return [{ host, port, ways: [false] }];
+    // With `hostaddr` the certificate is still checked against the name.
+    const isNamed = host !== name && name !== '' && isIP(name) === 0;
+    const ways = tlsWays().map((way) => (way && isNamed ? { ...way, servername: name } : way));
+    if (host !== '') return [{ host, port, ways }];
+    const folder = process.platform === 'darwin' ? '/tmp' : '/var/run/postgresql';
+    const sockets: Server[] = existsSync(join(folder, `.s.PGSQL.${port}`))
+      ? [{ host: folder, port, ways: [false] }]
+      : [];
+    return [...sockets, { host: 'localhost', port, ways }];
+  });
+}
+
+function modeOf(given: Settings, settings: Settings): string {
+  const isSystem = settings.get('sslrootcert') === 'system';
+  const isDirect = settings.get('sslnegotiation') === 'direct';
+  const named = given.get('sslmode') ?? given.get('ssl') ?? settings.get('sslmode');
+  const mode =
+    named === undefined ? (isSystem || isDirect ? 'verify-full' : 'prefer') : (MODE_OF_PG[named] ?? named);
+  if (!SSL_MODES.includes(mode)) throw usage('there is no such sslmode', `there are ${SSL_MODES.join(', ')}`);
+  if (isSystem && mode !== 'verify-full')
+    throw usage(
+      'sslrootcert=system needs sslmode=verify-full',
+      'anybody can get a certificate from a public authority',
+    );
+  if (isDirect && SSL_MODES.indexOf(mode) < SSL_MODES.indexOf('require'))
+    throw usage('sslnegotiation=direct needs sslmode=require or a stricter one');
+  return mode;
+}
+
+function waysOf(mode: string, settings: Settings, { env, cwd }: Place): Server['ways'] {
+  if (mode === 'disable') return [false];
+  const home =
+    process.platform === 'win32'
+      ? env['APPDATA'] && join(env['APPDATA'], 'postgresql')
+      : env['HOME'] && join(env['HOME'], '.postgresql');
+  const read = (name: string, usual: string): string | undefined => {
+    const path =
+      settings.get(name) ?? (home && existsSync(join(home, usual)) ? join(home, usual) : undefined);
+    try {
+      return path === undefined ? undefined : readFileSync(resolve(cwd, path), 'utf8');
+    } catch (error) {
+      throw new CommandError(
+        'ERR_CONFIG',
+        `${name}: ${visible(String(path))} cannot be read (${codeOf(error)})`,
+        {
+          hint: 'check the path, and who may read the file',
+        },
+      );
+    }
+  };
+  const ca = settings.get('sslrootcert') === 'system' ? undefined : read('sslrootcert', 'root.crt');
+  if (mode === 'verify-ca' && ca === undefined)
+    throw usage('sslmode=verify-ca needs the certificate of an authority', 'name it with sslrootcert=FILE');
+  const cert = read('sslcert', 'postgresql.crt');
+  const tls: ConnectionOptions = {
+    ca,
+    crl: ca && read('sslcrl', 'root.crl'),
+    cert,
+    key: cert && read('sslkey', 'postgresql.key'),
+    passphrase: settings.get('sslpassword'),
+    // As in libpq, a root certificate is used in every mode, and only verify-full compares the name.
+    rejectUnauthorized: ca !== undefined || mode === 'verify-full',
+    ...(mode !== 'verify-full' && { checkServerIdentity: () => undefined }),
+  };
+  if (mode === 'allow') return [false, tls];
+  return mode === 'prefer' ? [tls, false] : [tls];
+}
