@@ -3,11 +3,9 @@ import {
   describeChanges,
   type EpochsOnDisk,
   loadClusterDefinition,
-  loadConfig,
   missingRecordKeys,
   type NextClusterOptions,
   nextCluster,
-  readEpochsOnDisk,
   readRecordKeys,
   serializeClusterDefinition,
 } from '../../node/index.ts';
@@ -18,6 +16,7 @@ import { CommandError, usage } from '../command-error.ts';
 import { type ChangeOptions, readChange } from '../definition-options.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
+import { memberHere } from '../member-here.ts';
 
 /** Options of `cluster next`. */
 export interface ClusterNextOptions extends ChangeOptions {
@@ -30,7 +29,7 @@ export interface ClusterNextOptions extends ChangeOptions {
 export async function run(cli: Cli, args: readonly string[], options: ClusterNextOptions): Promise<ExitCode> {
   const { terminal, cwd } = cli;
   const current = await loadClusterDefinition(pathFrom(cwd, options.cluster));
-  const node = await nodeOf(cli, current, options);
+  const node = await memberHere(cli, current, options.dataDir);
   refuseStale(current, node?.present, options);
   const wanted: NextClusterOptions = {
     ...(await readChange(cwd, args, options)),
@@ -83,28 +82,6 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterNex
     );
   }
   return EXIT.ok;
-}
-
-/** The data directory of this folder's node, and its epoch; undefined if there is no such node of this cluster. */
-async function nodeOf(
-  { cwd, env }: Cli,
-  current: ClusterDefinition,
-  options: ClusterNextOptions,
-): Promise<{ readonly dataDir: string; readonly present: EpochsOnDisk['present'] } | undefined> {
-  try {
-    const { config } = await loadConfig({ cwd, env, flags: { dataDir: options.dataDir } });
-    const { dataDir } = config;
-    if (dataDir === false) return undefined;
-    // The folder's node may belong to another cluster than the file.
-    const own = options.dataDir === undefined ? await loadClusterDefinition(config.cluster) : current;
-    if (own.name !== current.name) return undefined;
-    const { present } = await readEpochsOnDisk(dataDir);
-    return present && { dataDir, present };
-  } catch (error) {
-    // A definition can be made in a folder that has no usable node.
-    if (options.dataDir !== undefined) throw error;
-    return undefined;
-  }
 }
 
 /**

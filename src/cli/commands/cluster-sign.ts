@@ -22,6 +22,7 @@ import { CommandError } from '../command-error.ts';
 import { requireDigest } from '../digest-check.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
+import { remarkIfSuperseded } from '../member-here.ts';
 import type { Terminal } from '../terminal.ts';
 
 /** Options of `cluster sign`. */
@@ -142,7 +143,7 @@ function whatNext(signed: ClusterDefinition, before: ClusterDefinition | undefin
 
 /** The previous definition: as given, otherwise the `cluster.json` next to this one, if it matches. */
 async function previousOf(
-  { cwd }: Cli,
+  cli: Cli,
   path: string,
   definition: ClusterDefinition,
   told: string | undefined,
@@ -151,14 +152,18 @@ async function previousOf(
   if (told === undefined) {
     if (definition.previous === undefined || near === path || !(await exists(near))) return undefined;
     const found = await loadClusterDefinition(near).catch(() => undefined);
-    return found !== undefined && follows(found, definition) ? found : undefined;
+    if (found === undefined || follows(found, definition)) return found;
+    await remarkIfSuperseded(cli, found);
+    return undefined;
   }
-  const before = await loadClusterDefinition(pathFrom(cwd, told));
+  const before = await loadClusterDefinition(pathFrom(cli.cwd, told));
   if (follows(before, definition)) return before;
   throw new CommandError(
     'ERR_CLUSTER_MISMATCH',
     `epoch ${definition.epoch} (${definition.shortDigest}) does not follow ${told} (${before.shortDigest})`,
-    { hint: 'name with --previous the definition that is in force' },
+    {
+      hint: 'name with --previous the definition that is in force: `quorumcast cluster fetch --out FILE` gets it',
+    },
   );
 }
 

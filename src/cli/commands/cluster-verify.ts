@@ -10,6 +10,7 @@ import { approvalLine, clusterObject, signatureLine } from '../cluster-text.ts';
 import { requireDigest } from '../digest-check.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
+import { remarkIfSuperseded } from '../member-here.ts';
 
 /** Options of `cluster verify`. */
 export interface ClusterVerifyOptions {
@@ -28,6 +29,7 @@ export async function run(
   requireDigest(definition, options.digest);
   const before =
     options.previous === undefined ? undefined : await loadClusterDefinition(pathFrom(cwd, options.previous));
+  await remarkIfSuperseded(cli, definition);
   const { missing, invalid } = verifySignatures(definition);
   const approvals = before && verifyApprovals(before, definition);
   const short = approvals !== undefined && approvals.approved.length < approvals.need;

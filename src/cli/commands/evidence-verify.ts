@@ -11,6 +11,7 @@ import { judgeFork, ProofError, parseFork, policyOf } from '../../proof/index.ts
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom, readText } from '../files.ts';
+import { remarkIfSuperseded } from '../member-here.ts';
 
 interface VerifyOptions {
   readonly cluster: string;
@@ -44,6 +45,7 @@ export async function run(cli: Cli, args: readonly string[], options: VerifyOpti
         : '  -> a member that signs against a quorum lies or has lost the order, unless that whole quorum lies',
     );
   }
+  if (!all) await remarkIfSuperseded(cli, cluster);
   if (unsigned.length > 0) {
     terminal.talk(
       `  -> the definition is not signed by ${unsigned.join(', ')}: be sure that it is the one in use`,
