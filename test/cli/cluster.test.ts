@@ -107,7 +107,7 @@ describe('cluster join', () => {
     const [first = '', second = '', ...others] = CARDS.toReversed();
     const none = await added(first);
     expect(none.code).toBe(64);
-    expect(none.stderr).toContain(`quorumcast cluster init --name NAME ${first} --out round.json`);
+    expect(none.stderr).toContain(`quorumcast cluster init --name NAME --ordered ${first} --out round.json`);
     await run('cluster', 'init', '-n', 'settle', first, '-o', 'round.json');
     const { code, stdout, stderr } = await added(second);
     expect(code).toBe(0);

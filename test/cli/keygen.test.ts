@@ -14,7 +14,7 @@ test('makes a secret key and a public card that belong together', async () => {
   expect(stdout).toMatch(
     /acme\.key {2}secret, mode 0600: back it up.*\n.*acme\.card\.json {2}public: send this one/,
   );
-  expect(stderr).toContain('quorumcast cluster init');
+  expect(stderr).toContain('quorumcast cluster init --name NAME --ordered');
   const keyFile = join(dir, 'keys', 'acme.key');
   const card = await loadCard(join(dir, 'keys', 'acme.card.json'));
   const identity = await loadIdentity(keyFile);

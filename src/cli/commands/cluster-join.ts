@@ -22,7 +22,7 @@ export async function run(
   if (!(await exists(path)))
     throw usage(
       `there is no ${path} to join`,
-      `the first member makes it: \`quorumcast cluster init --name NAME ${args[0]} --out ${options.cluster}\``,
+      `the first member makes it: \`quorumcast cluster init --name NAME --ordered ${args[0]} --out ${options.cluster}\``,
     );
   const joined = joinCluster(await loadClusterDefinition(path), cards);
   await replaceFile(path, serializeClusterDefinition(joined));

@@ -60,7 +60,7 @@ export async function run(cli: Cli, args: readonly string[], options: KeygenOpti
   for (const address of card.addresses) remarkOnReach(terminal, name, address);
   const own = basename(cardPath);
   terminal.talk(
-    `next: the first member runs \`quorumcast cluster init --name NAME ${own} --out cluster.json\``,
+    `next: the first member runs \`quorumcast cluster init --name NAME --ordered ${own} --out cluster.json\``,
   );
   terminal.talk(`      and passes that file on; the others run \`quorumcast cluster join ${own}\``);
   terminal.talk(
