@@ -117,9 +117,13 @@ export interface NodeOptions {
    * a `warning`. Default: any value of 1 to 1,024 bytes.
    */
   readonly validateValue?: (proposed: { readonly topic: string; readonly value: Uint8Array }) => boolean;
-  readonly limits?: Partial<NodeLimits>;
-  /** How much delivered data is kept on disk. A node without a data directory uses `limits` alone. */
-  readonly retention?: Partial<RetentionLimits>;
+  /** Sizes may have a unit, as in `'64MiB'`. */
+  readonly limits?: { readonly [Name in keyof NodeLimits]?: number | string };
+  /**
+   * How much delivered data is kept on disk. A node without a data directory uses `limits` alone.
+   * Texts are read as in the settings: `'1GiB'`, `'all'`, `'7d'`.
+   */
+  readonly retention?: { readonly [Name in keyof RetentionLimits]?: number | string };
   /**
    * `drop`: the logs of past epochs fall under `retention`. `keep`: they stay until an operator deletes them. Default: `keep` in a
    * data directory that an earlier release has begun, or that has downloaded the history; otherwise `drop`.

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import * as v from 'valibot';
 import { suggestName } from '../../api/index.ts';
+import { parseBytes } from '../../base/index.ts';
 import { ClusterDefinition } from '../membership/cluster/index.ts';
 import { Identity, nameField } from '../membership/identity/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
@@ -92,14 +93,18 @@ function checkHistoryFor(given: unknown): void {
 }
 
 /** Completes the given limits. @throws QuorumcastError ERR_CONFIG for unknown names and values out of range */
-export function limitsOf(given: Partial<NodeLimits> = {}): NodeLimits {
+export function limitsOf(given: NodeOptions['limits'] = {}): NodeLimits {
   checkNames('limit', Object.keys(given), Object.keys(NODE_LIMITS_DEFAULT));
-  for (const [name, value] of Object.entries(given)) {
-    if (!Number.isSafeInteger(value) || value < 1) {
-      throw wrong(`\`limits.${name}\` is an integer, at least 1, not ${String(value)}`);
+  const limits = { ...NODE_LIMITS_DEFAULT };
+  for (const name of Object.keys(given) as (keyof NodeLimits)[]) {
+    const written = given[name];
+    const value = typeof written === 'string' && name.includes('Bytes') ? parseBytes(written) : written;
+    if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 1) {
+      throw wrong(`\`limits.${name}\` is an integer, at least 1, not ${String(written)}`);
     }
+    limits[name] = value;
   }
-  return { ...NODE_LIMITS_DEFAULT, ...given };
+  return limits;
 }
 
 /** The path that a text or a file: URL names. @throws QuorumcastError ERR_CONFIG */

@@ -1,8 +1,9 @@
 import { ORDERED_PREFIX } from '../../api/index.ts';
+import { parseBytes, parseDurationMs } from '../../base/index.ts';
 import type { StorageNotices } from '../../runtime/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { KNOWN_SEGMENTS, type Retention, type StoreNotice } from '../storage/index.ts';
-import type { Logger, RetentionLimits } from './api.ts';
+import type { Logger, NodeOptions, RetentionLimits } from './api.ts';
 
 /** The default retention of a node. */
 export const RETENTION_DEFAULT: RetentionLimits = {
@@ -24,20 +25,30 @@ const SEGMENT_BYTES_MIN = 1_048_576;
 const SEGMENT_BYTES_MAX = 67_108_864;
 
 /** Completes the given limits. @throws QuorumcastError ERR_CONFIG for values out of range */
-export function retentionOf(given: Partial<RetentionLimits> = {}): RetentionLimits {
-  for (const [name, [least, most]] of Object.entries(RETENTION_RANGE)) {
-    const value = given[name as keyof RetentionLimits];
-    if (value === undefined || value === Number.POSITIVE_INFINITY) continue;
-    if (Number.isSafeInteger(value) && value >= least && value <= most) continue;
-    throw new QuorumcastError(
-      'ERR_CONFIG',
-      `\`retention.${name}\` is an integer from ${least} to ${most}, not ${String(value)}`,
-    );
+export function retentionOf(given: NodeOptions['retention'] = {}): RetentionLimits {
+  const limits = { ...RETENTION_DEFAULT };
+  for (const name of Object.keys(RETENTION_RANGE) as (keyof RetentionLimits)[]) {
+    const [least, most] = RETENTION_RANGE[name];
+    const written = given[name] ?? RETENTION_DEFAULT[name];
+    const value = typeof written === 'string' ? retentionIn(name, written) : written;
+    const isInRange = Number.isSafeInteger(value) && value >= least && value <= most;
+    if (!isInRange && value !== Number.POSITIVE_INFINITY)
+      throw new QuorumcastError(
+        'ERR_CONFIG',
+        `\`retention.${name}\` is an integer from ${least} to ${most}, not ${String(written)}`,
+      );
+    limits[name] = value;
   }
-  const limits = { ...RETENTION_DEFAULT, ...given };
   // Converts `Infinity` into the largest permitted value, so that results computed from it are finite.
   const atMost = (name: 'bytes' | 'laggardBytes'): number => Math.min(limits[name], RETENTION_RANGE[name][1]);
   return { ...limits, bytes: atMost('bytes'), laggardBytes: atMost('laggardBytes') };
+}
+
+/** Reads a limit that is written as in the settings of `quorumcast run`; NaN if it is invalid. */
+function retentionIn(name: keyof RetentionLimits, text: string): number {
+  if (name === 'messages') return Number.NaN;
+  if (name === 'ageSeconds') return (parseDurationMs(text) ?? Number.NaN) / 1_000;
+  return name === 'bytes' && text === 'all' ? Number.POSITIVE_INFINITY : (parseBytes(text) ?? Number.NaN);
 }
 
 /** Whether nothing is ever dropped for its size. */

@@ -41,7 +41,11 @@ export async function serveHttp(node: QuorumcastNode, options: ServeHttpOptions 
 }
 
 /** Options of `servePublic`. */
-export interface ServePublicOptions extends Partial<PublicSettings> {
+export interface ServePublicOptions extends Partial<Omit<PublicSettings, 'origins' | 'values'>> {
+  /** The pages and apps that may use it: `https://shop.example`, `http://localhost:*` for any port, or `*`. Default: none. */
+  readonly origins?: PublicSettings['origins'] | '*';
+  /** The keys whose values anybody may read, by their first part: `['balance']`. True or `*` shows all. Default: none. */
+  readonly values?: PublicSettings['values'] | '*';
   /** `host:port`; port 0 takes a free one. Default `127.0.0.1:7580`. */
   readonly listen?: string;
   /** Where log lines are written. Default: nowhere. */
@@ -58,14 +62,15 @@ export async function servePublic(
   options: ServePublicOptions = {},
 ): Promise<PublicServer> {
   checkCall('servePublic', options, ['listen', 'logger', ...Object.keys(PUBLIC_DEFAULT)]);
-  const { listen = '127.0.0.1:7580', logger = SILENT } = options;
+  const { listen = '127.0.0.1:7580', logger = SILENT, origins = [], values = false } = options;
+  const shown = { origins: origins === '*' ? [origins] : origins, values: values === '*' || values };
   const [{ startPublic }, { createMetrics }] = await Promise.all([
     import('./http/index.ts'),
     import('./metrics/index.ts'),
   ]);
   return endingWith(
     node,
-    await startPublic({ ...options, node, listen, logger, metrics: createMetrics(node) }),
+    await startPublic({ ...options, ...shown, node, listen, logger, metrics: createMetrics(node) }),
   );
 }
 
