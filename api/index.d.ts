@@ -840,8 +840,12 @@ interface NodeOptions {
         readonly topic: string;
         readonly value: Uint8Array;
     }) => boolean;
-    readonly limits?: Partial<NodeLimits>;
-    readonly retention?: Partial<RetentionLimits>;
+    readonly limits?: {
+        readonly [Name in keyof NodeLimits]?: number | string;
+    };
+    readonly retention?: {
+        readonly [Name in keyof RetentionLimits]?: number | string;
+    };
     readonly pastEpochs?: 'keep' | 'drop';
     readonly logger?: Logger | false;
     readonly signal?: AbortSignal;
@@ -1115,7 +1119,9 @@ interface ServeHttpOptions {
     readonly logger?: Logger;
 }
 declare function serveHttp(node: QuorumcastNode, options?: ServeHttpOptions): Promise<HttpServer>;
-interface ServePublicOptions extends Partial<PublicSettings> {
+interface ServePublicOptions extends Partial<Omit<PublicSettings, 'origins' | 'values'>> {
+    readonly origins?: PublicSettings['origins'] | '*';
+    readonly values?: PublicSettings['values'] | '*';
     readonly listen?: string;
     readonly logger?: Logger;
 }
