@@ -22,6 +22,6 @@ test('`servePublic` takes `*` for origins and values', async () => {
   const [node] = await new TestCluster({ members: 1, ordered: true }).startAll();
   const server = await servePublic(node, { listen: '127.0.0.1:0', origins: '*', values: '*' });
   onTestFinished(() => server.close());
-  const answer = await fetch(server.url, { headers: { origin: 'https://shop.example' } });
+  const answer = await fetch(`http://${server.address}/`, { headers: { origin: 'https://shop.example' } });
   expect([answer.status, (await answer.json()).values]).toEqual([200, true]);
 });
