@@ -1,7 +1,7 @@
 import { abortError } from '../api/index.ts';
 import { onAbort, QuorumcastError, type Signal, toHex } from '../base/index.ts';
 import type { NodeClock } from '../runtime/index.ts';
-import { isRefusal, type Machine, type Outcome, type PreparedCommand, unconfirmed } from './machine/index.ts';
+import { type Machine, type Outcome, type PreparedCommand, unconfirmed } from './machine/index.ts';
 import type { OrderAccess } from './order-access.ts';
 
 /** A message of commands is at most this long, unless one command is. */
@@ -144,6 +144,8 @@ export class Calls {
 
   #takeHeld(): Call[] {
     const held = this.#held;
+    // The cost of an unconfirmed refusal may have paused this member alone. Then the others have applied what it has put off.
+    if (this.#putOff.length > 0 && this.#unconfirmed.size > 0) return [];
     const room = this.#window - (this.#count - held.size - this.#outsideWindow.size);
     if (room < Math.min(held.size, LIST_COMMANDS)) return [];
     const all = [...this.#putOff.splice(0).filter((call) => held.delete(call)), ...held];
@@ -291,7 +293,7 @@ export class Calls {
 
 function withoutConfirmation(answer: Answer): Answer {
   const { outcome } = answer;
-  if (outcome?.accepted !== false || !isRefusal(outcome.error)) return answer;
+  if (outcome?.accepted !== false) return answer;
   return { ...answer, outcome: { ...outcome, error: unconfirmed(outcome.error) } };
 }
 

@@ -43,10 +43,10 @@ export class RelayedCommands {
   #older = new Map<string, Verdict>();
   #newerBytes = 0;
 
-  /** Returns the verdict on a command, also one that is still to come. `now` is the agreed time. */
+  /** Returns the verdict on a command, also one that is still to come. `now` is the agreed time, which a reset makes fall. */
   find(digest: string, now: number): Promise<Verdict> | undefined {
     const verdict = this.#newer.get(digest) ?? this.#older.get(digest);
-    if (verdict === undefined || ('error' in verdict && now >= verdict.now + TURNED_AWAY_MS))
+    if (verdict === undefined || ('error' in verdict && Math.abs(now - verdict.now) >= TURNED_AWAY_MS))
       return this.#pending.get(digest);
     return Promise.resolve(verdict);
   }

@@ -5,9 +5,10 @@ import { alone } from './machine/kit.ts';
 
 const PASSED_OVER = new QuorumcastError('ERR_RETENTION', 'passed over', { definite: false });
 
-/** Each command writes so often that a few of them pause their member. */
+/** A command writes so many times, or runs out of stack if that is negative. */
 const EXPENSIVE = {
   transact(tx, writes) {
+    if (writes < 0) throw new RangeError('Maximum call stack size exceeded');
     for (let i = 0; i < writes; i += 1) tx.put([i], 0);
   },
 };
@@ -15,6 +16,7 @@ const EXPENSIVE = {
 /** The calls of p0 and its machine. The test decides which of the messages that were sent reach the machine. */
 function caller() {
   const { order, member } = alone(EXPENSIVE);
+  order.revise();
   const prng = new Prng(1);
   const sent = [];
   const calls = new Calls({
@@ -26,7 +28,7 @@ function caller() {
   });
   const take = (payload) => {
     for (const step of order.send('p0', payload))
-      if (step.kind === 'outcome') calls.answer(step.id, step.position, step);
+      if (step.kind === 'outcome') calls.answer(step.id, step.position, { ...step, entry: {} });
       else if (step.kind === 'put-off') calls.putOff(step.id, step.position);
       else if (step.kind === 'sync' && member.machine.isPaused) calls.putOff(step.id, 0);
       else if (step.kind === 'sync') calls.synced(step.id, 0);
@@ -91,4 +93,17 @@ test('a call that only this member may have put off is not said to have had no e
   const [unsent] = submit(0, 1);
   calls.rejectAll(new QuorumcastError('ERR_DIVERGED', 'diverged'));
   expect([(await putOff).definite, (await unsent).definite]).toEqual([false, true]);
+});
+
+test('what a stack overflow has put off is sent again only when the others have confirmed the overflow', async () => {
+  const { calls, sent, submit, apply, resume } = caller();
+  submit(-1, 5);
+  const [putOff] = submit(0, 1);
+  await apply();
+  resume();
+  calls.release();
+  expect(sent).toEqual([]);
+  calls.confirm(() => true);
+  await apply();
+  expect(await putOff).toBe('applied');
 });

@@ -29,6 +29,7 @@ test.each([
   ['the guard in a schema', schemaOf(() => Date.now()), true],
   ['the stack', { transact: recurse }, true],
   ['the stack in a schema', schemaOf(recurse), true],
+  ['the stack in a plain object', { initial: () => 0, apply: recurse }, true],
   ['the rules', refusing(() => 0), undefined],
   ['an exception', { transact: () => null.field }, undefined],
 ])('whether a refusal by %s needs confirmation', (_, rules, expected) => {

@@ -10,6 +10,7 @@ import type { PendingState } from './pending.ts';
 import { detached, resultText, stateText, type Warn } from './plain-values.ts';
 import { REFUSED } from './refusal.ts';
 import type { CommandContext } from './rules.ts';
+import { isStackOverflow } from './transaction.ts';
 
 /** The content of a released `NAME.state.json`. */
 export interface ImportedState {
@@ -87,9 +88,9 @@ export class PlainObject {
       work += keys.add(context.from, slot, rememberedOf(key, digest, accepted, text), KEYS_LENGTH_MAX);
     const applied = { input, accepted, output: accepted ? sortedText(text) : text, writes: '', work };
     if (!isOwn) return applied;
-    return accepted
-      ? { ...applied, outcome: { accepted, result: detached(called.value) } }
-      : { ...applied, outcome: { accepted, code: text, error: called.value } };
+    if (accepted) return { ...applied, outcome: { accepted, result: detached(called.value) } };
+    const doubt = isStackOverflow(called.value) && { needsConfirmation: true };
+    return { ...applied, outcome: { accepted, code: text, error: called.value, ...doubt } };
   }
 
   /** Writes the pieces that have changed. False if the state cannot be saved, which is so at every member. */

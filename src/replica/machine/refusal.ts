@@ -1,4 +1,4 @@
-import { isError } from '../../base/index.ts';
+import { isError, reasonOf } from '../../base/index.ts';
 
 /**
  * A command had no effect. Rules throw it, and `submit` rejects with it. Members agree on `code`; the message stays with the
@@ -31,8 +31,11 @@ export class Refusal extends Error {
   }
 }
 
-/** Returns a copy that does not claim that the command had no effect. Rules may throw one instance many times. */
-export function unconfirmed({ code, message, cause }: Refusal): Refusal {
+/** Returns a new refusal that does not claim that the command had no effect. Rules may throw one instance many times. */
+export function unconfirmed(error: unknown): Refusal {
+  const { code, message, cause } = isRefusal(error)
+    ? error
+    : { code: REFUSED.exception, message: reasonOf(error), cause: error };
   const doubt = 'the other members have not confirmed this refusal, and may have applied the command';
   return Object.assign(new Refusal(code, `${message} (${doubt})`, { cause }), { definite: false });
 }
