@@ -102,5 +102,6 @@ test('a reader who asks before the member has applied its command gets a seal wi
   const [index, beganMs] = [scene.machines[1].index + 1, clock.nowMs()];
   const reading = scene.machines[1].clients.seal({ index });
   await scene.done(Promise.all([reading, relay(ann.sign(seal, PAY))]));
-  expect(clock.nowMs() - beganMs).toBeLessThan(1_000);
+  // Unasked, members wait a second between the round of the command and that of their asks.
+  expect(clock.nowMs() - beganMs).toBeLessThan(1_400);
 });

@@ -31,7 +31,7 @@ test('a save between two seals, which other traffic can cause without a pause, h
   await scene.submit(0, { to: 'ann', amount: 1 });
   const before = scene.ordered();
   const proof = scene.machines[0].prove(['balance', 'ann']);
-  await scene.run(500);
+  await scene.run(COMMIT_MS / 6);
   expect(scene.ordered()).toBeGreaterThanOrEqual(before + 2);
   expect((await scene.done(proof)).value).toBe(1);
 });
