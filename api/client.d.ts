@@ -66,15 +66,20 @@ declare function createClient<Rules = unknown>(options: ClientOptions): Client<R
 declare class ClientError extends QuorumcastError {
     readonly faults: readonly Fault[];
     readonly signed: SignedCommand | undefined;
+    readonly evidence?: readonly [EpochFiles, EpochFiles];
     constructor(code: QuorumcastErrorCode, message: string, details: ErrorDetails & {
         readonly faults?: readonly Fault[];
         readonly signed?: SignedCommand | undefined;
+        readonly evidence?: readonly [EpochFiles, EpochFiles] | undefined;
     });
 }
 declare class RefusedError extends QuorumcastError {
     readonly refused: string;
     readonly outcome: Outcome<undefined>;
-    constructor(refused: string, outcome: Outcome<undefined>);
+    readonly unsignedMessage: string | undefined;
+    constructor(refused: string, outcome: Outcome<undefined>, details?: Pick<ErrorDetails, 'hint' | 'retryable'> & {
+        readonly unsignedMessage?: string | undefined;
+    });
 }
 
 // client/key
@@ -93,6 +98,7 @@ interface ClientOptions {
     readonly digest: string;
     readonly urls: readonly string[] | Readonly<Record<string, string>>;
     readonly machine?: string;
+    readonly version?: number | undefined;
     readonly key?: ClientKey | undefined;
     readonly onFault?: ((fault: Fault) => void) | undefined;
     readonly memory?: string | null | undefined;
@@ -108,6 +114,11 @@ interface Fault {
     readonly member: string;
     readonly kind: FaultKind;
     readonly detail: string;
+}
+interface EpochFiles {
+    readonly digest: string;
+    readonly definitions: readonly string[];
+    readonly handovers: readonly string[];
 }
 interface CallOptions {
     readonly signal?: Signal | undefined;

@@ -1,26 +1,25 @@
-import { checkCall, SIGNAL_ONLY, type Signal, toHex } from '../base/index.ts';
+import { checkCall, type ErrorDetails, SIGNAL_ONLY, type Signal, toHex, visible } from '../base/index.ts';
 import {
   COMMAND_GRACE_MS,
   COMMAND_LIFE_MS_MAX,
   commandBytes,
   type EpochChain,
-  formatReceipt,
   hexField,
-  parseReceipt,
+  parseOutcomeOrigin,
   type SignedCommand,
+  type VerifiedOutcome,
   type VerifiedSeal,
   verifyOutcomeWith,
-  verifySealWith,
 } from '../proof/index.ts';
-import { encodeKey, encodeValue, type Key, type ProvenValue, verifyValueWith } from '../state/index.ts';
-import { aborted, ClientError, RefusedError, undecided } from './errors.ts';
-import { Miss, type Source } from './inquiry.ts';
+import { encodeKey, encodeValue, type Key, verifyValueWith } from '../state/index.ts';
+import { aborted, afterSending, ClientError, RefusedError } from './errors.ts';
 import { type ClientKey, randomBytes } from './key.ts';
 import { Members } from './members.ts';
 import { formatMemory, parseMemory } from './memory.ts';
 import { duration, type Settings, settingsOf, TIMER_MS_MAX, usage } from './options.ts';
 import { OrderReader } from './order.ts';
-import { Shared } from './shared.ts';
+import { Recency } from './recency.ts';
+import { Miss, type Source } from './source.ts';
 import { Trust } from './trust.ts';
 import type {
   CallOptions,
@@ -32,8 +31,17 @@ import type {
   ReadValue,
 } from './types.ts';
 
-/** For this long a seal tells how to sign, so that most commands take one request. */
-const SEAL_KEPT_MS = 30_000;
+/** Members send no longer message with a refusal. */
+const MESSAGE_LENGTH_MAX = 1_024;
+
+const UPDATE_HINT = 'this program is out of date: reload the page, or update the program';
+
+/** One member's answer to a command. All but the message is verified. */
+interface ProvenOutcome {
+  readonly proven: VerifiedOutcome;
+  readonly outcome: Omit<Outcome, 'member'>;
+  readonly message: unknown;
+}
 
 /**
  * Makes a client that believes only what a quorum of the cluster has signed. It asks nobody before its first call. `Rules` is the
@@ -49,11 +57,7 @@ class VerifyingClient implements Client {
   readonly #key: ClientKey | undefined;
   readonly #members: Members;
   readonly #trust: Trust;
-  readonly #fetchSeal = new Shared((signal) => this.#askForSeal(signal));
-  /** The highest index of a verified outcome or state. No older state is accepted. */
-  #index: number;
-  /** The newest seal, and the client's clock when it came. */
-  #seal: { readonly seal: VerifiedSeal; readonly at: number } | undefined;
+  readonly #recency: Recency;
 
   constructor(options: ClientOptions) {
     this.#settings = settingsOf(options);
@@ -65,7 +69,7 @@ class VerifyingClient implements Client {
     this.#key = options.key;
     this.#members = new Members(this.#settings);
     this.#trust = new Trust(this.#members, digest, memory?.epoch, clock);
-    this.#index = memory?.index ?? 0;
+    this.#recency = new Recency(this.#settings, this.#members, this.#trust, memory);
   }
 
   async submit(command: unknown, options: CallOptions = {}): Promise<Outcome> {
@@ -79,13 +83,13 @@ class VerifyingClient implements Client {
 
   async sign(given: unknown, options: CallOptions = {}): Promise<SignedCommand> {
     checkCall('sign', options, SIGNAL_ONLY);
-    const { clock, lifetimeMs } = this.#settings;
+    const { clock, lifetimeMs, version } = this.#settings;
     const key = this.#key;
     if (key === undefined) throw usage('a command needs a key', 'give `createClient` the option key');
     const command = argument('command', () => copyOf(given));
-    const kept =
-      this.#seal !== undefined && Math.abs(clock() - this.#seal.at) < SEAL_KEPT_MS ? this.#seal : undefined;
-    const { seal, at } = kept ?? (await this.#fetchSeal.join(options.signal));
+    const { seal, at } = await this.#recency.latest(options.signal, (kept) => kept.version >= (version ?? 0));
+    // For an earlier version it is signed all the same, so that the caller gets the refusal that a change at any other moment gives.
+    if (version !== undefined && version > seal.version) throw otherVersion(version, seal.version);
     // Only the time since the seal is taken from this device's clock. The agreed time advances in steps, so it may lag that guess.
     const aheadMs = Math.min(Math.max(0, clock() - at) + lifetimeMs, COMMAND_LIFE_MS_MAX);
     const unsigned = {
@@ -93,7 +97,7 @@ class VerifyingClient implements Client {
       client: key.publicKey,
       id: toHex(randomBytes(16)),
       expires: seal.now + Math.floor(aheadMs),
-      version: seal.version,
+      version: version ?? seal.version,
       command,
     };
     return {
@@ -108,79 +112,110 @@ class VerifyingClient implements Client {
     const signed = argument('signed command', () => this.#checked(given));
     const epochs = await this.#trust.current(signal).catch((error: unknown) => {
       // The caller may have sent it before.
-      if (!(error instanceof ClientError)) throw error;
-      const { code, message, faults, retryable, cause } = error;
-      throw new ClientError(code, message, {
-        faults,
-        retryable,
-        cause,
-        signed,
-        hint: undecided(error.hint),
-      });
+      throw error instanceof ClientError ? afterSending(error, signed) : error;
     });
     return this.#send(signed, epochs, signal);
   }
 
   async #send(signed: SignedCommand, epochs: EpochChain, signal: Signal | undefined): Promise<Outcome> {
     const { machine, lifetimeMs } = this.#settings;
-    const since = epochs.newest.epoch;
+    const [trust, recency] = [this.#trust, this.#recency];
+    const log = parseOutcomeOrigin(signed.log);
     // As plain text a browser sends it without asking the member first.
     const request = {
       method: 'POST',
       body: JSON.stringify(signed),
       headers: { 'content-type': 'text/plain' },
     } as const;
-    const attempt = async (source: Source): Promise<Omit<Outcome, 'member'>> => {
-      const answer = await source.json(`/v1/machines/${machine}/commands`, request);
-      const { receipt, refused } = answer;
-      if (typeof receipt !== 'string' || (refused !== undefined && typeof refused !== 'string'))
-        throw new Miss('lied', 'its answer is no outcome with a receipt', true);
-      const claim = {
-        result: answer['result'] === undefined ? undefined : copyOf(answer['result']),
-        ...(refused !== undefined && { refused }),
-      };
-      const check = (): ReturnType<typeof verifyOutcomeWith> =>
-        verifyOutcomeWith(this.#trust.crypto, receipt, { ...signed, ...claim, epochs, machine });
-      const { index, epoch, signers } = await this.#trust.verify(source, epochs, since, check, epochOf);
-      return { machine, ...signed, ...claim, index, epoch, signers, receipt: exact(receipt) };
+    const attempt = async (source: Source): Promise<ProvenOutcome> => {
+      const answer = await source.proven(`/v1/machines/${machine}/commands`, {}, request);
+      const claim = claimOf(answer);
+      const check = (): VerifiedOutcome =>
+        verifyOutcomeWith(trust.crypto, answer.receipt, { ...signed, ...claim, epochs, machine });
+      const proven = await trust.verify(source, check, epochOf);
+      recency.requireNotBefore(proven, 0);
+      const { index, epoch, signers } = proven;
+      const receipt = trust.cleanReceipt(answer.receipt, epoch);
+      const outcome = { machine, ...signed, ...claim, index, epoch, signers, receipt };
+      return { proven, outcome, message: answer['message'] };
     };
+    const isMachineKnown = log?.machine === machine;
     // Members prove even that it has expired, so it pays to ask for as long as they remember it.
     const timeoutMs = lifetimeMs + COMMAND_GRACE_MS;
-    const { value, member } = await this.#members.ask({
-      what: 'the outcome',
-      attempt,
-      signal,
-      signed,
-      timeoutMs,
-    });
-    this.#index = Math.max(this.#index, value.index);
-    if (value.refused === undefined) return { ...value, member };
-    const refusal = new RefusedError(value.refused, { ...value, result: undefined, member });
-    if (refusal.retryable) this.#seal = undefined;
-    throw refusal;
+    const question = { what: 'the outcome', attempt, signal, signed, timeoutMs, isMachineKnown };
+    forCommand(signed, () => recency.requireSameMachine(isMachineKnown ? log.beginning : 0));
+    const { value, member } = await this.#members.ask(question);
+    forCommand(signed, () => recency.accept(value.proven));
+    const outcome = { ...value.outcome, member };
+    const { refused } = outcome;
+    if (refused === undefined) return outcome;
+    const { message } = value;
+    throw new RefusedError(
+      refused,
+      { ...outcome, result: undefined },
+      {
+        ...(await this.#adviceFor(outcome, signal)),
+        unsignedMessage:
+          typeof message === 'string' ? visible(message.slice(0, MESSAGE_LENGTH_MAX)) : undefined,
+      },
+    );
+  }
+
+  /**
+   * Rules may refuse with the machine's own codes, and a receipt does not say who did. A seal after the outcome does: if the command
+   * has not expired even there, or its version is still in force, then the code is the application's.
+   */
+  async #adviceFor(
+    { refused, index, expires, version }: Outcome,
+    signal: Signal | undefined,
+  ): Promise<Pick<ErrorDetails, 'hint' | 'retryable'>> {
+    if (refused !== 'expired' && refused !== 'other-version') return {};
+    // The refusal is proven, whatever becomes of this request.
+    const seal = await this.#recency.including(index, signal).catch(() => undefined);
+    if (seal === undefined || (refused === 'expired' ? seal.now <= expires : seal.version <= version))
+      return {};
+    if (seal.version > (this.#settings.version ?? seal.version)) return { hint: UPDATE_HINT };
+    const hint =
+      seal.version === version
+        ? 'it is safe to submit it again'
+        : 'the rules have changed: submit it again if it means the same under the new ones';
+    return { hint, retryable: true };
   }
 
   async get<Value>(given: Key, options: CallOptions = {}): Promise<ReadValue<Value>> {
     checkCall('get', options, SIGNAL_ONLY);
     const { signal } = options;
-    const { machine } = this.#settings;
+    const { machine, version } = this.#settings;
+    const [trust, recency] = [this.#trust, this.#recency];
     argument('key', () => encodeKey(given));
-    const [key, least] = [[...given], this.#index];
-    const epochs = await this.#trust.current(signal);
-    const since = epochs.newest.epoch;
-    const path = `/v1/machines/${machine}/proof?key=${encodeURIComponent(JSON.stringify(key))}&index=${least}`;
-    const attempt = async (source: Source): Promise<Omit<ReadValue<Value>, 'member'>> => {
-      const { value, proof, receipt } = (await source.json(path)) as unknown as ProvenValue;
+    const [key, least] = [[...given], recency.index];
+    const epochs = await trust.current(signal);
+    await recency.latest(signal);
+    const attempt = async (
+      source: Source,
+    ): Promise<{ seal: VerifiedSeal; read: Omit<ReadValue<Value>, 'member'> }> => {
+      const query = { key: JSON.stringify(key), index: least };
+      const answer = await source.proven(`/v1/machines/${machine}/proof`, query);
+      const [value, proof] = [claimed(answer['value']) as Value | undefined, answer['proof'] as string];
       // The key is the one that was asked for, whatever the answer says.
       const check = (): VerifiedSeal =>
-        verifyValueWith(this.#trust.crypto, { key, value, proof, receipt }, { epochs, machine });
-      const { index, now, epoch, signers } = await this.#recentSeal(source, epochs, since, least, check);
-      const copy = (value === undefined ? undefined : copyOf(value)) as Value | undefined;
-      return { machine, key, value: copy, index, now, epoch, signers, proof, receipt: exact(receipt) };
+        verifyValueWith(trust.crypto, { key, value, proof, receipt: answer.receipt }, { epochs, machine });
+      const seal = await trust.verify(source, check, epochOf);
+      recency.requireRecent(seal, least);
+      const { index, now, epoch, signers } = seal;
+      const receipt = trust.cleanReceipt(answer.receipt, epoch);
+      return { seal, read: { machine, key, value, index, now, epoch, signers, proof, receipt } };
     };
-    const { value, member } = await this.#members.ask({ what: 'the value', attempt, signal });
-    this.#index = Math.max(this.#index, value.index);
-    return { ...value, member };
+    const { value, member } = await this.#members.ask({
+      what: 'the value',
+      attempt,
+      signal,
+      isMachineKnown: true,
+    });
+    recency.accept(value.seal);
+    if (version !== undefined && version !== value.seal.version)
+      throw otherVersion(version, value.seal.version);
+    return { ...value.read, member };
   }
 
   ordered(options: OrderedOptions = {}): AsyncGenerator<OrderedMessage, void> {
@@ -194,44 +229,10 @@ class VerifyingClient implements Client {
 
   memory(): string {
     const { digest, machine } = this.#settings;
-    return formatMemory({ digest, machine, epoch: this.#trust.known, index: this.#index });
-  }
-
-  async #askForSeal(signal: Signal): Promise<{ readonly seal: VerifiedSeal; readonly at: number }> {
-    const { machine, clock, maxAgeMs } = this.#settings;
-    const epochs = await this.#trust.current(signal);
-    const [since, least] = [epochs.newest.epoch, this.#index];
-    const seals: VerifiedSeal[] = [];
-    const attempt = async (source: Source): Promise<void> => {
-      const { receipt } = await source.json(`/v1/machines/${machine}/seal?index=${least}`);
-      const check = (): VerifiedSeal =>
-        verifySealWith(this.#trust.crypto, String(receipt), { epochs, machine });
-      seals.push(await this.#recentSeal(source, epochs, since, least, check));
-    };
-    const question = { what: 'the agreed time', attempt, signal };
-    // Without a limit of age one member could give so old a time that every command is forgotten before it is sent.
-    if (maxAgeMs < Number.POSITIVE_INFINITY || !(await this.#members.askAll(question)))
-      await this.#members.ask(question);
-    this.#seal = { seal: seals.reduce((a, b) => (b.index > a.index ? b : a)), at: clock() };
-    return this.#seal;
-  }
-
-  /** Every old state has true proofs for ever, so a true proof is not enough. */
-  async #recentSeal(
-    source: Source,
-    epochs: EpochChain,
-    since: number,
-    least: number,
-    check: () => VerifiedSeal,
-  ): Promise<VerifiedSeal> {
-    const seal = await this.#trust.verify(source, epochs, since, check, epochOf);
-    if (seal.index < least)
-      throw new Miss('stale', `its state ends at index ${seal.index}, and this client has seen ${least}`);
-    const ageMs = this.#settings.clock() - seal.now;
-    if (ageMs <= this.#settings.maxAgeMs) return seal;
-    const age =
-      seal.now === 0 ? 'has no agreed time' : `is ${Math.round(ageMs / 1_000)} s old by this device's clock`;
-    throw new Miss('stale', `its state ${age}`);
+    const { known, isForked } = this.#trust;
+    // After a fork the states that were seen may be those of the false side.
+    const { index, beginning } = isForked ? { index: 0, beginning: undefined } : this.#recency;
+    return formatMemory({ digest, machine, epoch: known, index, beginning });
   }
 
   /** A mistake of the caller must not count against the members. */
@@ -252,9 +253,38 @@ function copyOf(value: unknown): unknown {
   return JSON.parse(encodeValue(value));
 }
 
-/** Drops whatever a member has written around a receipt, which would verify with it. */
-function exact(receipt: string): string {
-  return formatReceipt(parseReceipt(receipt));
+/** Copies a result or a value from a member's answer. @throws Miss if no machine can have it */
+function claimed(value: unknown): unknown {
+  try {
+    return value === undefined ? undefined : copyOf(value);
+  } catch (error) {
+    throw new Miss('lied', (error as Error).message, true);
+  }
+}
+
+function claimOf({
+  result,
+  refused,
+}: Readonly<Record<string, unknown>>): Pick<Outcome, 'result' | 'refused'> {
+  if (refused === undefined) return { result: claimed(result) };
+  if (typeof refused === 'string' && result === undefined) return { result, refused };
+  throw new Miss('lied', 'its answer is neither a result nor a refusal', true);
+}
+
+/** Runs a check whose failure leaves the outcome of a command open. */
+function forCommand(signed: SignedCommand, check: () => void): void {
+  try {
+    check();
+  } catch (error) {
+    throw afterSending(error as ClientError, signed);
+  }
+}
+
+function otherVersion(own: number, inForce: number): ClientError {
+  const message = `this program is written for version ${own} of the rules, and version ${inForce} is in force`;
+  if (own < inForce) return new ClientError('ERR_CLUSTER_MISMATCH', message, { hint: UPDATE_HINT });
+  const hint = 'try again when the members have changed to it';
+  return new ClientError('ERR_NOT_READY', message, { hint, retryable: true });
 }
 
 function argument<Value>(name: string, check: () => Value): Value {

@@ -1,6 +1,6 @@
 import { type ErrorDetails, QuorumcastError, type QuorumcastErrorCode } from '../base/index.ts';
 import type { SignedCommand } from '../proof/index.ts';
-import type { Fault, Outcome } from './types.ts';
+import type { EpochFiles, Fault, Outcome } from './types.ts';
 
 /** No member gave an answer that verifies, or the caller gave up. */
 export class ClientError extends QuorumcastError {
@@ -8,6 +8,8 @@ export class ClientError extends QuorumcastError {
   readonly faults: readonly Fault[];
   /** The command whose outcome is unknown, if one was sent. `send` asks for it again, without the risk of a second effect. */
   readonly signed: SignedCommand | undefined;
+  /** Present if the cluster has forked: two chains of epochs that both verify, and that contradict each other. */
+  readonly evidence?: readonly [EpochFiles, EpochFiles];
 
   constructor(
     code: QuorumcastErrorCode,
@@ -15,29 +17,52 @@ export class ClientError extends QuorumcastError {
     details: ErrorDetails & {
       readonly faults?: readonly Fault[];
       readonly signed?: SignedCommand | undefined;
+      readonly evidence?: readonly [EpochFiles, EpochFiles] | undefined;
     },
   ) {
     super(code, message, { ...details, definite: details.signed === undefined });
     this.faults = details.faults ?? [];
     this.signed = details.signed;
+    if (details.evidence !== undefined) this.evidence = details.evidence;
   }
 }
 
 /** A quorum has signed that a command had no effect, and it never will have one. Its code is ERR_REFUSED. */
 export class RefusedError extends QuorumcastError {
-  /** The code of the rules' `Refusal`, or one of the machine's own, such as `expired`. */
+  /** The code of the rules' `Refusal`, or one of the machine's own, such as `expired`. Rules may use those too, so go by `retryable`. */
   readonly refused: string;
   readonly outcome: Outcome<undefined>;
+  /**
+   * The explanation that came with the code: the message of the `Refusal`, or what the schema says. No quorum has signed it, so the
+   * member that answered may have made it up. It is one line that is safe to print.
+   */
+  readonly unsignedMessage: string | undefined;
 
-  constructor(refused: string, outcome: Outcome<undefined>) {
-    const isRetryable = refused === 'expired' || refused === 'other-version';
-    super('ERR_REFUSED', `the command was refused, and had no effect: ${refused}`, {
-      hint: isRetryable ? 'it is safe to submit it again' : '',
-      retryable: isRetryable,
-    });
+  constructor(
+    refused: string,
+    outcome: Outcome<undefined>,
+    details: Pick<ErrorDetails, 'hint' | 'retryable'> & {
+      readonly unsignedMessage?: string | undefined;
+    } = { retryable: refused === 'expired' || refused === 'other-version' },
+  ) {
+    super('ERR_REFUSED', `the command was refused, and had no effect: ${refused}`, details);
     this.refused = refused;
     this.outcome = outcome;
+    this.unsignedMessage = details.unsignedMessage;
   }
+}
+
+/** The same error for a command that may have been sent. */
+export function afterSending(error: ClientError, signed: SignedCommand): ClientError {
+  const { code, message, faults, retryable, cause, evidence, hint } = error;
+  return new ClientError(code, message, {
+    faults,
+    retryable,
+    cause,
+    evidence,
+    signed,
+    hint: undecided(hint),
+  });
 }
 
 export function aborted(cause: unknown, signed?: SignedCommand): ClientError {

@@ -1,51 +1,8 @@
-import { onAbort, type Signal, visible } from '../base/index.ts';
-import { type Endpoint, HttpError, type HttpRequest, pause } from '../http/index.ts';
-import { type FetchPath, fileBytesMax, ProofError, type SignedCommand } from '../proof/index.ts';
+import { onAbort, type Signal } from '../base/index.ts';
+import { type Endpoint, pause } from '../http/index.ts';
+import type { SignedCommand } from '../proof/index.ts';
+import { Miss, missOf, Source } from './source.ts';
 import type { FaultKind } from './types.ts';
-
-const DETAIL_MAX = 300;
-/** A command and its result have 64 KiB each, and proofs are shorter. */
-const ANSWER_BYTES_MAX = 1_048_576;
-
-/** Why one attempt at one member has failed. */
-export class Miss extends Error {
-  readonly kind: FaultKind;
-  /** Whether it is useless to ask this member the same again. */
-  readonly isFinal: boolean;
-
-  constructor(kind: FaultKind, detail: string, isFinal = false, cause?: unknown) {
-    super(visible(detail.slice(0, DETAIL_MAX)), { cause });
-    this.kind = kind;
-    this.isFinal = isFinal;
-  }
-
-  /** The member says that the cluster was recovered. Anybody can say so, so one member's word stops nothing. */
-  get isRecovery(): boolean {
-    return this.cause instanceof ProofError && this.cause.reason === 'recovered';
-  }
-}
-
-/** The requests of one attempt to one member. Nothing that they return is verified. */
-export class Source {
-  readonly #endpoint: Endpoint;
-  readonly #request: HttpRequest;
-
-  constructor(endpoint: Endpoint, signal: Signal, deadlineMs: number) {
-    this.#endpoint = endpoint;
-    this.#request = { signal, deadlineMs, bytesMax: ANSWER_BYTES_MAX };
-  }
-
-  async json(path: string, request: HttpRequest = {}): Promise<Readonly<Record<string, unknown>>> {
-    return Object(await this.#endpoint.json(path, { ...this.#request, ...request }));
-  }
-
-  /** Gets a file of the record. */
-  readonly file: FetchPath = async (path) => {
-    const request = { ...this.#request, bytesMax: fileBytesMax(path), accept: [404] };
-    const { status, bytes } = await this.#endpoint.bytes(`/v1/record/${path}`, request);
-    return status === 404 ? undefined : bytes;
-  };
-}
 
 export interface Member {
   readonly name: string;
@@ -57,12 +14,16 @@ export interface Member {
 export interface Question<Value> {
   /** What is asked for, such as "the outcome". */
   readonly what: string;
-  /** Asks one member and verifies its answer. Whatever this throws counts against that member. */
+  /** Asks one member and verifies its answer. `missOf` judges whatever this throws. */
   readonly attempt: (source: Source) => Promise<Value>;
   readonly signal?: Signal | undefined;
   readonly timeoutMs?: number;
   /** The command that the attempts send. */
   readonly signed?: SignedCommand;
+  /** True if the question is about a machine that is known to exist. */
+  readonly isMachineKnown?: boolean;
+  /** True if members that stay silent mean that the agreed time stands still. */
+  readonly isAboutTime?: boolean;
 }
 
 /** The attempts at one question. */
@@ -70,10 +31,11 @@ export class Inquiry<Value> {
   readonly question: Question<Value>;
   /** The last miss of each member that has not answered since. */
   readonly misses = new Map<Member, Miss>();
+  readonly answered = new Set<Member>();
+  /** The first answer, and the members that were asked earlier and had not answered when its member was asked. */
   winner: { readonly value: Value; readonly member: Member; readonly ahead: readonly Member[] } | undefined;
-  isGivenUp = false;
   readonly #requestMs: number;
-  readonly #onMiss: (member: Member, miss: Miss) => void;
+  readonly #onSettled: (member: Member, miss: Miss | undefined) => void;
   readonly #pending = new Map<Member, Promise<void>>();
   /** Fires when nobody needs to be asked any more. */
   readonly #over = new AbortController();
@@ -81,51 +43,58 @@ export class Inquiry<Value> {
   readonly #ended = new AbortController();
   readonly #forget: (() => void) | undefined;
 
-  constructor(question: Question<Value>, requestMs: number, onMiss: (member: Member, miss: Miss) => void) {
-    const { signal, timeoutMs = requestMs } = question;
-    const stop = (): void => this.#over.abort();
+  /** `onSettled` is called after each attempt, without a miss if the member has answered. */
+  constructor(
+    question: Question<Value>,
+    requestMs: number,
+    onSettled: (member: Member, miss: Miss | undefined) => void,
+  ) {
+    const { signal } = question;
     this.question = question;
     this.#requestMs = requestMs;
-    this.#onMiss = onMiss;
-    if (signal?.aborted === true) stop();
-    else this.#forget = signal && onAbort(signal, stop);
-    void this.wait(timeoutMs).then(stop);
+    this.#onSettled = onSettled;
+    if (signal?.aborted === true) this.stop();
+    else this.#forget = signal && onAbort(signal, () => this.stop());
+    void this.wait().then(() => this.stop());
   }
 
   get isOver(): boolean {
     return this.#over.signal.aborted;
   }
 
+  /** A member that has turned the question down is asked again, since it may only have been behind. A liar is not. */
   mayAsk(member: Member): boolean {
-    return !this.isOver && !this.#pending.has(member) && this.misses.get(member)?.isFinal !== true;
+    const isDone = this.answered.has(member) || this.misses.get(member)?.isLie === true;
+    return !this.isOver && !this.#pending.has(member) && !isDone;
   }
 
-  wait(ms: number): Promise<void> {
+  /** Waits until the inquiry is over, and at most this long. */
+  wait(ms = this.#timeoutMs): Promise<void> {
     return pause(ms, this.#over.signal);
   }
 
   /** Resolves when this attempt has ended, in whatever way. */
   start(member: Member): Promise<void> {
+    const { attempt, isMachineKnown = false } = this.question;
     const ahead = [...this.#pending.keys()];
-    const attempt = this.question
-      .attempt(new Source(member.endpoint, this.#ended.signal, this.#requestMs))
-      .then(
-        (value) => {
-          this.#pending.delete(member);
-          this.misses.delete(member);
-          this.winner ??= { value, member, ahead };
-          this.#over.abort();
-        },
-        (error: unknown) => {
-          if (this.#ended.signal.aborted) return;
-          const miss = missOf(error, this.#silence());
-          this.#pending.delete(member);
-          this.misses.set(member, miss);
-          this.#onMiss(member, miss);
-        },
-      );
-    this.#pending.set(member, attempt);
-    return attempt;
+    const settle = (miss: Miss | undefined): void => {
+      if (this.#ended.signal.aborted) return;
+      this.#pending.delete(member);
+      if (miss === undefined) this.misses.delete(member);
+      else this.misses.set(member, miss);
+      this.#onSettled(member, miss);
+    };
+    const source = new Source(member.endpoint, this.#ended.signal, this.#requestMs, this.#timeoutMs);
+    const settled = attempt(source).then(
+      (value) => {
+        this.answered.add(member);
+        this.winner ??= { value, member, ahead };
+        settle(undefined);
+      },
+      (error: unknown) => settle(missOf(error, { silence: this.#silence, isMachineKnown })),
+    );
+    this.#pending.set(member, settled);
+    return settled;
   }
 
   /** The members that have failed, or that were asked before the winner and have not answered this long after it. */
@@ -138,39 +107,28 @@ export class Inquiry<Value> {
 
   lastMisses(): [Member, Miss][] {
     const silent = [...this.#pending.keys()].filter((member) => !this.misses.has(member));
-    const miss = (): Miss => new Miss(this.#silence(), `it has not sent ${this.question.what} in time`);
+    const miss = (): Miss => new Miss(this.#silence, `it has not sent ${this.question.what} in time`);
     return [...this.misses, ...silent.map((member): [Member, Miss] => [member, miss()])];
   }
 
-  giveUp(): void {
-    this.isGivenUp = true;
+  /** Asks nobody any more. */
+  stop(): void {
     this.#over.abort();
   }
 
+  /** Also drops the requests that are under way. */
   end(): void {
-    this.#over.abort();
+    this.stop();
     this.#ended.abort();
     this.#forget?.();
   }
 
+  get #timeoutMs(): number {
+    return this.question.timeoutMs ?? this.#requestMs;
+  }
+
   /** A member that takes a command and stays silent may have dropped it, or may hide its outcome. */
-  #silence(): FaultKind {
+  get #silence(): FaultKind {
     return this.question.signed === undefined ? 'silent' : 'withheld';
   }
-}
-
-function missOf(error: unknown, silence: FaultKind): Miss {
-  if (error instanceof Miss) return error;
-  const message = String((error as Error | undefined)?.message);
-  if (error instanceof HttpError) {
-    const status = error.response?.status ?? 0;
-    if (error.failure === 'unreachable') return new Miss('unreachable', message);
-    if (error.failure === 'too-long') return new Miss('flooded', message, true);
-    if (error.failure === 'garbled') return new Miss('lied', message, true);
-    if (error.failure === 'silent' || status === 408 || status === 504) return new Miss(silence, message);
-    return status === 429 || status >= 500 ? new Miss('busy', message) : new Miss('withheld', message, true);
-  }
-  const reason = error instanceof ProofError ? error.reason : undefined;
-  const isExcusable = reason === 'missing' || reason === 'unknown-version' || reason === 'recovered';
-  return new Miss(isExcusable ? 'withheld' : 'lied', message, true, error);
 }

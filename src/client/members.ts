@@ -1,7 +1,8 @@
-import { onAbort, type QuorumcastErrorCode } from '../base/index.ts';
-import { Endpoint, type Fetch, pause } from '../http/index.ts';
-import { aborted, ClientError, undecided } from './errors.ts';
-import { Inquiry, type Member, type Miss, type Question } from './inquiry.ts';
+import type { QuorumcastErrorCode } from '../base/index.ts';
+import { Endpoint, type Fetch } from '../http/index.ts';
+import { aborted, afterSending, ClientError, undecided } from './errors.ts';
+import { Inquiry, type Member, type Question } from './inquiry.ts';
+import type { Miss } from './source.ts';
 import type { Fault, FaultKind } from './types.ts';
 
 /** When the whole cluster was slow, members that were asked earlier answer at about the same time as the winner. */
@@ -27,6 +28,9 @@ export class Members {
   /** In the order in which they are asked. */
   #members: readonly Member[];
   #turn = 0;
+  /** Why no question is answered any more. */
+  #stopped: ClientError | undefined;
+  readonly #open = new Set<Inquiry<unknown>>();
   /** The questions that are being asked, and those that wait for their turn, each with what lets it begin. */
   readonly #running = new Set<Inquiry<unknown>>();
   readonly #queue = new Map<Inquiry<unknown>, () => void>();
@@ -42,32 +46,94 @@ export class Members {
     this.f = Math.floor((urls.length - 1) / 3);
   }
 
+  get count(): number {
+    return this.#members.length;
+  }
+
   /**
    * Asks one member after the other until one answers. A slow member keeps its chance while the next is asked, so a cluster that is
    * slow as a whole loses no time. With `isInTurn` each question begins at another member.
    * @throws ClientError
    */
   async ask<Value>(question: Question<Value>, isInTurn = false): Promise<{ value: Value; member: string }> {
-    const { patienceMs, timeoutMs } = this.#options;
-    const inquiry = new Inquiry(question, timeoutMs, (member, miss) => this.#missed(inquiry, member, miss));
+    const { patienceMs } = this.#options;
+    const inquiry: Inquiry<Value> = this.#begin(question, () => inquiry.winner !== undefined);
     try {
-      await Promise.race([this.#admit(inquiry), inquiry.wait(question.timeoutMs ?? timeoutMs)]);
-      for (let retryMs = RETRY_MS_MIN; !inquiry.isOver; retryMs = Math.min(2 * retryMs, RETRY_MS_MAX)) {
+      await Promise.race([this.#admit(inquiry), inquiry.wait()]);
+      for (let retryMs = RETRY_MS_MIN; !inquiry.isOver; retryMs = longer(retryMs)) {
         for (const member of isInTurn ? this.#inTurn() : this.#members)
           if (inquiry.mayAsk(member)) await Promise.race([inquiry.start(member), inquiry.wait(patienceMs)]);
         await inquiry.wait(retryMs);
       }
       const { winner } = inquiry;
-      if (winner === undefined) throw this.#failure(inquiry);
-      for (const [member, miss] of await inquiry.losers(Math.min(STRAGGLER_MS, patienceMs)))
-        if (!isOwnFault(miss)) this.#passOver(member, miss);
+      const losers = winner && (await inquiry.losers(Math.min(STRAGGLER_MS, patienceMs)));
+      if (winner === undefined || this.#stopped !== undefined) throw this.#failure(inquiry);
+      for (const [member, miss] of losers ?? []) if (!isOwnFault(miss)) this.#passOver(member, miss);
       return { value: winner.value, member: winner.member.name };
     } finally {
-      inquiry.end();
-      this.#queue.delete(inquiry);
-      this.#running.delete(inquiry);
-      this.#startNext();
+      this.#end(inquiry);
     }
+  }
+
+  /**
+   * Asks all members at once for what one of them could hide, and resolves to the number that have answered. It waits for all but
+   * f, and for more than f, or until each has answered or failed. After `patienceMs` it is content with `wanted` answers.
+   * @throws ClientError if fewer than `needed` come, or if more than f say that the cluster was recovered
+   */
+  async askAll(question: Question<unknown>, wanted = (): number => 1, needed = 1): Promise<number> {
+    let isPatient = true;
+    const isEnough = (): boolean => {
+      const { answered, misses } = inquiry;
+      // A member that is busy or behind is asked again while patience lasts.
+      const failed = [...misses.values()].filter(({ kind, isFinal }) => isFinal || kind === 'unreachable');
+      if (answered.size + failed.length === this.count && answered.size >= needed) return true;
+      return answered.size >= (isPatient ? this.#most : wanted());
+    };
+    const inquiry: Inquiry<unknown> = this.#begin(question, isEnough);
+    const ask = async (member: Member): Promise<void> => {
+      for (let retryMs = RETRY_MS_MIN; inquiry.mayAsk(member); retryMs = longer(retryMs)) {
+        await inquiry.start(member);
+        await inquiry.wait(retryMs);
+      }
+    };
+    for (const member of this.#members) void ask(member);
+    await inquiry.wait(this.#options.patienceMs);
+    isPatient = false;
+    if (!isEnough()) await inquiry.wait();
+    this.#end(inquiry);
+    if (inquiry.answered.size < needed || this.#isRecovered(inquiry) || this.#stopped !== undefined)
+      throw this.#failure(inquiry);
+    return inquiry.answered.size;
+  }
+
+  /** Ends all questions, present and future, with this error. */
+  stop(error: ClientError): void {
+    this.#stopped ??= error;
+    for (const inquiry of this.#open) inquiry.stop();
+  }
+
+  /** All but f of the members, and more than f if there are that many. */
+  get #most(): number {
+    return Math.min(this.count, Math.max(this.f + 1, this.count - this.f));
+  }
+
+  #begin<Value>(question: Question<Value>, isEnough: () => boolean): Inquiry<Value> {
+    const inquiry: Inquiry<Value> = new Inquiry(question, this.#options.timeoutMs, (member, miss) => {
+      if (miss !== undefined && isOwnFault(miss) && this.#stopped === undefined) this.#passOver(member, miss);
+      // Any one member may be the only correct one, so all must have turned the question down.
+      if (isEnough() || finalsOf(inquiry) === this.count || this.#isRecovered(inquiry)) inquiry.stop();
+    });
+    this.#open.add(inquiry);
+    if (this.#stopped !== undefined) inquiry.stop();
+    return inquiry;
+  }
+
+  #end(inquiry: Inquiry<unknown>): void {
+    inquiry.end();
+    this.#open.delete(inquiry);
+    this.#queue.delete(inquiry);
+    this.#running.delete(inquiry);
+    this.#startNext();
   }
 
   #admit(inquiry: Inquiry<unknown>): Promise<void> {
@@ -86,32 +152,6 @@ export class Members {
     }
   }
 
-  /**
-   * Asks all members at once for what one of them could hide, and waits for all but f, or until patience ends. Resolves to whether
-   * any has answered. @throws ClientError if more than f say that the cluster was recovered
-   */
-  async askAll(question: Question<void>): Promise<boolean> {
-    const { patienceMs, timeoutMs } = this.#options;
-    const inquiry = new Inquiry(question, timeoutMs, (member, miss) => {
-      if (isOwnFault(miss)) this.#passOver(member, miss);
-    });
-    let awaited = Math.max(1, this.#members.length - this.f);
-    const enough = new AbortController();
-    const forget = question.signal && onAbort(question.signal, () => enough.abort());
-    const ask = async (member: Member): Promise<void> => {
-      await inquiry.start(member);
-      // A member that is down says nothing about what the others may hide.
-      if (inquiry.misses.get(member)?.kind !== 'unreachable') awaited -= 1;
-      if (awaited === 0) enough.abort();
-    };
-    await Promise.race([Promise.all(this.#members.map(ask)), pause(patienceMs, enough.signal)]);
-    enough.abort();
-    forget?.();
-    inquiry.end();
-    if (this.#isRecovered(inquiry)) throw this.#failure(inquiry);
-    return inquiry.winner !== undefined;
-  }
-
   #inTurn(): readonly Member[] {
     this.#turn += 1;
     const trusted = this.#members.filter(({ hasLied }) => !hasLied);
@@ -119,22 +159,13 @@ export class Members {
     return first === undefined ? this.#members : [first, ...this.#members.filter((other) => other !== first)];
   }
 
-  #missed(inquiry: Inquiry<unknown>, member: Member, miss: Miss): void {
-    if (isOwnFault(miss)) this.#passOver(member, miss);
-    const finals = [...inquiry.misses.values()].filter(({ isFinal }) => isFinal).length;
-    const all = this.#members.length;
-    // The f that remain may be the ones that never answer.
-    if (finals >= Math.min(all, Math.max(this.f + 1, all - this.f)) || this.#isRecovered(inquiry))
-      inquiry.giveUp();
-  }
-
   #isRecovered({ misses }: Inquiry<unknown>): boolean {
     const claims = [...misses.values()].filter(({ isRecovery }) => isRecovery).length;
     return claims > this.f || claims === this.#members.length;
   }
 
-  #passOver(member: Member, { kind, message }: Miss): void {
-    member.hasLied ||= kind === 'lied' || kind === 'flooded';
+  #passOver(member: Member, { kind, message, isLie }: Miss): void {
+    member.hasLied ||= isLie;
     this.#members = [...this.#members.filter((other) => other !== member), member].sort(
       (a, b) => Number(a.hasLied) - Number(b.hasLied),
     );
@@ -143,54 +174,71 @@ export class Members {
   }
 
   #failure(inquiry: Inquiry<unknown>): ClientError {
-    const { what, signal, signed } = inquiry.question;
+    const { what, signal, signed, isAboutTime } = inquiry.question;
+    if (this.#stopped !== undefined) return signed ? afterSending(this.#stopped, signed) : this.#stopped;
     if (signal?.aborted === true) return aborted(signal.reason, signed);
     const misses = inquiry.lastMisses();
     const faults = misses.map(([{ name }, { kind, message }]) => ({ member: name, kind, detail: message }));
     const list = faults.map(({ member, kind, detail }) => `\n  ${member} (${kind}): ${detail}`).join('');
     const count = (kind: FaultKind): number => faults.filter((fault) => fault.kind === kind).length;
     const cause = misses.find(([, miss]) => miss.isRecovery)?.[1].cause;
-    const [code, hint] = diagnose(this.#isRecovered(inquiry), inquiry.isGivenUp, count, faults.length);
+    const isRecovered = this.#isRecovered(inquiry);
+    // The f that remain may be the ones that never answer.
+    const isTurnedDown = finalsOf(inquiry) >= this.#most;
+    const isStale = isAboutTime === true || 2 * count('stale') > faults.length;
+    const isUnreachable = faults.length > 0 && count('unreachable') === faults.length;
+    const [code, hint] = diagnose({ isRecovered, isTurnedDown, isUnreachable, isStale });
     return new ClientError(code, `no member has proven ${what}${list}`, {
       hint: signed === undefined ? hint : undecided(hint),
-      retryable: !inquiry.isGivenUp && !this.#isRecovered(inquiry),
-      ...(this.#isRecovered(inquiry) && { cause }),
+      retryable: !isTurnedDown && !isRecovered,
+      ...(isRecovered && { cause }),
       faults,
       signed,
     });
   }
 }
 
-function diagnose(
-  isRecovered: boolean,
-  isGivenUp: boolean,
-  count: (kind: FaultKind) => number,
-  all: number,
-): [QuorumcastErrorCode, hint: string] {
+function longer(retryMs: number): number {
+  return Math.min(2 * retryMs, RETRY_MS_MAX);
+}
+
+function finalsOf({ misses }: Inquiry<unknown>): number {
+  return [...misses.values()].filter(({ isFinal }) => isFinal).length;
+}
+
+function diagnose({
+  isRecovered,
+  isTurnedDown,
+  isUnreachable,
+  isStale,
+}: Record<'isRecovered' | 'isTurnedDown' | 'isUnreachable' | 'isStale', boolean>): [
+  QuorumcastErrorCode,
+  hint: string,
+] {
   if (isRecovered)
     return [
       'ERR_UNVERIFIED',
       'the cluster was recovered, which breaks the chain of signatures: get its new digest from members that you trust',
     ];
-  if (isGivenUp)
+  if (isTurnedDown)
     return [
       'ERR_UNVERIFIED',
       'check the digest, the name of the machine, and what these members show to the public',
     ];
-  if (all > 0 && count('unreachable') === all)
+  if (isUnreachable)
     return [
       'ERR_UNREACHABLE',
-      'check the URLs; in a browser, also that the members allow the origin of this page',
+      'check the URLs with their paths, and the network; in a browser, also that the members allow the origin of this page',
     ];
-  if (2 * count('stale') > all)
+  if (isStale)
     return [
       'ERR_TIMEOUT',
-      "the cluster stands still, or this device's clock is ahead; a machine without `tickMs` needs `maxAgeMs: Infinity`",
+      "the cluster stands still, or this device's clock is ahead and too few members answer to show that",
     ];
   return ['ERR_TIMEOUT', 'the cluster may lack a quorum: try again later'];
 }
 
 /** The other kinds may be the whole cluster's trouble, or the client's, and count only once another member has done better. */
-function isOwnFault({ kind }: Miss): boolean {
-  return kind === 'lied' || kind === 'flooded' || kind === 'unreachable';
+function isOwnFault({ kind, isLie }: Miss): boolean {
+  return isLie || kind === 'unreachable';
 }

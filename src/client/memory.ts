@@ -7,6 +7,8 @@ export interface KnownEpoch {
   readonly number: number;
   readonly digest: string;
   readonly firstIndex: number | undefined;
+  /** The digests of the epochs on the way there, the oldest first. Earlier versions did not note them. */
+  readonly before?: readonly string[];
 }
 
 /** What a client must not forget, lest a member takes it back to old keys or an old state. */
@@ -17,6 +19,8 @@ export interface Memory {
   readonly epoch: KnownEpoch | undefined;
   /** The highest index of a verified outcome or state. */
   readonly index: number;
+  /** The beginning of the machine that has this index. Earlier versions did not note it. */
+  readonly beginning?: number | undefined;
 }
 
 export function formatMemory(memory: Memory): string {

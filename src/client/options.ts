@@ -7,6 +7,7 @@ import type { ClientOptions } from './types.ts';
 export interface Settings extends MembersOptions {
   readonly digest: string;
   readonly machine: string;
+  readonly version: number | undefined;
   readonly lifetimeMs: number;
   readonly maxAgeMs: number;
   readonly clock: () => number;
@@ -17,6 +18,7 @@ const OPTIONS = [
   'digest',
   'urls',
   'machine',
+  'version',
   'key',
   'onFault',
   'memory',
@@ -30,7 +32,7 @@ export const TIMER_MS_MAX = 2 ** 31 - 1;
 /** @throws QuorumcastError ERR_USAGE */
 export function settingsOf(options: ClientOptions): Settings {
   checkCall('createClient', options, OPTIONS);
-  const { digest, machine = 'state', key, clock = Date.now, fetch, onFault } = options;
+  const { digest, machine = 'state', version, key, clock = Date.now, fetch, onFault } = options;
   if (typeof digest !== 'string' || !/^[0-9a-f]{64}$/i.test(digest))
     throw usage(
       'the option digest has 64 hexadecimal digits',
@@ -38,6 +40,11 @@ export function settingsOf(options: ClientOptions): Settings {
     );
   if (typeof machine !== 'string' || !/^[a-z0-9-]{1,32}$/.test(machine))
     throw usage('the name of a machine has 1 to 32 of a-z, 0-9 and "-"');
+  if (version !== undefined && !(Number.isInteger(version) && version >= 1 && version <= 0xffff))
+    throw usage('the option version is the number of a version of the rules, from 1');
+  for (const [name, value] of Object.entries({ clock, fetch, onFault }))
+    if (value !== undefined && value !== null && typeof value !== 'function')
+      throw usage(`the option ${name} is a function`);
   if (key !== undefined && (typeof key?.sign !== 'function' || !/^[0-9a-f]{64}$/.test(key.publicKey)))
     throw usage('the option key is no key', 'use `generateKey()` or `loadKey(text)`');
   const ms = (name: keyof typeof DEFAULT_MS, max: number): number =>
@@ -46,6 +53,7 @@ export function settingsOf(options: ClientOptions): Settings {
     digest: digest.toLowerCase(),
     urls: urlsOf(options.urls),
     machine,
+    version,
     clock,
     fetch,
     onFault,

@@ -15,8 +15,8 @@ import {
   TILE_WIDTH,
   verifyInEpochs,
 } from '../proof/index.ts';
-import { Miss, type Source } from './inquiry.ts';
 import type { Members } from './members.ts';
+import { Miss, type Source } from './source.ts';
 import type { Trust } from './trust.ts';
 import type { OrderedMessage, OrderedOptions } from './types.ts';
 
@@ -60,7 +60,7 @@ export class OrderReader {
 
   async *#follow(): AsyncGenerator<OrderedMessage, void> {
     const signal = this.#signal;
-    const { firstIndex } = await this.#trust.current(signal);
+    const firstIndex = await this.#trust.firstIndex(signal);
     if (firstIndex === undefined)
       throw new QuorumcastError(
         'ERR_USAGE',
@@ -77,9 +77,9 @@ export class OrderReader {
       });
     for (let isIdle = false; !signal.aborted; ) {
       const chain = await this.#trust.current(signal);
-      const [at, since] = [leaf, chain.newest.epoch];
+      const at = leaf;
       const what = `the messages from index ${firstIndex + at} on`;
-      const attempt = (source: Source): Promise<Page | ForkError> => this.#page(source, chain, since, at);
+      const attempt = (source: Source): Promise<Page | ForkError> => this.#page(source, chain, at);
       // A member can hide the end of the record by saying that nothing is new, so its word is good for one turn.
       const { value: page }: { value: Page | ForkError } = await this.#members.ask(
         { what, signal, attempt },
@@ -103,17 +103,16 @@ export class OrderReader {
   async #end(): Promise<number> {
     const chain = await this.#trust.current(this.#signal);
     const attempt = async (source: Source): Promise<void> => {
-      const head = await this.#headOf(source, chain, chain.newest.epoch);
+      const head = await this.#headOf(source, chain);
       if ((head?.checkpoint.size ?? 0) > (this.#head?.checkpoint.size ?? 0)) this.#head = head;
     };
-    const question = { what: 'the end of the order', signal: this.#signal, attempt };
-    if (!(await this.#members.askAll(question))) await this.#members.ask(question);
+    await this.#members.askAll({ what: 'the end of the order', signal: this.#signal, attempt });
     return this.#head?.checkpoint.size ?? 0;
   }
 
-  async #page(source: Source, chain: EpochChain, since: number, leaf: number): Promise<Page | ForkError> {
+  async #page(source: Source, chain: EpochChain, leaf: number): Promise<Page | ForkError> {
     const last = this.#head;
-    const head = await this.#headOf(source, chain, since);
+    const head = await this.#headOf(source, chain);
     const [size, known] = [head?.checkpoint.size ?? 0, last?.checkpoint.size ?? 0];
     if (last !== undefined && size < known) {
       const isBehind = leaf < known || (head?.time ?? 0) < last.time - BEHIND_S;
@@ -133,7 +132,7 @@ export class OrderReader {
     return { head, leaves: leaf >= size ? [] : await this.#leaves(reader, leaf) };
   }
 
-  async #headOf(source: Source, chain: EpochChain, since: number): Promise<Head | undefined> {
+  async #headOf(source: Source, chain: EpochChain): Promise<Head | undefined> {
     const text = await source.file(CHECKPOINT_PATH);
     if (text === undefined) return undefined;
     const checkpoint = parseCheckpoint(text);
@@ -141,8 +140,8 @@ export class OrderReader {
       verifyInEpochs(this.#trust.crypto, checkpoint, chain);
     // A handover fixes where an earlier epoch ended, and a new epoch signs nothing before its first message.
     const epochOf = ({ epoch }: ReturnType<typeof check>): number =>
-      epoch.end?.size === checkpoint.size ? since : epoch.number;
-    const { signers } = await this.#trust.verify(source, chain, since, check, epochOf);
+      epoch.end?.size === checkpoint.size ? chain.newest.epoch : epoch.number;
+    const { signers } = await this.#trust.verify(source, check, epochOf);
     const times = signers.map(({ time }) => time).sort((a, b) => a - b);
     return { checkpoint, time: times[times.length >> 1] ?? 0 };
   }

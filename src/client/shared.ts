@@ -15,18 +15,22 @@ export class Shared<Value> {
     const end = new AbortController();
     this.#run ??= { result: this.#work(end.signal), end, waiting: 0 };
     const run = this.#run;
+    const leave = (): void => {
+      if (this.#run === run) this.#run = undefined;
+    };
     let forget: (() => void) | undefined;
     run.waiting += 1;
     try {
       return await new Promise((resolve, reject) => {
         forget = signal && onAbort(signal, () => reject(aborted(signal.reason)));
-        run.result.then(resolve, reject);
+        // Whoever joins after the end must get new work, and not the old result.
+        run.result.finally(leave).then(resolve, reject);
       });
     } finally {
       forget?.();
       run.waiting -= 1;
       if (run.waiting === 0) {
-        this.#run = undefined;
+        leave();
         run.end.abort();
       }
     }

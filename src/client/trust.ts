@@ -1,24 +1,33 @@
 import { type Signal, toHex } from '../base/index.ts';
 import { type KeyPair, type ProofCrypto, portableCrypto } from '../crypto/index.ts';
 import {
-  EpochChain,
+  checkCosignatures,
+  type EpochChain,
   epochPath,
+  formatReceipt,
   newestEpoch,
   ProofError,
   parseDefinition,
-  parseHandover,
-  trustedDefinition,
+  parseReceipt,
+  type RecordEpoch,
+  signedCheckpoint,
 } from '../proof/index.ts';
-import { Miss, type Source } from './inquiry.ts';
+import { Branch } from './branch.ts';
+import { ClientError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { KnownEpoch } from './memory.ts';
 import { Shared } from './shared.ts';
+import { Miss, type Source } from './source.ts';
 
 /** How often all members are asked for later epochs. Signatures do not show a change in which a quorum of the keys stays. */
 const SURVEY_MS = 60_000;
 const REMEMBERED_MAX = 64;
 
-/** Whose signatures count: the chain of definitions from the user's digest to the newest that any member has shown. */
+/**
+ * Whose signatures count: the chain of definitions from the user's digest to the newest that any member has shown. A quorum of
+ * retired keys can sign a second successor of their epoch, and nothing tells which is the true one. So every member's chain is
+ * compared with this one, and two that verify stop the client.
+ */
 export class Trust {
   readonly crypto = rememberingCrypto();
   readonly #members: Members;
@@ -26,114 +35,203 @@ export class Trust {
   readonly #remembered: KnownEpoch | undefined;
   readonly #clock: () => number;
   readonly #refresh = new Shared((signal) => this.#learn(signal));
-  #chain: EpochChain | undefined;
+  /** The digests of the epochs that this client has followed, also before the one it remembers, by number and ascending. */
+  readonly #digests = new Map<number, string>();
+  #branch: Branch | undefined;
+  /** Set once two successors were seen: the last epoch that is not in dispute, if it is known. */
+  #fork: { readonly common: KnownEpoch | undefined } | undefined;
   #surveyedAt = Number.NEGATIVE_INFINITY;
+  /** The newest epoch about which all members were asked. */
+  #surveyedEpoch = 0;
+  /** The largest f of the epochs that were followed. That of the newest may be the choice of a forger. */
+  #fMost = 0;
 
   constructor(members: Members, digest: string, remembered: KnownEpoch | undefined, clock: () => number) {
     this.#members = members;
     this.#digest = digest;
     this.#remembered = remembered;
     this.#clock = clock;
+    if (remembered === undefined) return;
+    const { number, before = [] } = remembered;
+    for (const [i, known] of [...before, remembered.digest].entries())
+      this.#digests.set(number - before.length + i, known);
   }
 
+  get isForked(): boolean {
+    return this.#fork !== undefined;
+  }
+
+  /** The epoch at which a later client may begin. */
   get known(): KnownEpoch | undefined {
-    if (this.#chain === undefined) return this.#remembered;
-    const { newest, firstIndex } = this.#chain;
-    return { number: newest.epoch, digest: toHex(newest.digest), firstIndex };
+    if (this.#fork !== undefined) return this.#fork.common;
+    return this.#branch === undefined ? this.#remembered : this.#knownOf(this.#branch);
   }
 
   /** The chain, which grows in place. @throws ClientError, ProofError if the cluster has no record */
   async current(signal: Signal | undefined): Promise<EpochChain> {
-    const isRecent = Math.abs(this.#clock() - this.#surveyedAt) < SURVEY_MS;
-    const chain = (isRecent ? this.#chain : undefined) ?? (await this.#refresh.join(signal));
+    const isRecent = Math.abs(this.#clock() - this.#surveyedAt) < SURVEY_MS && !this.isForked;
+    const { chain } = (isRecent ? this.#branch : undefined) ?? (await this.#refresh.join(signal));
     newestEpoch(chain);
     return chain;
   }
 
   /**
-   * Checks a member's answer, after learning from it of later epochs if the keys are unknown. Keys of an epoch that had ended before
-   * the question was asked do not count: nobody guards them any more.
+   * The index of the record's first message; undefined if the user's definition is the newest, and does not tell. A member may have
+   * withheld the handover that does, since an epoch without a record can end without one. @throws ClientError
+   */
+  async firstIndex(signal: Signal): Promise<number | undefined> {
+    const chain = await this.current(signal);
+    if (chain.firstIndex !== undefined || toHex(chain.newest.digest) === this.#digest)
+      return chain.firstIndex;
+    const what = 'the index at which the record begins';
+    const attempt = async (source: Source): Promise<number> => {
+      const { firstIndex } = (await this.#retrace(source, chain.newest.epoch)).chain;
+      if (firstIndex !== undefined) return firstIndex;
+      throw new Miss('withheld', `it shows no handover that tells ${what}`, true);
+    };
+    chain.firstIndex = (await this.#members.ask({ what, signal, attempt })).value;
+    return chain.firstIndex;
+  }
+
+  /**
+   * Checks a member's answer, after learning from it of later epochs if the keys are unknown. Only the keys of the newest epoch
+   * count: nobody guards the others any more. Call it only after `current`.
    */
   async verify<Proven>(
     source: Source,
-    chain: EpochChain,
-    since: number,
     check: () => Proven,
     epochOf: (proven: Proven) => number,
   ): Promise<Proven> {
+    const branch = this.#branch as Branch;
     let proven: Proven;
     try {
       proven = check();
     } catch (error) {
       if (!(error instanceof ProofError) || error.reason !== 'too-few-signatures') throw error;
-      const claimed = await this.#follow(source, chain);
-      if (claimed < since) throw behind(claimed, since);
+      const claimed = await source.epoch();
+      await this.#follow(source, branch, claimed);
+      if (claimed < branch.epoch) throw behind(claimed, branch.epoch);
       proven = check();
     }
-    if (epochOf(proven) < since) throw behind(epochOf(proven), since);
+    // An epoch that one member has shown counts only once the others have had the chance to contradict it.
+    while (this.#surveyedEpoch < branch.epoch) await this.#refresh.join(source.signal);
+    if (epochOf(proven) < branch.epoch) throw behind(epochOf(proven), branch.epoch);
     return proven;
   }
 
-  async #learn(signal: Signal): Promise<EpochChain> {
-    const what = 'the definition of the cluster';
-    this.#chain ??= (
-      await this.#members.ask({ what, signal, attempt: (source) => this.#begin(source) })
-    ).value;
-    const chain = this.#chain;
-    this.#members.f = chain.newest.committee.f;
-    const attempt = async (source: Source): Promise<void> => void (await this.#follow(source, chain));
-    for (let epoch = -1; epoch < chain.newest.epoch && !signal.aborted; ) {
-      // Patience may end in the middle of a long chain, so members are asked until they have nothing to add.
-      epoch = chain.newest.epoch;
-      const isAnswered = await this.#members.askAll({ what: 'that its keys still count', signal, attempt });
-      if (isAnswered && epoch === chain.newest.epoch && !signal.aborted) this.#surveyedAt = this.#clock();
-    }
-    return chain;
+  /** Writes a verified receipt anew. Text around it and signature lines of unknown keys would verify with it, and are dropped. */
+  cleanReceipt(receipt: string, epoch: number): string {
+    const { epochs } = (this.#branch as Branch).chain;
+    const { policy } = epochs.find(({ number }) => number === epoch) as RecordEpoch;
+    const { checkpoint, ...parts } = parseReceipt(receipt);
+    const { valid } = checkCosignatures(this.crypto, checkpoint, { ...policy, origin: checkpoint.origin });
+    return formatReceipt({ ...parts, checkpoint: signedCheckpoint(this.crypto, checkpoint, valid) });
   }
 
-  async #begin(source: Source): Promise<EpochChain> {
-    const remembered = this.#remembered;
-    if (remembered === undefined) {
-      const options = { digest: this.#digest, fetch: source.file };
-      const definition = await trustedDefinition(this.crypto, source.file, options).catch(
-        (error: unknown) => {
-          // The digest may be the wrong one, which is no lie of the member.
-          const isOther = error instanceof ProofError && error.reason === 'other-record';
-          throw isOther ? new Miss('withheld', error.message, true) : error;
-        },
-      );
-      return new EpochChain(this.crypto, definition);
+  async #learn(signal: Signal): Promise<Branch> {
+    const members = this.#members;
+    if (this.#branch === undefined) {
+      const what = 'the definition of the cluster';
+      const { value } = await members.ask({ what, signal, attempt: (source) => this.#begin(source) });
+      this.#branch ??= value;
+      this.#entered(this.#branch);
     }
+    const branch = this.#branch;
+    while (!signal.aborted) {
+      // A member may add to a long chain after the others have answered, so all are asked until none has anything to add.
+      const { epoch } = branch;
+      let isNews = epoch > this.#surveyedEpoch && branch.digest !== this.#digest;
+      const attempt = async (source: Source): Promise<void> => {
+        const claimed = await source.epoch();
+        isNews ||= claimed > epoch;
+        await this.#follow(source, branch, claimed);
+      };
+      // A change is not settled by the quickest member: it takes more than f, or the whole timeout.
+      const wanted = (): number => (isNews ? this.#fMost + 1 : 0);
+      const answers = await members.askAll({ what: 'that its keys still count', signal, attempt }, wanted, 0);
+      if (epoch < branch.epoch || signal.aborted) continue;
+      this.#surveyedEpoch = epoch;
+      // Fewer answers may all be those of liars, so the next call asks again.
+      if (answers >= Math.min(this.#fMost + 1, members.count)) this.#surveyedAt = this.#clock();
+      break;
+    }
+    return branch;
+  }
+
+  async #begin(source: Source): Promise<Branch> {
+    const remembered = this.#remembered;
+    if (remembered === undefined) return Branch.at(this.crypto, source, this.#digest);
     const text = await source.file(epochPath(remembered.number, 'cluster.json'));
     if (text === undefined) throw new Miss('stale', `it does not know epoch ${remembered.number}`);
     const definition = parseDefinition(this.crypto, text);
+    // The memory may be what is false. If another member shows its epoch, the survey finds the fork with the files of both.
     if (toHex(definition.digest) !== remembered.digest)
-      throw new Miss('lied', `it has another definition of epoch ${remembered.number}`, true);
-    const chain = new EpochChain(this.crypto, definition);
-    chain.firstIndex ??= remembered.firstIndex;
-    return chain;
+      throw new Miss('withheld', `its epoch ${remembered.number} is not the one in the option memory`, true);
+    const branch = new Branch(this.crypto, definition, text);
+    branch.chain.firstIndex ??= remembered.firstIndex;
+    return branch;
   }
 
-  /** Adds the epochs that this member can prove, and returns the one in which it claims to be. */
-  async #follow(source: Source, chain: EpochChain): Promise<number> {
-    const claimed = Number((await source.json('/'))['epoch']);
-    for (let { epoch } = chain.newest; epoch < claimed; { epoch } = chain.newest) {
-      const next = await source.file(epochPath(epoch + 1, 'cluster.json'));
-      const handover = await source.file(epochPath(epoch, 'handover.json'));
-      // Another member may have been quicker.
-      if (chain.newest.epoch > epoch) continue;
-      try {
-        if (next === undefined) throw new ProofError('missing', `it does not show epoch ${epoch + 1}`);
-        chain.add(parseDefinition(this.crypto, next), handover && parseHandover(handover));
-      } catch (error) {
-        // Members sign the handover just after the switch, so it is worth asking again.
-        throw error instanceof ProofError && error.reason === 'missing'
-          ? new Miss('withheld', error.message)
-          : error;
+  /** Compares this member's epochs with the known ones, and adds those that it can prove, up to the one in which it claims to be. */
+  async #follow(source: Source, branch: Branch, claimed: number): Promise<void> {
+    for (let agreed = 0; agreed < claimed; ) {
+      const epoch = Math.min(claimed, branch.epoch);
+      if (agreed < epoch) {
+        await this.#compare(source, epoch);
+        agreed = epoch;
+      } else if (await branch.extend(source)) {
+        this.#entered(branch);
+        agreed = branch.epoch;
       }
-      this.#members.f = chain.newest.committee.f;
     }
-    return claimed;
+  }
+
+  /** Each definition names the one before it, so one equal digest settles all earlier epochs. */
+  async #compare(source: Source, epoch: number): Promise<void> {
+    const ours = this.#digests.get(epoch);
+    if (ours === undefined || ours === this.#digest) return;
+    const text = await source.file(epochPath(epoch, 'cluster.json'));
+    if (text === undefined) throw new ProofError('missing', `it does not show epoch ${epoch}`);
+    if (toHex(parseDefinition(this.crypto, text).digest) !== ours) await this.#retrace(source, epoch);
+  }
+
+  /** Follows one member's chain from the user's digest to an epoch, and stops the client if it verifies and is another. */
+  async #retrace(source: Source, epoch: number): Promise<Branch> {
+    const theirs = await Branch.at(this.crypto, source, this.#digest);
+    let common: KnownEpoch | undefined;
+    while (theirs.epoch < epoch) {
+      if (this.#digests.has(theirs.epoch)) common = this.#knownOf(theirs);
+      await theirs.extend(source);
+      if (theirs.digest !== (this.#digests.get(theirs.epoch) ?? theirs.digest))
+        throw this.#stop(theirs, common);
+    }
+    return theirs;
+  }
+
+  #stop(theirs: Branch, common: KnownEpoch | undefined): ClientError {
+    const { epoch, digest } = theirs;
+    const message = `the cluster has forked: members prove two definitions of epoch ${epoch}, ${this.#digests.get(epoch)} and ${digest}`;
+    const hint =
+      'somebody has a quorum of earlier keys. Show `error.evidence` to the members, and get the digest of the present epoch from those that you trust';
+    const error = new ClientError('ERR_UNVERIFIED', message, {
+      hint,
+      cause: new ProofError('fork', message, hint),
+      evidence: [(this.#branch as Branch).files, theirs.files],
+    });
+    this.#fork ??= { common };
+    this.#members.stop(error);
+    return error;
+  }
+
+  #entered(branch: Branch): void {
+    this.#digests.set(branch.epoch, branch.digest);
+    this.#members.f = branch.chain.newest.committee.f;
+    this.#fMost = Math.max(this.#fMost, this.#members.f);
+  }
+
+  #knownOf({ epoch, digest, chain }: Branch): KnownEpoch {
+    const before = [...this.#digests].flatMap(([number, known]) => (number < epoch ? [known] : []));
+    return { number: epoch, digest, firstIndex: chain.firstIndex, before };
   }
 }
 
@@ -145,6 +243,7 @@ function behind(epoch: number, newest: number): Miss {
 function rememberingCrypto(): ProofCrypto {
   const verdicts = new Map<string, boolean>();
   const pairs = new Map<string, KeyPair>();
+  const signatures = new Map<string, Uint8Array>();
   const recall = <Value>(known: Map<string, Value>, inputs: Uint8Array[], compute: () => Value): Value => {
     const name = inputs.map((bytes) => toHex(portableCrypto.sha256(bytes))).join();
     const value = known.get(name) ?? compute();
@@ -155,6 +254,9 @@ function rememberingCrypto(): ProofCrypto {
   return {
     sha256: portableCrypto.sha256,
     verify: (...inputs) => recall(verdicts, inputs, () => portableCrypto.verify(...inputs)),
-    keyPair: (seed) => recall(pairs, [seed], () => portableCrypto.keyPair(seed)),
+    keyPair(seed) {
+      const { publicKey, sign } = recall(pairs, [seed], () => portableCrypto.keyPair(seed));
+      return { publicKey, sign: (message) => recall(signatures, [seed, message], () => sign(message)) };
+    },
   };
 }

@@ -13,6 +13,11 @@ export interface ClientOptions {
   readonly urls: readonly string[] | Readonly<Record<string, string>>;
   /** The name of the state machine. Default: `state`. */
   readonly machine?: string;
+  /**
+   * The version of the rules that the program was written for. Under another one its commands are refused, and its reads fail.
+   * Default: whichever is in force.
+   */
+  readonly version?: number | undefined;
   /** Signs commands. Reading needs none. */
   readonly key?: ClientKey | undefined;
   /** Called when a member is passed over. */
@@ -25,7 +30,7 @@ export interface ClientOptions {
   readonly timeoutMs?: number;
   /** How long a signed command may take effect, at most 600,000. Default: 60,000. */
   readonly lifetimeMs?: number;
-  /** How far the agreed time of a state may be behind `clock`. `Infinity` accepts every age. Default: 30,000. */
+  /** How far the agreed time of a state may be behind the present. `Infinity` accepts every age. Default: 30,000. */
   readonly maxAgeMs?: number;
   /** Milliseconds since 1970. Default: `Date.now`. */
   readonly clock?: () => number;
@@ -43,6 +48,14 @@ export interface Fault {
   readonly kind: FaultKind;
   /** One line that is safe to print. It may quote the member. */
   readonly detail: string;
+}
+
+/** A chain of epochs as the contents of its files, in the form that `followEpochs` of quorumcast/verify takes. */
+export interface EpochFiles {
+  /** Of the first definition. */
+  readonly digest: string;
+  readonly definitions: readonly string[];
+  readonly handovers: readonly string[];
 }
 
 /** Options of one call. */
@@ -121,6 +134,6 @@ export interface Client<Rules = unknown> {
   get<Value = unknown>(key: Key, options?: CallOptions): Promise<ReadValue<Value>>;
   /** Follows the order without gaps, until the signal fires. @throws ClientError, ForkError */
   ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
-  /** The newest epoch and index that this client has seen, for the option `memory` of the next one. */
+  /** The epochs, the machine's beginning and the newest index that this client has seen, for the option `memory` of the next one. */
   memory(): string;
 }

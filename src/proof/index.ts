@@ -42,6 +42,7 @@ export {
   definitionDigest,
   follows,
   isOriginOf,
+  isPrevious,
   type RecordDefinition,
   readDefinition,
   recordOf,

@@ -145,6 +145,9 @@ export function problem(status: number, detail = 'no'): Lie {
     void response.writeHead(status).end(JSON.stringify({ code: 'ERR_USAGE', detail, definite: true }));
 }
 
+/** A member's own 404. */
+export const notFound = () => Response.json({ code: 'ERR_NOT_FOUND', detail: 'not here' }, { status: 404 });
+
 /** The error with which a call rejects. */
 export function rejection(call: Promise<unknown>) {
   return call.then(

@@ -84,7 +84,7 @@ describe('a command takes effect once, and its relay is named and passed over, i
   const cases: [string, Lie, string][] = [
     ['changes the result', changed({ result: 1_000 }), 'lied'],
     ['says that it has expired', changed({ result: undefined, refused: 'expired' }), 'lied'],
-    ['leaves out the receipt', changed({ receipt: undefined }), 'lied'],
+    ['leaves out the receipt', changed({ receipt: undefined }), 'unreachable'],
     [
       'leaves out a signature',
       async ({ truth }) => {
@@ -98,7 +98,7 @@ describe('a command takes effect once, and its relay is named and passed over, i
       () => `{"receipt":"","result":${'['.repeat(99_999)}${']'.repeat(99_999)}}`,
       'lied',
     ],
-    ['answers with a page', () => '<html>', 'lied'],
+    ['answers with a page', () => '<html>', 'unreachable'],
     ['floods the answer', flood, 'flooded'],
     [
       'relays it and swears that it had no effect',
@@ -108,7 +108,7 @@ describe('a command takes effect once, and its relay is named and passed over, i
     [
       'sends the client elsewhere',
       ({ response }) => void response.writeHead(307, { location: '/' }).end(),
-      'withheld',
+      'unreachable',
     ],
     ['is overloaded', problem(429), 'busy'],
     [
@@ -189,8 +189,8 @@ describe('a read gives the true value if the first member', () => {
   });
 
   test('has the definition of another cluster', async () => {
-    const other: Lie = ({ url, response }) =>
-      url.pathname.includes('/1/') ? textOf(firstEpoch()) : void response.writeHead(404).end();
+    const other: Lie = (asked) =>
+      asked.url.pathname.includes('/1/') ? textOf(firstEpoch()) : problem(404)(asked);
     const { client, own, named } = await deceived({ 'cluster.json': other });
     expect((await client.get(own)).member).toBe('p1');
     expect(named()).toEqual(['p0 withheld']);

@@ -46,6 +46,8 @@ test.each([
   [{ urls: ['http://member', 'http://member:80/'] }, 'twice'],
   [{ machine: '../status' }, 'name of a machine'],
   [{ key: generateKey().save() }, 'no key'],
+  [{ version: 0 }, 'version'],
+  [{ fetch: {} }, 'fetch'],
   [{ lifetimeMs: 600_001 }, 'lifetimeMs'],
   [{ timeoutMs: Number.POSITIVE_INFINITY }, 'timeoutMs'],
   [{ maxAgeMs: Number.NaN }, 'maxAgeMs'],

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { toHex } from '../../src/base/index.ts';
 import { ForkError, type OrderedMessage } from '../../src/client.ts';
 import { firstEpoch, flipped, namesOf, nextEpoch, SampleRecord, textOf } from '../proof/kit.ts';
-import { rejection, user } from './kit.ts';
+import { notFound, rejection, user } from './kit.ts';
 
 const NAMES = ['a', 'b', 'c', 'd'];
 const first = firstEpoch();
@@ -21,7 +21,7 @@ function clientOf(files: Record<string, Map<string, Uint8Array>>, options = {}) 
     const own = files[hostname] ?? files.others;
     if (pathname === '/') return Response.json({ epoch: own.has('epochs/2/cluster.json') ? 2 : 1 });
     const file = own.get(pathname.replace('/v1/record/', ''));
-    return new Response(file, { status: file === undefined ? 404 : 200 });
+    return file === undefined ? notFound() : new Response(file);
   };
   const urls = Object.fromEntries(NAMES.map((name) => [name, `http://${name}`]));
   return user({ digest: toHex(first.digest), urls, fetch: serve, ...options });

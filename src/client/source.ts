@@ -1,0 +1,139 @@
+import { QuorumcastError, type Signal, visible } from '../base/index.ts';
+import { type Endpoint, type FetchResponse, HttpError, type HttpRequest } from '../http/index.ts';
+import { type FetchPath, fileBytesMax, ProofError } from '../proof/index.ts';
+import type { FaultKind } from './types.ts';
+
+const DETAIL_MAX = 300;
+/** A command and its result have 64 KiB each, and proofs are shorter. */
+const ANSWER_BYTES_MAX = 1_048_576;
+/** The longest that a member is asked to hold a request. Members allow a minute, but many proxies give up just then. */
+const HOLD_MS_MAX = 50_000;
+/** The time that the answer may take on its way after that. */
+const TRAVEL_MS = 10_000;
+
+/** Why one attempt at one member has failed. */
+export class Miss extends Error {
+  readonly kind: FaultKind;
+  /** True if the member will probably say the same again. A call gives up early only if this holds for all members. */
+  readonly isFinal: boolean;
+
+  constructor(kind: FaultKind, detail: string, isFinal = false, cause?: unknown) {
+    super(visible(detail.slice(0, DETAIL_MAX)), { cause });
+    this.kind = kind;
+    this.isFinal = isFinal;
+  }
+
+  get isLie(): boolean {
+    return this.kind === 'lied' || this.kind === 'flooded';
+  }
+
+  /** The member says that the cluster was recovered. Anybody can say so, so one member's word stops nothing. */
+  get isRecovery(): boolean {
+    return this.cause instanceof ProofError && this.cause.reason === 'recovered';
+  }
+}
+
+/** The requests of one attempt to one member. Nothing that they return is verified. */
+export class Source {
+  /** Fires when the attempt is dropped. */
+  readonly signal: Signal;
+  readonly #endpoint: Endpoint;
+  readonly #request: HttpRequest;
+  readonly #holdMs: number;
+
+  /** `deadlineMs` is for answers that a member has at hand, and `waitMs` for those that it must wait for. */
+  constructor(endpoint: Endpoint, signal: Signal, deadlineMs: number, waitMs: number) {
+    this.signal = signal;
+    this.#endpoint = endpoint;
+    this.#request = { signal, deadlineMs, bytesMax: ANSWER_BYTES_MAX };
+    this.#holdMs = Math.ceil(Math.min(waitMs, HOLD_MS_MAX));
+  }
+
+  /** The epoch in which the member claims to be. */
+  async epoch(): Promise<number> {
+    const { epoch } = Object(await this.#endpoint.json('/', this.#request));
+    if (Number.isSafeInteger(epoch)) return epoch;
+    throw foreign('it names no epoch');
+  }
+
+  /** Asks a route of a machine, and lets the member wait until it has an answer with a receipt. */
+  async proven(
+    path: string,
+    query: Readonly<Record<string, string | number>>,
+    request: HttpRequest = {},
+  ): Promise<Readonly<Record<string, unknown>> & { readonly receipt: string }> {
+    const search = Object.entries({ ...query, timeout: `${this.#holdMs}ms` })
+      .map(([name, value]) => `${name}=${encodeURIComponent(value)}`)
+      .join('&');
+    const held = { ...this.#request, ...request, deadlineMs: this.#holdMs + TRAVEL_MS };
+    const answer = Object(await this.#endpoint.json(`${path}?${search}`, held));
+    if (typeof answer.receipt === 'string') return answer;
+    throw foreign('it has no receipt');
+  }
+
+  /** Gets a file of the record. It is undefined only if the member says that it has none, and not for the 404 of a proxy. */
+  readonly file: FetchPath = async (path) => {
+    try {
+      const request = { ...this.#request, bytesMax: fileBytesMax(path) };
+      const answer = await this.#endpoint.bytes(`/v1/record/${path}`, request);
+      if (isPage(answer)) throw foreign('it is a web page');
+      return answer.bytes;
+    } catch (error) {
+      if (error instanceof HttpError && error.response?.status === 404 && isOfMember(error)) return undefined;
+      throw error;
+    }
+  };
+}
+
+/** What else is known of a question when an error is judged. */
+export interface Circumstances {
+  /** The kind of a member that does not answer in time. */
+  readonly silence: FaultKind;
+  /** True if the machine is known to exist, so that a member without it is probably starting. */
+  readonly isMachineKnown: boolean;
+}
+
+/**
+ * Judges what an attempt has thrown. Only a well-formed answer that does not verify is a lie: all else may be the work of a proxy,
+ * a captive portal or the platform, and is tried again.
+ */
+export function missOf(error: unknown, circumstances: Circumstances): Miss {
+  if (error instanceof Miss) return error;
+  if (error instanceof HttpError) return missOfRequest(error, circumstances);
+  const message = String((error as Error | undefined)?.message);
+  if (!(error instanceof ProofError))
+    return error instanceof QuorumcastError ? foreign(message) : new Miss('unreachable', message);
+  const { reason } = error;
+  if (reason === 'malformed') return foreign(message);
+  // Members sign a handover just after the switch, so what is missing may come.
+  if (reason === 'missing') return new Miss('withheld', message);
+  // A wrong digest or URL is no lie of the member.
+  const isExcusable = reason === 'other-record' || reason === 'unknown-version' || reason === 'recovered';
+  return new Miss(isExcusable ? 'withheld' : 'lied', message, true, error);
+}
+
+function missOfRequest(error: HttpError, { silence, isMachineKnown }: Circumstances): Miss {
+  const { failure, message, response } = error;
+  const status = response?.status ?? 0;
+  if (failure === 'unreachable') return new Miss('unreachable', message);
+  if (failure === 'garbled') return foreign('it is no JSON');
+  if (failure === 'too-long')
+    return response && isPage(response) ? foreign('it is a web page') : new Miss('flooded', message, true);
+  if (failure !== 'status' || status === 408 || status === 504) return new Miss(silence, message);
+  if (status === 429 || status >= 500) return new Miss('busy', message);
+  if (isOfMember(error)) return new Miss('withheld', message, status !== 404 || !isMachineKnown);
+  // A browser gives a redirect the status 0.
+  return foreign(status < 400 ? 'it is a redirect, and those are not followed' : `HTTP ${status}`);
+}
+
+function foreign(why: string): Miss {
+  return new Miss('unreachable', `the answer is not that of a member: ${why}`);
+}
+
+function isOfMember({ problem }: HttpError): boolean {
+  return problem?.code.startsWith('ERR_') === true;
+}
+
+function isPage({ headers }: Pick<FetchResponse, 'headers'>): boolean {
+  return /^text\/html/i.test(headers.get('content-type') ?? '');
+}

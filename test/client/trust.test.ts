@@ -1,0 +1,156 @@
+import { setTimeout } from 'node:timers/promises';
+import { describe, expect, test } from 'vitest';
+import { toHex } from '../../src/base/index.ts';
+import { formatMemory, type Memory } from '../../src/client/memory.ts';
+import { followEpochs } from '../../src/verify.ts';
+import { firstEpoch, namesOf, nextEpoch, SampleRecord } from '../proof/kit.ts';
+import { notFound, rejection } from './kit.ts';
+import { clientOf, down, except, first, KEY, member, NOW } from './scripted.ts';
+
+const second = nextEpoch(first, { add: ['vandelay', 'wayne'], without: ['acme', 'globex'] });
+const rival = nextEpoch(first, { add: ['xanadu', 'yoyodyne'], without: ['initech', 'umbrella'] });
+const correct = member({ epochs: [first, second] });
+const usurper = member({ epochs: [first, rival], value: 1_000_000, index: 1e9 });
+const memoryOf = (client): Memory => JSON.parse(client.memory()).memory;
+
+describe('two successors of one epoch', () => {
+  test.each(['a', 'b', 'c'])('stop the client with evidence, if %s shows the second', async (name) => {
+    const { client, faults } = clientOf({ [name]: usurper, d: down, others: correct });
+    const error = await rejection(client.get(KEY));
+    expect(error).toMatchObject({ code: 'ERR_UNVERIFIED', retryable: false, cause: { reason: 'fork' } });
+    const ends = error.evidence.map((files) => followEpochs(files).epochs.at(-1).digest);
+    expect(ends.sort()).toEqual([second, rival].map(({ digest }) => toHex(digest)).sort());
+    for (const call of [client.get(KEY), client.submit(1), client.ordered().next()])
+      expect(await rejection(call)).toMatchObject({ evidence: error.evidence });
+    expect(memoryOf(client)).toMatchObject({ epoch: { number: 1 }, index: 0 });
+    expect(faults.filter(({ kind }) => kind === 'lied')).toEqual([]);
+  });
+
+  test('are compared also if the correct members take longer than the patience of the client', async () => {
+    // Timers fire in the order of their times, however slow the machine is.
+    const slow = async (url, init) => {
+      await setTimeout(10);
+      return correct(url, init);
+    };
+    const { client } = clientOf({ a: usurper, others: slow }, { patienceMs: 1 });
+    expect((await rejection(client.get(KEY))).cause.reason).toBe('fork');
+  });
+
+  test('are compared before an answer counts, if the change comes between two surveys', async () => {
+    const members = { others: member() };
+    const { client } = clientOf(members);
+    const signed = await client.sign(1);
+    Object.assign(members, { a: usurper, others: correct });
+    expect(await rejection(client.send(signed))).toMatchObject({
+      cause: { reason: 'fork' },
+      definite: false,
+      signed,
+    });
+  });
+
+  test('are found by a client whose memory is far along the false side', async () => {
+    const captured = clientOf({ a: member({ epochs: [first, rival, nextEpoch(rival)] }), others: down });
+    expect((await captured.client.get(KEY)).epoch).toBe(3);
+    const liar = member({ epochs: [first, rival, nextEpoch(rival)] });
+    const { client } = clientOf({ d: liar, c: down, others: correct }, { memory: captured.client.memory() });
+    expect((await rejection(client.get(KEY))).cause.reason).toBe('fork');
+  });
+
+  test('do not concern a client with the newest digest', async () => {
+    const { client } = clientOf({ a: usurper, others: correct }, { digest: toHex(second.digest) });
+    expect(await client.get(KEY)).toMatchObject({ value: 30, epoch: 2 });
+  });
+
+  test('are not what a member shows without approvals', async () => {
+    const coup = nextEpoch(first, { add: ['xanadu'], without: ['acme'], approvers: ['umbrella'] });
+    const { client, named } = clientOf({ a: member({ epochs: [first, coup], value: 7 }), others: correct });
+    expect((await client.get(KEY)).value).toBe(30);
+    expect(named()).toEqual(['a lied']);
+  });
+});
+
+test('retired keys do not count, also if the client learns of their end while it waits for their answer', async () => {
+  const members = { others: member() };
+  const { client } = clientOf(members);
+  await client.get(KEY);
+  const forger = member({ value: 1_000_000 });
+  members.a = async (url, init) => {
+    Object.assign(members, { a: correct, others: correct });
+    await client.get(KEY);
+    return forger(url, init);
+  };
+  expect(await client.get(KEY)).toMatchObject({ value: 30, epoch: 2 });
+});
+
+test('a survey that only a liar has answered is repeated at the next call', async () => {
+  const members = { a: member({ value: 1_000_000 }), others: down };
+  const { client } = clientOf(members);
+  await client.sign(1);
+  members.others = correct;
+  expect((await client.get(KEY)).value).toBe(30);
+});
+
+test('a handover that a liar has withheld is asked for again', async () => {
+  const plain = firstEpoch({ record: false });
+  const recorded = nextEpoch(plain, { add: namesOf(plain) });
+  const record = new SampleRecord(3);
+  const handover = record.handover(recorded, 0, namesOf(recorded), 40);
+  const files = record.files(record.checkpoint(recorded), [plain, recorded], [handover]);
+  const honest = ({ pathname }) => {
+    const file = files.get(pathname.replace('/v1/record/', ''));
+    return pathname === '/' ? Response.json({ epoch: 2 }) : file ? new Response(file) : notFound();
+  };
+  const members = { a: except('handover.json', notFound, honest), others: except('/', down, honest) };
+  const { client } = clientOf(members, { digest: toHex(plain.digest) });
+  expect((await client.ordered().next()).value.index).toBe(41);
+});
+
+test('a receipt is returned without the lines that nobody has verified', async () => {
+  const honest = member();
+  const chatty = async (url, init) => {
+    const answer = await (await honest(url, init)).json();
+    return Response.json({ ...answer, receipt: `${answer.receipt}— <b>\u001b[2J AAAAAAA=\n` });
+  };
+  const plain = clientOf({ others: honest });
+  const { client } = clientOf({ others: (url, init) => (url.search ? chatty : honest)(url, init) });
+  const signed = await client.sign(1);
+  expect((await client.get(KEY)).receipt).toBe((await plain.client.get(KEY)).receipt);
+  expect((await client.send(signed)).receipt).toBe((await plain.client.send(signed)).receipt);
+});
+
+describe('a machine that was begun anew', () => {
+  const anew = member({ beginning: 20, index: 25, value: 0 });
+  const DIVERGED = { code: 'ERR_DIVERGED', retryable: false };
+
+  test('is refused by a client that has seen the earlier one, and by one with its memory', async () => {
+    const members = { others: member() };
+    const { client } = clientOf(members);
+    await client.get(KEY);
+    members.others = anew;
+    expect(await rejection(client.get(KEY))).toMatchObject(DIVERGED);
+    // A liar cannot bring the earlier one back either.
+    members.a = member();
+    expect(await rejection(client.get(KEY))).toMatchObject(DIVERGED);
+    const reloaded = clientOf(members, { memory: client.memory() });
+    expect(await rejection(reloaded.client.submit(1))).toMatchObject({ ...DIVERGED, definite: true });
+    const signed = await clientOf(members).client.sign(1);
+    expect(await rejection(reloaded.client.send(signed))).toMatchObject(DIVERGED);
+    expect(reloaded.asked.filter(({ pathname }) => pathname.endsWith('/commands'))).toEqual([]);
+  });
+
+  test('is accepted by a new client, whom a liar cannot stop with the earlier one', async () => {
+    const { client, named } = clientOf({ a: member({ index: 99 }), others: anew });
+    expect((await client.get(KEY)).value).toBe(0);
+    expect([named(), memoryOf(client).beginning]).toEqual([['a stale'], 20]);
+  });
+
+  test('is told by its index from a memory without a beginning, and not from that of another digest', async () => {
+    const read = (index: number, digest = toHex(first.digest)) => {
+      const memory = formatMemory({ digest, machine: 'counter', epoch: undefined, index });
+      return clientOf({ others: anew }, { memory, clock: () => NOW }).client.get(KEY);
+    };
+    expect(await rejection(read(19))).toMatchObject(DIVERGED);
+    expect((await read(21)).value).toBe(0);
+    expect((await read(19, toHex(second.digest))).value).toBe(0);
+  });
+});
