@@ -14,6 +14,7 @@ export {
   MachineMessages,
   type MachinePlatform,
   type MigrationContext,
+  NoTimeRefusal,
   PLAIN_DEPTH_MAX,
   type Queries,
   type QueriesOf,

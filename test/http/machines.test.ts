@@ -4,7 +4,8 @@ import { expect, test } from 'vitest';
 import bank from '../../examples/bank.mjs';
 import { machineFinding } from '../../src/cli/doctor/machines.ts';
 import { hostMachine, Refusal, replicate, serializeClusterDefinition } from '../../src/node/index.ts';
-import { checkRules } from '../../src/replica/index.ts';
+import { problemOfRules } from '../../src/node/server/http/machine-access.ts';
+import { checkRules, NoTimeRefusal } from '../../src/replica/index.ts';
 import { verifyOutcome, verifyValue } from '../../src/verify.ts';
 import { jsonLines, quorumcast, temporaryFolder } from '../cli/harness.ts';
 import { TestCluster } from '../node/kit.ts';
@@ -62,6 +63,18 @@ async function desk(members: number) {
   };
   return { nodes, http, port, logged, cwd, cluster, get, post, cli, json };
 }
+
+test('only the machine’s own "no-time" invites another try', async () => {
+  const { nodes, post } = await desk(1);
+  await replicate(nodes[0], {
+    transact() {
+      throw new Refusal('no-time', 'the dentist has none');
+    },
+  });
+  for (const path of ['state/commands', 'state/commands?receipt=true&timeout=60s'])
+    expect((await post(path, {})).json()).toMatchObject({ refused: 'no-time', retryable: false });
+  expect(problemOfRules(new NoTimeRefusal())).toMatchObject({ status: 422, retryable: true });
+});
 
 test('commands: results, keys, refusals, lists, and receipts that verify', async () => {
   const { nodes, port, cluster, get, post } = await desk(4);

@@ -6,7 +6,7 @@ export { MachineMessages, type Packed, type PreparedCommand, prepareSigned } fro
 export { describeKey, ownKey } from './own-keys.ts';
 export type { ImportedState } from './plain-object.ts';
 export type { Guard, MachinePlatform } from './platform.ts';
-export { isRefusal, REFUSED, Refusal, unconfirmed } from './refusal.ts';
+export { isRefusal, NoTimeRefusal, REFUSED, Refusal, unconfirmed } from './refusal.ts';
 export {
   type CommandContext,
   type CommandOf,

@@ -51,6 +51,13 @@ export const REFUSED = {
   expired: 'expired',
 } as const;
 
+/** The machine's own `no-time`, after which the command may be submitted again. Rules can throw the same code for other reasons. */
+export class NoTimeRefusal extends Refusal {
+  constructor() {
+    super(REFUSED.noTime, 'the members have not agreed on a time yet: submit it again');
+  }
+}
+
 /** Whether rules meant this as a refusal. It goes by the name, since they may have imported another copy of this package. */
 export function isRefusal(thrown: unknown): thrown is Refusal {
   return isError(thrown) && thrown.name === 'Refusal' && 'code' in thrown && isCode(thrown.code);

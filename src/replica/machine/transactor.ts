@@ -13,7 +13,7 @@ import { SYNCHRONOUS_HINT } from './check-rules.ts';
 import { readText } from './flat-json.ts';
 import type { Call, Verdict } from './leaves.ts';
 import { ID_DIGITS, type ListedCommand } from './messages.ts';
-import { isRefusal, REFUSED, Refusal } from './refusal.ts';
+import { isRefusal, NoTimeRefusal, REFUSED, Refusal } from './refusal.ts';
 import { type Cost, type Cut, FIRST_REVISION } from './revision.ts';
 import type { StateView, TransactContext, Transaction, TransactRules } from './rules.ts';
 import { isStackOverflow, Session } from './transaction.ts';
@@ -271,5 +271,5 @@ export function otherVersion(): Refusal {
 }
 
 function noTime(): Refusal {
-  return new Refusal(REFUSED.noTime, 'the members have not agreed on a time yet: submit it again');
+  return new NoTimeRefusal();
 }

@@ -1,7 +1,7 @@
 // What all routes of state machines share: finding the machine of a path, deadlines, and the meaning of its errors.
 import type { MachineStatus } from '../../../api/index.ts';
 import { isError } from '../../../base/index.ts';
-import { isRefusal } from '../../../replica/index.ts';
+import { isRefusal, NoTimeRefusal } from '../../../replica/index.ts';
 import { ERROR_CODES, QuorumcastError } from '../../platform/errors.ts';
 import { type AnyMachine, machinesOf } from '../../replicate/index.ts';
 import { Deadline } from './deadline.ts';
@@ -74,15 +74,26 @@ export function problemOfRules(thrown: unknown): HttpProblem {
   const detail = typeof text === 'string' ? text : 'the rules threw a value that is no error';
   const shown = detail.slice(0, DETAIL_CHARS_MAX);
   if (!isRefusal(thrown)) return refusal('exception', shown);
-  return refusal(thrown.code, shown, undefined, thrown.definite !== false);
+  return refusal(thrown.code, shown, {
+    definite: thrown.definite !== false,
+    retryable: thrown instanceof NoTimeRefusal,
+  });
 }
 
 /** The response to a command or a query that the rules have refused. */
-export function refusal(refused: string, detail: string, outcome?: object, definite = true): HttpProblem {
+export function refusal(
+  refused: string,
+  detail: string,
+  {
+    outcome,
+    definite = true,
+    retryable = false,
+  }: { readonly outcome?: object; readonly definite?: boolean; readonly retryable?: boolean } = {},
+): HttpProblem {
   return new HttpProblem(422, detail, {
     code: 'ERR_REFUSED',
     hint: 'the rules have refused it: `refused` has their code',
-    retryable: refused === 'no-time',
+    retryable,
     definite,
     members: { refused, outcome },
   });

@@ -109,7 +109,10 @@ async function outcomeOf(
     if (!wanted.receipt) return { result: await machine.submit(command, options) };
     const outcome = { machine: machine.name, ...(await machine.submitWithReceipt(command, options)) };
     if (outcome.refused === undefined) return outcome;
-    throw refusal(outcome.refused, `the command was refused: ${outcome.refused}`, outcome);
+    // Rules do not run while the machine waits for a time, so only then is this code known to be its own.
+    const retryable =
+      outcome.refused === 'no-time' && machine.status().waitsFor.some(({ code }) => code === 'time');
+    throw refusal(outcome.refused, `the command was refused: ${outcome.refused}`, { outcome, retryable });
   } catch (error) {
     throw problemOfRules(error);
   }
