@@ -38,7 +38,7 @@ export class Branch {
       last = await source.file(path);
       return last;
     };
-    const first = await trustedDefinition(crypto, fetch, { digest, fetch });
+    const first = await trustedDefinition(crypto, fetch, { digest });
     return new Branch(crypto, first, last as Uint8Array);
   }
 
