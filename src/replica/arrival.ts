@@ -43,9 +43,10 @@ export interface ArrivalOptions {
   readonly hadState?: boolean | undefined;
   /** What it has saved with its last vote, before a restart. */
   readonly vote: Saved | undefined;
-  /** The seal must be at or after this index, and offered by so many peers or by f+1. */
+  /** The seal must be at or after this index. */
   readonly indexMin: number;
-  readonly peersMin: number;
+  /** Whether it takes only a state that a majority of the members offer. */
+  readonly isRepair: boolean | undefined;
   /** Present if it may take the state that a recovered definition names, from any one member. */
   readonly resumption?: Resumption | undefined;
   readonly signal: Signal;
@@ -215,10 +216,10 @@ export class Arrival {
   }
 
   #best(): Vouched | undefined {
-    const { order, search, indexMin, peersMin } = this.#options;
+    const { order, search, indexMin, isRepair } = this.#options;
     const { first, epoch } = order;
-    if (peersMin === 0) return search.trusted(indexMin);
-    // A repair takes the state of a majority, and that of the present epoch: the cluster may have shrunk meanwhile.
+    if (isRepair !== true) return search.trusted(indexMin);
+    // The majority is that of the present epoch: the cluster may have shrunk since this member diverged.
     return first === undefined ? undefined : search.best(Math.max(indexMin, first - 1), majorityOf(epoch));
   }
 

@@ -63,21 +63,25 @@ export async function recordedRuns(
 
 /** The messages between a fetched seal and the beginning of this member's log. Peers that still have them give them. */
 export class LogGap implements EarlierMessages {
-  readonly ordered: number;
+  readonly #last: () => number;
   readonly #node: Node;
   readonly #peers: Peers;
   readonly #explain: (first: number) => string;
   wait: MachineWait | undefined;
 
-  /** `explain` words the wait for the messages from `first` on. */
-  constructor(node: Node, peers: Peers, ordered: number, explain?: (first: number) => string) {
+  /** `last` returns the index before the log, which retention may move. `explain` words the wait for the messages from `first` on. */
+  constructor(node: Node, peers: Peers, last: () => number, explain?: (first: number) => string) {
     this.#node = node;
     this.#peers = peers;
-    this.ordered = ordered;
+    this.#last = last;
     this.#explain =
       explain ??
       ((first) =>
-        `it needs the messages ${first} to ${ordered}, which no member gives, or a later state: start the other members that have the state`);
+        `it needs the messages ${first} to ${last()}, which no member gives, or a later state: start the other members that have the state`);
+  }
+
+  get ordered(): number {
+    return this.#last();
   }
 
   async *runsAfter(index: number, signal: Signal): AsyncGenerator<OrderedRun> {

@@ -50,7 +50,7 @@ import { SealSearch } from './seal-search.ts';
 import { rootOf, Shelf } from './shelf.ts';
 import { SignatureChecks } from './signature-checks.ts';
 import { Speaker } from './speaker.ts';
-import { DivergenceWatch, majorityOf, Repairs } from './watch.ts';
+import { DivergenceWatch, Repairs } from './watch.ts';
 
 const TICK_MS = 100;
 
@@ -83,7 +83,8 @@ interface Need {
   readonly hadState?: boolean;
   readonly vote?: Saved;
   readonly indexMin: number;
-  readonly peersMin: number;
+  /** It has diverged, and takes only the state of a majority. */
+  readonly isRepair?: boolean;
 }
 
 /**
@@ -226,14 +227,19 @@ export class Replica implements HostedMachine {
   get pinned(): number | undefined {
     const follower = this.#follower;
     if (follower === undefined) return this.#arrival?.pinned;
-    if (this.#disk.failure !== undefined) return undefined;
+    if (this.#disk.failure !== undefined || this.#isStranded) return undefined;
     const isDurable = this.node.ports.storage.files !== undefined && follower.machine.unsavable === undefined;
     return isDurable ? follower.committed : follower.index;
   }
 
+  /** Whether nobody gives the messages after a fetched state. That can last, so it must hold back neither log nor member. */
+  get #isStranded(): boolean {
+    return this.#follower?.recoveryWait !== undefined && this.#resumption?.wait === undefined;
+  }
+
   get isBraking(): boolean {
     const follower = this.#follower;
-    if (follower === undefined || this.#disk.failure !== undefined) return false;
+    if (follower === undefined || this.#disk.failure !== undefined || this.#isStranded) return false;
     return follower.isBraking;
   }
 
@@ -375,11 +381,11 @@ export class Replica implements HostedMachine {
     this.#resumption = resumption;
     if (saved !== undefined && resumption?.isSince(savedUnder(store.meta)) === false)
       throw foreign(`the state "${this.name}"`);
-    if (saved?.isVoter === true) return { isNewcomer: true, vote: saved, indexMin: 0, peersMin: 0 };
+    if (saved?.isVoter === true) return { isNewcomer: true, vote: saved, indexMin: 0 };
     if (saved !== undefined) return { saved };
     if (resumption?.index === 0 && resumption.isInReach && !store.partial) return { saved: savedAnew(0) };
     // The machine exists, so this member never votes to begin it anew.
-    if (resumption !== undefined) return { isNewcomer: false, indexMin: 0, peersMin: 0 };
+    if (resumption !== undefined) return { isNewcomer: false, indexMin: 0 };
     const file = store.partial ? undefined : await readStateFile(this.node, this.name);
     if (file !== undefined) {
       if (
@@ -393,7 +399,7 @@ export class Replica implements HostedMachine {
     if (order.first === 1 && !store.partial) return { saved: savedAnew(0) };
     // If all operators move a state away, the machine must not begin anew without a word.
     const hadState = !store.partial && order.isAcknowledged;
-    return { isNewcomer: !store.partial && !hadState, hadState, indexMin: 0, peersMin: 0 };
+    return { isNewcomer: !store.partial && !hadState, hadState, indexMin: 0 };
   }
 
   /**
@@ -411,7 +417,7 @@ export class Replica implements HostedMachine {
     return decodeSaved(this.#shelf?.store.meta ?? '', this.name, this.node.current.definition);
   }
 
-  async #arrive({ isNewcomer, hadState, vote, indexMin, peersMin }: Need): Promise<Start> {
+  async #arrive({ isNewcomer, hadState, vote, indexMin, isRepair }: Need): Promise<Start> {
     const shelf = this.#shelf as Shelf;
     this.#arrival = new Arrival({
       node: this.node,
@@ -426,8 +432,8 @@ export class Replica implements HostedMachine {
       hadState,
       vote,
       indexMin,
-      peersMin,
-      resumption: indexMin === 0 && peersMin === 0 ? this.#resumption : undefined,
+      isRepair,
+      resumption: indexMin === 0 && isRepair !== true ? this.#resumption : undefined,
       signal: this.#ending.signal,
       onProgress: (progress) => this.#options.onProgress?.(progress),
     });
@@ -455,7 +461,7 @@ export class Replica implements HostedMachine {
     const [order, messages] = [this.#order, this.#messages];
     const keeper = await SealKeeper.open({ node, order, machine: this.name, messages, shelf, log });
     const gap =
-      saved.gapUntil === undefined ? undefined : new LogGap(node, this.#peers, (order.first ?? 1) - 1);
+      saved.gapUntil === undefined ? undefined : new LogGap(node, this.#peers, () => (order.first ?? 1) - 1);
     // Nothing else names the cluster through all its epochs.
     const origin = `${node.cluster.name}/${this.name}`;
     const digests = rulesDigests(rules, platform);
@@ -553,7 +559,7 @@ export class Replica implements HostedMachine {
   async #after(ending: Ending): Promise<Start | Need> {
     const follower = this.#follower as Follower;
     const [shelf, log] = [this.#shelf as Shelf, this.#log as OutcomeLog];
-    const need = this.#need ?? { isNewcomer: false, indexMin: follower.index, peersMin: 0 };
+    const need = this.#need ?? { isNewcomer: false, indexMin: follower.index };
     this.#need = undefined;
     this.#watch?.close();
     if (ending.kind === 'failed') throw ending.error;
@@ -665,7 +671,7 @@ export class Replica implements HostedMachine {
     this.#divergence = follower.diverged ?? this.#divergence;
     if (isRepair) {
       this.#repairs.add(nowMs);
-      return { isNewcomer: false, indexMin: watch?.wantsSealsFrom ?? 0, peersMin: majorityOf(epoch) };
+      return { isNewcomer: false, indexMin: watch?.wantsSealsFrom ?? 0, isRepair };
     }
     // The others have begun an outcome log at a place that this member has passed without knowing it.
     const { base = -1, index } = follower;
@@ -673,9 +679,9 @@ export class Replica implements HostedMachine {
       follower.hasReplayed && this.#peers.withLog((other) => other > base && other <= index).length > epoch.f;
     // Others may have come through the messages that precede the log, which nobody gives any more.
     if (follower.recoveryWait !== undefined) {
-      search.ask(nowMs, this.#resumption?.wait !== undefined);
+      search.ask(nowMs, !this.#isStranded);
       const isPassed = search.trusted(index + 1) !== undefined;
-      return isPassed ? { isNewcomer: false, indexMin: index + 1, peersMin: 0 } : undefined;
+      return isPassed ? { isNewcomer: false, indexMin: index + 1 } : undefined;
     }
     this.#outdatedAt = isOutdated ? (this.#outdatedAt ?? index) : undefined;
     const indexMin = this.#outdatedAt ?? watch?.wantsSealsFrom;
@@ -690,7 +696,7 @@ export class Replica implements HostedMachine {
     search.ask(nowMs, isPatient || (isOutdated && vouched !== undefined));
     const isThere =
       isOutdated && vouched !== undefined && vouched.offer.base > base && vouched.offer.index <= index;
-    return isThere ? { isNewcomer: false, indexMin, peersMin: 0 } : undefined;
+    return isThere ? { isNewcomer: false, indexMin } : undefined;
   }
 
   /** A replica that replays says nothing: it would answer what is long past. */

@@ -36,7 +36,7 @@ export class Resumption implements EarlierMessages {
     this.#gap = new LogGap(
       node,
       peers,
-      this.ordered,
+      () => this.ordered,
       (first) =>
         `it has to apply the messages ${first} to ${this.ordered} from before the recovery, and no member gives them: start one with the backup`,
     );

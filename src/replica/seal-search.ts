@@ -36,7 +36,8 @@ interface Answers {
   offers: readonly SealOffer[];
   /** Its last proof, until that is checked. */
   unchecked: ProvenOffer | undefined;
-  isChecking: boolean;
+  /** The time of the question whose answer was last checked; infinite while a check runs. */
+  checkedMs: number;
   /** The last seal that it has proved. */
   proven: SealOffer | undefined;
   /** When a fetch last turned to it for that. */
@@ -85,7 +86,7 @@ export class SealSearch {
       heardMs,
       offers: [],
       unchecked: undefined,
-      isChecking: false,
+      checkedMs: Number.NEGATIVE_INFINITY,
       proven: undefined,
       triedMs: this.#sinceMs,
     };
@@ -156,17 +157,18 @@ export class SealSearch {
     for (const [peer, answers] of this.#answers) if (peers.includes(peer)) answers.triedMs = nowMs;
   }
 
-  /** Checks one proof of a peer at a time. A correct peer repeats one that cannot be checked yet. */
+  /** Checks at most one proof of a peer for each time that it has asked. A correct peer repeats one that cannot be checked yet. */
   #check(answers: Answers): void {
-    const { unchecked, proven, isChecking } = answers;
-    if (unchecked === undefined || isChecking) return;
+    const { unchecked, proven, checkedMs } = answers;
+    if (unchecked === undefined || checkedMs >= this.#askedMs) return;
     answers.unchecked = undefined;
     if (proven !== undefined && offerText(proven) === offerText(unchecked.offer)) return;
-    answers.isChecking = true;
+    const askedMs = this.#askedMs;
+    answers.checkedMs = Number.POSITIVE_INFINITY;
     void isProven(this.#options, unchecked, this.#options.signal)
       .catch(() => false)
       .then((isTrue) => {
-        answers.isChecking = false;
+        answers.checkedMs = askedMs;
         if (isTrue) answers.proven = unchecked.offer;
       });
   }

@@ -104,6 +104,20 @@ test('a proof counts only whole and unchanged, and a liar with a true one cannot
   expect(scene.machines[2].query('balance', 'a0')).toBe(11);
 });
 
+test('a member whose seal nobody can continue lets its log move on, and says what it lacks', async () => {
+  const scene = await oneHolder();
+  await scene.done(scene.machines[0].close());
+  scene.stop([0]);
+  await scene.start([0], keeping(131_072));
+  await scene.replicate([0], bank());
+  await scene.trim([0, 1, 2, 3]);
+  scene.begin(2, bank()).catch(() => undefined);
+  await scene.until(() => scene.status(2)?.state === 'waiting');
+  expect(scene.status(2).reasons[0]).toContain('which no member gives');
+  await scene.trim([2]);
+  expect(scene.node(2).machines.pinned).toBeUndefined();
+});
+
 test('an idle machine is sealed again before other traffic has pushed its last seal out of the log', async () => {
   const scene = await Scene.open();
   await scene.replicate([0, 1], bank());
