@@ -271,6 +271,23 @@ describe('a correct giver', () => {
     expect(taker.store.size).toBe(10);
   });
 
+  it('keeps its turn in a deep trie, where each level takes a round trip', async () => {
+    const world = new TransferWorld();
+    const levels = Array.from({ length: 200 }, (_, i) => [
+      encodeKey(['a'.repeat(i >> 1) + 'bq'[i % 2]]),
+      'x'.repeat(4_000),
+    ]);
+    const giver = await world.add('giver', new Map(levels), (message, send) =>
+      world.clock.after(120, () => send(message)),
+    );
+    const taker = await world.add('taker');
+    await world.finish(taker.transfer.fetch(stateOf(giver)));
+    expect([world.nowMs > 10_000, world.sent.filter(({ kind }) => kind === 'done').length]).toEqual([
+      true,
+      1,
+    ]);
+  });
+
   it('that has sent one false piece is reported, and asked again', async () => {
     const world = new TransferWorld();
     let parts = 0;

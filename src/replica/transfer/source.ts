@@ -1,9 +1,11 @@
 import type { Channel, NodeClock } from '../../runtime/index.ts';
 import type { ByteString, HashBytes, Path } from '../../state/index.ts';
-import { type Ask, encodeMessage, type Gone, type Part, questionId } from './messages.ts';
+import { type Ask, encodeMessage, type Gone, type Part, QUESTIONS_MAX, questionId } from './messages.ts';
 
 /** A peer earns back a millisecond of the taker's patience with this many bytes. */
 const BYTES_PER_MS_LEAST = 256;
+/** In a deep trie few questions can be open, so that the round trip sets the pace. Each piece then earns this much. */
+const ROUND_TRIP_MS = 100;
 /** How often a taker that waits checks that the peer is still connected. */
 const LINK_CHECK_MS = 3_000;
 
@@ -78,6 +80,7 @@ export class Source {
   async next(): Promise<{ readonly bytes: ByteString } | SourceEnd> {
     const { clock, channel, patienceMs } = this.#options;
     const [[id, question]] = this.#questions as unknown as [[ByteString, Question]];
+    if (this.#questions.size < QUESTIONS_MAX) this.#patienceMs += ROUND_TRIP_MS;
     while (this.#end === undefined && !question.isAnswered) {
       this.#patienceMs = Math.min(this.#patienceMs, patienceMs);
       const waitMs = Math.min(Math.ceil(this.#patienceMs), LINK_CHECK_MS);
