@@ -427,19 +427,13 @@ export class CorrectMember extends Member {
     };
   }
 
-  #changed({
-    from,
-    to,
-    reason,
-  }: {
-    readonly from: string;
-    readonly to: string;
-    readonly reason: string;
-  }): void {
+  #changed({ to, reason }: { readonly to: string; readonly reason: string }): void {
     const { auditor } = this.stage;
-    (this.#life as Life).state = to;
+    const life = this.#life as Life;
+    if (life.state === 'diverged' && to === 'fetching') auditor.note('repaired');
+    // Between two states a machine may be `starting` for a moment.
+    if (to !== 'starting' || life.state !== 'diverged') life.state = to;
     if (to === 'diverged' && !this.#hasGlitched) auditor.report(`divergence: ${this.name}: ${reason}`);
-    if (from === 'diverged' && to === 'fetching') auditor.note('repaired');
     if (to === 'waiting' && this.#waitsFor('disk')) auditor.note('commit repeated');
   }
 
