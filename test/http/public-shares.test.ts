@@ -4,10 +4,11 @@ import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { serveHttp } from '../../src/node/index.ts';
 import { FairPool } from '../../src/node/server/http/fair-pool.ts';
+import { startPublic } from '../../src/node/server/http/index.ts';
 import { SharedAllowance } from '../../src/node/server/http/public/allowance.ts';
 import { Connections } from '../../src/node/server/http/public/connections.ts';
 import { idPrice } from '../../src/node/server/http/public/id-price.ts';
-import { publicCountsOf } from '../../src/node/server/metrics/index.ts';
+import { createMetrics, publicCountsOf } from '../../src/node/server/metrics/index.ts';
 import { until } from '../node/kit.ts';
 import { newClient } from '../replica/signing.ts';
 import { COMMANDS, listen, members, PAY } from './public-kit.ts';
@@ -147,6 +148,41 @@ test('a body counts with what it takes once it is parsed, and an address has onl
   const sent = Array.from({ length: 10 }, () => send(address, request));
   await Promise.race(sent.map(({ socket }) => once(socket, 'data')));
   expect(sent.map(({ answer }) => answer).join('')).toMatch(/^HTTP\/1\.1 429 /);
+});
+
+test('when the memory is full, waiting requests and unfinished bodies of the largest holders get 429', async () => {
+  const {
+    nodes: [node],
+    seal,
+  } = await members();
+  const ignore = () => undefined;
+  const { address, close } = await startPublic({
+    ...BEHIND_PROXY,
+    node,
+    listen: '127.0.0.1:0',
+    metrics: createMetrics(node),
+    logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
+    // Eight requests fit, four of each address.
+    limits: { memoryBytes: 280_000, requestTimeoutMs: 60_000 },
+  });
+  onTestFinished(close);
+  const fill = async (text) => {
+    const sent = Array.from({ length: 5 }, () => send(address, text));
+    await until('the fifth is refused', () => sent.some(({ answer }) => answer !== ''));
+    return () => sent.filter(({ answer }) => answer.startsWith('HTTP/1.1 429 ')).length;
+  };
+  const waiting = await fill(head(`GET /v1/machines/state/seal?index=${2 ** 50}&timeout=60s`, '192.0.2.1'));
+  const unfinished = await fill(`${head(`POST ${COMMANDS}`, '192.0.2.2', 'Content-Length: 9\r\n')}{`);
+  expect([waiting(), unfinished()]).toEqual([1, 1]);
+
+  send(address, `${head(`POST ${COMMANDS}`, '192.0.2.3', 'Content-Length: 9\r\n')}{`);
+  const body = JSON.stringify(newClient().sign(seal, PAY));
+  const honest = send(
+    address,
+    head(`POST ${COMMANDS}`, '192.0.2.4', `Content-Length: ${body.length}\r\n`) + body,
+  );
+  await until('both have given way', () => waiting() === 2 && unfinished() === 2);
+  await until('the command is answered', () => honest.answer.includes('"receipt"'));
 });
 
 test('a named proxy that sends no X-Forwarded-For is reported once, but not for its health checks', async () => {

@@ -1,14 +1,14 @@
-// A member with a public listener and its default limits, for public-flood.long.test.ts. It answers each message with its figures.
+// A member with a public listener and its default shares, for public-flood.long.test.ts. It answers each message with its figures.
 import {
   createNode,
   generateIdentity,
   initCluster,
   makeCard,
   replicate,
-  servePublic,
   signCluster,
 } from '../../dist/index.js';
-import { publicCountsOf } from '../../dist/node/server/metrics/index.js';
+import { startPublic } from '../../dist/node/server/http/index.js';
+import { createMetrics, publicCountsOf } from '../../dist/node/server/metrics/index.js';
 
 const identity = generateIdentity('p0');
 const cluster = signCluster(
@@ -31,7 +31,11 @@ await machine.clients.seal({ time: 1, index: machine.index });
 
 const errors = [];
 const ignore = () => undefined;
-const { address } = await servePublic(node, {
+const { address } = await startPublic({
+  node,
+  metrics: createMetrics(node),
+  // On a slow machine the first bodies would time out before the last ones have filled the memory.
+  limits: { requestTimeoutMs: 240_000 },
   listen: '127.0.0.1:0',
   values: true,
   record: 'payloads',

@@ -4,7 +4,7 @@ import { type NodeMetrics, publicCountsOf } from '../../metrics/index.ts';
 import { requireTarget } from '../guard.ts';
 import { apiOf, bind, parseListen, serverOf, shut } from '../server.ts';
 import { Cors } from './cors.ts';
-import { Gate } from './gate.ts';
+import { Gate, type GateLimits } from './gate.ts';
 import { publicRoutes } from './routes.ts';
 import { type PublicSettings, publicSettings } from './settings.ts';
 
@@ -15,6 +15,7 @@ export interface PublicOptions extends Partial<PublicSettings> {
   readonly listen: string;
   readonly logger: Logger;
   readonly metrics: NodeMetrics;
+  readonly limits?: Partial<GateLimits>;
 }
 
 /** A running public listener. */
@@ -39,7 +40,8 @@ export async function startPublic(options: PublicOptions): Promise<PublicServer>
   const settings = publicSettings(options);
   const cors = new Cors(settings.origins);
   const counts = publicCountsOf(node);
-  const gate = new Gate(settings, LIMITS, counts, logger);
+  const limits = { ...LIMITS, ...options.limits };
+  const gate = new Gate(settings, limits, counts, logger);
   const closing = new AbortController();
   // A stranger's refused request is no news for the operator: the metrics count it.
   const quiet: Logger = {
@@ -49,7 +51,7 @@ export async function startPublic(options: PublicOptions): Promise<PublicServer>
     error: (...line) => logger.error(...line),
   };
   const routes = publicRoutes({ settings, gate, counts });
-  const api = apiOf({ ...options, logger: quiet, limits: LIMITS }, routes, closing.signal);
+  const api = apiOf({ ...options, logger: quiet, limits }, routes, closing.signal);
   const server = serverOf(api, undefined, {
     connect: (socket) => gate.connect(socket),
     arrive: (incoming, outgoing) => gate.arrive(incoming, outgoing),
