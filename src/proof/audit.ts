@@ -302,7 +302,7 @@ export async function fetchEpochs(
     const next = await source(path);
     if (next !== undefined) chain.add(parseDefinition(crypto, next), handover && parseHandover(handover));
     else if (handover !== undefined || epoch < lastEpoch) missing(path);
-    else return { cluster: chain.cluster, epochs: chain.epochs, firstIndex: chain.firstIndex };
+    else return chain.verified;
   }
 }
 

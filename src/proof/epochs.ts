@@ -18,7 +18,7 @@ import {
   whyNotNext,
 } from './definition.ts';
 import { ProofError } from './error.ts';
-import { type EpochEnd, type Handover, handoverCounts, parseHandover } from './handover.ts';
+import { type EpochEnd, type Handover, handoverCounts, handoverSigners, parseHandover } from './handover.ts';
 import { type TextInput, textOf } from './lines.ts';
 import type { ChainBreak, RecoveredRecord } from './recovery.ts';
 import { sameHead, type TreeHead } from './tree.ts';
@@ -92,6 +92,8 @@ export class EpochChain implements VerifiedEpochs {
   readonly cluster: string;
   firstIndex: number | undefined;
   #newest: SignedDefinition;
+  /** Whether only retired keys may have said where the record began. */
+  #isStartDoubtful = false;
 
   /** @throws ProofError if a member has not signed the definition. */
   constructor(crypto: ProofCrypto, trusted: SignedDefinition) {
@@ -137,6 +139,15 @@ export class EpochChain implements VerifiedEpochs {
     return this.#newest;
   }
 
+  /** What has been learnt, as plain data. */
+  get verified(): VerifiedEpochs {
+    return {
+      cluster: this.cluster,
+      epochs: this.epochs,
+      firstIndex: this.#isStartDoubtful ? undefined : this.firstIndex,
+    };
+  }
+
   /** Moves on to the next epoch. Only an epoch without a record may end without a handover. @throws ProofError */
   add(next: SignedDefinition, handover: Handover | undefined): void {
     const before = this.#newest;
@@ -161,6 +172,14 @@ export class EpochChain implements VerifiedEpochs {
         `epoch ${next.epoch} is defined, and no handover says where epoch ${before.epoch} ended`,
         `members sign it just after the switch: try again, or begin with the definition of epoch ${next.epoch}`,
       );
+    // Handovers must agree on the first index, so it is enough that a correct member of the newest epoch has signed the last one.
+    if (
+      handover !== undefined &&
+      next.record?.midway === true &&
+      this.epochs.every(({ recovered }) => recovered === undefined)
+    )
+      this.#isStartDoubtful =
+        handoverSigners(this.#crypto.verify, handover, next.members).length <= next.committee.f;
     this.#enter(next, handover && headOf(handover));
   }
 
@@ -179,6 +198,7 @@ export class EpochChain implements VerifiedEpochs {
         `the recovered definition of epoch ${epoch} has a key of an earlier one`,
       );
     this.#end(next, recovered, `the recovery after epoch ${epoch - 1}`);
+    this.#isStartDoubtful = false;
     this.#enter(next, headOf(recovered));
   }
 
@@ -273,8 +293,7 @@ export function followEpochsWith(crypto: ProofCrypto, options: FollowOptions): V
     const successors = later.filter((definition) => follows(chain.newest, definition));
     // Members may have approved a further successor, which gives up more of them. The handover tells which came into force.
     const next = successors.find(handoverTo) ?? successors[0] ?? later[0];
-    if (next === undefined)
-      return { cluster: chain.cluster, epochs: chain.epochs, firstIndex: chain.firstIndex };
+    if (next === undefined) return chain.verified;
     chain.add(next, handoverTo(next));
   }
 }

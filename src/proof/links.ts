@@ -60,6 +60,10 @@ function checkedDefinition(
     if (definition.recovered === undefined && approved.length < need)
       throw wrong(`is approved by ${approved.length} of the ${need} members it takes`);
     if ('approvals' in file) file['approvals'] = hexOf(only(definition.approvals, approved));
+  } else if ('approvals' in file) {
+    // Without the definition before, only their form can be checked.
+    const named = [...definition.approvals.keys()].filter((name) => /^[a-z0-9-]{1,32}$/.test(name));
+    file['approvals'] = hexOf(only(definition.approvals, definition.previous === undefined ? [] : named));
   }
   return `${JSON.stringify(file, undefined, 2)}\n`;
 }

@@ -75,6 +75,20 @@ test.each([4, 5, 6, 7, 10])('of %i members, f keys in force do not make up for r
   expect([await isRetired(f), await isRetired(n - quorums.approve + 1)]).toEqual([true, undefined]);
 });
 
+test('retired keys alone cannot say at which index a record began', async () => {
+  const before = firstEpoch({ record: false });
+  const after = nextEpoch(before, { add: NAMES.slice(0, 4), without: namesOf(before) });
+  const firstIndex = async (signers) => {
+    const source = record.files(
+      record.checkpoint(after, 9),
+      [before, after],
+      [record.handover(after, 0, signers, 40)],
+    );
+    return (await audited(source, { digest: before.digest })).epochs.firstIndex;
+  };
+  expect([await firstIndex(namesOf(after)), await firstIndex(namesOf(before))]).toEqual([41, undefined]);
+});
+
 test('an audit fetches the checkpoint again if the keys change under it', async () => {
   const checkpoints = [exported(record, record.checkpoint(first, 9)), files].map((each) =>
     each.get('checkpoint'),
