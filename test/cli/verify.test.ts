@@ -198,15 +198,6 @@ describe('verify', () => {
         isConfirmed: true,
       });
   });
-
-  test("says in a member's folder that a later definition is in force", async () => {
-    const { cwd } = desk([
-      ['receipt', receipt],
-      ['.quorumcast/epoch-2/log', ''],
-    ]);
-    const { code, stderr } = await quorumcast(['record', 'verify', 'receipt'], { cwd });
-    expect([code, stderr]).toEqual([0, expect.stringMatching(/reached epoch 2.*cluster fetch/s)]);
-  });
 });
 
 describe('what retired keys have signed', () => {

@@ -1,7 +1,13 @@
 // What `verify`, `record verify` and `state verify` do.
-import { readdir, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import { bytesEqual } from '../../base/index.ts';
-import { certifiedOutcome, loadConfig, MANIFEST_PATH, nativeCrypto, openBackup } from '../../node/index.ts';
+import {
+  certifiedOutcome,
+  MANIFEST_PATH,
+  nativeCrypto,
+  openBackup,
+  parseClusterDefinition,
+} from '../../node/index.ts';
 import {
   allEpochs,
   EpochChain,
@@ -10,7 +16,6 @@ import {
   PAYLOAD_BYTES_MAX,
   PROOF_BYTES_MAX,
   ProofError,
-  parseDefinition,
   parseReceipt,
   requireInRecord,
   type VerifiedEpochs,
@@ -26,6 +31,7 @@ import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
+import { remarkIfSuperseded } from '../member-here.ts';
 import { isUrl, openSource, readArgument, readInput, type SourceOptions } from './sources.ts';
 import { type AnchorOptions, anchorOf, refuse } from './trust.ts';
 import { verdictText } from './verdict-text.ts';
@@ -57,7 +63,6 @@ export async function verifyFile(
   try {
     await refuseFolder(cwd, name);
     const { fetch, ...trust } = await trustOf(cli, options);
-    if (fetch === undefined && trust.epochs !== undefined) await tellLaterEpoch(cli, trust.epochs);
     const given = await readArgument(cwd, name, PROOF_FILE_BYTES_MAX);
     const payload =
       options.payload === undefined
@@ -130,7 +135,9 @@ async function trustOf(cli: Cli, options: VerifyOptions): Promise<Trusted> {
     );
   if (fetch !== undefined)
     return { fetch, epochs: await allEpochs(nativeCrypto, { fetch, cluster: anchor.cluster }) };
-  return { epochs: new EpochChain(nativeCrypto, parseDefinition(nativeCrypto, anchor.cluster)) };
+  const definition = parseClusterDefinition(anchor.cluster, cluster ?? 'cluster.json');
+  await remarkIfSuperseded(cli, definition);
+  return { epochs: new EpochChain(nativeCrypto, definition) };
 }
 
 function noDefinition(hasDigest: boolean): CommandError {
@@ -142,25 +149,6 @@ function noDefinition(hasDigest: boolean): CommandError {
         ? 'a digest has no keys: add --epochs with the URL of any member or export, or --cluster with the file'
         : '`quorumcast cluster fetch --out cluster.json` gets it from your own member; or name it with --cluster, or give --digest and --epochs URL',
     },
-  );
-}
-
-/** Nobody replaces the cluster.json in a member's folder, so it is soon not the definition in force. */
-async function tellLaterEpoch({ terminal, cwd, env }: Cli, { epochs }: VerifiedEpochs): Promise<void> {
-  const dataDir = await loadConfig({ cwd, env, flags: {} }).then(
-    ({ config }) => config.dataDir,
-    () => false as const,
-  );
-  const names = dataDir === false ? [] : await readdir(dataDir).catch(() => []);
-  const latest = names.reduce(
-    (most, name) => Math.max(most, Number(/^epoch-(\d+)(?:-\d+)?$/.exec(name)?.[1] ?? 0)),
-    0,
-  );
-  const used = epochs.at(-1)?.number;
-  if (used === undefined || latest <= used) return;
-  terminal.talk(
-    `note: this definition is of epoch ${used}, and the member in ${dataDir} has reached epoch ${latest}. ` +
-      '`quorumcast cluster fetch --out FILE` gets the one in force, and --epochs with its URL follows all',
   );
 }
 
