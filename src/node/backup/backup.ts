@@ -156,7 +156,12 @@ function listedFiles(
     if (path === CHECKPOINT_PATH) return encodeUtf8(checkpoint);
     if (path === CONTENTS_PATH) {
       const contents = await files(path);
-      return contents && encodeUtf8(formatContents(parseContents(contents).firstEpoch, lastEpoch));
+      if (contents === undefined) return undefined;
+      // An interrupted run may have exported later epochs than the manifest has.
+      const { firstEpoch, lastEpoch: exported = lastEpoch } = parseContents(contents);
+      if (exported > lastEpoch && (await files(epochPath(exported, 'cluster.json'))) === undefined)
+        throw damaged(CONTENTS_PATH, `it names epoch ${exported}, which is not there`);
+      return encodeUtf8(formatContents(firstEpoch, lastEpoch));
     }
     const epoch = /^epochs\/(\d+)\//.exec(path)?.[1];
     if (epoch === undefined) return files(path);
