@@ -198,6 +198,18 @@ export class MerkleLog {
     return this.#missing;
   }
 
+  /** Runs a read that avoids the entries in `missing`, and repeats it whenever it fails because it has found a new gap. */
+  async aroundGaps<Value>(read: () => Promise<Value>): Promise<Value> {
+    for (;;) {
+      const missing = this.#missing;
+      try {
+        return await read();
+      } catch (error) {
+        if (this.#missing === missing) throw error;
+      }
+    }
+  }
+
   /** What the last flush was given. */
   get note(): Uint8Array | undefined {
     return this.#note;

@@ -18,11 +18,13 @@ export interface OutcomeBlock {
 }
 
 /** Encodes the block that ends before this leaf, as far back as the log has it; undefined if it has none of it. @throws QuorumcastError */
-export async function blockBefore(log: MerkleLog, until: number): Promise<Uint8Array | undefined> {
-  const afterGap = log.missing.findLast(({ from }) => from < until)?.until ?? 0;
-  const from = Math.max(until - 1 - ((until - 1) % BLOCK_ENTRIES), log.first, afterGap);
-  if (from >= until || until > log.size) return undefined;
-  return encodeBlock({ edge: await log.edgeAt(from), entries: await log.entries(from, until - from) });
+export function blockBefore(log: MerkleLog, until: number): Promise<Uint8Array | undefined> {
+  return log.aroundGaps(async () => {
+    const afterGap = log.missing.findLast(({ from }) => from < until)?.until ?? 0;
+    const from = Math.max(until - 1 - ((until - 1) % BLOCK_ENTRIES), log.first, afterGap);
+    if (from >= until || until > log.size) return undefined;
+    return encodeBlock({ edge: await log.edgeAt(from), entries: await log.entries(from, until - from) });
+  });
 }
 
 export function encodeBlock({ edge, entries }: OutcomeBlock): Uint8Array {

@@ -229,7 +229,7 @@ export class OutcomeLog {
 
   /** As `blockBefore`. */
   block(until: number): Promise<Uint8Array | undefined> {
-    return this.#aroundGaps(() => blockBefore(this.#log, until));
+    return blockBefore(this.#log, until);
   }
 
   /**
@@ -237,19 +237,7 @@ export class OutcomeLog {
    * @throws QuorumcastError ERR_RETENTION if it may be among the entries that this member lacks
    */
   leafOf(index: number, position: number): Promise<number | undefined> {
-    return this.#aroundGaps(() => this.#search(index, position));
-  }
-
-  /** Repeats a read that has run into damage. The log then knows the gap, and the next attempt avoids it. */
-  async #aroundGaps<Value>(read: () => Promise<Value>): Promise<Value> {
-    for (;;) {
-      const { missing } = this.#log;
-      try {
-        return await read();
-      } catch (error) {
-        if (this.#log.missing === missing) throw error;
-      }
-    }
+    return this.#log.aroundGaps(() => this.#search(index, position));
   }
 
   async #search(index: number, position: number): Promise<number | undefined> {

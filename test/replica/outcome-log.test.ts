@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { QuorumcastError, toBase64 } from '../../src/base/index.ts';
 import { MemoryFolder } from '../../src/record/index.ts';
+import { blockBefore, checkBlock } from '../../src/replica/index.ts';
 import { OutcomeLog } from '../../src/replica/outcome-log.ts';
-import { entryAt, grow, hex, openLog } from '../record/kit.ts';
+import { entryAt, grow, hex, openLog, sha256 } from '../record/kit.ts';
 import { Scene } from './scene.ts';
 
 const NEW_STATE = { partial: false, meta: '' };
@@ -36,6 +37,15 @@ test('a log that is ahead of its state and has lost a block there keeps the bloc
   expect(log.damage).toContain('tile-1-0.qct');
   expect(await log.entry(300)).toEqual(entryAt(300));
   expect(await log.flush()).toEqual(await positionAt(700));
+});
+
+test('a backup that runs into a damaged block gets the entries behind it', async () => {
+  const { folder } = await written();
+  const file = Buffer.from(folder.read('tile-1-0.qct', 0, 1e6));
+  folder.write('tile-1-0.qct', [{ position: file.indexOf('entry 300'), bytes: Uint8Array.of(0) }]);
+  const { log } = await openLog(folder);
+  const block = checkBlock(sha256, await blockBefore(log, 1_000), await log.edgeAt(1_000));
+  expect(block.entries).toHaveLength(1_000 - 512);
 });
 
 test("a tile of another log gives way to the head's edge, which later proofs need", async () => {
