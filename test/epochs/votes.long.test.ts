@@ -268,7 +268,7 @@ describe('a liar', () => {
 
   it('cannot make a proposal win by calling it, by claiming a winner, or by forging signatures', async () => {
     const cluster = await running();
-    const digest = toHex(nextCluster(cluster.cluster, windowOf(8)).digest);
+    const digest = toHex(nextCluster(cluster.cluster, { ...windowOf(8), machines: [] }).digest);
     const forged = '1'.repeat(128);
     bendStances(cluster, 'p0', (stance) => ({
       ...stance,
@@ -299,7 +299,9 @@ describe('a liar', () => {
 
   it('that splits the members as a caller gets no definition approved twice, and is given up', async () => {
     const cluster = await running();
-    const digests = [8, 16].map((window) => toHex(nextCluster(cluster.cluster, windowOf(window)).digest));
+    const digests = [8, 16].map((window) =>
+      toHex(nextCluster(cluster.cluster, { ...windowOf(window), machines: [] }).digest),
+    );
     // The liar's own node hears that p3 is not ready, and so calls nothing.
     bendStances(cluster, 'p3', (stance, peer) => (peer === 'p0' ? { ...stance, ready: [] } : stance));
     await propose(cluster, 'p1', windowOf(8));
