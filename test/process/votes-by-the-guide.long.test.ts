@@ -127,7 +127,7 @@ test('the recipes with votes work as the guide has them, each typed in the folde
   start('p5', commands(CHANGE, '3. ')[0], { DIGEST: joining });
   await at('p2', vote, { DIGEST: joining });
   expect((await at('p2', list)).stdout).toMatch(
-    /proposed by p1\n {2}p5 joins at .*\n {2}key of p5: .*\n {2}whole digest: .*\n {2}2 of 3 votes: p1, p2\n/,
+    /proposed by p1\n {2}p5 joins at .*\n {2}the machine .*\n {2}key of p5: .*\n {2}whole digest: .*\n {2}2 of 3 votes: p1, p2\n/,
   );
   await elect(joining, ['p3'], [...FOUNDERS, 'p5']);
   expect((await at('p4', vote, { DIGEST: joining })).stdout).toContain('is in force: epoch 2');
