@@ -45,6 +45,8 @@ export class Trust {
   #surveyedEpoch = 0;
   /** The largest f of the epochs that were followed. That of the newest may be the choice of a forger. */
   #fMost = 0;
+  /** True while too few members answer. A liar's mere claim of a later epoch then holds up one call, and not each. */
+  #hasWaitedInVain = false;
 
   constructor(members: Members, digest: string, remembered: KnownEpoch | undefined, clock: () => number) {
     this.#members = members;
@@ -143,7 +145,7 @@ export class Trust {
       let isNews = epoch > this.#surveyedEpoch && branch.digest !== this.#digest;
       const attempt = async (source: Source): Promise<void> => {
         const claimed = await source.epoch();
-        isNews ||= claimed > epoch;
+        isNews ||= claimed > epoch && !this.#hasWaitedInVain;
         await this.#follow(source, branch, claimed);
       };
       // A change is not settled by the quickest member: it takes more than f, or the whole timeout.
@@ -152,7 +154,9 @@ export class Trust {
       if (epoch < branch.epoch || signal.aborted) continue;
       this.#surveyedEpoch = epoch;
       // Fewer answers may all be those of liars, so the next call asks again.
-      if (answers >= Math.min(this.#fMost + 1, members.count)) this.#surveyedAt = this.#clock();
+      const isAnswered = answers >= Math.min(this.#fMost + 1, members.count);
+      if (isAnswered) this.#surveyedAt = this.#clock();
+      this.#hasWaitedInVain = !isAnswered && (isNews || this.#hasWaitedInVain);
       break;
     }
     return branch;

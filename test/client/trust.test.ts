@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { toHex } from '../../src/base/index.ts';
 import { formatMemory, type Memory } from '../../src/client/memory.ts';
 import { followEpochs } from '../../src/verify.ts';
@@ -88,6 +88,24 @@ test('a survey that only a liar has answered is repeated at the next call', asyn
   await client.sign(1);
   members.others = correct;
   expect((await client.get(KEY)).value).toBe(30);
+});
+
+test('a claim of a later epoch holds up one call of a client with one correct member, and not the next', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => vi.useRealTimers());
+  const boaster = except('/', () => Response.json({ epoch: 9 }));
+  const { client } = clientOf({ d: member(), others: boaster }, { patienceMs: 1_000, timeoutMs: 10_000 });
+  const secondsOfRead = async () => {
+    let [seconds, isDone] = [0, false];
+    const read = client.get(KEY).finally(() => {
+      isDone = true;
+    });
+    for (; !isDone; seconds += 1) await vi.advanceTimersByTimeAsync(1_000);
+    expect((await read).value).toBe(30);
+    return seconds;
+  };
+  expect(await secondsOfRead()).toBeGreaterThanOrEqual(10);
+  expect(await secondsOfRead()).toBeLessThan(5);
 });
 
 test('a handover that a liar has withheld is asked for again', async () => {
