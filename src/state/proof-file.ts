@@ -144,7 +144,13 @@ export function verifyProofFile(
   const { facts } = proven;
   const { receipt, proof, signature } = file.claim;
   const signed = 'signed' in facts ? facts.signed : undefined;
-  const known: Fields = { ...facts, ...signed, receipt, ...(proven.kind === 'value' && { proof }) };
+  const known: Fields = {
+    ...facts,
+    ...signed,
+    receipt,
+    ...(proven.kind === 'message' && { senderName: proven.facts.from }),
+    ...(proven.kind === 'value' && { proof }),
+  };
   const ignored = new Set<string>();
   // Who sees that a file is verified believes all of it.
   for (const [name, value] of [file.claim, file.outer].flatMap(Object.entries)) {
@@ -159,7 +165,7 @@ export function verifyProofFile(
 
 /** The fields that must be what the receipt proves. `epoch` and `signers` depend on the definitions that a verifier has. */
 const CLAIMS = new Set([
-  ...['receipt', 'machine', 'log', 'beginning', 'index', 'position', 'from', 'repeated'],
+  ...['receipt', 'machine', 'log', 'beginning', 'index', 'position', 'from', 'repeated', 'senderName', 'seq'],
   ...['command', 'result', 'refused', 'client', 'id', 'expires', 'version', 'key', 'value', 'proof', 'now'],
 ]);
 

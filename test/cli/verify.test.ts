@@ -110,7 +110,7 @@ async function serve(prefix, answer = () => undefined, lacking = [404, '']) {
 describe('verify', () => {
   test.each([
     ['message', receipt, { index: 6 }],
-    ['message', { index: 6, receipt }, { index: 6 }],
+    ['message', { senderName: 'globex', seq: 2, index: 6, receipt }, { index: 6, ignored: [] }],
     ['outcome', bank.outcome, { result: 30, from: signed.client, beginning: 0 }],
     ['outcome', { detail: 'unsigned', outcome: bank.outcome }, { ignored: ['detail'] }],
     ['value', value, { value: 70 }],
@@ -171,6 +171,7 @@ describe('verify', () => {
     for (const file of [
       { ...bank.outcome, signature: '0'.repeat(128) },
       { receipt, result: 1 },
+      { receipt, senderName: 'acme' },
       { receipt: bank.receipt(0), result: 1 },
     ])
       expect(await verify(file)).toMatchObject({ reason: 'other-payload' });
