@@ -10,7 +10,7 @@ import {
 } from './definition.ts';
 import { parseDefinition } from './epochs.ts';
 import { ProofError } from './error.ts';
-import { formatHandover, handoverCounts, handoverSigners, parseHandover } from './handover.ts';
+import { formatHandover, handoverCounts, handoverSigners, parseHandover, sameEnd } from './handover.ts';
 import { epochPath } from './layout.ts';
 import { type TextInput, textOf } from './lines.ts';
 
@@ -74,9 +74,11 @@ function checkedHandover(
   definition: SignedDefinition,
   next: SignedDefinition | undefined,
 ): string | undefined {
-  // A recovered definition says itself where the epoch before it ended.
-  if (text === undefined || next === undefined || next.recovered !== undefined) return undefined;
+  if (text === undefined || next === undefined) return undefined;
   const handover = parseHandover(text);
+  // The members of a recovered epoch sign the end that their definition names. Any other was made void by the recovery.
+  const { recovered, digest } = next;
+  if (recovered !== undefined && !sameEnd(handover, { ...recovered, next: digest })) return undefined;
   if (!handoverCounts(verify, handover, definition, next))
     throw new ProofError(
       'broken-chain',
