@@ -6,6 +6,8 @@ export interface ReadLimits {
   readonly reads: number;
   readonly length: number;
   readonly rangeLength: number;
+  /** The characters `[`, `{` and `,` in the values of one range. Parsed JSON can take twenty times the memory of its text. */
+  readonly rangeParts: number;
 }
 
 const MIB = 1_048_576;
@@ -26,19 +28,25 @@ export interface Cost {
   readonly readWork: number;
 }
 
-/** What has ended a call early: the end of the stack, a limit on reads, or the guard. */
-export type Cut = 'stack' | 'limit' | 'guard';
+/** What has ended a call early: a limit on reads or writes, or the end of the stack, in a method of `tx` or elsewhere. */
+export type Cut = 'limit' | 'stack-in-tx' | 'stack';
 
 /**
  * Every machine begins here. Earlier releases apply this revision without any limit on reads, and charge a stack overflow for
- * whatever it has done. So this departs from them only where they hang, run out of memory or differ among themselves.
+ * whatever it has done. So this departs from them only where they hang, run out of memory or differ among themselves. They agree
+ * on the cost of a recursion that does not use the state.
  */
 export const FIRST_REVISION: Revision = {
   number: 1,
   hasStrictGuard: false,
-  limits: { reads: 5_000_000, length: 1_024 * MIB, rangeLength: 128 * MIB },
+  limits: {
+    reads: 5_000_000,
+    length: 1_024 * MIB,
+    rangeLength: 128 * MIB,
+    rangeParts: Number.POSITIVE_INFINITY,
+  },
   costOf: (cost, cutBy) =>
-    cutBy === 'stack' ? { work: levelled(cost.work), readWork: levelled(cost.readWork) } : cost,
+    cutBy === 'stack-in-tx' ? { work: levelled(cost.work), readWork: levelled(cost.readWork) } : cost,
 };
 
 /** Recursion that reads or writes at each level costs more than the threshold on any stack, and typically about the flat amount. */
@@ -49,10 +57,9 @@ function levelled(work: number): number {
 export const LATEST_REVISION: Revision = {
   number: 2,
   hasStrictGuard: true,
-  limits: { reads: 200_000, length: 64 * MIB, rangeLength: 64 * MIB },
-  // One recursion can end at the limit in one process and with the stack in another, so both cost the same. The guard may object
-  // at one member only, which must not pause itself and send again what the others have applied.
-  costOf: (_, cutBy) => ({ work: cutBy === 'guard' ? 0 : 2 * MIB, readWork: 0 }),
+  limits: { reads: 200_000, length: 64 * MIB, rangeLength: 64 * MIB, rangeParts: 4_000_000 },
+  // One recursion can end at the limit in one process and with the stack in another, so both cost the same.
+  costOf: () => ({ work: 2 * MIB, readWork: 0 }),
 };
 
 /** Undefined if this program does not know it. */

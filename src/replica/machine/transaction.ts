@@ -31,6 +31,8 @@ export class Session {
   #readLength = 0;
   /** Set once the call has read too much. Every later use of the state throws it again, and the call fails even if it returns. */
   excess: QuorumcastError | undefined;
+  /** Whether the call has tried to write too much. Rules may catch that, and keep their earlier writes. */
+  isFull = false;
   /** The last exception that a method of `tx` has thrown, which the rules may have caught. */
   lastThrown: unknown;
   /** As in `Verdict`. */
@@ -126,7 +128,7 @@ export class Session {
       throw usage(`the limit of a range is a whole number from 0 to ${RANGE_MAX}`, PAGES_HINT);
     const first = encodeKey(prefix);
     const last = after === undefined ? undefined : encodeKey(after);
-    const { length, rangeLength } = this.#limits;
+    const { length, rangeLength, rangeParts } = this.#limits;
     const lengthBefore = this.#readLength;
     const lengthMax = Math.min(rangeLength, length - lengthBefore);
     const entries = this.#read(() => this.#state.range(first, last, limit ?? RANGE_MAX + 1, lengthMax));
@@ -136,6 +138,8 @@ export class Session {
     if (this.#readLength - lengthBefore > rangeLength)
       this.#exceed(`one range has at most ${rangeLength / MIB} MiB`);
     if (entries.length > RANGE_MAX) throw usage(`the range has more than ${RANGE_MAX} entries`, PAGES_HINT);
+    if (this.#readLength - lengthBefore > rangeParts && countParts(entries) > rangeParts)
+      this.#exceed(`the values of one range have at most ${rangeParts} objects, lists and commas`);
     return entries.map(([key, text]) => ({ key: decodeKey(key), value: JSON.parse(text) }));
   }
 
@@ -171,11 +175,13 @@ export class Session {
     this.#checkOpen();
     const encoded = encodeKey(key);
     const entry = `${encoded.length}:${encoded}${text === undefined ? '-' : `${text.length}:${text}`}`;
-    if (this.#undo.length === WRITES_MAX || this.writes.length + entry.length > WRITTEN_LENGTH_MAX)
+    if (this.#undo.length === WRITES_MAX || this.writes.length + entry.length > WRITTEN_LENGTH_MAX) {
+      this.isFull = true;
       throw usage(
         `a transaction writes at most ${WRITES_MAX} times and 16 MiB`,
         'spread the work over several commands, ticks or steps of a migration',
       );
+    }
     // The stack can run out between any two calls, so the way back is recorded before the write.
     this.#undo.push({ key: encoded, before: this.#state.before(encoded) });
     this.writes += entry;
@@ -197,6 +203,14 @@ export function isStackOverflow(thrown: unknown): boolean {
 }
 
 const PAGES_HINT = 'read it in pages, with `limit` and `after`';
+
+function countParts(entries: readonly (readonly [ByteString, string])[]): number {
+  let count = 0;
+  for (const [, text] of entries)
+    for (const mark of '[{,')
+      for (let at = text.indexOf(mark); at >= 0; at = text.indexOf(mark, at + 1)) count += 1;
+  return count;
+}
 
 function pathOfFraction(value: unknown): string | undefined {
   if (typeof value === 'number') return Number.isSafeInteger(value) ? undefined : '';

@@ -137,9 +137,7 @@ export class Transactor {
   /** Calls a function of the rules. Its writes stay only if it returns a value that the state could hold, or undefined. */
   run(call: (tx: Transaction) => unknown): Transacted {
     const { state, platform, revision } = this.#parts;
-    const { guard } = platform;
-    const { objections } = guard;
-    const session = new Session(state, guard, revision().limits, this.rules.fractions === true);
+    const session = new Session(state, platform.guard, revision().limits, this.rules.fractions === true);
     let output: string;
     try {
       const result = call(session.tx());
@@ -151,8 +149,7 @@ export class Transactor {
       session.close(false);
       const thrown = session.excess ?? caught;
       const code = isRefusal(thrown) ? thrown.code : REFUSED.exception;
-      const hasObjected = guard.objections !== objections;
-      const cutBy = cutOf(session, thrown) ?? (hasObjected && !isRefusal(thrown) ? 'guard' : undefined);
+      const cutBy = cutOf(session, thrown) ?? (session.isFull ? 'limit' : undefined);
       const { work, readWork } = this.#costOf(session, cutBy);
       return {
         accepted: false,
@@ -161,7 +158,7 @@ export class Transactor {
         work,
         readWork,
         thrown,
-        hasOverflowed: cutBy === 'stack',
+        hasOverflowed: cutBy === 'stack' || cutBy === 'stack-in-tx',
       };
     }
     session.close(true);
@@ -223,7 +220,8 @@ export class Transactor {
 /** Rules that catch a stack overflow are noticed too if it happened in a method of `tx`, which is where their stack is deepest. */
 function cutOf(session: Session, thrown: unknown): Cut | undefined {
   if (session.excess !== undefined) return 'limit';
-  return isStackOverflow(thrown) || isStackOverflow(session.lastThrown) ? 'stack' : undefined;
+  if (isStackOverflow(session.lastThrown)) return 'stack-in-tx';
+  return isStackOverflow(thrown) ? 'stack' : undefined;
 }
 
 function toConfirm(applied: Applied): Applied {

@@ -20,8 +20,8 @@ const listOf = ({ machine }, commands) =>
   ).payload;
 
 /** A store with 10,000 long values, which share one string. It counts the entries that it gives out. */
-function largeStore() {
-  const entries = Array.from({ length: 10_000 }, (_, i) => [encodeKey(['row', i]), LONG]);
+function largeStore(value = LONG) {
+  const entries = Array.from({ length: 10_000 }, (_, i) => [encodeKey(['row', i]), value]);
   const store = {
     given: 0,
     get: (key) => entries.find(([other]) => other === key)?.[1],
@@ -162,10 +162,27 @@ test('`onTick` and `migrate` have the limit too', () => {
   expect(thrownBy(change).message).toMatch(/migration.*200000 times/);
 });
 
-/** Runs out of stack at this depth, as processes do at different ones. */
+test('a range whose values would take a gigabyte when parsed is refused', () => {
+  const store = largeStore(JSON.stringify(Array(21_000).fill({})));
+  const transact = (tx, limit) => tx.range({ prefix: ['row'], limit }).length;
+  const order = alone({ transact }, { store }).order.revise();
+  expect(order.submit(100).error.message).toMatch(/4000000 objects/);
+  expect(order.submit(2).result).toBe(2);
+});
+
+const overflow = () => {
+  throw new RangeError('Maximum call stack size exceeded');
+};
+const OVERFLOWING_KEY = new Proxy([], { get: overflow });
+
+/** Runs out of stack in `tx` at this depth, as processes do at different ones. */
 const overflowAt = (depth, step) => (tx) => {
   for (let level = 0; level < depth; level += 1) step(tx, level);
-  throw new RangeError('Maximum call stack size exceeded');
+  tx.get(OVERFLOWING_KEY);
+};
+
+const writeTimes = (tx, times) => {
+  for (let i = 0; i < times; i += 1) tx.put([], 0);
 };
 
 test.each([
@@ -173,6 +190,7 @@ test.each([
   [1, 'writes', (tx, level) => tx.put([level], 0), 33],
   [2, 'reads seldom', (tx, level) => level % 100 === 0 && tx.get([]), 5],
   [2, 'reaches the limit on a deep stack', (tx) => readTimes(tx, 70), 5],
+  [2, 'reaches the limit on writes on a deep stack', (tx) => writeTimes(tx, 7), 5],
 ])('in revision %i a recursion that %s costs the same at any depth', async (revision, _, step, applied) => {
   const order = new Order(
     ...[1_100, 3_000].map((depth) => new Member({ transact: overflowAt(depth, step) })),
@@ -187,9 +205,8 @@ test('a stack overflow that the rules catch costs the same at any depth', async 
   const rulesAt = (depth) => ({
     transact(tx) {
       readTimes(tx, depth);
-      const key = new Proxy([], { get: overflowAt(0, undefined) });
       try {
-        tx.get(key);
+        tx.get(OVERFLOWING_KEY);
       } catch {
         throw new Refusal('too-deep');
       }
@@ -222,16 +239,13 @@ test('a write is rolled back wherever in it the stack runs out', () => {
   expect([order.submit(0).code, member.entries]).toEqual(['overflowed', []]);
 });
 
-test('where the guard objects makes no difference to a debt', async () => {
-  const rulesWith = (isLogging) => ({
-    transact(tx) {
-      if (isLogging) Date.now();
-      readTimes(tx, 100_000);
-      Math.random();
-    },
-  });
-  const order = new Order(new Member(rulesWith(true)), new Member(rulesWith(false))).revise();
-  order.send('p3', listOf(order, [0, 0, 0, 0]));
-  const [log, other] = await order.seal();
-  expect([log.length, other]).toEqual([5, log]);
+test.each([
+  [1, 'a recursion in memory, as in the release without revisions', overflow],
+  [2, 'a date that the guard refuses', () => Date.parse('2030-02-30')],
+])('in revision %i work is paid for in full if it ends in %s', async (revision, _, end) => {
+  const { order } = alone({ transact: (tx) => [readTimes(tx, 100_000), end()] });
+  if (revision === 2) order.revise();
+  order.send('p3', listOf(order, Array(10).fill(0)));
+  const [log] = await order.seal();
+  expect(log).toHaveLength(3 + 1);
 });
