@@ -12,13 +12,19 @@ const LIST_COMMANDS = 256;
 /** How long a refusal waits for the other members to confirm it. */
 const CONFIRMATION_MS = 10_000;
 
+/** A place in an outcome log. */
+interface Entry {
+  readonly base: number;
+  readonly leaf: number;
+}
+
 /** What came of a call, and where. */
 export interface Answer {
   readonly index: number;
   /** Undefined for `sync`. */
   readonly outcome: Outcome | undefined;
   /** The command's entry in the outcome log; undefined if it has none. */
-  readonly entry: { readonly base: number; readonly leaf: number } | undefined;
+  readonly entry: Entry | undefined;
 }
 
 interface Call {
@@ -62,6 +68,8 @@ export class Calls {
   readonly #outsideWindow = new Set<Call>();
   /** Refusals that may have happened at this member only. They wait until a quorum has the same entry. */
   readonly #unconfirmed = new Map<Call, { readonly answer: Answer; readonly untilMs: number }>();
+  /** The last entry from which on this member may differ from the others, until a quorum has it too. */
+  #doubted: Entry | undefined;
   /** By id, in the order in which they were sent. */
   readonly #sent = new Map<string, Message>();
   #count = 0;
@@ -188,19 +196,25 @@ export class Calls {
     });
   }
 
+  /** The others may have applied what this entry refuses, whoever submitted it. Later refusals may then follow from a wrong state. */
+  doubt(entry: Entry): void {
+    this.#doubted = entry;
+  }
+
   /** The command at this position of an own message was applied. */
   answer(id: string, position: number, answer: Answer): void {
     const call = this.#sent.get(id)?.calls[position];
     this.#window += 1;
     if (call === undefined || call.isSettled) return;
-    if (answer.outcome?.accepted === false && answer.outcome.needsConfirmation === true) {
+    if (answer.outcome?.accepted === false && answer.entry !== undefined && this.#doubted !== undefined) {
       this.#unconfirmed.set(call, { answer, untilMs: this.#options.clock.nowMs() + CONFIRMATION_MS });
       this.#outsideWindow.add(call);
     } else this.#resolve(call, answer);
   }
 
   /** Gives out the refusals whose entries a quorum shares, and as not definite those that have waited too long for that. */
-  confirm(isShared: (entry: NonNullable<Answer['entry']>) => boolean): void {
+  confirm(isShared: (entry: Entry) => boolean): void {
+    if (this.#doubted !== undefined && isShared(this.#doubted)) this.#doubted = undefined;
     const nowMs = this.#options.clock.nowMs();
     for (const [call, { answer, untilMs }] of this.#unconfirmed)
       if (answer.entry !== undefined && isShared(answer.entry)) this.#resolve(call, answer);
@@ -233,6 +247,7 @@ export class Calls {
   passedOver(error: QuorumcastError): void {
     // The fetched outcome log may have other entries in their places.
     for (const call of this.#unconfirmed.keys()) this.#reject(call, error);
+    this.#doubted = undefined;
     const messages = [...this.#sent.values()];
     if (messages.length === 0) return;
     // A call that is put off meanwhile was not passed over. It is sent again, and gets its answer.
@@ -294,7 +309,9 @@ export class Calls {
 function withoutConfirmation(answer: Answer): Answer {
   const { outcome } = answer;
   if (outcome?.accepted !== false) return answer;
-  return { ...answer, outcome: { ...outcome, error: unconfirmed(outcome.error) } };
+  const { error } = outcome;
+  const doubtful = error instanceof QuorumcastError ? withEffect(error, 'unknown') : unconfirmed(error);
+  return { ...answer, outcome: { ...outcome, error: doubtful } };
 }
 
 /** Returns the error with the `definite` that fits one call. */

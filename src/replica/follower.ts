@@ -390,6 +390,7 @@ export class Follower {
       if (step.kind === 'leaf') {
         leaf = this.#base === undefined ? undefined : this.#nextLeaf++;
         if (leaf !== undefined) this.#committer.leaf(leaf, step.leaf);
+        if (step.mayBeLocal && leaf !== undefined) calls.doubt({ base: this.#base as number, leaf });
         if (!this.#isUsed && from !== undefined && epoch !== undefined) this.#usedBy(from, epoch);
         continue;
       }

@@ -28,7 +28,8 @@ function caller() {
   });
   const take = (payload) => {
     for (const step of order.send('p0', payload))
-      if (step.kind === 'outcome') calls.answer(step.id, step.position, { ...step, entry: {} });
+      if (step.mayBeLocal) calls.doubt({});
+      else if (step.kind === 'outcome') calls.answer(step.id, step.position, { ...step, entry: {} });
       else if (step.kind === 'put-off') calls.putOff(step.id, step.position);
       else if (step.kind === 'sync' && member.machine.isPaused) calls.putOff(step.id, 0);
       else if (step.kind === 'sync') calls.synced(step.id, 0);

@@ -30,11 +30,11 @@ test.each([
   ['the stack', { transact: recurse }, true],
   ['the stack in a schema', schemaOf(recurse), true],
   ['the stack in a plain object', { initial: () => 0, apply: recurse }, true],
-  ['the rules', refusing(() => 0), undefined],
-  ['an exception', { transact: () => null.field }, undefined],
+  ['the rules', refusing(() => 0), false],
+  ['an exception', { transact: () => null.field }, false],
 ])('whether a refusal by %s needs confirmation', (_, rules, expected) => {
-  const { accepted, needsConfirmation } = alone(rules).order.submit(1);
-  expect([accepted, needsConfirmation]).toEqual([false, expected]);
+  const { order, member } = alone(rules);
+  expect([order.submit(1).accepted, member.of('leaf')[0].mayBeLocal]).toEqual([false, expected]);
 });
 
 test.each([[[3]], [[2, 3]]])(
@@ -56,4 +56,30 @@ test('a refusal by the guard is definite once a quorum has it too, and only then
   expect(problemOfRules(unconfirmed)).toMatchObject({ code: 'ERR_REFUSED', definite: false });
   await scene.replicate([2], sum(true));
   await expect(scene.submit(0, 10)).rejects.toMatchObject({ code: 'exception', definite: true });
+});
+
+test('nor is a command that the rules refuse because the guard has refused that of another member here', async () => {
+  const scene = await Scene.open();
+  await scene.replicate(scene.ids, (id) => ({
+    transact(tx, step) {
+      if (step === 'open' && id === 3) Date.now();
+      if (step === 'use' && tx.get(['open']) === undefined) throw new Refusal('closed');
+      tx.put([step], true);
+    },
+  }));
+  await scene.submit(0, 'open');
+  await expect(scene.submit(3, 'use')).rejects.toMatchObject({ code: 'ERR_DIVERGED', definite: false });
+});
+
+test('refusals need no quorum again once one has confirmed the objection of the guard', async () => {
+  const scene = await Scene.open();
+  await scene.replicate(scene.ids, {
+    transact(_, readsClock) {
+      if (readsClock) Date.now();
+      throw new Refusal('mine');
+    },
+  });
+  await expect(scene.submit(0, true)).rejects.toMatchObject({ code: 'exception', definite: true });
+  await scene.done(Promise.all(scene.machines.slice(1).map((machine) => machine.close())));
+  await expect(scene.submit(0, false)).rejects.toMatchObject({ code: 'mine', definite: true });
 });

@@ -12,6 +12,8 @@ export interface Verdict {
   /** Keys and values in the order in which they were written, each after its length. */
   readonly writes: string;
   readonly repeated?: boolean;
+  /** The guard or the end of the stack had a part in this refusal, so other members may differ. It is not in the entry. */
+  readonly mayBeLocal?: boolean;
 }
 
 /** Where in the order the rules were called. */

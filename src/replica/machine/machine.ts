@@ -5,7 +5,7 @@ import { ClientCommands, type CountSigned, OPENING, turnedAway } from './client-
 import { Debts, type SavedDebts } from './debts.ts';
 import { readText } from './flat-json.ts';
 import { KeyMemory } from './key-memory.ts';
-import { type Call, LeafWriter } from './leaves.ts';
+import { type Call, LeafWriter, type Verdict } from './leaves.ts';
 import { LogBuffer } from './log-buffer.ts';
 import {
   type CommandList,
@@ -501,8 +501,9 @@ export class Machine {
       this.#steps.push({ kind: 'outcome', id, position: call.position, outcome });
   }
 
-  #leaf(...what: Parameters<LeafWriter['write']>): void {
-    this.#steps.push({ kind: 'leaf', leaf: this.#leaves.write(...what) });
+  #leaf(call: Call, input: string, verdict: Verdict): void {
+    const leaf = this.#leaves.write(call, input, verdict);
+    this.#steps.push({ kind: 'leaf', leaf, mayBeLocal: verdict.mayBeLocal === true });
   }
 
   /** This member wrote the message while the rules were still a plain object. It has no effect, but somebody waits for it. */

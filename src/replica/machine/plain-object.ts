@@ -86,11 +86,18 @@ export class PlainObject {
     let work = COMMAND_WORK + CHANGE_WORK + input.length;
     if (key !== undefined && slot !== undefined)
       work += keys.add(context.from, slot, rememberedOf(key, digest, accepted, text), KEYS_LENGTH_MAX);
-    const applied = { input, accepted, output: accepted ? sortedText(text) : text, writes: '', work };
+    const mayBeLocal = !accepted && isStackOverflow(called.value);
+    const applied = {
+      input,
+      accepted,
+      output: accepted ? sortedText(text) : text,
+      writes: '',
+      work,
+      mayBeLocal,
+    };
     if (!isOwn) return applied;
     if (accepted) return { ...applied, outcome: { accepted, result: detached(called.value) } };
-    const doubt = isStackOverflow(called.value) && { needsConfirmation: true };
-    return { ...applied, outcome: { accepted, code: text, error: called.value, ...doubt } };
+    return { ...applied, outcome: { accepted, code: text, error: called.value } };
   }
 
   /** Writes the pieces that have changed. False if the state cannot be saved, which is so at every member. */

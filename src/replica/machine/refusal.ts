@@ -10,7 +10,7 @@ export class Refusal extends Error {
   readonly code: string;
   /**
    * Whether it is certain to have had no effect, as with a `QuorumcastError`. False only if the guard or a stack overflow refused
-   * the command at this member, and the other members did not confirm that in time.
+   * this or an earlier command at this member, and the other members did not confirm that in time.
    */
   readonly definite: boolean;
 

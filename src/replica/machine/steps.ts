@@ -28,8 +28,6 @@ export type Outcome =
       readonly code: string;
       /** What `submit` rejects with. */
       readonly error: unknown;
-      /** The guard or the end of the stack had a part in it, so other members may have applied the command. */
-      readonly needsConfirmation?: boolean;
     };
 
 /** Writes that the machine no longer changes. They are committed in the order in which they were given out. */
@@ -48,8 +46,8 @@ export interface Seal {
 
 /** What a machine reports, in the order in which it happened. */
 export type Step =
-  /** The next entry of the outcome log. */
-  | { readonly kind: 'leaf'; readonly leaf: EntryDraft }
+  /** The next entry of the outcome log. `mayBeLocal`: as in `Verdict`. */
+  | { readonly kind: 'leaf'; readonly leaf: EntryDraft; readonly mayBeLocal: boolean }
   /** For this member's own commands only, directly after the command's leaf if it has one. `position`: in its message. */
   | { readonly kind: 'outcome'; readonly id: string; readonly position: number; readonly outcome: Outcome }
   /** The commands of this member's own message from `position` on had no effect, and may be sent again once it has resumed. */

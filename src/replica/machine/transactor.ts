@@ -24,8 +24,6 @@ const KEYS_LENGTH_MAX = 4_194_304;
 /** One call of the rules in a transaction. */
 export interface Transacted extends Verdict, Cost {
   readonly thrown?: unknown;
-  /** Whether the stack ran out in it, even if the rules caught that. */
-  readonly hasOverflowed?: boolean;
 }
 
 /** What `validate` of a Standard Schema returns. */
@@ -107,8 +105,8 @@ export class Transactor {
     const { objections } = guard;
     const { value, issues, thrown } = this.#validate(command);
     if (issues !== undefined) {
-      const applied = refused(json, REFUSED.invalid, isOwn && (() => invalid(issues)));
-      return guard.objections !== objections || isStackOverflow(thrown) ? toConfirm(applied) : applied;
+      const mayBeLocal = guard.objections !== objections || isStackOverflow(thrown);
+      return { ...refused(json, REFUSED.invalid, isOwn && (() => invalid(issues))), mayBeLocal };
     }
     const context = new Context(
       call,
@@ -126,18 +124,21 @@ export class Transactor {
         { command: digest, accepted, output, length: output.length },
         KEYS_LENGTH_MAX,
       );
-    if (!isOwn) return { input: json, accepted, output, writes, work, readWork, outcome: undefined };
+    const mayBeLocal = !accepted && (guard.objections !== objections || done.mayBeLocal === true);
+    if (!isOwn)
+      return { input: json, accepted, output, writes, work, readWork, mayBeLocal, outcome: undefined };
     const outcome = accepted
       ? { accepted, result: readText(output) }
       : { accepted, code: output, error: refusalOf(done.thrown) };
-    const applied = { input: json, accepted, output, writes, work, readWork, outcome };
-    return guard.objections !== objections || done.hasOverflowed === true ? toConfirm(applied) : applied;
+    return { input: json, accepted, output, writes, work, readWork, mayBeLocal, outcome };
   }
 
   /** Calls a function of the rules. Its writes stay only if it returns a value that the state could hold, or undefined. */
   run(call: (tx: Transaction) => unknown): Transacted {
     const { state, platform, revision } = this.#parts;
-    const session = new Session(state, platform.guard, revision().limits, this.rules.fractions === true);
+    const { guard } = platform;
+    const { objections } = guard;
+    const session = new Session(state, guard, revision().limits, this.rules.fractions === true);
     let output: string;
     try {
       const result = call(session.tx());
@@ -158,7 +159,7 @@ export class Transactor {
         work,
         readWork,
         thrown,
-        hasOverflowed: cutBy === 'stack' || cutBy === 'stack-in-tx',
+        mayBeLocal: cutBy === 'stack' || cutBy === 'stack-in-tx' || guard.objections !== objections,
       };
     }
     session.close(true);
@@ -191,8 +192,7 @@ export class Transactor {
       `the command with this key was refused when it was first submitted: ${code}`,
     );
     // The key does not record whether the guard or the stack caused the first exception.
-    const needsConfirmation = code === REFUSED.exception;
-    return { ...applied, outcome: { accepted: false, code, error, needsConfirmation } };
+    return { ...applied, mayBeLocal: code === REFUSED.exception, outcome: { accepted: false, code, error } };
   }
 
   #validate(command: unknown): Validated {
@@ -222,13 +222,6 @@ function cutOf(session: Session, thrown: unknown): Cut | undefined {
   if (session.excess !== undefined) return 'limit';
   if (isStackOverflow(session.lastThrown)) return 'stack-in-tx';
   return isStackOverflow(thrown) ? 'stack' : undefined;
-}
-
-function toConfirm(applied: Applied): Applied {
-  const { outcome } = applied;
-  return outcome?.accepted === false
-    ? { ...applied, outcome: { ...outcome, needsConfirmation: true } }
-    : applied;
 }
 
 function resultJson(result: unknown): string {
