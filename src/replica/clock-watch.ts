@@ -15,6 +15,8 @@ interface Reading {
   readonly toldMs: number;
   /** When it was applied here, on the monotonic clock. */
   readonly seenMs: number;
+  /** Whether the state had it already at the first look. It may then be of any age. */
+  readonly isStored: boolean;
   /**
    * Whether the tick before it was behind too, and the two came at about the pace of a clock. A single late tick has only waited
    * in the order, and a member that catches up sees old ticks in quick succession.
@@ -47,16 +49,17 @@ export class ClockWatch {
     }
     const { clocks, now, tickMs } = machine;
     const nowMs = this.#clock.nowMs();
+    const isStored = this.#agreed === undefined;
     if (this.#agreed?.ms !== now) this.#agreed = { ms: now, sinceMs: nowMs, tickMs };
     for (const name of this.#readings.keys()) if (!clocks.has(name)) this.#readings.delete(name);
     for (const [name, toldMs] of clocks) {
       const last = this.#readings.get(name);
       if (name === this.#self || last?.toldMs === toldMs) continue;
       const wasBehind =
-        last !== undefined &&
+        last?.isStored === false &&
         this.#offsetMs(last) < -TOLERANCE_MS &&
         toldMs - last.toldMs <= 2 * (nowMs - last.seenMs);
-      this.#readings.set(name, { toldMs, seenMs: nowMs, wasBehind });
+      this.#readings.set(name, { toldMs, seenMs: nowMs, isStored, wasBehind });
     }
   }
 

@@ -33,7 +33,7 @@ test.each([1, 2, 3].flatMap((f) => [1, 2, 3].map((more) => [3 * f + more, f])))(
       const { epoch, errors, tick } = watched(n, f);
       const liars = epoch.names.slice(-f);
       for (const name of liars) errors[name] = errorMs;
-      expect(tick(2)).toEqual(liars.map((name) => `clock ${name}`));
+      expect(tick(3)).toEqual(liars.map((name) => `clock ${name}`));
     }
   },
 );
@@ -41,7 +41,7 @@ test.each([1, 2, 3].flatMap((f) => [1, 2, 3].map((more) => [3 * f + more, f])))(
 test.each([HOUR, -HOUR])('a member whose own clock is off by %i ms names itself', (errorMs) => {
   const { errors, tick } = watched();
   errors.p0 = errorMs;
-  expect(tick(2)).toEqual(['clock p0']);
+  expect(tick(3)).toEqual(['clock p0']);
   errors.p0 = 0;
   expect(tick(0)).toEqual([]);
 });
@@ -56,6 +56,14 @@ test('a member that is away, a late tick and the ticks of a catch-up are no wron
     errors.p3 = -lateMs;
     expect(tick()).toEqual([]);
   }
+});
+
+test('after a standstill of the cluster, a stored tick and one that was on its way are no wrong clock', () => {
+  const { errors, tick } = watched();
+  errors.p3 = -HOUR;
+  expect(tick(2)).toEqual([]);
+  errors.p3 = 0;
+  expect(tick()).toEqual([]);
 });
 
 test('an agreed time that is ahead, or that too few members move, is reported', () => {
