@@ -119,6 +119,10 @@ class GlobalGuard implements Guard {
     const temporal: Record<string, { prototype?: object }> = Reflect.get(globalThis, 'Temporal') ?? {};
     const further = [
       ...functions(Date.prototype, 'Date.prototype.', 'getYear setYear', ZONE),
+      // These depend on the zone only in the hour that is repeated in autumn, and in old years. Rules that use them keep working.
+      ...trapOf(Date.prototype, 'getSeconds', () => Date.prototype.getUTCSeconds),
+      ...trapOf(Date.prototype, 'setSeconds', () => Date.prototype.setUTCSeconds),
+      ...trapOf(Date.prototype, 'setMilliseconds', () => Date.prototype.setUTCMilliseconds),
       ...trapOf(Date.prototype, 'constructor', (original) => this.#date(original)),
       ...functions(temporal['Now'] ?? {}, 'Temporal.Now.', TEMPORAL_NOW, CLOCK),
       ...TEMPORAL_TYPES.split(' ').flatMap((type) =>

@@ -76,3 +76,15 @@ test('the clock of Temporal is refused where Node has it', () => {
     'ERR_USAGE\n',
   );
 });
+
+test('seconds do not depend on the zone of a member, not even when its clocks are put back', () => {
+  const program = `
+    const { GUARD } = await import(${JSON.stringify(GUARD_URL)});
+    const autumn = () => new Date('2030-10-27T01:30:00Z');
+    const moves = () => [autumn().setSeconds(0) - autumn(), autumn().setMilliseconds(0) - autumn(), new Date('1800').getSeconds()];
+    console.log(moves().includes(0), GUARD.during(moves).join());`;
+  const env = { ...process.env, TZ: 'Europe/Berlin' };
+  expect(execFileSync(process.execPath, ['--input-type=module', '--eval', program], { env }).toString()).toBe(
+    'false 0,0,0\n',
+  );
+});
