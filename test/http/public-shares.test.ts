@@ -200,3 +200,22 @@ test('a named proxy that sends no X-Forwarded-For is reported once, but not for 
     ['http.no-forwarded-for', { proxy: '127.0.0.1', hint: expect.stringContaining('proxy_set_header') }],
   ]);
 });
+
+test('a request with an unknown expectation is counted like any other', async () => {
+  const { nodes } = await members();
+  const { address } = await listen(nodes[0], BEHIND_PROXY);
+  const waiting = head(`GET /v1/machines/state/seal?index=${2 ** 50}&timeout=60s`, '192.0.2.1');
+  const expecting = head('GET /', '192.0.2.1', 'Expect: nothing\r\n');
+  const one = send(address, expecting);
+  await until('it is answered', () => publicCountsOf(nodes[0]).requests.size > 0 && one.answer !== '');
+  await send(address, waiting + expecting.repeat(5)).closed;
+});
+
+test('a request behind the last answer of its connection does not stay open for ever', async () => {
+  const { nodes } = await members();
+  const { address, ask } = await listen(nodes[0], { ...BEHIND_PROXY, rate: 16 });
+  // In HTTP/1.0 an answer without a length ends the connection.
+  const last = 'OPTIONS * HTTP/1.0\r\nConnection: keep-alive\r\nX-Forwarded-For: 192.0.2.1\r\n\r\n';
+  for (let i = 0; i < 16; i += 1) await send(address, last + head('GET /', '192.0.2.2')).closed;
+  expect((await ask('/', { headers: { 'x-forwarded-for': '192.0.2.2' } })).status).toBe(200);
+});

@@ -182,6 +182,10 @@ export function serverOf(api: Api, check: TokenCheck | undefined, admission: Adm
     }
     listener(incoming, outgoing).catch((cause: unknown) => logger.error('http.failed', { cause }));
   };
+  const onArrival = (incoming: IncomingMessage, outgoing: ServerResponse): void => {
+    admission.arrive?.(incoming, outgoing);
+    turns.enter(incoming.socket, outgoing, () => onRequest(incoming, outgoing));
+  };
   const server = createServer(
     {
       headersTimeout: limits.headersTimeoutMs,
@@ -191,11 +195,10 @@ export function serverOf(api: Api, check: TokenCheck | undefined, admission: Adm
       connectionsCheckingInterval: limits.checkIntervalMs,
       requireHostHeader: false,
     },
-    (incoming, outgoing) => {
-      admission.arrive?.(incoming, outgoing);
-      turns.enter(incoming.socket, outgoing, () => onRequest(incoming, outgoing));
-    },
+    onArrival,
   );
+  // Node would answer an unknown `Expect` header itself, and no limit would see that request. HTTP allows ignoring the header.
+  server.on('checkExpectation', onArrival);
   server.timeout = limits.idleTimeoutMs;
   server.maxHeadersCount = 100;
   server.on('connection', (socket) => admission.connect(socket));
@@ -345,9 +348,12 @@ class SocketTurns {
     return this.#waiting.has(socket);
   }
 
-  /** Calls `begin` when it is this request's turn. */
+  /**
+   * Calls `begin` when it is this request's turn. A request behind the last response of its connection never has one: its
+   * response would get no `close` event, so nothing that is counted for it would be released.
+   */
   enter(socket: Duplex, outgoing: ServerResponse, begin: () => void): void {
-    if (socket.destroyed) return;
+    if (!socket.writable) return;
     const waiting = this.#waiting.get(socket);
     if (waiting !== undefined && waiting.length >= this.#waitingMax) {
       socket.destroy();
@@ -355,7 +361,7 @@ class SocketTurns {
     }
     outgoing.on('close', () => {
       const next = this.#waiting.get(socket)?.shift();
-      if (next === undefined || socket.destroyed) this.#waiting.delete(socket);
+      if (next === undefined || !socket.writable) this.#waiting.delete(socket);
       else next();
     });
     if (waiting !== undefined) {
