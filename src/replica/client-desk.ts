@@ -36,8 +36,11 @@ type ProveOptions = NonNullable<Parameters<ClientAccess['prove']>[1]>;
 /** What a member does for clients that trust nobody: it relays their commands, and proves seals and values. */
 export class ClientDesk implements ClientAccess {
   readonly #replica: Replica;
-  /** Many readers share the receipt of one seal. */
-  readonly #receipts = new WeakMap<SealOffer, Promise<string>>();
+  /** Many readers share the receipt of one seal, until the epoch of its signatures ends. */
+  readonly #receipts = new WeakMap<
+    SealOffer,
+    { readonly epoch: number; readonly receipt: Promise<string> }
+  >();
   readonly #relayed = new RelayedCommands();
   /** The followers that have been at work during a relay. */
   readonly #followers = new WeakSet<Follower>();
@@ -228,12 +231,13 @@ export class ClientDesk implements ClientAccess {
   }
 
   #receiptOf(offer: SealOffer): Promise<string> {
-    const { log, signal } = this.#replica;
+    const { log, signal, node } = this.#replica;
+    const { epoch } = node.current.definition;
     const known = this.#receipts.get(offer);
-    if (known !== undefined) return known;
+    if (known?.epoch === epoch) return known.receipt;
     if (log === undefined) throw this.#notReady();
     const receipt = log.receipt(offer.base, offer.size, signal);
-    this.#receipts.set(offer, receipt);
+    this.#receipts.set(offer, { epoch, receipt });
     receipt.catch(() => this.#receipts.delete(offer));
     return receipt;
   }

@@ -1,7 +1,9 @@
 // What clients can make a member order and seal. Whole nodes in virtual time.
 import { expect, test } from 'vitest';
+import { replicate, serializeClusterDefinition } from '../../src/node/index.ts';
 import { RelayedCommands } from '../../src/replica/relayed-commands.ts';
-import { verifyOutcome } from '../../src/verify.ts';
+import { verifyOutcome, verifySeal } from '../../src/verify.ts';
+import { VirtualEpochs } from '../epochs/virtual-kit.ts';
 import { Scene } from './scene.ts';
 import { ledger, newClient } from './signing.ts';
 
@@ -104,4 +106,21 @@ test('a reader who asks before the member has applied its command gets a seal wi
   await scene.done(Promise.all([reading, relay(ann.sign(seal, PAY))]));
   // Unasked, members wait a second between the round of the command and that of their asks.
   expect(clock.nowMs() - beganMs).toBeLessThan(1_400);
+});
+
+test('after a change of members the receipt of an earlier seal has the signatures of the new epoch', async () => {
+  const world = new VirtualEpochs(4);
+  await world.run();
+  const rules = ledger({ tickMs: 60_000 });
+  const [{ clients }] = await world.settle(
+    Promise.all(['p0', 'p1', 'p3'].map((name) => replicate(world.node(name), rules))),
+  );
+  const before = await world.settle(clients.seal({ time: 1 }));
+  await world.settle(replicate(world.node('p2'), rules));
+  await world.propose({ cards: [world.card('p4')], without: ['p3'] });
+  world.start('p4');
+  await world.ready();
+  const { index, receipt } = await world.settle(clients.seal());
+  const trust = { cluster: serializeClusterDefinition(world.cluster), machine: 'state' };
+  expect([index, verifySeal(receipt, trust).epoch]).toEqual([before.index, 2]);
 });
