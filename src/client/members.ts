@@ -43,7 +43,7 @@ export class Members {
       endpoint: new Endpoint(url, { fetch }),
       hasLied: false,
     }));
-    this.f = Math.floor((urls.length - 1) / 3);
+    this.f = faultsAmong(urls.length);
   }
 
   get count(): number {
@@ -161,7 +161,8 @@ export class Members {
 
   #isRecovered({ misses }: Inquiry<unknown>): boolean {
     const claims = [...misses.values()].filter(({ isRecovery }) => isRecovery).length;
-    return claims > this.f || claims === this.#members.length;
+    // The definition at hand may be an old one, whose f is too small for the members of today.
+    return claims > Math.max(this.f, faultsAmong(this.count)) || claims === this.count;
   }
 
   #passOver(member: Member, { kind, message, isLie }: Miss): void {
@@ -196,6 +197,10 @@ export class Members {
       signed,
     });
   }
+}
+
+function faultsAmong(count: number): number {
+  return Math.floor((count - 1) / 3);
 }
 
 function longer(retryMs: number): number {

@@ -34,7 +34,7 @@ export class Recency {
   readonly #trust: Trust;
   readonly #fetch = new Shared((signal) => this.#askAll(signal));
   #latest: SeenSeal | undefined;
-  /** By how much the device's clock is known to be ahead of the agreed time. */
+  /** By how much the device's clock is known to be ahead of the agreed time. It is negative if the clock is behind. */
   #aheadMs = 0;
 
   constructor(settings: Settings, members: Members, trust: Trust, memory: Memory | undefined) {
@@ -77,7 +77,7 @@ export class Recency {
         'stale',
         `its state is of version ${seal.version}, and version ${latest.version} is in force`,
       );
-    // The latest seal stands in for a clock that is behind.
+    // The latest seal stands in for a clock that was set back since it came.
     const ageMs = Math.max(this.#now(), latest.now) - seal.now;
     if (ageMs <= this.#settings.maxAgeMs) return;
     throw new Miss(
@@ -155,7 +155,7 @@ export class Recency {
     const isLatest = seal.beginning > known.beginning || (isOfAll && seal.index >= known.index);
     if (!isLatest) return known;
     this.#latest = { seal, at };
-    this.#aheadMs = Math.min(this.#aheadMs, Math.max(0, at - seal.now));
+    this.#aheadMs = Math.min(this.#aheadMs, at - seal.now);
     return seal;
   }
 

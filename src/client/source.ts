@@ -77,6 +77,10 @@ export class Source {
       const request = { ...this.#request, bytesMax: fileBytesMax(path) };
       const answer = await this.#endpoint.bytes(`/v1/record/${path}`, request);
       if (isPage(answer)) throw foreign('it is a web page');
+      // No file is empty, and a proxy's JSON in the place of a tile would pass for a damaged one.
+      const isJson = /json/i.test(answer.headers.get('content-type') ?? '');
+      if (answer.bytes.length === 0 || (isJson && /^(tile|payloads)\//.test(path)))
+        throw foreign('it is no file of the record');
       return answer.bytes;
     } catch (error) {
       if (error instanceof HttpError && error.response?.status === 404 && isOfMember(error)) return undefined;

@@ -33,7 +33,7 @@ export function member(shown: Shown = {}): Scripted {
   const newest = epochs.at(-1);
   const handovers = epochs.slice(1).map((next, i) => record.handover(next, 5, namesOf(epochs[i])));
   const files = record.files(record.checkpoint(newest), epochs, handovers);
-  const origin = `${first.record.origin}/state/counter${beginning === 0 ? '' : `@${beginning}`}`;
+  const origin = `${newest.record.origin}/state/counter${beginning === 0 ? '' : `@${beginning}`}`;
   const receiptOf = (entry: Uint8Array): string => {
     const log = new SampleRecord(0);
     log.entries.push(entry);

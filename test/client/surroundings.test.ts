@@ -49,6 +49,12 @@ describe.each([
       expect([...new Set(faults.map(({ kind }) => kind))]).toEqual(['unreachable']);
     }
   });
+
+  test('is nobody’s lie in the place of a tile either', async () => {
+    const { client, faults } = clientOf({ others: except('tile/0/000.p/5', atFirst(4, trouble)) });
+    expect((await client.ordered().next()).value.index).toBe(1);
+    expect([...new Set(faults.map(({ kind }) => kind))]).toEqual(['unreachable']);
+  });
 });
 
 test('the 404 of proxies is not taken for an empty record', async () => {
@@ -113,6 +119,22 @@ test('a liar that replays old seals cannot pass them off as a wrong clock', asyn
     old,
   );
   const { client } = clientOf({ a, others: down }, { maxAgeMs: 30_000 });
+  expect((await rejection(client.get(KEY, { signal: end.signal }))).code).toBe('ERR_ABORTED');
+});
+
+test('with a clock that is behind, a seal that a liar repeats still grows old', async () => {
+  const end = new AbortController();
+  let now = NOW - HOUR_MS;
+  const members = { others: member() };
+  const { client } = clientOf(members, { clock: () => now, maxAgeMs: 30_000 });
+  await client.get(KEY);
+  now += 600_000;
+  const old = member();
+  const a = except(
+    '/proof',
+    atFirst(1, old, (url, init) => end.abort() ?? old(url, init)),
+  );
+  Object.assign(members, { a, others: down });
   expect((await rejection(client.get(KEY, { signal: end.signal }))).code).toBe('ERR_ABORTED');
 });
 

@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { toHex } from '../../src/base/index.ts';
 import { formatMemory, type Memory } from '../../src/client/memory.ts';
 import { followEpochs } from '../../src/verify.ts';
-import { firstEpoch, namesOf, nextEpoch, SampleRecord } from '../proof/kit.ts';
+import { firstEpoch, namesOf, nextEpoch, SampleRecord, textOf } from '../proof/kit.ts';
 import { notFound, rejection } from './kit.ts';
 import { clientOf, down, except, first, KEY, member, NOW } from './scripted.ts';
 
@@ -79,6 +79,20 @@ test('retired keys do not count, also if the client learns of their end while it
     await client.get(KEY);
     return forger(url, init);
   };
+  expect(await client.get(KEY)).toMatchObject({ value: 30, epoch: 2 });
+});
+
+test('one claim of a recovery does not stop a client whose digest is from the time of a single member', async () => {
+  const alone = firstEpoch({ names: ['acme'] });
+  const grown = nextEpoch(alone, { add: ['globex', 'initech', 'umbrella'] });
+  const claim = { ...JSON.parse(textOf(grown)), recovered: { size: 0, ordered: 0, edge: '' } };
+  const honest = member({ epochs: [alone, grown] });
+  const a = except('2/cluster.json', () => Response.json(claim), honest);
+  const others = async (url, init) => {
+    await setTimeout(10);
+    return honest(url, init);
+  };
+  const { client } = clientOf({ a, others }, { digest: toHex(alone.digest) });
   expect(await client.get(KEY)).toMatchObject({ value: 30, epoch: 2 });
 });
 
