@@ -2,12 +2,14 @@
 import { bytesEqual } from '../base/index.ts';
 import type { ProofCrypto } from '../crypto/index.ts';
 import { type AuditOptions, fetchCheckpoint, fetchEpochs, trustedDefinition } from './audit.ts';
+import type { SignedCheckpoint } from './checkpoint.ts';
 import { type VerifiedEpochs, verifyInEpochs } from './epochs.ts';
 import { ProofError } from './error.ts';
 import type { TextInput } from './lines.ts';
 import { type FetchPath, RecordReader } from './reader.ts';
 import { parseReceipt } from './receipt.ts';
 import { restsOnRetiredKeys, retiredCheckpoint } from './retired.ts';
+import type { TreeHead } from './tree.ts';
 import { type VerifiedReceipt, type VerifyReceiptOptions, verifyReceiptWith } from './verify-receipt.ts';
 
 /** A source of the record, and the definition that the verifier trusts: either `cluster` or `digest`. */
@@ -44,9 +46,7 @@ export async function requireInRecord(
   fetch: FetchPath,
 ): Promise<void> {
   const { size, root } = parseReceipt(receipt).checkpoint;
-  const tree = await fetchCheckpoint(fetch);
-  const signing = verifyInEpochs(crypto, tree, epochs);
-  if (restsOnRetiredKeys(signing, epochs)) throw retiredCheckpoint(tree.size, signing.epoch.number, epochs);
+  const tree = treeInForce(crypto, await fetchCheckpoint(fetch), size, epochs);
   const reader = new RecordReader({ sha256: crypto.sha256, fetch, tree });
   if (size <= tree.size && bytesEqual(await reader.rootAt(size), root)) return;
   throw new ProofError(
@@ -56,4 +56,19 @@ export async function requireInRecord(
       ? 'the receipt is forged: somebody has a quorum of the old keys'
       : `that record has only ${tree.size} entries here: name a newer export`,
   );
+}
+
+/** The source of a recovery has only a checkpoint of the lost keys. The recovered definition vouches for its tiles. @throws ProofError */
+function treeInForce(
+  crypto: ProofCrypto,
+  checkpoint: SignedCheckpoint,
+  size: number,
+  known: VerifiedEpochs,
+): TreeHead {
+  for (const { recovered } of known.epochs)
+    if (recovered !== undefined && recovered.size >= Math.max(size, checkpoint.size)) return recovered;
+  const signing = verifyInEpochs(crypto, checkpoint, known);
+  if (restsOnRetiredKeys(signing, known))
+    throw retiredCheckpoint(checkpoint.size, signing.epoch.number, known);
+  return checkpoint;
 }

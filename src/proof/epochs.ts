@@ -294,6 +294,12 @@ export function followEpochsWith(crypto: ProofCrypto, options: FollowOptions): V
     // Members may have approved a further successor, which gives up more of them. The handover tells which came into force.
     const next = successors.find(handoverTo) ?? successors[0] ?? later[0];
     if (next === undefined) return chain.verified;
+    if (successors.some((other) => handoverTo(other) !== undefined && !bytesEqual(other.digest, next.digest)))
+      throw new ProofError(
+        'broken-chain',
+        `handovers lead to two different definitions of epoch ${next.epoch}`,
+        'one of them is forged: ask the members for the digest of the definition in force, and begin with that',
+      );
     chain.add(next, handoverTo(next));
   }
 }

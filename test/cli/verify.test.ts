@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { toBase64, toHex } from '../../src/base/index.ts';
-import { blockPath, formatManifest } from '../../src/node/index.ts';
+import { blockPath, formatManifest, recoverCluster } from '../../src/node/index.ts';
 import { commandBytes, encodeSealEntry, formatContents, leafHash, TreeEdge } from '../../src/proof/index.ts';
 import { encodeBlock } from '../../src/replica/index.ts';
 import { encodeKey, encodeValue, hashBytesWith, MemoryStates, utf8Of } from '../../src/state/index.ts';
@@ -12,6 +12,7 @@ import {
   identity,
   namesOf,
   nextEpoch,
+  recovery,
   SampleRecord,
   sha256,
   textOf,
@@ -254,6 +255,35 @@ describe('what retired keys have signed', () => {
       isConfirmed: false,
     });
     expect(await json('backup', 'verify', 'forged')).toMatchObject({ exit: 1, reason: 'too-few-signatures' });
+  });
+
+  const lostBackup = (files, lastEpoch) => [
+    ...files,
+    [
+      'backup.json',
+      formatManifest({ checkpoint: String(files.get('checkpoint')), lastEpoch, states: [], lacking: [] }),
+    ],
+  ];
+
+  test('can be taken on trust with the source of a recovery, which cannot confirm an outcome', async () => {
+    const { verify } = desk([
+      ['recovered.json', textOf(recovery(record, first, 20, ['wayne', 'xanadu', 'yoyodyne', 'zorg']))],
+      ...within('source', lostBackup(record.files(record.checkpoint(first, 20), [first]), 1)),
+    ]);
+    const flags = ['--cluster', 'recovered.json', '--epochs', 'source'];
+    expect(await verify(bank.outcome, ...flags)).toMatchObject({ exit: 1, reason: 'retired' });
+    expect(await verify(bank.outcome, ...flags, '--trust-retired')).toMatchObject({ exit: 0 });
+  });
+
+  test('does not win a recovery by extending the true record in a second successor', async () => {
+    const rival = nextEpoch(first, { add: ['m1', 'm2', 'm3'], without: ['acme', 'globex', 'initech'] });
+    const backupOf = (next, size) => {
+      const handovers = [record.handover(next, 20, namesOf(next))];
+      const files = record.files(record.checkpoint(next, size), [first, next], handovers);
+      return writeFiles(temporaryFolder(), lostBackup(files, 2));
+    };
+    const backups = [backupOf(second, 30), backupOf(rival, 40)];
+    await expect(recoverCluster(first, { backups, cards: [] })).rejects.toMatchObject({ reason: 'fork' });
   });
 
   test('is no receipt of a message that the record lacks', async () => {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { approveCluster, Identity, nativeCrypto, requireSuccessor } from '../../src/node/index.ts';
+import { auditReceiptWith } from '../../src/proof/audit-receipt.ts';
 import { approvedBytes, auditWith, followEpochs, verifyReceiptWith } from '../../src/proof/index.ts';
 import {
   fetchFrom,
@@ -98,6 +99,19 @@ test('the recovered file alone proves each kept entry, whichever checkpoint its 
   expect(verdict(() => verify(forged.receipt(3, forged.checkpoint(second)), { epochs: follow(third) }))).toBe(
     'beyond-epoch',
   );
+});
+
+test('the source of a recovery confirms the receipts that were kept, and no forged ones', async () => {
+  const fetch = fetchFrom(lost.files(lost.checkpoint(second, KEPT), [first, second], [toSecond]));
+  const judged = (record) =>
+    verdict(() =>
+      auditReceiptWith(nativeCrypto, record.receipt(3, record.checkpoint(first, 8)), {
+        fetch,
+        cluster: textOf(third),
+      }),
+    );
+  const forged = new SampleRecord(8, () => 'pay me');
+  expect([await judged(lost), await judged(forged)]).toEqual(['accepted', 'retired']);
 });
 
 test('a recovery cannot reuse a key, nor cut into an epoch before the last', () => {

@@ -6,6 +6,7 @@ import {
   allEpochs,
   auditWith,
   checkedLinks,
+  followEpochs,
   formatContents,
   verifyReceiptWith,
 } from '../../src/proof/index.ts';
@@ -87,6 +88,18 @@ test('retired keys alone cannot say at which index a record began', async () => 
     return (await audited(source, { digest: before.digest })).epochs.firstIndex;
   };
   expect([await firstIndex(namesOf(after)), await firstIndex(namesOf(before))]).toEqual([41, undefined]);
+});
+
+test('a second successor by retired keys does not win by coming first', () => {
+  const rival = nextEpoch(first, { add: NAMES.slice(0, 3), without: ['acme', 'globex', 'initech'] });
+  const follow = (handovers) =>
+    followEpochs({
+      digest: first.digest,
+      definitions: [first, rival, second, second].map(textOf),
+      handovers,
+    });
+  expect(follow([handover]).epochs[1].digest).toBe(toHex(second.digest));
+  expect(() => follow([invented.handover(rival, 9, namesOf(rival)), handover])).toThrow('two different');
 });
 
 test('an audit fetches the checkpoint again if the keys change under it', async () => {

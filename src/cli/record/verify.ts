@@ -11,6 +11,7 @@ import {
 import {
   allEpochs,
   EpochChain,
+  epochPath,
   type FetchPath,
   newestEpoch,
   PAYLOAD_BYTES_MAX,
@@ -180,7 +181,11 @@ async function confirm(
   const { entry, leaf } = parseReceipt(file.receipt);
   const { epochs: source = '' } = options;
   const newest = newestEpoch(epochs);
-  const isBackup = !isUrl(source) && (await fetch(MANIFEST_PATH)) !== undefined;
+  // The source of a recovery ends before the newest epoch, so no keys in force have signed its logs.
+  const isBackup =
+    !isUrl(source) &&
+    (await fetch(MANIFEST_PATH)) !== undefined &&
+    (await fetch(epochPath(newest.number, 'cluster.json'))) !== undefined;
   const backup = isBackup
     ? await openBackup(pathFrom(cli.cwd, source), { digest: newest.digest })
     : undefined;
@@ -197,6 +202,6 @@ async function confirm(
   throw new ProofError(
     'retired',
     `${signed}, and ${source} has no outcome log that confirms it`,
-    `name a backup that has the outcomes of "${machine}" at index ${index} with --epochs, or ask a member for a new proof; --trust-retired takes the word of the old keys`,
+    `name a backup of epoch ${newest.number} that has the outcomes of "${machine}" at index ${index} with --epochs, or ask a member for a new proof; --trust-retired takes the word of the old keys`,
   );
 }

@@ -242,7 +242,7 @@ async function newestOf(sources: readonly Source[]): Promise<Source> {
       await about(newest.report.dir, () => newest.backup.reader.rootAt(size)),
       root,
     );
-    if (isPrefix && !signsBeyond(newest.backup, backup)) continue;
+    if (isPrefix && !signsBeyond(newest.backup, backup) && haveSameEpochs(newest.backup, backup)) continue;
     throw new ProofError(
       'fork',
       `${newest.report.dir} contradicts ${report.dir}, and a quorum of keys has signed both`,
@@ -256,6 +256,13 @@ async function newestOf(sources: readonly Source[]): Promise<Source> {
 function signsBeyond({ definition, checkpoint }: Backup, other: Backup): boolean {
   const end = other.epochs.epochs.find(({ number }) => number === definition.epoch)?.end;
   return end !== undefined && checkpoint.size > end.size;
+}
+
+/** Retired keys can approve a second successor, whose members then extend the true record as they like. */
+function haveSameEpochs(one: Backup, other: Backup): boolean {
+  return one.epochs.epochs.every(({ number, digest }) =>
+    other.epochs.epochs.every((epoch) => epoch.number !== number || epoch.digest === digest),
+  );
 }
 
 /** A cosignature does not name its epoch. With an old key, what it has signed of the void part would count in the new epoch. */
