@@ -86,6 +86,13 @@ export function parsePostgresUrl(text: string | undefined, place: Place): Postgr
   }
   if (!['any', 'read-write', 'primary'].includes(settings.get('target_session_attrs') ?? 'any'))
     throw usage('target_session_attrs asks for a standby, and a bridge writes', 'leave it out');
+  const binding = settings.get('channel_binding') ?? 'disable';
+  // pg binds the channel if the server offers that, and a server that poses as another one would not offer it.
+  if (binding !== 'disable' && binding !== 'prefer')
+    throw usage(
+      'channel_binding can only be prefer or disable: the package pg cannot insist on it',
+      'write channel_binding=prefer, and sslmode=verify-full to be sure of the server',
+    );
   const mode = modeOf(given, settings);
   const seconds = Number(settings.get('connect_timeout') ?? 0);
   if (!Number.isInteger(seconds)) throw usage('connect_timeout is a whole number of seconds');
@@ -98,7 +105,7 @@ export function parsePostgresUrl(text: string | undefined, place: Place): Postgr
       password: settings.get('password'),
       database: settings.get('dbname'),
       connectionTimeoutMillis: 1_000 * (seconds > 0 ? seconds : CONNECT_S),
-      enableChannelBinding: settings.get('channel_binding') === 'require',
+      enableChannelBinding: binding === 'prefer',
     },
     isTlsDisabled: mode === 'disable',
     passfile: given.get('passfile'),

@@ -165,6 +165,7 @@ describe('the URL of a database', () => {
     ['sslmode=require&sslrootcert=system', 'needs sslmode=verify-full'],
     ['sslrootcert=missing.crt', 'missing.crt cannot be read'],
     ['target_session_attrs=standby', 'a bridge writes'],
+    ['channel_binding=require', 'cannot insist'],
     ['port=1,2', 'more or fewer ports'],
   ])('%s is refused', (query, complaint) => {
     expect(() => parse(`postgres://h/db?${query}`, {}, temporaryFolder())).toThrow(complaint);
