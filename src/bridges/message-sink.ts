@@ -1,22 +1,26 @@
 import { QuorumcastError } from '../base/index.ts';
 import { pause } from '../http/index.ts';
 import { type Bridge, START } from './bridge.ts';
-import { byteaArray } from './database.ts';
+import { byteaArray, type Sql } from './database.ts';
 import type { OrderPage } from './member.ts';
 import {
   fileOf,
   MOVE,
   moveValues,
+  newConsumer,
   openTable,
   type Position,
   readPosition,
   requireContinuation,
+  timelineOf,
 } from './tables.ts';
 
 /** An acknowledgement costs the member a write, and only serves its retention. */
 const ACKNOWLEDGE_MS = 1_000;
 /** A sink that has caught up lets messages gather for so long, since each transaction has a price of its own. */
 const GATHER_MS = 20;
+/** A pool may hide a failover, so a sink that writes all the time still checks its position this often. */
+const CHECK_MS = 10_000;
 
 /** One statement, so the rows are written if and only if the position moves, and only into the file $10 that was checked. */
 const WRITE = `
@@ -34,6 +38,8 @@ export function sinkMessages(bridge: Bridge, skipGap: boolean): Promise<number> 
   let end: number | undefined;
   let maySkip = skipGap;
   let hasWarned = false;
+  let isStart = true;
+  let checkedMs = 0;
   let acknowledged = { index: 0, atMs: Number.NEGATIVE_INFINITY };
 
   const acknowledge = async ({ consumer, index }: Position, isDue: boolean): Promise<void> => {
@@ -51,10 +57,26 @@ export function sinkMessages(bridge: Bridge, skipGap: boolean): Promise<number> 
     });
   };
 
+  /** A new timeline under a running sink is a failover. One that a sink finds at its start may be a copy of the server's files. */
+  const noteTimeline = async (sql: Sql): Promise<Position> => {
+    const stored = await readPosition(sql, 'messages');
+    const timeline = await timelineOf(sql);
+    const known = stored.notes.timeline;
+    if (timeline === undefined || timeline === known) return stored;
+    const isCopy = isStart && known !== undefined;
+    await sql(
+      `update quorumcast.position set cluster = jsonb_set(cluster, '{notes}', $1) ${isCopy ? ', consumer = default' : ''} where name = 'messages'`,
+      [JSON.stringify({ ...stored.notes, timeline })],
+    );
+    if (isCopy) bridge.report(newConsumer(stored.consumer));
+    return readPosition(sql, 'messages');
+  };
+
   /** Reads the position. If the table was truncated or restored since that was written, it must still end there. */
   const checkedPosition = (): Promise<Position> =>
     database.transaction(async (sql) => {
-      const stored = await readPosition(sql, 'messages');
+      checkedMs = performance.now();
+      const stored = await noteTimeline(sql);
       const [{ file = '', last = '0' } = {}] = await sql<{ file: string; last: string }>(
         `select ${fileOf('messages')} as file, coalesce(max(index), 0)::text as last from quorumcast.messages`,
       );
@@ -74,6 +96,7 @@ export function sinkMessages(bridge: Bridge, skipGap: boolean): Promise<number> 
     end ??= follows ? Number.POSITIVE_INFINITY : head.length;
     await openTable(bridge, 'messages', head);
     let position = await checkedPosition();
+    isStart = false;
     /** The next page is fetched while the database writes this one. */
     let ahead: { readonly of: Position; readonly page: Promise<OrderPage> } | undefined;
     for (let isIdle = false; ; ) {
@@ -113,6 +136,7 @@ export function sinkMessages(bridge: Bridge, skipGap: boolean): Promise<number> 
       await acknowledge(position, isDone);
       if (isDone) return position.index;
       isIdle = position.index >= page.length;
+      if (isIdle && performance.now() - checkedMs > CHECK_MS) position = await checkedPosition();
       if (isIdle) await pause(GATHER_MS, bridge.signal);
     }
   });

@@ -1,7 +1,7 @@
 // The tables of the schema quorumcast, and the positions that say what they hold: docs/postgres.md.
 import type { FeedCluster, FeedHead } from '../api/index.ts';
 import { QuorumcastError, visible } from '../base/index.ts';
-import type { Bridge } from './bridge.ts';
+import type { Bridge, BridgeEvent } from './bridge.ts';
 import type { Sql } from './database.ts';
 
 /** The version of these tables. */
@@ -57,6 +57,8 @@ export type PositionName = 'messages' | 'outbox' | `state/${string}`;
 export interface Notes {
   /** The identifiers of the server and of the database. A copy of the database has others. */
   readonly database?: string | undefined;
+  /** The timeline of the server. A base backup that is started as a primary gets another, and so does a standby that takes over. */
+  readonly timeline?: string | undefined;
   /** The file of the table. `truncate` and a restore give it another. */
   readonly file?: string | undefined;
   /** The number of keys of a state. */
@@ -129,12 +131,28 @@ export async function openTable(
     );
     return name === 'outbox' ? undefined : noteDatabase(sql, name);
   });
-  if (formerConsumer !== undefined && name === 'messages')
-    report({
-      event: 'warning',
-      message: 'this database is a copy of another one, so its sink is a new consumer',
-      hint: `if the original has no sink any more, run \`quorumcast consumers delete ${visible(formerConsumer)}\``,
-    });
+  if (formerConsumer !== undefined && name === 'messages') report(newConsumer(formerConsumer));
+}
+
+/** The warning of a sink that has left this consumer to the original of its database. */
+export function newConsumer(former: string): BridgeEvent {
+  return {
+    event: 'warning',
+    message: 'this database is a copy of another one, so its sink is a new consumer',
+    hint: `if the original has no sink any more, run \`quorumcast consumers delete ${visible(former)}\``,
+  };
+}
+
+/** Returns `Notes.timeline`; undefined if the user may not ask. Until its next checkpoint a new primary has it only in the second place. */
+export async function timelineOf(sql: Sql): Promise<string | undefined> {
+  const [mayAsk] = await sql(`
+    select where has_function_privilege('pg_control_checkpoint()', 'execute')
+      and has_function_privilege('pg_control_recovery()', 'execute')`);
+  if (mayAsk === undefined) return undefined;
+  const [found] = await sql<{ timeline: string }>(`
+    select greatest(timeline_id, min_recovery_end_timeline)::text as timeline
+    from pg_control_checkpoint(), pg_control_recovery()`);
+  return found?.timeline;
 }
 
 /**

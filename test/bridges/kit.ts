@@ -21,7 +21,7 @@ export function postgresForFile(options = {}) {
   };
   return {
     isThere,
-    restart: () => server.restart(),
+    restart: (how = undefined) => server.restart(how),
     files: () => server.files,
     poolOf,
     /** A database can be copied only while nobody is connected to it. */

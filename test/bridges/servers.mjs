@@ -1,7 +1,15 @@
 // Real servers for tests and benchmarks: each on a free port of loopback, with its data in a temporary folder.
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chownSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { freePorts } from '../../dist/cli/ports.js';
@@ -103,9 +111,14 @@ export async function startPostgres({ durable = false, tls = false } = {}) {
     url: (database = 'postgres') => `postgres://app:${PASSWORD}@127.0.0.1:${port}/${database}`,
     /** `folder` has its socket. */
     files: { folder, certificate },
-    /** Crashes it, and starts it again. */
-    async restart() {
+    /** Crashes it, and starts it again; with `asBackup` on a new timeline, as a backup that is recovered. */
+    async restart({ asBackup = false, meanwhile = async () => undefined } = {}) {
       await end();
+      await meanwhile();
+      if (asBackup) {
+        appendFileSync(join(data, 'postgresql.conf'), "restore_command = 'false'\n");
+        writeFileSync(join(data, 'recovery.signal'), '');
+      }
       end = await start();
     },
     async stop() {

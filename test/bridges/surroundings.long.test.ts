@@ -130,6 +130,31 @@ describe.runIf(postgres.isThere)('a bridge', () => {
     expect(sinks()).toMatchObject([{ name: original.name, cursor: consumers[0].cursor }, { lag: 0 }]);
   });
 
+  test('keeps its consumer over a failover, and takes another in a recovered backup', async () => {
+    const { node, member, pool, value, sink } = await scene();
+    const sinks = () => node.consumers().filter(({ name }) => name.startsWith('postgres-'));
+    const send = () => node.broadcast('one more', { waitFor: 'ordered' });
+    const hasAll = async () =>
+      (await value('select max(index)::int from quorumcast.messages')) === node.status().order.ordered;
+    await send();
+    const { events, stop } = following(sinkToPostgres, pool, { member });
+    await until('it follows', hasAll);
+    const meanwhile = async () => {
+      await send();
+      await until('it waits', () => events.some(({ event }) => event === 'waiting'));
+    };
+    await postgres.restart({ asBackup: true, meanwhile });
+    await until('it goes on', hasAll);
+    await stop();
+    expect(await sink()).toEqual([]);
+    expect(sinks()).toHaveLength(1);
+
+    await postgres.restart({ asBackup: true });
+    await send();
+    expect((await sink()).filter(({ event }) => event === 'warning')).toHaveLength(1);
+    expect(sinks()).toMatchObject([{ lag: 1 }, { lag: 0 }]);
+  });
+
   test('names the row that a proxy refuses, and never calls one refused that was broadcast', async () => {
     const { url, node, member, pool, rows } = await scene();
     const limit = { bytes: 1_000 };
