@@ -25,6 +25,9 @@ import type {
 } from './node.ts';
 import { Condition } from './wait.ts';
 
+/** Callers choose the names of consumers, so only this many are reported after a recovery. */
+const FORGOTTEN_MAX = 1_000;
+
 /** Options of `Consumers`. */
 export interface ConsumersOptions {
   readonly log: DeliveryLog;
@@ -38,6 +41,8 @@ export interface ConsumersOptions {
   readonly backlogMessages: number | undefined;
   /** Called when a reader falls so far behind that it may soon be cut off. */
   readonly onSlow: (slow: NodeEvents['consumer:slow']) => void;
+  /** Called once for each consumer without a position that begins where a recovery has gone on, after this index of the order. */
+  readonly onForgotten?: ((consumer: string, index: number) => void) | undefined;
   /** Waits until there may be more. Default: awaits the promise. In virtual time it must advance the clock. */
   readonly wait?: ((more: Promise<void>) => Promise<void>) | undefined;
 }
@@ -54,6 +59,8 @@ export class Consumers {
   readonly #reads = new Map<string, Promise<StoredDelivery | undefined>>();
   readonly #readers = new OpenReaders();
   readonly #slow = new WeakSet<AnyReader>();
+  /** The consumers that `onForgotten` was called for. */
+  readonly #forgotten = new Set<string>();
   readonly #source: DeliverySource;
   #ended = false;
   #lost = 0;
@@ -131,6 +138,7 @@ export class Consumers {
     this.#check(options);
     const reader = new DeliveryReader(this.#source, options, this.#release);
     this.#readers.add(reader);
+    this.#reportForgotten(reader, options);
     return reader;
   }
 
@@ -139,7 +147,19 @@ export class Consumers {
     this.#check(options);
     const reader = new BatchReader(this.#source, options, this.#release);
     this.#readers.add(reader);
+    this.#reportForgotten(reader, options);
     return reader;
+  }
+
+  /** Nothing tells a new consumer from one whose position a recovery has forgotten, so this cannot be an error. */
+  #reportForgotten({ consumer, position }: AnyReader, { from }: DeliveriesOptions): void {
+    const recovery = this.#source.recoveries().at(-1);
+    if (recovery === undefined || consumer === undefined || from !== undefined) return;
+    const isAtRecovery = position === (this.#log.cursorLetter === 'o' ? recovery.index : 0);
+    if (!isAtRecovery || this.#log.consumers().has(consumer) || this.#forgotten.has(consumer)) return;
+    if (this.#forgotten.size >= FORGOTTEN_MAX) return;
+    this.#forgotten.add(consumer);
+    this.#options.onForgotten?.(consumer, recovery.index);
   }
 
   /** The delivered message sender#seq; undefined if it is not delivered here. @throws QuorumcastError ERR_CLOSED */

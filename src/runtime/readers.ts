@@ -43,6 +43,7 @@ export class Readers {
         recoveries: options.recoveries,
         backlogMessages: backlog,
         onSlow: (slow) => reporter.slow(slow),
+        onForgotten: (consumer, index) => reporter.positionForgotten(consumer, index),
         wait: clock.driven?.read,
       });
     this.store = store;

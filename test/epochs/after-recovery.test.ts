@@ -50,9 +50,27 @@ test('after a recovery all that was kept can be read, and cursors of what was lo
     'newer',
   );
 
-  // A member that joins later gives and takes the same cursors.
+  // A named consumer has lost its position, which the log says once.
+  await next.node('p0').ordered({ consumer: 'placed', from: lastKept }).return();
+  for (const _ of ['first', 'again']) await next.node('p0').ordered({ consumer: 'ledger' }).return();
+  expect(next.logged.filter(({ event }) => event === 'consumer.position-lost')).toMatchObject([
+    { consumer: 'ledger', hint: expect.stringContaining(`after index ${result.index}`) },
+  ]);
+
+  // A member that joins some epochs later gives and takes the same cursors from its beginning.
+  for (const _ of ['third', 'fourth', 'fifth']) {
+    await next.propose();
+    await next.ready();
+  }
+  for (const name of next.names)
+    next.tamper.set(name, (bytes, to, late) =>
+      to === 'q' && bytes[FRAME_HEADER_BYTES - 1] === FRAME_KIND.channel
+        ? void next.later(500, () => late(bytes))
+        : bytes,
+    );
   await next.replace('p3', 'q');
-  await next.until(() => next.hasChain('q'));
+  next.tamper.clear();
+  expect(next.node('q').status().recoveries).toHaveLength(1);
   await send(next, 'newest');
   const { cursor } = await first(next, next.node('p1').ordered({ from: ordered.cursor }));
   expect((await first(next, next.node('q').ordered({ from: cursor }))).text()).toBe('newest');

@@ -335,6 +335,15 @@ async function join(parts: Joining): Promise<void> {
         logger?.warn('epoch.not-joined', { reasons: lacking, hint: 'start the members that are away' });
       await pause(host.clock, HANDOVER_LOOK_MS);
     }
+    // Cursors name the last recovery. The wait has a limit, since nobody may have the old definitions.
+    for (
+      let waitedMs = 0;
+      keeper?.mayLackRecovery && waitedMs < HANDOVER_PATIENCE_MS;
+      waitedMs += HANDOVER_LOOK_MS
+    ) {
+      await pause(host.clock, HANDOVER_LOOK_MS);
+      check();
+    }
     if (wantsHistory) {
       const lossy = options.history === 'available';
       const owner = { cluster, member: cluster.member(self).name, logId: record.identity.logId };

@@ -198,6 +198,13 @@ export class RecordKeeper {
     return this.#options.chain.recoveries;
   }
 
+  /** Whether the last recovery, if there was one, may be among the definitions that are still missing. */
+  get mayLackRecovery(): boolean {
+    const { definitions, isCut, recoveries } = this.#options.chain;
+    const oldest = definitions.at(-1);
+    return recoveries.length === 0 && !isCut && oldest?.record !== undefined && oldest.previous !== undefined;
+  }
+
   /** Says what the handover that leads to the present epoch lacks, if it has done so for a while. */
   get reasons(): readonly string[] {
     if (this.#present === undefined || !this.#isChainLacking) return [];

@@ -149,19 +149,19 @@ function linesOf(
   const { node } = call.api;
   const before = sequence.count(node);
   const start = placeOf(node, sequence, options);
+  const isResumed = options.consumer !== undefined && options.from === undefined;
+  const placed = isResumed ? options : { ...options, from: cursorAt(node, sequence, start) };
   if (start >= before && waitMs === 0) {
     // There is nothing to read, but the name may be in use.
-    if (options.consumer !== undefined)
-      void sequence.read(node, { ...options, from: cursorAt(node, sequence, start) }).return?.();
+    if (options.consumer !== undefined) void sequence.read(node, placed).return?.();
     return nothing();
   }
   const deadline = new Deadline([signal], waitMs);
   if (start < before) deadline.stopClock();
   const gaps: DeliveryGap[] = [];
   const reader = sequence.read(node, {
-    ...options,
+    ...placed,
     onGap: (gap) => gaps.push(gap),
-    from: cursorAt(node, sequence, start),
     signal: deadline.signal,
   });
   const view = (delivery: Delivery): object => sequence.view(delivery, node.name);
