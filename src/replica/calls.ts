@@ -70,6 +70,8 @@ export class Calls {
   readonly #unconfirmed = new Map<Call, { readonly answer: Answer; readonly untilMs: number }>();
   /** The last entry from which on this member may differ from the others, until a quorum has it too. */
   #doubted: Entry | undefined;
+  /** The last such refusal of an own command, even if its caller has given up. Its cost may have paused this member alone. */
+  #ownDoubt: { readonly entry: Entry; readonly untilMs: number } | undefined;
   /** By id, in the order in which they were sent. */
   readonly #sent = new Map<string, Message>();
   #count = 0;
@@ -153,7 +155,7 @@ export class Calls {
   #takeHeld(): Call[] {
     const held = this.#held;
     // The cost of an unconfirmed refusal may have paused this member alone. Then the others have applied what it has put off.
-    if (this.#putOff.length > 0 && this.#unconfirmed.size > 0) return [];
+    if (this.#putOff.length > 0 && this.#ownDoubt !== undefined) return [];
     const room = this.#window - (this.#count - held.size - this.#outsideWindow.size);
     if (room < Math.min(held.size, LIST_COMMANDS)) return [];
     const all = [...this.#putOff.splice(0).filter((call) => held.delete(call)), ...held];
@@ -205,9 +207,13 @@ export class Calls {
   answer(id: string, position: number, answer: Answer): void {
     const call = this.#sent.get(id)?.calls[position];
     this.#window += 1;
+    const entry =
+      answer.outcome?.accepted === false && this.#doubted !== undefined ? answer.entry : undefined;
+    const doubt = entry && { entry, untilMs: this.#options.clock.nowMs() + CONFIRMATION_MS };
+    this.#ownDoubt = doubt ?? this.#ownDoubt;
     if (call === undefined || call.isSettled) return;
-    if (answer.outcome?.accepted === false && answer.entry !== undefined && this.#doubted !== undefined) {
-      this.#unconfirmed.set(call, { answer, untilMs: this.#options.clock.nowMs() + CONFIRMATION_MS });
+    if (doubt !== undefined) {
+      this.#unconfirmed.set(call, { answer, untilMs: doubt.untilMs });
       this.#outsideWindow.add(call);
     } else this.#resolve(call, answer);
   }
@@ -219,6 +225,15 @@ export class Calls {
     for (const [call, { answer, untilMs }] of this.#unconfirmed)
       if (answer.entry !== undefined && isShared(answer.entry)) this.#resolve(call, answer);
       else if (nowMs >= untilMs) this.#resolve(call, withoutConfirmation(answer));
+    const doubt = this.#ownDoubt;
+    if (doubt !== undefined && isShared(doubt.entry)) this.#ownDoubt = undefined;
+    else if (doubt !== undefined && nowMs >= doubt.untilMs) this.#giveUpPutOff(mayBeApplied());
+  }
+
+  /** The others may have applied the calls that this member has put off, so they are not sent again. */
+  #giveUpPutOff(error: QuorumcastError): void {
+    this.#ownDoubt = undefined;
+    for (const call of this.#putOff) if (call.command !== undefined) this.#reject(call, error);
   }
 
   /** The calls of an own message from this position on had no effect. They are held again. */
@@ -247,6 +262,7 @@ export class Calls {
   passedOver(error: QuorumcastError): void {
     // The fetched outcome log may have other entries in their places.
     for (const call of this.#unconfirmed.keys()) this.#reject(call, error);
+    if (this.#ownDoubt !== undefined) this.#giveUpPutOff(error);
     this.#doubted = undefined;
     const messages = [...this.#sent.values()];
     if (messages.length === 0) return;
@@ -312,6 +328,14 @@ function withoutConfirmation(answer: Answer): Answer {
   const { error } = outcome;
   const doubtful = error instanceof QuorumcastError ? withEffect(error, 'unknown') : unconfirmed(error);
   return { ...answer, outcome: { ...outcome, error: doubtful } };
+}
+
+function mayBeApplied(): QuorumcastError {
+  return new QuorumcastError('ERR_TIMEOUT', 'no quorum has confirmed that the command was put off', {
+    hint: 'the other members may have applied it: repeat it with its idempotency key',
+    definite: false,
+    retryable: true,
+  });
 }
 
 /** Returns the error with the `definite` that fits one call. */

@@ -19,9 +19,10 @@ function caller() {
   order.revise();
   const prng = new Prng(1);
   const sent = [];
+  let nowMs = 0;
   const calls = new Calls({
     order: { takesLists: true, send: async (payloads) => void sent.push(...payloads) },
-    clock: { driven: {}, nowMs: () => 0 },
+    clock: { driven: {}, nowMs: () => nowMs },
     random: (length) => prng.bytes(length),
     payloadBytes: () => 65_536,
     encoder: () => (member.machine.isPaused ? undefined : member.machine),
@@ -49,6 +50,9 @@ function caller() {
       await Promise.resolve();
       calls.release();
       for (const payload of sent.splice(0)) take(payload);
+    },
+    pass(ms) {
+      nowMs += ms;
     },
     resume: () => take(member.machine.resumeMessage(1 << 20)),
   };
@@ -107,4 +111,20 @@ test('what a stack overflow has put off is sent again only when the others have 
   calls.confirm(() => true);
   await apply();
   expect(await putOff).toBe('applied');
+});
+
+test.each([
+  ['the confirmation never comes', (calls) => calls.confirm(() => false), 'ERR_TIMEOUT'],
+  ['the member fetches a state', (calls) => calls.passedOver(PASSED_OVER), 'ERR_RETENTION'],
+])('what a stack overflow has put off is not sent again if %s', async (_, happen, code) => {
+  const { calls, sent, submit, apply, pass, resume } = caller();
+  submit(-1, 5);
+  const [putOff] = submit(0, 1);
+  await apply();
+  resume();
+  pass(10_000);
+  happen(calls);
+  calls.release();
+  expect(sent).toEqual([]);
+  expect(await putOff).toMatchObject({ code, definite: false });
 });
