@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../src/base/index.ts';
+import { serializeClusterDefinition } from '../../src/node/index.ts';
 import { REFUSED } from '../../src/node/reconfiguration/history/messages.ts';
 import { epochEndBytes, formatHandover, parseHandover } from '../../src/proof/index.ts';
 import { CRASH_WAYS } from '../../src/virtual/disk.ts';
@@ -110,6 +111,25 @@ test('peers replace a damaged handover, and a definition that lacks approvals', 
   await stage.run(['q']);
   expect(stage.events('epoch.damaged-file', 'q')).toHaveLength(2);
   expect(await stage.verified('q', 1)).toMatchObject({ index: 1 });
+});
+
+test('a member that joins keeps no false approval that a peer has added to a definition', async () => {
+  const stage = new VirtualEpochs(4);
+  await stage.run();
+  const second = await stage.propose();
+  await stage.ready();
+  const padded = serializeClusterDefinition(second.withApproval('mallory', new Uint8Array(64)));
+  let padding = 0;
+  for (const name of stage.names)
+    stage.bendAnswers(name, (part, ask) => {
+      if (ask !== 'definition' || !Buffer.from(part.bytes).includes('"epoch": 2,')) return part;
+      padding += 1;
+      return whole(part, padded);
+    });
+  await stage.propose({ cards: [stage.card('q')], without: ['p3'] });
+  stage.start('q');
+  await stage.until(() => stage.hasChain('q') && stage.node('q').chain()[1].definition.approvals.size === 4);
+  expect(padding).toBeGreaterThan(0);
 });
 
 test('members that have all lost the handover sign it again from their records', async () => {

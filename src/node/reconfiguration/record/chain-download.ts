@@ -118,9 +118,22 @@ export class ChainDownload {
     if (before === undefined || definition.recovered !== undefined) return true;
     if (!this.#isApproved.has(definition)) {
       const { approved, need } = verifyApprovals(before, definition);
-      this.#isApproved.set(definition, approved.length >= need);
+      this.#isApproved.set(
+        definition,
+        approved.length >= need && approved.length === definition.approvals.size,
+      );
     }
     return this.#isApproved.get(definition) === true;
+  }
+
+  /** The digest does not cover approvals, so a peer can add false ones. They can be told once the definition before is known. */
+  #withTrueApprovals(definition: ClusterDefinition): ClusterDefinition {
+    const before = definition.previous && this.#options.store.definition(toHex(definition.previous));
+    if (before === undefined) return definition;
+    const { approved } = verifyApprovals(before, definition);
+    const all = [...definition.approvals].filter(([name]) => approved.includes(name));
+    const approvals = Object.fromEntries(all.map(([name, approval]) => [name, toHex(approval)]));
+    return parseClusterDefinition(JSON.stringify({ ...definition.toJSON(), approvals }), 'cluster');
   }
 
   /** Returns whether the answer was of use. */
@@ -137,8 +150,9 @@ export class ChainDownload {
     }
     // A correct member may have been started with a copy that lacks approvals.
     const isSigned = verifySignatures(definition).signed.length === definition.members.length;
-    if (!isSigned || !this.#hasApprovals(definition)) return false;
-    store.addDefinition(definition);
+    const cleaned = this.#withTrueApprovals(definition);
+    if (!isSigned || !this.#hasApprovals(cleaned)) return false;
+    store.addDefinition(cleaned);
     onProgress();
     return true;
   }
