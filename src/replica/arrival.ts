@@ -6,9 +6,10 @@ import { type BeginningNote, BeginningTally, BeginningVoter, beginningNoteIn } f
 import { pinnedBytesMax } from './brake.ts';
 import type { PatientDisk } from './committer.ts';
 import { type Obstacle, obstacleToBeginning } from './first-start.ts';
-import { isCarriedOver } from './lineage.ts';
+import { beganAt } from './lineage.ts';
 import type { MachineMessages } from './machine/index.ts';
 import { isLostPlace, type OrderAccess } from './order-access.ts';
+import type { Standing } from './peer-messages.ts';
 import type { Peers } from './peers.ts';
 import type { Resumption } from './resumption.ts';
 import { encodeSaved, type Saved } from './saved.ts';
@@ -22,6 +23,8 @@ import { majorityOf } from './watch.ts';
 const LOOK_BACK = 4_096;
 /** It waits so long for members that have the machine, before it proposes to begin it. */
 const LISTEN_MS = 500;
+/** If a peer says that it has the machine, it waits this long instead: that peer may be able to prove its state. */
+const PROOF_WAIT_MS = 3_000;
 /** It keeps the order of at least this time for a seal that is yet to be offered. That is longer than its pauses between questions. */
 const RECENT_MS = 3_000;
 /** The bytes that count as one piece in the report of progress. */
@@ -41,6 +44,8 @@ export interface ArrivalOptions {
   readonly newcomer: MachineMessages | undefined;
   /** Whether it is no newcomer only because it had a state, which is gone. */
   readonly hadState?: boolean | undefined;
+  /** The outcome log that it had until now. */
+  readonly former: Pick<Standing, 'base' | 'began'> | undefined;
   /** What it has saved with its last vote, before a restart. */
   readonly vote: Saved | undefined;
   /** The seal must be at or after this index. */
@@ -170,7 +175,7 @@ export class Arrival {
   }
 
   async #download(signal: Signal): Promise<void> {
-    const { node, order, search, shelf, onProgress } = this.#options;
+    const { node, order, search, shelf, former, onProgress } = this.#options;
     const report = (progress: FetchProgress): void => {
       this.#progress = progress;
       onProgress(progress);
@@ -187,13 +192,14 @@ export class Arrival {
         const { offer, peers } = this.#target;
         const beforeLog = (order.first ?? 1) - 1;
         const { base, size, edge, index, version, now } = offer;
+        const isKnown = former?.base === base && former.began !== 'unknown';
         const saved: Saved = {
           index,
           log: { base, size, edge },
           seal: { version, now },
           gapUntil: index < beforeLog ? beforeLog : undefined,
           isUsed: true,
-          isAnew: isCarriedOver(this.#options.peers, base, this.#options.order.epoch.f) ? undefined : true,
+          began: isKnown ? former.began : beganAt(base, this.#options.peers, order.epoch.f),
           mayHaveVoted: true,
         };
         return { root: rootOf(offer), peers, meta: encodeSaved(saved, node.current.definition) };
@@ -276,9 +282,11 @@ export class Arrival {
       if (this.#ownVote === 'open') this.#withdraw();
       return;
     }
-    if (read < order.length - LOOK_BACK || nowMs - this.#sinceMs < LISTEN_MS) return;
+    const holders = peers.withLog(() => true).length;
+    if (read < order.length - LOOK_BACK || nowMs - this.#sinceMs < (holders > 0 ? PROOF_WAIT_MS : LISTEN_MS))
+      return;
     const { epoch } = order;
-    if (this.#hasBegun || this.doubters.length > 0 || peers.withLog(() => true).length > epoch.f) return;
+    if (this.#hasBegun || this.doubters.length > 0 || holders > epoch.f) return;
     if (this.obstacle !== undefined) return;
     const note = this.#voter.next(this.#tally.memory, epoch.number, nowMs);
     if (note === undefined) return;
@@ -320,5 +328,10 @@ export class Arrival {
 
 /** The note of an empty state that begins after this index. */
 export function savedAnew(index: number): Saved {
-  return { index, log: { base: index, size: 0, edge: '' }, isUsed: false, isAnew: index > 0 || undefined };
+  return {
+    index,
+    log: { base: index, size: 0, edge: '' },
+    isUsed: false,
+    began: index > 0 ? 'anew' : undefined,
+  };
 }

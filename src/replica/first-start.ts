@@ -21,15 +21,14 @@ export function obstacleToBeginning(node: Node, peers: Peers, machine: string): 
   if (definition.machines?.includes(machine) === true) return { kind: 'named' };
   const stateless = peers.withoutState;
   const members = peers.all.filter((peer) => !stateless.includes(peer));
-  return members.length === 0 || hasSameWitnesses(node) ? undefined : { kind: 'unconfirmed', members };
+  if (members.length === 0 || isFreshStart(definition)) return undefined;
+  const chain = node.chain().map((link) => link.definition);
+  return hasSameWitnesses(definition, chain) ? undefined : { kind: 'unconfirmed', members };
 }
 
 /** Whether the members have been the same since the order began, or since a definition last listed all machines. */
-function hasSameWitnesses(node: Node): boolean {
-  const present = node.current.definition;
-  if (isFreshStart(present)) return true;
-  const earlier = node.chain().map(({ definition }) => definition);
-  for (const definition of earlier.reverse()) {
+export function hasSameWitnesses(present: EpochDefinition, chain: readonly EpochDefinition[]): boolean {
+  for (const definition of chain.toReversed()) {
     if (!definition.ordered) return true;
     if (witnessesOf(definition) !== witnessesOf(present)) return false;
     if (isFreshStart(definition)) return true;

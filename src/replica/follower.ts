@@ -12,7 +12,7 @@ import { type Commit, Committer, type PatientDisk } from './committer.ts';
 import type { Batch, EpochMembers, LoggedLines, Machine, RulesWarning, Step } from './machine/index.ts';
 import { isLostPlace, type OrderAccess, type OrderedRun } from './order-access.ts';
 import type { OutcomeLog } from './outcome-log.ts';
-import type { SealOffer } from './peer-messages.ts';
+import type { Began, SealOffer } from './peer-messages.ts';
 import type { EarlierMessages } from './recorded-order.ts';
 import type { Diverged, Saved } from './saved.ts';
 import { type SealPacer, UNSEALED_MS_MAX } from './seal-pacer.ts';
@@ -92,7 +92,7 @@ export class Follower {
   #base: number | undefined;
   #nextLeaf: number;
   #isUsed: boolean;
-  #isAnew: true | undefined;
+  #began: Began;
   #mayHaveVoted: true | undefined;
   #diverged: Diverged | undefined;
   #isNoteDue = false;
@@ -114,7 +114,7 @@ export class Follower {
     this.#base = log.base;
     this.#nextLeaf = log.size;
     this.#isUsed = saved.isUsed;
-    this.#isAnew = saved.isAnew;
+    this.#began = saved.began;
     this.#mayHaveVoted = saved.mayHaveVoted;
     this.#diverged = saved.diverged;
     this.#committer = new Committer({
@@ -132,6 +132,11 @@ export class Follower {
   /** It has applied the order up to here. */
   get index(): number {
     return this.#index;
+  }
+
+  /** The index of the state with which it began. */
+  get startIndex(): number {
+    return this.#options.saved.index;
   }
 
   /** After a restart it continues here. */
@@ -175,9 +180,8 @@ export class Follower {
     return this.#isUsed;
   }
 
-  /** As in `Saved`. */
-  get isAnew(): true | undefined {
-    return this.#isAnew;
+  get began(): Began {
+    return this.#began;
   }
 
   /** Whether a note of this member may still count. A liar could complete that vote at any later time. */
@@ -434,7 +438,7 @@ export class Follower {
     const steps = this.machine.rebase(index);
     this.#base = index;
     this.#nextLeaf = 0;
-    this.#isAnew = undefined;
+    this.#began = undefined;
     this.#diverged = undefined;
     this.#committer.rebase(index);
     this.#take(steps, undefined, undefined);
@@ -485,7 +489,7 @@ export class Follower {
         tally,
         mayHaveVoted: this.#mayHaveVoted,
         isUsed: this.#isUsed,
-        isAnew: this.#isAnew,
+        began: this.#began,
         diverged: this.#diverged,
         rules: this.#options.rulesDigests.get(seal?.version ?? this.machine.version),
       },

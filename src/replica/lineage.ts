@@ -1,4 +1,5 @@
 // Tells a continuation of this member's state from another beginning of the machine: docs/protocols/state.md, "The beginning".
+import type { Began } from './peer-messages.ts';
 import type { Peers } from './peers.ts';
 
 /** A state that is in use at this member. Only an operator may replace it by a state of another beginning. */
@@ -9,18 +10,23 @@ export interface UsedState {
   readonly mayBeImported: boolean;
 }
 
-/** Whether a correct member says that the machine did not begin anew at this base. */
-export function isCarriedOver(peers: Peers, base: number, f: number): boolean {
-  return base === 0 || peers.withLog((other, isAnew) => other === base && !isAnew).length > f;
+/** How the outcome log with this base began, if f+1 peers say the same. */
+export function beganAt(base: number, peers: Peers, f: number): Began {
+  const isConfirmed = (how: Began): boolean =>
+    peers.withLog((other, began) => other === base && began === how).length > f;
+  if (base === 0 || isConfirmed(undefined)) return undefined;
+  return isConfirmed('anew') ? 'anew' : 'unknown';
 }
 
 /** Whether the outcome log with this base belongs to the same beginning as the state. */
 export function continues(state: UsedState, base: number, peers: Peers, f: number): boolean {
   if (base === state.base) return true;
-  return state.mayBeImported && base > (state.base ?? -1) && isCarriedOver(peers, base, f);
+  return state.mayBeImported && base > (state.base ?? -1) && beganAt(base, peers, f) === undefined;
 }
 
 /** The connected members that say that they have begun the machine anew since the beginning of the state. */
 export function begunAnewAt(state: UsedState, peers: Peers): readonly string[] {
-  return peers.withLog((base, isAnew) => base > (state.base ?? 0) && (isAnew || !state.mayBeImported));
+  return peers.withLog(
+    (base, began) => base > (state.base ?? 0) && (began === 'anew' || !state.mayBeImported),
+  );
 }

@@ -23,12 +23,17 @@ export type ProvenOffer = { readonly offer: SealOffer; readonly epoch: number } 
   | { readonly notes: readonly number[] }
 );
 
+/**
+ * How an outcome log began. `anew`: with the initial state, at a base other than 0. `unknown`: this member has got the state from
+ * elsewhere, and cannot tell. Undefined: the log began at index 0, or over a state that members had already.
+ */
+export type Began = 'anew' | 'unknown' | undefined;
+
 /** What a replica says of its state. One that starts, fetches or closes says none of this. */
 export interface Standing {
   /** The index after which its outcome log begins. */
   readonly base?: number | undefined;
-  /** The machine began at `base` with its initial state, or may have. Otherwise only the outcome log began there. */
-  readonly isAnew?: true | undefined;
+  readonly began?: Began;
   /** It has never had a state of this machine. */
   readonly isNew?: true | undefined;
   /** Its state comes from the file of an earlier release, and has no outcome log yet. */
@@ -64,7 +69,7 @@ export function decodePeerMessage(body: Uint8Array): PeerMessage | undefined {
   if (body.length > BYTES_MAX) return undefined;
   try {
     const fields = JSON.parse(String.fromCharCode(...body));
-    const { format, kind, runtime, base, asks, isNew, isAnew, isImported } = fields;
+    const { format, kind, runtime, base, asks, isNew, began, isImported } = fields;
     const { fresh, offers, id, sizes, roots } = fields;
     if (format !== FORMAT) return undefined;
     if (kind === 'hello' && isText(runtime, /^[\w.+-]{1,32}$/) && (base === undefined || isCount(base)))
@@ -74,7 +79,7 @@ export function decodePeerMessage(body: Uint8Array): PeerMessage | undefined {
         base,
         asks: asks === true,
         ...(isNew === true && { isNew }),
-        ...(isAnew === true && { isAnew }),
+        ...((began === 'anew' || began === 'unknown') && { began }),
         ...(isImported === true && { isImported }),
       };
     if (kind === 'want') return { kind, fresh: fresh === true };

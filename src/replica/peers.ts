@@ -1,6 +1,12 @@
 import { TokenBucket } from '../engine/index.ts';
 import type { Channel, Node } from '../runtime/index.ts';
-import { decodePeerMessage, encodePeerMessage, type PeerMessage, type Standing } from './peer-messages.ts';
+import {
+  type Began,
+  decodePeerMessage,
+  encodePeerMessage,
+  type PeerMessage,
+  type Standing,
+} from './peer-messages.ts';
 
 /** What a peer's messages may cost in a second. A question costs one for each root or offer that it asks for. */
 const COST_PER_SECOND = 256;
@@ -63,10 +69,10 @@ export class Peers {
   }
 
   /** The connected members whose outcome log begins at a base that `fits`. */
-  withLog(fits: (base: number, isAnew: boolean) => boolean): readonly string[] {
+  withLog(fits: (base: number, began: Began) => boolean): readonly string[] {
     return this.#channel.peers().filter((peer) => {
-      const { base, isAnew = false } = this.#hellos.get(peer) ?? {};
-      return base !== undefined && fits(base, isAnew);
+      const { base, began } = this.#hellos.get(peer) ?? {};
+      return base !== undefined && fits(base, began);
     });
   }
 

@@ -251,12 +251,12 @@ export class Replica implements HostedMachine {
   }
 
   get holding(): HostedMachine['holding'] {
-    if (this.#follower !== undefined) return this.#follower.isUsed ? 'used' : 'unused';
+    if (this.#follower !== undefined) return this.#follower.isUsed || this.isSigned ? 'used' : 'unused';
     return this.#arrival?.isNewcomer === true ? 'none' : 'unknown';
   }
 
-  get isCertified(): boolean {
-    return (this.#log?.certified ?? 0) > 0;
+  get isSigned(): boolean {
+    return (this.#log?.certified ?? 0) > 0 || this.#keeper?.kept !== undefined;
   }
 
   /** Undefined unless the store has a state that was in use. */
@@ -430,6 +430,7 @@ export class Replica implements HostedMachine {
       speaker: this.#speaker,
       newcomer: isNewcomer ? this.#messages : undefined,
       hadState,
+      former: this.#latest,
       vote,
       indexMin,
       isRepair,
@@ -552,7 +553,7 @@ export class Replica implements HostedMachine {
               node.reporter.warn({ code: 'machine-diverged', message, hint });
             },
           });
-    this.#peers.announce(base === undefined ? { isImported: true } : { base, isAnew: follower.isAnew });
+    this.#peers.announce(base === undefined ? { isImported: true } : { base, began: follower.began });
   }
 
   /** Returns what comes after a follower. @throws what ends the replica */
@@ -681,7 +682,8 @@ export class Replica implements HostedMachine {
     if (follower.recoveryWait !== undefined) {
       search.ask(nowMs, !this.#isStranded);
       const isPassed = search.trusted(index + 1) !== undefined;
-      return isPassed ? { isNewcomer: false, indexMin: index + 1 } : undefined;
+      // Only a liar may have that later seal, so the way back to the present one stays open.
+      return isPassed ? { isNewcomer: false, indexMin: follower.startIndex } : undefined;
     }
     this.#outdatedAt = isOutdated ? (this.#outdatedAt ?? index) : undefined;
     const indexMin = this.#outdatedAt ?? watch?.wantsSealsFrom;

@@ -63,7 +63,7 @@ export class Resumption implements EarlierMessages {
   /** Its note. */
   get saved(): Saved {
     const { index, log, seal } = this.#state;
-    return { index, log, seal, isUsed: true };
+    return { index, log, seal, isUsed: true, began: log?.base ? 'unknown' : undefined };
   }
 
   /** Whether this member's log still begins where the recovered epoch does. Otherwise that state leads nowhere here. */

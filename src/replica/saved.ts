@@ -6,7 +6,7 @@ import { isCount } from '../proof/index.ts';
 import type { Node } from '../runtime/index.ts';
 import type { TallyMemory } from './beginning.ts';
 import type { ImportedState } from './machine/index.ts';
-import type { SealOffer } from './peer-messages.ts';
+import type { Began, SealOffer } from './peer-messages.ts';
 
 /** A divergence that is not over. The outcome logs differ at `size`. */
 export interface Diverged extends Divergence {
@@ -32,8 +32,7 @@ export interface Saved {
   readonly hasMissed?: true | undefined;
   /** Whether correct members have used this state: then it is never dropped for an empty one. */
   readonly isUsed: boolean;
-  /** The machine began with its initial state at the base of `log`, which is not 0. It is also set if that is not known. */
-  readonly isAnew?: true | undefined;
+  readonly began?: Began;
   readonly diverged?: Diverged | undefined;
   /** A digest of this member's rules of the version in force. Absent in a fetched state, and in one of an earlier release. */
   readonly rules?: string | undefined;

@@ -136,16 +136,19 @@ export class SealSearch {
    * turns with theirs: see `tried`.
    */
   trusted(indexMin: number): Vouched | undefined {
-    const { order, node } = this.#options;
+    const { order, node, peers } = this.#options;
     const { first, epoch } = order;
     if (first === undefined) return undefined;
     const offered = this.best(Math.max(indexMin, first - 1), epoch.f + 1);
     const nowMs = node.ports.clock.nowMs();
     if (offered !== undefined || nowMs - (this.#sinceMs ?? nowMs) < PROOF_AFTER_MS) return offered;
     for (const answers of this.#answers.values()) this.#check(answers);
+    // A proof outlasts its outcome log, which a correct member may have left for a later one.
+    const isUsable = ({ base, index }: SealOffer): boolean =>
+      index >= indexMin && peers.withLog((other) => other > base).length <= epoch.f;
     const [next] = [...this.#answers]
       .flatMap(([peer, { proven, triedMs }]) =>
-        proven !== undefined && proven.index >= indexMin ? [{ peer, offer: proven, triedMs }] : [],
+        proven !== undefined && isUsable(proven) ? [{ peer, offer: proven, triedMs }] : [],
       )
       .sort((a, b) => a.triedMs - b.triedMs || b.offer.index - a.offer.index);
     return next && { offer: next.offer, peers: [next.peer] };

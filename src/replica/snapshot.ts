@@ -113,8 +113,8 @@ export function snapshotPiece({ sources }: Replica, root: Uint8Array, path: Path
 
 /** The note with which a store goes on from a snapshot. */
 export function noteOf({ index, log, seal }: Snapshot, definition: EpochDefinition): string {
-  const isAnew = log.base > 0 || undefined;
-  return encodeSaved({ index, log, seal, isUsed: true, isAnew, mayHaveVoted: true }, definition);
+  const began = log.base > 0 ? 'unknown' : undefined;
+  return encodeSaved({ index, log, seal, isUsed: true, began, mayHaveVoted: true }, definition);
 }
 
 function unusable(machine: string, why: string): QuorumcastError {

@@ -19,15 +19,15 @@ export interface Holdings {
  * docs/protocols/state.md. The node calls `update` whenever its own holdings may have changed.
  */
 export class Inventory {
+  /** This member's holdings; undefined while it has no order. */
+  readonly own: () => Holdings | undefined;
   readonly #channel: Channel;
-  readonly #own: () => Holdings | undefined;
   readonly #heard = new Map<string, Holdings>();
   readonly #everHeard = new Set<string>();
   #sent = '';
 
-  /** `own` returns undefined while this member has no order. */
   constructor(channels: Channels, own: () => Holdings | undefined) {
-    this.#own = own;
+    this.own = own;
     this.#channel = channels.open('machines', {
       linked: (peer) => {
         this.#heard.delete(peer);
@@ -44,7 +44,7 @@ export class Inventory {
 
   /** Sends this member's holdings to all peers if they have changed, and otherwise to those that are `newlyLinked`. */
   update(newlyLinked: readonly string[] = []): void {
-    const own = this.#own();
+    const own = this.own();
     if (own === undefined || Math.max(own.running.length, own.kept.length) > NAMES_MAX) return;
     const text = JSON.stringify({ format: FORMAT, ...own });
     const isChange = this.#sent !== '' && text !== this.#sent;

@@ -22,8 +22,11 @@ export interface HostedMachine {
    * `unknown`: it applies nothing at present, and may have a state.
    */
   readonly holding: 'none' | 'unused' | 'used' | 'unknown';
-  /** Whether a quorum has signed its outcome log. */
-  readonly isCertified: boolean;
+  /**
+   * Whether a quorum has signed its outcome log, or f+1 members a seal. Liars can complete a quorum for a client and withhold
+   * their signatures from the members.
+   */
+  readonly isSigned: boolean;
   status(): MachineStatus;
   /** The epoch is about to end. What it broadcasts at once is still ordered in it. */
   beforeEpochEnds(): void;

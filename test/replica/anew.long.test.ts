@@ -22,7 +22,7 @@ test('members that have voted and then fetch a state cannot be used to begin it 
   await scene.replicate([0, 3], counter());
   await scene.submit(0, 5);
   await scene.trim(scene.ids);
-  let isLost = (from, _) => from === 'p3';
+  let isLost = (from, frame) => from === 'p3' || frame.includes('"proven"');
   for (const { channels } of [scene.node(1), scene.node(2)]) {
     const take = channels.take.bind(channels);
     channels.take = (from, frame) => isLost(from, Buffer.from(frame)) || take(from, frame);

@@ -85,7 +85,7 @@ test('a liar can neither make a newcomer begin a machine anew, nor give it a sta
     kind === 'want' ? { kind: 'offers', offers: [offer, offer] } : undefined,
   );
   const begun = scene.begin(2, counter());
-  await scene.run(1_000);
+  await scene.run(4_000);
   const proposal = await scene.note(3, { propose: 'anew' });
   await scene.run(2_000);
   const read = scene.node(3).ordered({ from: `o${proposal}` });
@@ -215,4 +215,31 @@ test('a state that is gone at all members is begun anew only when their operator
   await scene.done(Promise.all(scene.ids.map((id) => scene.node(id).deleteConsumer('state-state'))));
   await scene.replicate(scene.ids, counter());
   expect(await scene.submit(1, 1)).toBe(1);
+});
+
+test('a holder that has lost its place takes a later outcome log only once f+1 peers say that it was carried over', async () => {
+  const scene = await Scene.open();
+  await scene.replicate([0], counter());
+  await scene.submit(0, 5);
+  await scene.done(scene.machines[0].close());
+  scene.stop([0]);
+  await scene.trim([1, 2, 3]);
+  await scene.start([0]);
+  await scene.trim([1, 0]);
+  const root = Buffer.alloc(32).toString('base64');
+  const offers = [{ base: 7, index: scene.ordered(), root, version: 1, now: 0, size: 0, edge: '' }];
+  const peers = [1, 2].map((id) =>
+    scene.impersonate(id, ({ kind }) => (kind === 'want' ? { kind: 'offers', offers } : undefined)),
+  );
+  scene.begin(0, counter()).catch(() => undefined);
+  const waitAfter = async (...said) => {
+    for (const [at, began] of said.entries())
+      peers[at].send('p0', { kind: 'hello', runtime: '0.0.0', base: 7, began });
+    await scene.run(3_000);
+    return scene.status(0).waitsFor[0].code;
+  };
+  await scene.run(1_000);
+  expect(await waitAfter('anew', undefined)).toBe('state');
+  expect(await waitAfter('unknown', undefined)).toBe('state');
+  expect(await waitAfter(undefined, undefined)).toBe('pieces');
 });

@@ -1,9 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { channelMessageIn, FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/index.ts';
 import { replicate } from '../../src/node/index.ts';
+import { nextCluster, parseClusterDefinition, signBallot } from '../../src/node/membership/cluster/index.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
-import { elect, propose } from '../epochs/votes-kit.ts';
+import { elect, propose, vote } from '../epochs/votes-kit.ts';
 import { counter } from './scene.ts';
 
 const range = (length) => Array.from({ length }, (_, at) => at);
@@ -36,12 +37,12 @@ function begin(stage, name) {
 
 const statusAt = (stage, name) => stage.node(name).status().machines[0];
 
-/** Lets a member say nothing about its machines. */
-function hide(stage, name) {
+/** Lets a member say nothing on these channels; by default, nothing about its machines. */
+function hide(stage, name, topics = ['machine/state', 'machines']) {
   stage.tamper.set(name, (bytes) => {
     const isChannel = bytes[FRAME_HEADER_BYTES - 1] === FRAME_KIND.channel;
     const topic = isChannel && channelMessageIn(bytes.subarray(FRAME_HEADER_BYTES), nativeSha256)?.topic;
-    return topic === 'machine/state' || topic === 'machines' ? undefined : bytes;
+    return topics.includes(topic) ? undefined : bytes;
   });
 }
 
@@ -158,4 +159,53 @@ test('a proposal names no machines while a member may be unable to read that', a
   expect((await stage.settle(stage.node('p0').propose({}))).changes).toEqual([]);
   const { changes } = await stage.settle(stage.node('p0').propose({ givenUp: ['p3'] }));
   expect(changes).toContain('the machine "state" is named: it cannot begin anew');
+});
+
+test('a machine counts as kept although a liar has submitted all commands and withholds its signatures', async () => {
+  const stage = await open(4);
+  hide(stage, 'p3', ['outcomes/state/0']);
+  await useCounter(stage, ['p3', 'p0', 'p1']);
+  expect(statusAt(stage, 'p0').outcomes.certified).toBe(0);
+  expect(stage.node('p2').inventory.of('p0').kept).toEqual(['state']);
+  const omitting = await propose(stage, 'p2', { machines: [] });
+  await expect(stage.settle(stage.node('p0').vote(omitting))).rejects.toThrow('does not name the machine');
+});
+
+test('a proposal names a machine that is stopped everywhere, until its consumers are deleted', async () => {
+  const stage = await open(4);
+  const machines = await useCounter(stage);
+  await stage.settle(Promise.all(machines.map((machine) => machine.close())));
+  const changes = async () => {
+    await stage.pass(500);
+    return (await stage.settle(stage.node('p0').propose({}))).changes;
+  };
+  expect(await changes()).toEqual(['the machine "state" is named: it cannot begin anew']);
+  await stage.settle(Promise.all(stage.names.map((name) => stage.node(name).deleteConsumer('state-state'))));
+  expect(await changes()).toEqual([]);
+});
+
+test('a definition without any list cannot drop a named machine that runs', async () => {
+  const stage = await open(4);
+  await useCounter(stage);
+  await elect(stage, {});
+  const { machines: _, ...unlisted } = nextCluster(stage.cluster, {}).toJSON();
+  const definition = JSON.stringify(unlisted);
+  const digest = Buffer.from(parseClusterDefinition(definition).digest).toString('hex');
+  const ballot = signBallot({ action: 'propose', digest, serial: 0, definition }, stage.key('p0'));
+  await expect(stage.settle(stage.node('p0').votes.cast(ballot))).rejects.toThrow(
+    'does not name the machine',
+  );
+});
+
+test('a complete list is not put into effect if a machine has begun since the members signed it', async () => {
+  const stage = await open(4);
+  stage.kill('p3');
+  await vote(stage, ['p1', 'p2'], await propose(stage, 'p0', { machines: [] }));
+  await stage.pass(2_000);
+  await useCounter(stage, ['p0', 'p1', 'p2']);
+  await stage.run(['p3']);
+  await stage.pass(5_000);
+  expect(stage.node('p0').cluster.epoch).toBe(1);
+  await elect(stage, {});
+  expect(stage.cluster.machines).toEqual(['state']);
 });

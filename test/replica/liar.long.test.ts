@@ -157,3 +157,23 @@ test('the clocks of one liar in each of two epochs do not add up, also at a memb
     machines.map(() => [now, { state: 'running', repairs: 0, waitsFor: [] }]),
   );
 });
+
+test('a liar that says that a carried state began anew cannot stop a member that is upgraded late', async () => {
+  const scene = await Scene.open();
+  const upgrade = async (id) => {
+    const index = await scene.say(0, { command: 0 });
+    const file = { quorumcast: 'state', version: 1, index, commands: 0, state: { total: 0 }, keys: [] };
+    await scene.done(scene.node(id).ports.storage.files.write('state.state.json', JSON.stringify(file)));
+    await scene.replicate([id], counter());
+    await scene.run(3_000);
+  };
+  await scene.trim([2]);
+  for (const id of [0, 3]) await upgrade(id);
+  await scene.done(scene.machines[3].close());
+  const hello = { kind: 'hello', runtime: '0.0.0', base: scene.status(0).outcomes.base, began: 'anew' };
+  scene.impersonate(3, ({ asks }) => (asks ? hello : undefined));
+  // Only p0 tells p2 that the state was carried over.
+  await scene.replicate([2], counter());
+  await upgrade(1);
+  expect(await scene.submit(1, 1)).toBe(1);
+});

@@ -196,3 +196,65 @@ test('what two liars of seven have offered does not count once the cluster has s
   await world.pass(1_000);
   expect([...waits]).toEqual(['state']);
 });
+
+/** Makes a member lose the messages of channels that `isLost` picks. */
+function lose({ channels }, isLost: (from: string, frame: Buffer) => boolean) {
+  const take = channels.take.bind(channels);
+  channels.take = (from, frame) => isLost(from, Buffer.from(frame)) || take(from, frame);
+}
+
+test('newcomers hear the proof of one holder before they vote with a liar to begin anew', async () => {
+  const scene = await Scene.open();
+  scene.stop([0, 3]);
+  await scene.start([0, 3], keeping(ALL));
+  await scene.trim([1, 2]);
+  await scene.replicate([0, 3], bank());
+  await scene.submit(0, { to: 'ann', amount: 5 });
+  await scene.run(3_000);
+  await scene.done(scene.machines[3].close());
+  let votes = 0;
+  void (async () => {
+    for await (const { payload } of scene.node(3).ordered({ from: 'now' }))
+      if (Buffer.from(payload).includes('anew')) votes += 1;
+  })().catch(() => undefined);
+  await scene.replicate([1, 2], bank());
+  expect([votes, scene.machines[1].query('balance', 'ann')]).toEqual([0, 5]);
+});
+
+test('the proof of a beginning that f+1 peers have left behind does not count', async () => {
+  const scene = await oneHolder();
+  const proof = await proofOf(scene, scene.node(3), 'p0');
+  await scene.done(scene.machines[0].close());
+  const later = [0, 1].map((id) => scene.impersonate(id, () => undefined, scene.ordered()));
+  answer(scene.node(3), () => [proof]);
+  scene.begin(2, bank()).catch(() => undefined);
+  await scene.run(5_000);
+  expect(waitOf(scene.node(2))).toBe('state');
+  later[0].send('p2', { kind: 'hello', runtime: '0.0.0' });
+  await scene.until(() => waitOf(scene.node(2)) === 'pieces', 5_000);
+});
+
+test('a member that has left its seal for a later one that only a liar proves comes back to it', async () => {
+  const scene = await Scene.open();
+  scene.stop([0]);
+  await scene.start([0], keeping(ALL));
+  await scene.replicate([0, 3], bank());
+  await scene.submit(0, { to: 'ann', amount: 1 });
+  await scene.run(3_000);
+  lose(scene.node(0), (from, frame) => from === 'p3' && frame.includes('outcomes/'));
+  await scene.submit(0, { to: 'ann', amount: 1 });
+  await scene.run(3_000);
+  const later = await proofOf(scene, scene.node(1), 'p3');
+  await scene.done(scene.machines[3].close());
+  await scene.trim([2]);
+  let isCutOff = true;
+  const recorded = scene.node(2).recorded.bind(scene.node(2));
+  scene.node(2).recorded = async (...args) => (isCutOff ? [] : recorded(...args));
+  const begun = scene.begin(2, bank());
+  await scene.until(() => scene.status(2)?.state === 'waiting');
+  answer(scene.node(3), () => [later]);
+  await scene.until(() => scene.status(2).state === 'fetching');
+  isCutOff = false;
+  await scene.done(begun, 20_000);
+  expect(scene.machines[2].query('balance', 'ann')).toBe(2);
+});

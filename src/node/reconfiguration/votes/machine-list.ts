@@ -5,7 +5,7 @@ import { QuorumcastError } from '../../platform/errors.ts';
 
 /** What a member knows about the machines of its cluster. */
 export interface KnownMachines {
-  /** Those that the definition in force names, those in use at this member, and those that f+1 members run. */
+  /** Those that the definition in force names, those in use at this member, and those that f+1 members run or keep. */
   readonly names: readonly string[];
   /** The members that may run a release that cannot read a definition with machines. */
   readonly unheard: readonly string[];
@@ -15,11 +15,15 @@ export function knownMachines({ current, machines, inventory, name }: Node): Kno
   const { definition } = current;
   const { ids, f } = definition.committee;
   const peers = ids.map((id) => definition.member(id).name).filter((peer) => peer !== name);
-  const lists = [machines.running, ...peers.map((peer) => inventory.of(peer)?.running ?? [])];
+  const lists = [inventory.own(), ...peers.map((peer) => inventory.of(peer))].map((holdings) =>
+    holdings === undefined ? [] : [...holdings.running, ...holdings.kept],
+  );
   const counts = new Map<string, number>();
   for (const list of lists) for (const one of new Set(list)) counts.set(one, (counts.get(one) ?? 0) + 1);
   const common = [...counts].flatMap(([one, count]) => (count > f ? [one] : []));
-  const own = machines.all.flatMap((machine) => (machine.holding === 'used' ? [machine.name] : []));
+  const own = machines.all.flatMap((machine) =>
+    machine.holding === 'used' || machine.isSigned ? [machine.name] : [],
+  );
   const recovered = definition.recovered?.machines.map((machine) => machine.name) ?? [];
   return {
     names: [...new Set([...(definition.machines ?? []), ...recovered, ...own, ...common])].sort(),
@@ -36,16 +40,21 @@ export function machinesToName(
 }
 
 /**
- * New members trust that a complete list lacks no machine, so the present ones check that before they vote or sign.
+ * New members trust that a complete list lacks no machine, and that no name is dropped later. The present members check both
+ * before they vote, sign, or put the change into effect.
  * @throws QuorumcastError ERR_CLUSTER_MISMATCH
  */
-export function requireAllMachines({ machines }: Node, next: ClusterDefinition): void {
-  if (!next.allMachines) return;
-  const omitted = machines.all.find(({ name, isCertified }) => isCertified && !next.machines?.includes(name));
+export function requireAllMachines({ machines, current }: Node, next: ClusterDefinition): void {
+  const isOmitted = (name: string): boolean =>
+    !next.machines?.includes(name) &&
+    (next.allMachines || current.definition.machines?.includes(name) === true);
+  const omitted = machines.all.find(({ name, isSigned }) => isSigned && isOmitted(name));
   if (omitted === undefined) return;
   throw new QuorumcastError(
     'ERR_CLUSTER_MISMATCH',
     `${next.shortDigest} does not name the machine "${omitted.name}", which runs at this member: its state could be lost`,
-    { hint: 'propose the change again, which names it; to drop a machine, first stop it at every member' },
+    {
+      hint: 'propose the change again at this member, which names it; to drop a machine, first stop it at every member',
+    },
   );
 }

@@ -404,7 +404,10 @@ export class Voting {
     const isAway = peers.some(({ name, connected }) => !connected && tally.remaining.includes(name));
     if (!tally.isCarried || tally.unready.length > 0 || isAway) return false;
     if (isAlone || decisions.isRefused) return true;
-    if (decisions.first === undefined) decisions.call(tally.definition);
+    if (decisions.first !== undefined) return false;
+    // A machine may have begun since this member signed.
+    requireAllMachines(this.#options.node, tally.definition);
+    decisions.call(tally.definition);
     return false;
   }
 
