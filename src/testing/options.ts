@@ -120,7 +120,8 @@ function membersOf(committee: Committee, form: BroadcastForm, limits: Limits): E
     epoch: EPOCH,
     digest,
     record: limits.ordered === true ? testRecord(name, digest, EPOCH, committee.n) : undefined,
-    orderVersion: ORDER_VERSION,
+    // The marks of later versions are longer than the smallest limit that a test cluster accepts.
+    orderVersion: limits.payloadBytes < markBytes(committee.n, true) ? 1 : ORDER_VERSION,
     shortDigest: '0000-0000-0000',
     committee,
     form,

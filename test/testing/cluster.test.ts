@@ -36,8 +36,10 @@ describe('a cluster in virtual time', () => {
   test('refuses limits in which no mark of the order fits, and only those', async () => {
     const create = (payloadBytes: number) => createTestCluster({ ordered: true, limits: { payloadBytes } });
     await expect(create(55)).rejects.toThrow('make it 88 or more');
-    const sent = await (await create(56)).node(0).broadcast('x');
-    expect(await sent.ordered()).toMatchObject({ index: 1 });
+    const { nodes } = await create(56);
+    for (let round = 0; round < 5; round += 1)
+      await Promise.all(nodes.map((node) => node.broadcast('x', { waitFor: 'ordered' })));
+    expect(await (await nodes[0].broadcast('x')).ordered()).toMatchObject({ index: 21 });
   });
 
   test('runs a program written for real nodes', async () => {
