@@ -354,4 +354,14 @@ describe('paths and methods', () => {
     expect(said()).toMatch(/^HTTP\/1\.1 431 /);
     await until(async () => (await ask(port, '/livez')).status === 200);
   });
+
+  test('so many headers that Node would drop the last ones get 431', async () => {
+    const { port } = await stand();
+    const headersOf = (length) => ({
+      host: 'localhost',
+      ...Object.fromEntries(Array.from({ length }, (_, at) => [`x-${at}`, '1'])),
+    });
+    expect((await ask(port, '/livez', { headers: headersOf(90) })).status).toBe(200);
+    expect((await ask(port, '/livez', { headers: headersOf(150) })).status).toBe(431);
+  });
 });

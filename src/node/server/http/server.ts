@@ -28,6 +28,9 @@ import { ResponseBudget } from './response-budget.ts';
 import type { Api } from './route.ts';
 import { ROUTES } from './routes/index.ts';
 
+/** A request has fewer headers than this. */
+const HEADERS_MAX = 100;
+
 /** Options of `startHttp`. */
 export interface HttpOptions {
   readonly node: QuorumcastNode;
@@ -170,6 +173,9 @@ export function serverOf(api: Api, check: TokenCheck | undefined, admission: Adm
     harden(outgoing);
     try {
       if (!admission.admit(incoming, outgoing)) return;
+      // Node drops further headers silently, and the last one may be a proxy's X-Forwarded-For.
+      if (incoming.rawHeaders.length >= 2 * HEADERS_MAX)
+        throw new HttpProblem(431, 'there are too many headers');
     } catch (error) {
       const problem = problemOf(error);
       logRefusal(logger, problem);
@@ -200,7 +206,7 @@ export function serverOf(api: Api, check: TokenCheck | undefined, admission: Adm
   // Node would answer an unknown `Expect` header itself, and no limit would see that request. HTTP allows ignoring the header.
   server.on('checkExpectation', onArrival);
   server.timeout = limits.idleTimeoutMs;
-  server.maxHeadersCount = 100;
+  server.maxHeadersCount = HEADERS_MAX;
   server.on('connection', (socket) => admission.connect(socket));
   answerBadSockets(server, turns);
   server.once('listening', () => {
