@@ -146,10 +146,10 @@ class Report {
     const style = level === 'ok' ? 'green' : level === 'warn' ? 'yellow' : 'red';
     const mark = this.#terminal.style(style, (level === 'fail' ? 'FAIL' : level).padEnd(4));
     const what = (subject === '' ? check : subject).padEnd(10);
-    const remedy = hint === '' ? '' : `\n                 -> ${hint}`;
+    const remedy = hint === '' ? '' : `\n-> ${hint}`;
     this.#terminal.emit(
       finding,
-      ` ${mark}  ${what} ${message.replaceAll('\n', '\n                 ')}${remedy}`,
+      ` ${mark}  ${what} ${(message + remedy).replaceAll('\n', '\n                 ')}`,
     );
   }
 
