@@ -76,11 +76,11 @@ const CASES: readonly Case[] = [
     alert,
     what: `the reason ${reason} if it lasts, but no other`,
     series: {
-      [`quorumcast_machine_waiting{instance="a",machine="bank",reason="${reason}"}`]: '1x20',
+      [`quorumcast_machine_waiting{instance="a",machine="bank",reason="${reason}",member="p3"}`]: '1x20',
       [`quorumcast_machine_waiting{instance="b",machine="bank",reason="${reason}"}`]: '1x2 stale',
       'quorumcast_machine_waiting{instance="c",machine="bank",reason="version"}': '1x20',
     },
-    at: { '1m': [], '3m': [{ instance: 'a', machine: 'bank', reason }] },
+    at: { '1m': [], '3m': [{ instance: 'a', machine: 'bank', reason, member: 'p3' }] },
   })),
   {
     alert: 'QuorumcastDown',
