@@ -64,7 +64,9 @@ export async function run(
     for (const { machine, reason } of failures) terminal.warn(`"${machine}" was not backed up: ${reason}`);
     const absent = backup.lacking.filter((name) => failures.every(({ machine }) => machine !== name));
     for (const name of absent)
-      terminal.warn(`"${name}" was not backed up: the definition names it, and this member does not run it`);
+      terminal.warn(
+        `"${name}" was not backed up: the definition names it, and this member does not run it. If it is retired, drop it with \`quorumcast cluster propose --without-machine ${name}\``,
+      );
     return failures.length + absent.length === 0 ? EXIT.ok : EXIT.failed;
   } catch (error) {
     if (signal.aborted) throw interrupted();
