@@ -47,7 +47,7 @@ interface Message {
   unsettled: number;
 }
 
-export interface CallsOptions {
+export interface PendingCallsOptions {
   readonly order: OrderAccess;
   readonly clock: NodeClock;
   readonly random: (length: number) => Uint8Array;
@@ -57,8 +57,8 @@ export interface CallsOptions {
 }
 
 /** The calls of `submit` and `sync` that wait. Those of one turn leave together. */
-export class Calls {
-  readonly #options: CallsOptions;
+export class PendingCalls {
+  readonly #options: PendingCallsOptions;
   #held = new Set<Call>();
   /** The calls that the machine has put off, in their order. They leave before those that are held. */
   #putOff: Call[] = [];
@@ -79,7 +79,7 @@ export class Calls {
   /** One call for many ids: each call to the system's generator costs more than a command. */
   #ids = '';
 
-  constructor(options: CallsOptions) {
+  constructor(options: PendingCallsOptions) {
     this.#options = options;
   }
 

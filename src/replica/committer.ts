@@ -40,15 +40,15 @@ export interface CommitterOptions {
   readonly onRebased: () => void;
   /** Nothing more is committed. */
   readonly onError: (error: unknown) => void;
-  readonly disk: PatientDisk;
+  readonly disk: RetryingDisk;
 }
 
 /** Repeats writes that fail for lack of room, until the replica closes. */
-export class PatientDisk {
+export class RetryingDisk {
   readonly #node: Node;
   readonly #onChange: () => void;
   #wake: (() => void) | undefined;
-  #isImpatient = false;
+  #hasGivenUp = false;
   /** The failure that it waits to end. */
   failure: QuorumcastError | undefined;
 
@@ -66,7 +66,7 @@ export class PatientDisk {
         return value;
       } catch (error) {
         const isPassing = error instanceof QuorumcastError && error.code === 'ERR_STORAGE_FAILED';
-        if (!isPassing || this.#isImpatient) throw error;
+        if (!isPassing || this.#hasGivenUp) throw error;
         this.#note(error);
       }
       await new Promise<void>((resolve) => {
@@ -84,7 +84,7 @@ export class PatientDisk {
 
   /** Lets a write that waits have one last try. */
   giveUp(): void {
-    this.#isImpatient = true;
+    this.#hasGivenUp = true;
     this.#wake?.();
   }
 }
@@ -201,7 +201,7 @@ export class Committer {
     const { log } = this.#options;
     let unpaused = 0;
     for (const waiting of items) {
-      if (unpaused >= RUN_ENTRIES_MAX) await this.#giveWay();
+      if (unpaused >= RUN_ENTRIES_MAX) await this.#yieldToEventLoop();
       unpaused %= RUN_ENTRIES_MAX;
       const item = await waiting;
       if (this.#isStopped) return;
@@ -214,7 +214,7 @@ export class Committer {
     }
   }
 
-  async #giveWay(): Promise<void> {
+  async #yieldToEventLoop(): Promise<void> {
     const { clock } = this.#options.node.ports;
     // A driven clock would not call back unless somebody waits.
     if (clock.driven === undefined) await new Promise<void>((resolve) => clock.soon(resolve));

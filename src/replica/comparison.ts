@@ -37,7 +37,7 @@ interface Standing {
  * Compares this member's outcome log with that of each peer. Cosignatures alone would not do: members whose writes differ seal at
  * different sizes, and members that all differ certify nothing. So each asks for the others' roots at its own size.
  */
-export class Comparison {
+export class LogComparison {
   readonly #log: ComparedLog;
   readonly #peers: Peers;
   readonly #clock: NodeClock;

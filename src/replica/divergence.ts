@@ -4,23 +4,23 @@ import { decodeOutcomeEntry } from '../proof/index.ts';
 import { type NodeClock, pause } from '../runtime/index.ts';
 import { type ByteString, fromByteString, USER_SPACE } from '../state/index.ts';
 import { aborter } from './abort.ts';
-import type { Comparison, Dissent } from './comparison.ts';
+import type { Dissent, LogComparison } from './comparison.ts';
 import { describeKey } from './machine/index.ts';
 import { differingPaths, isPiece, PARSED_PIECES_MAX } from './object-paths.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { Diverged } from './saved.ts';
 import type { SealSearch } from './seal-search.ts';
-import { rootOf, type Shelf } from './shelf.ts';
+import { rootOf, type SealStore } from './seal-store.ts';
 import type { StateDifference } from './types.ts';
 
 /** So long it looks for the keys that differ. */
 const KEYS_MS = 5_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 const KEYS_NAMED = 8;
 
 export interface Sources {
   readonly clock: NodeClock;
-  readonly shelf: Shelf;
+  readonly sealStore: SealStore;
   /** Somebody must keep it asking. */
   readonly search: SealSearch;
 }
@@ -30,20 +30,20 @@ export interface Sources {
  * @throws QuorumcastError ERR_ABORTED, ERR_CLOSED
  */
 export async function differingKeys(
-  { clock, shelf, search }: Sources,
+  { clock, sealStore, search }: Sources,
   wanted: { readonly members: readonly string[]; readonly indexMin: number; readonly limit: number },
   signal: Signal,
 ): Promise<StateDifference> {
-  for (; !signal.aborted; await pause(clock, LOOK_MS)) {
-    for (const own of shelf.offers.filter(({ index }) => index >= wanted.indexMin)) {
+  for (; !signal.aborted; await pause(clock, POLL_MS)) {
+    for (const own of sealStore.offers.filter(({ index }) => index >= wanted.indexMin)) {
       const [theirs] = search.all
         .filter(({ offer }) => offer.index === own.index)
         .map(({ offer, peers }) => ({ offer, peers: peers.filter((peer) => wanted.members.includes(peer)) }))
         .sort((a, b) => b.peers.length - a.peers.length);
-      const base = shelf.stateAt(own);
+      const base = sealStore.stateAt(own);
       if (theirs === undefined || theirs.peers.length === 0 || base === undefined) continue;
       const limit = wanted.limit + 2 * PARSED_PIECES_MAX;
-      const { keys, complete } = await shelf.transfer
+      const { keys, complete } = await sealStore.transfer
         .diff({ root: rootOf(theirs.offer), peers: theirs.peers, base, limit, signal })
         .catch((error: unknown) => {
           // This member's own view was released for a newer one.
@@ -52,7 +52,7 @@ export async function differingKeys(
         });
       if (keys.length === 0 && !complete) break;
       const pieces = keys.filter(isPiece);
-      const ours = shelf.stateAt(own);
+      const ours = sealStore.stateAt(own);
       const paths =
         complete && ours && pieces.length > 0 ? differingPaths(ours, pieces, wanted.limit + 1) : undefined;
       // Objects that differ only in the order of their fields have no such path.
@@ -85,7 +85,7 @@ function nameOf(key: ByteString): string {
 
 /** Finds where a dissent begins and which keys it concerns. What the others do not tell in time stays open. Never rejects. */
 export async function investigate(
-  sources: Sources & { readonly comparison: Comparison; readonly log: OutcomeLog; readonly f: number },
+  sources: Sources & { readonly comparison: LogComparison; readonly log: OutcomeLog; readonly f: number },
   dissent: Dissent,
   parent: Signal,
 ): Promise<Diverged> {

@@ -17,10 +17,10 @@ import {
 import { isCount } from '../proof/index.ts';
 import { encodeKey, type Key, type ProvenValue, USER_SPACE } from '../state/index.ts';
 import { aborter } from './abort.ts';
+import type { Applier } from './applier.ts';
 import { type Answer, withEffect } from './calls.ts';
-import { ClientDesk } from './client-desk.ts';
+import { ClientService } from './client-service.ts';
 import { differingKeys } from './divergence.ts';
-import type { Follower } from './follower.ts';
 import type { Machine, RangeOptions, StateEntry } from './machine/index.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
@@ -39,13 +39,13 @@ export class MachineHandle
   implements ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>
 {
   readonly name: string;
-  readonly clients: ClientDesk;
+  readonly clients: ClientService;
   readonly #replica: Replica;
 
   /** The signal closes it. */
   constructor(replica: Replica, signal: Signal | undefined) {
     this.name = replica.name;
-    this.clients = new ClientDesk(replica);
+    this.clients = new ClientService(replica);
     this.#replica = replica;
     // A state that cannot be saved is reported by the node.
     if (signal !== undefined)
@@ -55,7 +55,7 @@ export class MachineHandle
       );
   }
 
-  get #served(): Follower {
+  get #served(): Applier {
     const { served } = this.#replica;
     assert(served !== undefined, 'a handle is made once its replica has started');
     return served;
@@ -195,9 +195,9 @@ export class MachineHandle
     const { base = 0, outcomes } = this.#served;
     const isRecent = (offer: SealOffer): boolean => offer.base > base || offer.size + 1 >= outcomes;
     const read = () => {
-      const shelf = replica.sources?.shelf;
-      const offer = shelf?.offers.find(isRecent);
-      const state = offer && shelf?.stateAt(offer);
+      const sealStore = replica.sources?.sealStore;
+      const offer = sealStore?.offers.find(isRecent);
+      const state = offer && sealStore?.stateAt(offer);
       return offer && state && { offer, text: state.get(encoded), path: toBase64(state.prove(encoded)) };
     };
     const { offer, text, path } =
@@ -235,7 +235,7 @@ export class MachineHandle
     const cancel = node.ports.clock.after(DIFF_MS, () => ending.abort());
     if (signal?.aborted === true) ending.abort();
     try {
-      const recent = sources.shelf.offers.findLast(({ size }) => size + 1 >= this.#served.outcomes);
+      const recent = sources.sealStore.offers.findLast(({ size }) => size + 1 >= this.#served.outcomes);
       const wanted = { members: [member], indexMin: recent?.index ?? this.index, limit };
       return await replica.sealing(() => differingKeys(sources, wanted, ending.signal));
     } catch (error) {

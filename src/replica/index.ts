@@ -38,7 +38,7 @@ export { BLOCK_ENTRIES, blockBefore, checkBlock, encodeBlock, type OutcomeBlock 
 export { decodePeerMessage, encodePeerMessage, type PeerMessage, type SealOffer } from './peer-messages.ts';
 export { Replica, type ReplicaPlatform } from './replica.ts';
 export { outcomesOf } from './saved.ts';
-export { ownerOfStates } from './shelf.ts';
+export { ownerOfStates } from './seal-store.ts';
 export { lastCommit, noteOf, type Snapshot, snapshotPiece, takeSnapshot } from './snapshot.ts';
 export { decodeTransferMessage, encodeTransferMessage, loadState } from './transfer/index.ts';
 export type {

@@ -13,7 +13,7 @@ import {
   toByteString,
 } from '../state/index.ts';
 import type { Replica } from './replica.ts';
-import { rootOf } from './shelf.ts';
+import { rootOf } from './seal-store.ts';
 import { type Snapshot, signedOffer, snapshotOf } from './snapshot.ts';
 
 /** A member that stops under heavy load notes nothing, rather than take long to close. */
@@ -29,16 +29,16 @@ export interface LastSeal {
 export async function noteLastSeal(replica: Replica): Promise<void> {
   const { storage, platform } = replica.node.ports;
   if (storage.files === undefined || replica.node.current.definition.record === undefined) return;
-  const shelf = replica.sources?.shelf;
+  const sealStore = replica.sources?.sealStore;
   // Signatures from before the cluster had its record make no receipt, and nothing may wait here for new ones.
   replica.log?.review(false);
   const offer = signedOffer(replica);
-  if (shelf === undefined || offer === undefined) return;
+  if (sealStore === undefined || offer === undefined) return;
   const root = rootOf(offer);
-  const pieces = piecesLacking(shelf.store, root, (path) => shelf.transfer.piece(root, path));
+  const pieces = piecesLacking(sealStore.store, root, (path) => sealStore.transfer.piece(root, path));
   if (pieces === undefined) return;
   const snapshot = await snapshotOf(replica, offer, undefined);
-  const fields = { quorumcast: 'seal', version: 1, store: toHex(shelf.store.root), snapshot, pieces };
+  const fields = { quorumcast: 'seal', version: 1, store: toHex(sealStore.store.root), snapshot, pieces };
   await writeSealFile(storage.files, platform.sha256, fileOf(replica.name), fields);
 }
 

@@ -9,14 +9,14 @@ import {
 import { onAbort, QuorumcastError, reasonOf, type Signal, toHex } from '../base/index.ts';
 import type { Cancel, HostedMachine, Node } from '../runtime/index.ts';
 import { aborter } from './abort.ts';
-import { Announcer } from './announcer.ts';
-import { Arrival, savedAnew } from './arrival.ts';
-import { Calls } from './calls.ts';
+import { Applier, type Ending } from './applier.ts';
+import { PendingCalls } from './calls.ts';
 import { ClockWatch } from './clock-watch.ts';
-import { appendSeal, PatientDisk } from './committer.ts';
+import { appendSeal, RetryingDisk } from './committer.ts';
+import { ControlScheduler } from './control-scheduler.ts';
+import { ControlSender } from './control-sender.ts';
 import { divergedError, divergenceText, type Sources } from './divergence.ts';
 import { editedWarning, rulesDigests } from './edited-rules.ts';
-import { type Ending, Follower } from './follower.ts';
 import { noteLastSeal } from './last-seal.ts';
 import { begunAnewAt, continues, type UsedState } from './lineage.ts';
 import {
@@ -47,10 +47,10 @@ import {
 import { SealKeeper } from './seal-keeper.ts';
 import { SealPacer } from './seal-pacer.ts';
 import { SealSearch } from './seal-search.ts';
-import { rootOf, Shelf } from './shelf.ts';
+import { rootOf, SealStore } from './seal-store.ts';
 import { SignatureChecks } from './signature-checks.ts';
-import { Speaker } from './speaker.ts';
-import { DivergenceWatch, Repairs } from './watch.ts';
+import { StateFetcher, savedAnew } from './state-fetcher.ts';
+import { DivergenceWatch, RepairCounter } from './watch.ts';
 
 const TICK_MS = 100;
 
@@ -78,7 +78,7 @@ interface Start {
 }
 
 /** The state that a replica has to get from its peers. */
-interface Need {
+interface FetchRequest {
   readonly isNewcomer: boolean;
   readonly hadState?: boolean;
   readonly vote?: Saved;
@@ -88,13 +88,13 @@ interface Need {
 }
 
 /**
- * One state machine at one member, from its start to its end. It alternates between two phases: a `Follower` applies the order to
- * a state, and an `Arrival` gets another state when there is none, or none that can go on.
+ * One state machine at one member, from its start to its end. It alternates between two phases: a `Applier` applies the order to
+ * a state, and an `StateFetcher` gets another state when there is none, or none that can go on.
  */
 export class Replica implements HostedMachine {
   readonly name: string;
   readonly node: Node;
-  readonly calls: Calls;
+  readonly calls: PendingCalls;
   readonly signatures: SignatureChecks;
   /** Notified when its phase changes, and of each seal. */
   readonly changed = new Condition();
@@ -103,34 +103,34 @@ export class Replica implements HostedMachine {
   readonly #messages: MachineMessages;
   readonly #peers: Peers;
   readonly #search: SealSearch;
-  readonly #speaker: Speaker;
-  readonly #disk: PatientDisk;
+  readonly #sender: ControlSender;
+  readonly #disk: RetryingDisk;
   readonly #clocks: ClockWatch;
   readonly #pacer = new SealPacer();
-  readonly #repairs = new Repairs();
+  readonly #repairs = new RepairCounter();
   readonly #ending = aborter();
   readonly #stopTicks: Cancel;
   readonly #running: Promise<void>;
-  #shelf: Shelf | undefined;
+  #sealStore: SealStore | undefined;
   #log: OutcomeLog | undefined;
   /** Present if the cluster was recovered with this machine. */
   #resumption: Resumption | undefined;
-  #arrival: Arrival | undefined;
-  #follower: Follower | undefined;
+  #fetcher: StateFetcher | undefined;
+  #applier: Applier | undefined;
   #watch: DivergenceWatch | undefined;
-  #announcer: Announcer | undefined;
+  #scheduler: ControlScheduler | undefined;
   #keeper: SealKeeper | undefined;
-  /** Why the present follower makes way. */
-  #need: Need | undefined;
-  /** The last follower that was current. Programs read its state until the next one has come as far. */
-  #served: Follower | undefined;
-  /** The last follower, also after its end, for as long as the store has its state. */
-  #latest: Follower | undefined;
+  /** Why the present applier makes way. */
+  #fetchRequest: FetchRequest | undefined;
+  /** The last applier that was current. Programs read its state until the next one has come as far. */
+  #served: Applier | undefined;
+  /** The last applier, also after its end, for as long as the store has its state. */
+  #latest: Applier | undefined;
   /** What the peers were last told about this machine. */
   #toldHolding: Replica['holding'] | undefined;
   /** The number of callers that wait for a seal. */
   #sealWaiters = 0;
-  /** Where the follower stood when it saw that the others have a later outcome log. */
+  /** Where the applier stood when it saw that the others have a later outcome log. */
   #outdatedAt: number | undefined;
   #divergence: Divergence | undefined;
   #reported: MachineState = 'starting';
@@ -159,7 +159,7 @@ export class Replica implements HostedMachine {
       order: this.#order,
       messages: this.#messages,
       machine: rules.name,
-      base: () => this.#follower?.base,
+      base: () => this.#applier?.base,
     });
     this.#peers = new Peers(node, rules.name, platform.runtime, (from, message) =>
       this.#receive(from, message),
@@ -172,10 +172,10 @@ export class Replica implements HostedMachine {
       messages: this.#messages,
       signal: this.#ending.signal,
     });
-    this.#speaker = new Speaker(this.#order, clock);
-    this.#disk = new PatientDisk(node, () => this.#review());
+    this.#sender = new ControlSender(this.#order, clock);
+    this.#disk = new RetryingDisk(node, () => this.#review());
     this.#clocks = new ClockWatch(node.name, clock);
-    this.calls = new Calls({
+    this.calls = new PendingCalls({
       order: this.#order,
       clock,
       random: node.ports.platform.random,
@@ -189,7 +189,7 @@ export class Replica implements HostedMachine {
 
   /** Why calls are refused; undefined while it works, and after a clean end. */
   get failed(): QuorumcastError | undefined {
-    const diverged = this.#follower?.diverged;
+    const diverged = this.#applier?.diverged;
     return (
       this.#failed ?? (diverged && divergedError(this.name, diverged, this.#watch?.remedy ?? 'undecided'))
     );
@@ -200,14 +200,14 @@ export class Replica implements HostedMachine {
     return this.failed ?? (this.#ending.signal.aborted ? closed(this.name) : undefined);
   }
 
-  /** The follower whose state programs see. Undefined until `whenStarted` resolves. */
-  get served(): Follower | undefined {
+  /** The applier whose state programs see. Undefined until `whenStarted` resolves. */
+  get served(): Applier | undefined {
     return this.#served;
   }
 
-  /** Whether that follower is at work, and so its store holds its state. */
+  /** Whether that applier is at work, and so its store holds its state. */
   get isCurrent(): boolean {
-    return this.#served !== undefined && this.#served === this.#follower;
+    return this.#served !== undefined && this.#served === this.#applier;
   }
 
   get log(): OutcomeLog | undefined {
@@ -216,7 +216,9 @@ export class Replica implements HostedMachine {
 
   /** What a comparison of keys reads. */
   get sources(): Sources | undefined {
-    return this.#shelf && { clock: this.node.ports.clock, shelf: this.#shelf, search: this.#search };
+    return (
+      this.#sealStore && { clock: this.node.ports.clock, sealStore: this.#sealStore, search: this.#search }
+    );
   }
 
   /** Fires at its end. */
@@ -225,34 +227,34 @@ export class Replica implements HostedMachine {
   }
 
   get pinned(): number | undefined {
-    const follower = this.#follower;
-    if (follower === undefined) return this.#arrival?.pinned;
+    const applier = this.#applier;
+    if (applier === undefined) return this.#fetcher?.pinned;
     if (this.#disk.failure !== undefined || this.#isStranded) return undefined;
-    const isDurable = this.node.ports.storage.files !== undefined && follower.machine.unsavable === undefined;
-    return isDurable ? follower.committed : follower.index;
+    const isDurable = this.node.ports.storage.files !== undefined && applier.machine.unsavable === undefined;
+    return isDurable ? applier.committed : applier.index;
   }
 
   /** Whether nobody gives the messages after a fetched state. That can last, so it must hold back neither log nor member. */
   get #isStranded(): boolean {
-    return this.#follower?.recoveryWait !== undefined && this.#resumption?.wait === undefined;
+    return this.#applier?.recoveryWait !== undefined && this.#resumption?.wait === undefined;
   }
 
   get isBraking(): boolean {
-    const follower = this.#follower;
-    if (follower === undefined || this.#disk.failure !== undefined || this.#isStranded) return false;
-    return follower.isBraking;
+    const applier = this.#applier;
+    if (applier === undefined || this.#disk.failure !== undefined || this.#isStranded) return false;
+    return applier.isBraking;
   }
 
   get isBusy(): boolean {
     if (this.#ending.signal.aborted) return false;
     const isAwaited =
       this.#isReordering || this.#sealWaiters > 0 || this.calls.isHolding || this.#pacer.isUrgent;
-    return isAwaited || this.#arrival !== undefined || this.#watch?.isInvestigating === true;
+    return isAwaited || this.#fetcher !== undefined || this.#watch?.isInvestigating === true;
   }
 
   get holding(): HostedMachine['holding'] {
-    if (this.#follower !== undefined) return this.#follower.isUsed || this.isSigned ? 'used' : 'unused';
-    return this.#arrival?.isNewcomer === true ? 'none' : 'unknown';
+    if (this.#applier !== undefined) return this.#applier.isUsed || this.isSigned ? 'used' : 'unused';
+    return this.#fetcher?.isNewcomer === true ? 'none' : 'unknown';
   }
 
   get isSigned(): boolean {
@@ -277,7 +279,7 @@ export class Replica implements HostedMachine {
   /** Has seals made until `work` is settled. */
   async sealing<Value>(work: () => Promise<Value>): Promise<Value> {
     this.#sealWaiters += 1;
-    this.#speak();
+    this.#sendControlMessages();
     try {
       return await work();
     } finally {
@@ -309,7 +311,7 @@ export class Replica implements HostedMachine {
 
   crash(): void {
     this.#isCrashed = true;
-    this.#follower?.crash();
+    this.#applier?.crash();
     this.#end();
     this.#leave();
   }
@@ -332,11 +334,12 @@ export class Replica implements HostedMachine {
   async #run(): Promise<void> {
     const { signal } = this.#ending;
     try {
-      this.#shelf = await Shelf.open(this.node, this.name, false);
-      this.#log = await OutcomeLog.open(this.node, this.name, this.#shelf.store);
-      let next = await this.#first(this.#shelf);
+      this.#sealStore = await SealStore.open(this.node, this.name, false);
+      this.#log = await OutcomeLog.open(this.node, this.name, this.#sealStore.store);
+      let next = await this.#first(this.#sealStore);
       while (!signal.aborted && this.node.state !== 'closed')
-        next = 'saved' in next ? await this.#after(await this.#follow(next)) : await this.#arrive(next);
+        next =
+          'saved' in next ? await this.#after(await this.#runApplier(next)) : await this.#fetchState(next);
     } catch (cause) {
       const error = cause instanceof QuorumcastError ? cause : internal(this.name, cause);
       if (!signal.aborted) [this.#failed, this.#thrown] = [error, cause];
@@ -350,8 +353,8 @@ export class Replica implements HostedMachine {
     this.#failed ??= this.failed ?? this.#unsaved;
     this.#end();
     this.#stopTicks();
-    this.#follower = undefined;
-    this.#arrival = undefined;
+    this.#applier = undefined;
+    this.#fetcher = undefined;
     this.#watch = undefined;
     this.node.machines.release();
     this.calls.rejectAll(this.#failed ?? closed(this.name));
@@ -363,11 +366,11 @@ export class Replica implements HostedMachine {
     this.#peers.close();
     // Without the note a backup of the data directory is only unsigned.
     if (!this.#isCrashed && this.#thrown === undefined) await noteLastSeal(this).catch(() => undefined);
-    await Promise.allSettled([this.#log?.close(), this.#shelf?.close()]);
+    await Promise.allSettled([this.#log?.close(), this.#sealStore?.close()]);
   }
 
   /** Finds what to begin with: the store, the file of an earlier release, the first message of the order, or the peers. */
-  async #first({ store }: Shelf): Promise<Start | Need> {
+  async #first({ store }: SealStore): Promise<Start | FetchRequest> {
     const order = this.#order;
     while (order.first === undefined && !this.#ending.signal.aborted) await this.changed.wait();
     await this.#awaitOwnMessages();
@@ -414,20 +417,20 @@ export class Replica implements HostedMachine {
   }
 
   #saved(): Saved | undefined {
-    return decodeSaved(this.#shelf?.store.meta ?? '', this.name, this.node.current.definition);
+    return decodeSaved(this.#sealStore?.store.meta ?? '', this.name, this.node.current.definition);
   }
 
-  async #arrive({ isNewcomer, hadState, vote, indexMin, isRepair }: Need): Promise<Start> {
-    const shelf = this.#shelf as Shelf;
-    this.#arrival = new Arrival({
+  async #fetchState({ isNewcomer, hadState, vote, indexMin, isRepair }: FetchRequest): Promise<Start> {
+    const sealStore = this.#sealStore as SealStore;
+    this.#fetcher = new StateFetcher({
       node: this.node,
       name: this.name,
       order: this.#order,
-      shelf,
+      sealStore,
       disk: this.#disk,
       peers: this.#peers,
       search: this.#search,
-      speaker: this.#speaker,
+      sender: this.#sender,
       newcomer: isNewcomer ? this.#messages : undefined,
       hadState,
       former: this.#latest,
@@ -440,34 +443,34 @@ export class Replica implements HostedMachine {
     });
     if (isNewcomer) this.#peers.announce({ isNew: true });
     this.#review();
-    this.#arrival.tick(this.node.ports.clock.nowMs());
-    const begins = await this.#arrival.run();
-    if (begins !== undefined) return this.#beginAfter(begins, shelf.store.partial);
+    this.#fetcher.tick(this.node.ports.clock.nowMs());
+    const begins = await this.#fetcher.run();
+    if (begins !== undefined) return this.#beginAfter(begins, sealStore.store.partial);
     this.calls.passedOver(passedOver(this.name));
     return { saved: this.#saved() as Saved };
   }
 
-  async #follow({ saved, imported }: Start): Promise<Ending> {
+  async #runApplier({ saved, imported }: Start): Promise<Ending> {
     const { node, rules, platform } = this.#options;
-    const [shelf, log] = [this.#shelf as Shelf, this.#log as OutcomeLog];
-    const { store } = shelf;
+    const [sealStore, log] = [this.#sealStore as SealStore, this.#log as OutcomeLog];
+    const { store } = sealStore;
     const position = saved.log;
     if (position !== undefined) await this.#disk.write(() => log.continueAt(position));
     const offer = appendSeal(log, saved, store.root);
-    if (offer !== undefined) shelf.add(offer);
+    if (offer !== undefined) sealStore.add(offer);
     const recovered = this.#resumption;
     const resumption =
       recovered?.isInReach === true && saved.index <= recovered.ordered ? recovered : undefined;
-    if (offer === undefined && saved.index === resumption?.index) shelf.transfer.offer(store.view());
+    if (offer === undefined && saved.index === resumption?.index) sealStore.transfer.offer(store.view());
     const [order, messages] = [this.#order, this.#messages];
-    const keeper = await SealKeeper.open({ node, order, machine: this.name, messages, shelf, log });
+    const keeper = await SealKeeper.open({ node, order, machine: this.name, messages, sealStore, log });
     const gap =
       saved.gapUntil === undefined ? undefined : new LogGap(node, this.#peers, () => (order.first ?? 1) - 1);
     // Nothing else names the cluster through all its epochs.
     const origin = `${node.cluster.name}/${this.name}`;
     const digests = rulesDigests(rules, platform);
     const rulesLog = new RulesLog(node, this.name);
-    const follower = new Follower({
+    const applier = new Applier({
       node,
       order: this.#order,
       store,
@@ -490,49 +493,49 @@ export class Replica implements HostedMachine {
       resumption: resumption ?? gap,
       signal: this.#ending.signal,
       digest: this.#options.platform.digest,
-      onProgress: () => this.#progressed(follower),
+      onProgress: () => this.#progressed(applier),
       onCommitted: (sealed) => {
-        if (sealed !== undefined) shelf.add(sealed);
+        if (sealed !== undefined) sealStore.add(sealed);
         this.changed.notify();
       },
       onRebased: () => {
-        shelf.withdraw();
-        this.#compare(follower);
+        sealStore.withdraw();
+        this.#compare(applier);
       },
-      onNote: (...note) => keeper.hear(...note),
+      onNote: (...note) => keeper.receive(...note),
       onWarning: (warning) => this.#warn(warning),
       onLog: (logged, index) => rulesLog.write(logged, index),
     });
-    const { version } = follower.machine;
+    const { version } = applier.machine;
     if (saved.rules !== undefined && saved.rules !== (digests.get(version) ?? saved.rules))
       this.#warn(editedWarning(this.name, version));
-    this.#follower = follower;
+    this.#applier = applier;
     this.#keeper = keeper;
-    this.#latest = follower;
-    this.#arrival = undefined;
+    this.#latest = applier;
+    this.#fetcher = undefined;
     this.#divergence = saved.diverged ?? this.#divergence;
     this.#outdatedAt = undefined;
     this.#search.end();
-    this.#compare(follower);
-    const announcer = new Announcer({
+    this.#compare(applier);
+    const scheduler = new ControlScheduler({
       node,
       name: this.name,
-      follower,
-      speaker: this.#speaker,
+      applier,
+      sender: this.#sender,
       pacer: this.#pacer,
       peers: this.#peers,
       messages: this.#messages,
     });
-    this.#announcer = announcer;
-    const ending = await follower.run();
-    announcer.close();
+    this.#scheduler = scheduler;
+    const ending = await applier.run();
+    scheduler.close();
     this.#keeper = undefined;
     if (ending.kind === 'closed' && !this.#isCrashed) await keeper.close();
     return ending;
   }
 
-  /** Compares the outcome log that the follower has now, or works towards one. */
-  #compare(follower: Follower): void {
+  /** Compares the outcome log that the applier has now, or works towards one. */
+  #compare(applier: Applier): void {
     const { node, name } = this;
     const [sources, log] = [this.sources as Sources, this.#log as OutcomeLog];
     const { base } = log;
@@ -542,7 +545,7 @@ export class Replica implements HostedMachine {
         ? undefined
         : new DivergenceWatch({
             ...sources,
-            follower,
+            applier,
             log,
             base,
             peers: this.#peers,
@@ -553,58 +556,58 @@ export class Replica implements HostedMachine {
               node.reporter.warn({ code: 'machine-diverged', message, hint });
             },
           });
-    this.#peers.announce(base === undefined ? { isImported: true } : { base, began: follower.began });
+    this.#peers.announce(base === undefined ? { isImported: true } : { base, began: applier.began });
   }
 
-  /** Returns what comes after a follower. @throws what ends the replica */
-  async #after(ending: Ending): Promise<Start | Need> {
-    const follower = this.#follower as Follower;
-    const [shelf, log] = [this.#shelf as Shelf, this.#log as OutcomeLog];
-    const need = this.#need ?? { isNewcomer: false, indexMin: follower.index };
-    this.#need = undefined;
+  /** Returns what comes after a applier. @throws what ends the replica */
+  async #after(ending: Ending): Promise<Start | FetchRequest> {
+    const applier = this.#applier as Applier;
+    const [sealStore, log] = [this.#sealStore as SealStore, this.#log as OutcomeLog];
+    const request = this.#fetchRequest ?? { isNewcomer: false, indexMin: applier.index };
+    this.#fetchRequest = undefined;
     this.#watch?.close();
     if (ending.kind === 'failed') throw ending.error;
     if (ending.kind === 'closed') {
       this.#end();
-      this.#unsaved = follower.index > follower.committed ? follower.machine.unsavable : undefined;
-      return need;
+      this.#unsaved = applier.index > applier.committed ? applier.machine.unsavable : undefined;
+      return request;
     }
-    if (ending.kind === 'anew' && follower.isUsed) throw begunAnew(this.name);
-    this.#follower = undefined;
+    if (ending.kind === 'anew' && applier.isUsed) throw begunAnew(this.name);
+    this.#applier = undefined;
     this.#watch = undefined;
     this.#peers.announce({});
-    shelf.withdraw();
+    sealStore.withdraw();
     log.suspend();
-    const { diverged } = follower;
+    const { diverged } = applier;
     if (diverged !== undefined)
       await this.#disk.write(() => log.keepOnly(diverged.at ? diverged.size - 1 : 0));
-    return ending.kind === 'anew' ? this.#beginAfter(ending.index, true) : need;
+    return ending.kind === 'anew' ? this.#beginAfter(ending.index, true) : request;
   }
 
   /** Begins with the initial state. `discards`: the store has keys of another. */
   async #beginAfter(index: number, discards: boolean): Promise<Start> {
     if (discards) {
-      await this.#shelf?.close();
-      this.#shelf = await Shelf.open(this.node, this.name, true);
+      await this.#sealStore?.close();
+      this.#sealStore = await SealStore.open(this.node, this.name, true);
     }
-    const { store } = this.#shelf as Shelf;
+    const { store } = this.#sealStore as SealStore;
     const saved = savedAnew(index);
     await this.#disk.write(() => store.commit(new Map(), encodeSaved(saved, this.node.current.definition)));
     return { saved };
   }
 
-  #progressed(follower: Follower): void {
-    if (this.#served !== follower && follower.hasReplayed && follower.index >= (this.#served?.index ?? 0)) {
-      this.#served = follower;
+  #progressed(applier: Applier): void {
+    if (this.#served !== applier && applier.hasReplayed && applier.index >= (this.#served?.index ?? 0)) {
+      this.#served = applier;
       this.#review();
       this.changed.notify();
-      this.#speak();
-    } else if (this.#announcer?.isUrgent === true) this.#speak();
+      this.#sendControlMessages();
+    } else if (this.#scheduler?.isUrgent === true) this.#sendControlMessages();
     this.calls.release();
   }
 
   #encoder(): Machine | undefined {
-    const machine = this.#follower?.machine;
+    const machine = this.#applier?.machine;
     if (machine === undefined || machine.isPaused || this.refusal !== undefined) return undefined;
     return machine.tickMs !== undefined && machine.now === 0 ? undefined : machine;
   }
@@ -614,11 +617,11 @@ export class Replica implements HostedMachine {
     const fits = ({ base }: SealOffer): boolean =>
       used === undefined || continues(used, base, this.#peers, this.#order.epoch.f);
     if (message.kind === 'proven' && !fits(message.offer)) return;
-    if (message.kind === 'proven') this.#search.hear(from, message);
-    else if (message.kind === 'offers') this.#search.hear(from, { offers: message.offers.filter(fits) });
+    if (message.kind === 'proven') this.#search.receive(from, message);
+    else if (message.kind === 'offers') this.#search.receive(from, { offers: message.offers.filter(fits) });
     else if (message.kind !== 'want') this.#watch?.comparison.receive(from, message);
     else {
-      this.#peers.send(from, { kind: 'offers', offers: this.#shelf?.offers ?? [] });
+      this.#peers.send(from, { kind: 'offers', offers: this.#sealStore?.offers ?? [] });
       const kept = this.#keeper?.kept;
       if (kept !== undefined) this.#peers.send(from, { kind: 'proven', ...kept });
       if (message.fresh && this.#watch !== undefined) this.#pacer.demand(from, this.node.ports.clock.nowMs());
@@ -627,7 +630,7 @@ export class Replica implements HostedMachine {
 
   #tick(): void {
     const nowMs = this.node.ports.clock.nowMs();
-    const follower = this.#follower;
+    const applier = this.#applier;
     if (this.node.state === 'closed') return;
     const used = this.#usedState;
     if (used !== undefined && begunAnewAt(used, this.#peers).length > this.#order.epoch.f) {
@@ -635,14 +638,14 @@ export class Replica implements HostedMachine {
       this.#end();
       return;
     }
-    this.#arrival?.tick(nowMs);
-    if (follower !== undefined && !follower.isEnded) {
-      follower.tick(nowMs);
+    this.#fetcher?.tick(nowMs);
+    if (applier !== undefined && !applier.isEnded) {
+      applier.tick(nowMs);
       this.#keeper?.tick(nowMs);
-      if (this.isCurrent && follower.machine.unsealedWork === 0 && this.#keeper?.isStale) this.#pacer.want();
-      this.#need = this.#needOf(follower, nowMs);
-      if (this.#need !== undefined) follower.end({ kind: 'replaced' });
-      this.#speak();
+      if (this.isCurrent && applier.machine.unsealedWork === 0 && this.#keeper?.isStale) this.#pacer.want();
+      this.#fetchRequest = this.#fetchRequestOf(applier, nowMs);
+      if (this.#fetchRequest !== undefined) applier.end({ kind: 'replaced' });
+      this.#sendControlMessages();
       this.calls.release();
     }
     if (this.#served === undefined) this.changed.notify();
@@ -659,31 +662,31 @@ export class Replica implements HostedMachine {
   }
 
   #watchClocks(): void {
-    this.#clocks.observe(this.#reported === 'running' ? this.#follower?.machine : undefined);
+    this.#clocks.observe(this.#reported === 'running' ? this.#applier?.machine : undefined);
     for (const { message, ...warning } of this.#clocks.warnings(this.#order.epoch))
       this.node.reporter.warn({ ...warning, message: `the state machine "${this.name}": ${message}` });
   }
 
-  /** Looks whether the follower has to make way for the state of the others, and searches for that state meanwhile. */
-  #needOf(follower: Follower, nowMs: number): Need | undefined {
+  /** Looks whether the applier has to make way for the state of the others, and searches for that state meanwhile. */
+  #fetchRequestOf(applier: Applier, nowMs: number): FetchRequest | undefined {
     const { epoch, first = 1 } = this.#order;
     const [search, watch] = [this.#search, this.#watch];
     const isRepair = watch?.tick(epoch) === true;
-    this.#divergence = follower.diverged ?? this.#divergence;
+    this.#divergence = applier.diverged ?? this.#divergence;
     if (isRepair) {
       this.#repairs.add(nowMs);
       return { isNewcomer: false, indexMin: watch?.wantsSealsFrom ?? 0, isRepair };
     }
     // The others have begun an outcome log at a place that this member has passed without knowing it.
-    const { base = -1, index } = follower;
+    const { base = -1, index } = applier;
     const isOutdated =
-      follower.hasReplayed && this.#peers.withLog((other) => other > base && other <= index).length > epoch.f;
+      applier.hasReplayed && this.#peers.withLog((other) => other > base && other <= index).length > epoch.f;
     // Others may have come through the messages that precede the log, which nobody gives any more.
-    if (follower.recoveryWait !== undefined) {
+    if (applier.recoveryWait !== undefined) {
       search.ask(nowMs, !this.#isStranded);
       const isPassed = search.trusted(index + 1) !== undefined;
       // Only a liar may have that later seal, so the way back to the present one stays open.
-      return isPassed ? { isNewcomer: false, indexMin: follower.startIndex } : undefined;
+      return isPassed ? { isNewcomer: false, indexMin: applier.startIndex } : undefined;
     }
     this.#outdatedAt = isOutdated ? (this.#outdatedAt ?? index) : undefined;
     const indexMin = this.#outdatedAt ?? watch?.wantsSealsFrom;
@@ -702,9 +705,9 @@ export class Replica implements HostedMachine {
   }
 
   /** A replica that replays says nothing: it would answer what is long past. */
-  #speak(): void {
-    if (this.isCurrent && this.#follower?.isEnded === false)
-      this.#announcer?.announce(this.#order.epoch, this.#sealWaiters > 0);
+  #sendControlMessages(): void {
+    if (this.isCurrent && this.#applier?.isEnded === false)
+      this.#scheduler?.announce(this.#order.epoch, this.#sealWaiters > 0);
   }
 
   #warn(warning: RulesWarning): void {
@@ -717,9 +720,9 @@ export class Replica implements HostedMachine {
       name: this.name,
       failed: this.#failed,
       diskFailure: this.#disk.failure,
-      damage: this.#shelf?.damage ?? this.#log?.damage,
-      arrival: this.#arrival,
-      follower: this.#follower,
+      damage: this.#sealStore?.damage ?? this.#log?.damage,
+      fetcher: this.#fetcher,
+      applier: this.#applier,
       watch: this.#watch,
       isCurrent: this.isCurrent,
       isReordering: this.#isReordering,
@@ -758,11 +761,11 @@ export class Replica implements HostedMachine {
     const observed = this.#observed();
     const state = this.#isClosed ? 'closed' : stateOf(observed);
     const waitsFor = waitsOf(observed);
-    const follower = this.#follower ?? this.#served;
-    const index = follower?.index ?? 0;
-    const version = follower?.machine.version ?? 1;
-    const clients = follower?.machine.clients;
-    const [seal] = this.#shelf?.offers ?? [];
+    const applier = this.#applier ?? this.#served;
+    const index = applier?.index ?? 0;
+    const version = applier?.machine.version ?? 1;
+    const clients = applier?.machine.clients;
+    const [seal] = this.#sealStore?.offers ?? [];
     const log = this.#log;
     const divergence = this.#divergence;
     return {
@@ -775,16 +778,15 @@ export class Replica implements HostedMachine {
       error: this.failed?.code,
       index,
       lag: Math.max(0, observed.ordered - index),
-      saved: follower?.committed ?? 0,
+      saved: applier?.committed ?? 0,
       seal: seal && { index: seal.index, root: toHex(rootOf(seal)) },
       version,
-      ...(follower?.machine.tickMs !== undefined &&
-        follower.machine.now > 0 && { now: follower.machine.now }),
+      ...(applier?.machine.tickMs !== undefined && applier.machine.now > 0 && { now: applier.machine.now }),
       outcomes:
         log?.base === undefined ? undefined : { base: log.base, size: log.size, certified: log.certified },
       ...(clients && { clients: { idsUsed: clients.usedBy(this.node.name, observed.epoch.names.length) } }),
       pending: this.calls.count,
-      progress: this.#arrival?.progress,
+      progress: this.#fetcher?.progress,
       divergence: divergence && {
         members: divergence.members,
         index: divergence.index,

@@ -1,12 +1,12 @@
 // What a replica says of itself in `status()`.
 import type { MachineState, MachineWait } from '../api/index.ts';
 import type { QuorumcastError } from '../base/index.ts';
-import type { Arrival } from './arrival.ts';
+import type { Applier } from './applier.ts';
 import type { ClockWatch } from './clock-watch.ts';
 import { divergenceText } from './divergence.ts';
-import type { Follower } from './follower.ts';
 import type { EpochMembers } from './machine/index.ts';
 import type { Peers } from './peers.ts';
+import type { StateFetcher } from './state-fetcher.ts';
 import { type DivergenceWatch, majorityOf } from './watch.ts';
 
 /** A replica that has been behind for so long lags. */
@@ -23,8 +23,8 @@ export interface Observed {
   readonly diskFailure: QuorumcastError | undefined;
   /** Describes damage that was found in the state or the outcome log. */
   readonly damage: string | undefined;
-  readonly arrival: Arrival | undefined;
-  readonly follower: Follower | undefined;
+  readonly fetcher: StateFetcher | undefined;
+  readonly applier: Applier | undefined;
   readonly watch: DivergenceWatch | undefined;
   readonly isCurrent: boolean;
   readonly isReordering: boolean;
@@ -38,40 +38,40 @@ export interface Observed {
 export function stateOf({
   failed,
   diskFailure,
-  arrival,
-  follower,
+  fetcher,
+  applier,
   isCurrent,
   isReordering,
   nowMs,
 }: Observed): MachineState {
   if (failed !== undefined) return 'stopped';
-  if (follower?.diverged !== undefined) return 'diverged';
+  if (applier?.diverged !== undefined) return 'diverged';
   if (diskFailure !== undefined || isReordering) return 'waiting';
-  if (arrival !== undefined) return 'fetching';
-  if (follower?.recoveryWait !== undefined) return 'waiting';
-  if (follower === undefined || !isCurrent) return 'starting';
-  if (follower.machine.condition.kind === 'migrating') return 'waiting';
-  return nowMs - (follower.brake.behindSinceMs ?? nowMs) >= LAGGING_MS ? 'lagging' : 'running';
+  if (fetcher !== undefined) return 'fetching';
+  if (applier?.recoveryWait !== undefined) return 'waiting';
+  if (applier === undefined || !isCurrent) return 'starting';
+  if (applier.machine.condition.kind === 'migrating') return 'waiting';
+  return nowMs - (applier.backpressure.behindSinceMs ?? nowMs) >= LAGGING_MS ? 'lagging' : 'running';
 }
 
 /** The most urgent comes first. */
 export function waitsOf(observed: Observed): MachineWait[] {
-  const { failed, diskFailure, arrival, follower } = observed;
+  const { failed, diskFailure, fetcher, applier } = observed;
   if (failed !== undefined) return [wait('operator', [], sentence(failed))];
   if (observed.isReordering) return [wait('state', observed.peers.all, REORDERING)];
   return [
     ...divergenceWaits(observed),
     ...otherBeginnings(observed),
     ...(diskFailure ? [wait('disk', [], `it goes on once it can write again: ${diskFailure.message}`)] : []),
-    ...(arrival ? [arrivalWait(arrival, observed)] : []),
-    ...(follower ? followerWaits(follower, observed) : []),
+    ...(fetcher ? [fetcherWait(fetcher, observed)] : []),
+    ...(applier ? applierWaits(applier, observed) : []),
     // The first entry explains why calls wait, and damage makes none wait.
     ...(observed.damage ? [wait('damage', [], observed.damage)] : []),
   ];
 }
 
-function divergenceWaits({ follower, watch, epoch }: Observed): MachineWait[] {
-  const diverged = follower?.diverged;
+function divergenceWaits({ applier, watch, epoch }: Observed): MachineWait[] {
+  const diverged = applier?.diverged;
   const differing = watch?.comparison.differing ?? [];
   if (diverged === undefined)
     return differing.length === 0
@@ -98,24 +98,24 @@ function divergenceWaits({ follower, watch, epoch }: Observed): MachineWait[] {
 }
 
 /** Outcome logs with different bases are never compared, so a difference would otherwise go unnoticed. */
-function otherBeginnings({ follower, peers }: Observed): MachineWait[] {
-  const own = follower?.base;
+function otherBeginnings({ applier, peers }: Observed): MachineWait[] {
+  const own = applier?.base;
   const others = own === undefined ? [] : peers.withLog((base) => base !== own);
   const text = `the outcome log of ${others.join(', ')} has another beginning than that of this member`;
   return others.length === 0 ? [] : [wait('differing', others, text)];
 }
 
-function arrivalWait(arrival: Arrival, { name, peers, epoch }: Observed): MachineWait {
-  const { givers, progress, isNewcomer, takesRecovered, doubters } = arrival;
-  if (givers !== undefined) {
+function fetcherWait(fetcher: StateFetcher, { name, peers, epoch }: Observed): MachineWait {
+  const { providers, progress, isNewcomer, takesRecovered, possibleHolders } = fetcher;
+  if (providers !== undefined) {
     const done = progress === undefined ? '' : `: ${progress.pieces} of about ${progress.of} pieces`;
-    return wait('pieces', givers, `it fetches the state from ${givers.join(', ')}${done}`);
+    return wait('pieces', providers, `it fetches the state from ${providers.join(', ')}${done}`);
   }
-  if (doubters.length > 0)
+  if (possibleHolders.length > 0)
     return wait(
       'state',
-      doubters,
-      `it has missed whether its vote has begun the machine, and needs ${epoch.f + 1} members that offer one state, or word from ${doubters.join(', ')} that they have none. If the machine was never used, remove its NAME.state here`,
+      possibleHolders,
+      `it has missed whether its vote has begun the machine, and needs ${epoch.f + 1} members that offer one state, or word from ${possibleHolders.join(', ')} that they have none. If the machine was never used, remove its NAME.state here`,
     );
   const holders = peers.withLog(() => true);
   if (takesRecovered)
@@ -127,7 +127,7 @@ function arrivalWait(arrival: Arrival, { name, peers, epoch }: Observed): Machin
         )
       : wait('pieces', holders, `it fetches the recovered state from ${holders.join(', ')}`);
   const others = peers.all.filter((peer) => !holders.includes(peer));
-  const { obstacle } = arrival;
+  const { obstacle } = fetcher;
   if (obstacle?.kind === 'named' && holders.length <= epoch.f)
     return wait(
       'state',
@@ -145,7 +145,7 @@ function arrivalWait(arrival: Arrival, { name, peers, epoch }: Observed): Machin
       ? `, or ${epoch.names.length - epoch.f} that agree that it is new`
       : '';
   const awaited = holders.length > epoch.f ? holders : others;
-  const { formerConsumer } = arrival;
+  const { formerConsumer } = fetcher;
   const gone =
     formerConsumer === undefined || holders.length > 0
       ? ''
@@ -157,13 +157,13 @@ function arrivalWait(arrival: Arrival, { name, peers, epoch }: Observed): Machin
   );
 }
 
-function followerWaits(follower: Follower, observed: Observed): MachineWait[] {
+function applierWaits(applier: Applier, observed: Observed): MachineWait[] {
   const { peers, epoch, ordered } = observed;
-  const { machine, base, index } = follower;
+  const { machine, base, index } = applier;
   const { condition, unsavable } = machine;
   const running = peers.runtimes.map(({ name }) => name);
   const absent = peers.all.filter((name) => !running.includes(name));
-  const waits: MachineWait[] = follower.recoveryWait ? [follower.recoveryWait] : [];
+  const waits: MachineWait[] = applier.recoveryWait ? [applier.recoveryWait] : [];
   if (condition.kind === 'migrating')
     waits.push(
       wait('migration', [], `it migrates to version ${condition.version}: ${condition.steps} steps are done`),
@@ -208,10 +208,10 @@ function followerWaits(follower: Follower, observed: Observed): MachineWait[] {
       ),
     );
   }
-  return [...waits, ...tickWaits(follower), ...observed.clocks.findings(epoch)];
+  return [...waits, ...tickWaits(applier), ...observed.clocks.findings(epoch)];
 }
 
-function tickWaits({ machine: { tickFailure } }: Follower): MachineWait[] {
+function tickWaits({ machine: { tickFailure } }: Applier): MachineWait[] {
   if (tickFailure === undefined) return [];
   const { count, text } = tickFailure;
   const calls = count === 1 ? 'call' : `${count} calls`;

@@ -10,7 +10,7 @@ import { type EarlierMessages, LogGap } from './recorded-order.ts';
 import type { Saved } from './saved.ts';
 
 /** Interval of looks at what it waits for. */
-const LOOK_MS = 250;
+const POLL_MS = 250;
 
 /**
  * The state that a recovered definition names for one machine, and the messages between that state and the recovered epoch. No log
@@ -86,7 +86,7 @@ export class Resumption implements EarlierMessages {
     const isOver = (): boolean => signal.aborted || this.#node.state === 'closed';
     const { clock } = this.#node.ports;
     try {
-      while (index === this.index && index > 0 && this.#isAlone() && !isOver()) await pause(clock, LOOK_MS);
+      while (index === this.index && index > 0 && this.#isAlone() && !isOver()) await pause(clock, POLL_MS);
     } finally {
       this.#wait = undefined;
     }

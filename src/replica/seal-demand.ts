@@ -30,7 +30,7 @@ export class SealDemand {
     // `Replica.nextChange` would wake all waiting strangers whenever one of them leaves.
     const change = (): Promise<void> => withSignal(replica.changed.wait(), signal, 'the proof');
     // The caller waits for a later time, which comes with a seal by itself.
-    if ((replica.sources?.shelf.offers[0]?.index ?? -1) >= index) return change();
+    if ((replica.sources?.sealStore.offers[0]?.index ?? -1) >= index) return change();
     if (index > this.#sealableIndex()) return this.#whenSealable(index, signal);
     if (!this.#hasUnsealedCommands()) this.#idleSealMs = replica.node.ports.clock.nowMs();
     return replica.sealing(change);
@@ -46,7 +46,7 @@ export class SealDemand {
 
   #hasUnsealedCommands(): boolean {
     const { served, sources } = this.#replica;
-    const newest = sources?.shelf.offers[0];
+    const newest = sources?.sealStore.offers[0];
     // The seal itself has the entry after `size`.
     return newest === undefined || newest.size + 1 < (served?.outcomes ?? 0);
   }

@@ -7,7 +7,7 @@ import type { OrderAccess } from './order-access.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { ProvenOffer, SealOffer } from './peer-messages.ts';
 import { headOf, isInPresentEpoch, offerDigest, sealsIn } from './seal-proof.ts';
-import { rootOf, type Shelf } from './shelf.ts';
+import { rootOf, type SealStore } from './seal-store.ts';
 
 /** The least time between two writes of the file. */
 const SAVE_MS = 1_000;
@@ -17,7 +17,7 @@ export interface SealKeeperOptions {
   readonly order: OrderAccess;
   readonly machine: string;
   readonly messages: MachineMessages;
-  readonly shelf: Shelf;
+  readonly sealStore: SealStore;
   readonly log: OutcomeLog;
 }
 
@@ -47,7 +47,7 @@ export class SealKeeper {
 
   /** Call it before the store changes. A file that is damaged, or was written for another state of the store, is ignored. */
   static async open(options: SealKeeperOptions): Promise<SealKeeper> {
-    const { node, machine, shelf, log } = options;
+    const { node, machine, sealStore, log } = options;
     const { storage, platform } = node.ports;
     const keeper = new SealKeeper(options);
     const file =
@@ -56,13 +56,13 @@ export class SealKeeper {
         storage.files,
         platform.sha256,
         fileOf(machine),
-        shelf.store,
+        sealStore.store,
       ));
     if (file === undefined || file.proven.offer.base !== log.base || file.proven.offer.size >= log.size)
       return keeper;
-    shelf.transfer.restore(rootOf(file.proven.offer), shelf.store.view(), file.pieces);
+    sealStore.transfer.restore(rootOf(file.proven.offer), sealStore.store.view(), file.pieces);
     keeper.#kept = file.proven;
-    keeper.#saved = { kept: file.proven, store: toHex(shelf.store.root) };
+    keeper.#saved = { kept: file.proven, store: toHex(sealStore.store.root) };
     return keeper;
   }
 
@@ -72,7 +72,7 @@ export class SealKeeper {
 
   /** The seals whose states this member can give, the newest first. */
   get #held(): readonly SealOffer[] {
-    const { offers } = this.#options.shelf;
+    const { offers } = this.#options.sealStore;
     const kept = this.kept?.offer;
     return kept === undefined || offers.includes(kept) ? offers : [...offers, kept];
   }
@@ -99,7 +99,7 @@ export class SealKeeper {
   }
 
   /** Takes a note from the order. */
-  hear(note: string, from: string, index: number, epoch: EpochMembers): void {
+  receive(note: string, from: string, index: number, epoch: EpochMembers): void {
     const seals = sealsIn(note);
     if (seals.length === 0 || epoch.record === undefined || !epoch.names.includes(from)) return;
     if (this.#notes?.epoch.number !== epoch.number) {
@@ -141,12 +141,12 @@ export class SealKeeper {
   }
 
   #keepSigned(): void {
-    const { node, order, shelf, log } = this.#options;
+    const { node, order, sealStore, log } = this.#options;
     const { number: epoch, names, record } = order.epoch;
     const { kept } = this;
     // The epoch is ending, and only the notes will outlast it.
     if (record === undefined || (kept?.epoch === epoch && 'notes' in kept)) return;
-    for (const offer of shelf.offers) {
+    for (const offer of sealStore.offers) {
       if (kept !== undefined && offer.index <= kept.offer.index) return;
       const head = isInPresentEpoch(node, offer.index) ? headOf(node, offer) : undefined;
       const signatures = (head ? log.vouchersOf(head) : []).map(
@@ -160,22 +160,24 @@ export class SealKeeper {
 
   #keep(proven: ProvenOffer): void {
     this.#kept = proven;
-    this.#options.shelf.transfer.keep(rootOf(proven.offer));
+    this.#options.sealStore.transfer.keep(rootOf(proven.offer));
   }
 
   #save(): void {
-    const { node, machine, shelf } = this.#options;
+    const { node, machine, sealStore } = this.#options;
     const { storage, platform, clock } = node.ports;
     const { kept } = this;
     if (kept === undefined || storage.files === undefined || this.#saving !== undefined) return;
     const { files } = storage;
-    const store = toHex(shelf.store.root);
+    const store = toHex(sealStore.store.root);
     if (this.#saved?.kept === kept && this.#saved.store === store) return;
     this.#saved = { kept, store };
     this.#savedMs = clock.nowMs();
     const write = async (): Promise<void> => {
       const root = rootOf(kept.offer);
-      const pieces = piecesLacking(shelf.store, root, (path: Path) => shelf.transfer.piece(root, path));
+      const pieces = piecesLacking(sealStore.store, root, (path: Path) =>
+        sealStore.transfer.piece(root, path),
+      );
       const fields = { quorumcast: 'offer', version: 1, store, proven: kept, pieces };
       if (pieces !== undefined) await writeSealFile(files, platform.sha256, fileOf(machine), fields);
     };

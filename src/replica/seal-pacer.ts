@@ -61,7 +61,7 @@ export class SealPacer {
   }
 
   /** Another member has asked. This one joins it if there is work to seal. */
-  heardAsk(): void {
+  peerAsked(): void {
     this.#isEchoDue = true;
   }
 

@@ -6,7 +6,7 @@ import type { MachineMessages } from './machine/index.ts';
 import { outcomeOrigin } from './outcome-log.ts';
 import { OFFERS_MAX, type ProvenOffer, type SealOffer } from './peer-messages.ts';
 import { epochOfIndex, recordedRuns } from './recorded-order.ts';
-import { rootOf } from './shelf.ts';
+import { rootOf } from './seal-store.ts';
 
 /** A note names a member's offers and the seal that it keeps. */
 const NOTED_MAX = OFFERS_MAX + 1;

@@ -78,7 +78,7 @@ export class SealSearch {
     this.#options.peers.sendAll({ kind: 'want', fresh: !isFirst && !satisfying });
   }
 
-  hear(from: string, answer: { readonly offers: readonly SealOffer[] } | ProvenOffer): void {
+  receive(from: string, answer: { readonly offers: readonly SealOffer[] } | ProvenOffer): void {
     const all = this.#current();
     if (this.#sinceMs === undefined) return;
     const heardMs = this.#options.node.ports.clock.nowMs();

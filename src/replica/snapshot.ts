@@ -6,7 +6,7 @@ import { aborter } from './abort.ts';
 import type { SealOffer } from './peer-messages.ts';
 import type { Replica } from './replica.ts';
 import { decodeSaved, encodeSaved, type Saved } from './saved.ts';
-import { rootOf } from './shelf.ts';
+import { rootOf } from './seal-store.ts';
 
 /** Stands for a backup among the peers that fetch a state. No member can have this name. */
 const BACKUP = '/';
@@ -45,13 +45,13 @@ export async function takeSnapshot(replica: Replica, patienceMs: number, signal:
   const offer = signedOffer(replica);
   if (offer !== undefined) return snapshotOf(replica, offer, signal);
   if (sources === undefined) throw unusable(name, 'is being opened');
-  return lastCommit(sources.shelf.store, name, node.current.definition);
+  return lastCommit(sources.sealStore.store, name, node.current.definition);
 }
 
 /** The newest seal here that a quorum has signed, and whose later messages the log still has. */
 export function signedOffer(replica: Replica): SealOffer | undefined {
   const { log, sources } = replica;
-  return sources?.shelf.offers.find(
+  return sources?.sealStore.offers.find(
     ({ size, index }) => size < (log?.certified ?? 0) && index >= dropped(replica),
   );
 }
@@ -67,7 +67,7 @@ async function freshSeal(replica: Replica, signal: Signal): Promise<Snapshot> {
   const { base = 0, outcomes = 0, index = 0 } = replica.served ?? {};
   const indexMin = Math.max(dropped(replica), index - REPLAYED_MAX);
   const recent = (): SealOffer | undefined =>
-    replica.sources?.shelf.offers.find(
+    replica.sources?.sealStore.offers.find(
       (offer) => offer.index >= indexMin && (offer.base > base || offer.size + 1 >= outcomes),
     );
   const offer =
@@ -87,7 +87,7 @@ export async function snapshotOf(
 ): Promise<Snapshot> {
   const { index, base, size, edge, version, now } = offer;
   const root = rootOf(offer);
-  const state = replica.sources?.shelf.transfer.lend(BACKUP, root);
+  const state = replica.sources?.sealStore.transfer.lend(BACKUP, root);
   if (state === undefined || replica.log === undefined) throw unusable(replica.name, 'is being replaced');
   const { size: keys } = state;
   const receipt = await replica.log.receipt(base, size, signal);
@@ -106,7 +106,7 @@ export function lastCommit(state: StateReader, machine: string, definition: Epoc
 /** Returns a piece of a snapshot, and keeps that state for further ones; undefined if this member has dropped it. */
 export function snapshotPiece({ sources }: Replica, root: Uint8Array, path: Path): Uint8Array | undefined {
   if (sources === undefined) return undefined;
-  const { store, transfer } = sources.shelf;
+  const { store, transfer } = sources.sealStore;
   const state = transfer.lend(BACKUP, root) ?? (toHex(store.root) === toHex(root) ? store : undefined);
   return state && fromByteString(makePiece(state.trie, path).bytes);
 }

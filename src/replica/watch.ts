@@ -1,8 +1,8 @@
 import type { Divergence } from '../api/index.ts';
 import { aborter } from './abort.ts';
-import { Comparison } from './comparison.ts';
+import type { Applier } from './applier.ts';
+import { LogComparison } from './comparison.ts';
 import { investigate, type Sources } from './divergence.ts';
-import type { Follower } from './follower.ts';
 import type { EpochMembers } from './machine/index.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { Peers } from './peers.ts';
@@ -13,7 +13,7 @@ const REPAIRS_MAX = 3;
 const REPAIRS_MS = 86_400_000;
 
 /** Counts the repairs of one replica. A restart begins anew, since the operator may have mended the program. */
-export class Repairs {
+export class RepairCounter {
   #count = 0;
   #lastMs = 0;
 
@@ -28,11 +28,11 @@ export class Repairs {
 }
 
 export interface WatchOptions extends Sources {
-  readonly follower: Follower;
+  readonly applier: Applier;
   readonly log: OutcomeLog;
   readonly base: number;
   readonly peers: Peers;
-  readonly repairs: Repairs;
+  readonly repairs: RepairCounter;
   /** It knows now where this member differs. */
   readonly onLocated: (divergence: Divergence) => void;
 }
@@ -47,7 +47,7 @@ export function majorityOf({ names, f }: EpochMembers): number {
  * answers no calls: so it can see that a majority has come over to its state, or has another that it can take.
  */
 export class DivergenceWatch {
-  readonly comparison: Comparison;
+  readonly comparison: LogComparison;
   readonly #options: WatchOptions;
   /** Taken at its first look at a divergence. */
   #case: { readonly sinceIndex: number; readonly isExhausted: boolean; hasMajority: boolean } | undefined;
@@ -65,7 +65,7 @@ export class DivergenceWatch {
       },
       rootAt: (size: number) => log.rootAt(size),
     };
-    this.comparison = new Comparison(compared, peers, clock);
+    this.comparison = new LogComparison(compared, peers, clock);
   }
 
   /** Whether the members that differ from it make no majority. New seals would not change that. */
@@ -93,33 +93,33 @@ export class DivergenceWatch {
 
   /** Returns true if this member is to take the state of the majority now. */
   tick(epoch: EpochMembers): boolean {
-    const { follower, log, search, repairs, clock, onLocated } = this.#options;
+    const { applier, log, search, repairs, clock, onLocated } = this.#options;
     const { comparison } = this;
     comparison.tick(epoch.number);
     const dissent = comparison.judge(epoch.names.length, epoch.f);
     log.review(comparison.differing.length <= epoch.f);
-    if (dissent !== undefined && follower.diverged === undefined)
-      follower.setDiverged({ ...dissent, index: undefined, at: undefined, keys: [] });
-    const { diverged } = follower;
+    if (dissent !== undefined && applier.diverged === undefined)
+      applier.setDiverged({ ...dissent, index: undefined, at: undefined, keys: [] });
+    const { diverged } = applier;
     const majority = majorityOf(epoch);
     this.#canBeOutvoted = (dissent?.members.length ?? 0) >= majority;
-    if (diverged === undefined || this.#isInvestigating || !follower.hasReplayed) return false;
+    if (diverged === undefined || this.#isInvestigating || !applier.hasReplayed) return false;
     if (dissent === undefined && comparison.agreeing(diverged.size) >= majority) {
-      follower.setDiverged(undefined);
+      applier.setDiverged(undefined);
       this.#case = undefined;
       return false;
     }
     if (dissent === undefined) return false;
     if (this.#case === undefined) {
       const isExhausted = repairs.count(clock.nowMs()) >= REPAIRS_MAX;
-      this.#case = { sinceIndex: follower.index, isExhausted, hasMajority: false };
+      this.#case = { sinceIndex: applier.index, isExhausted, hasMajority: false };
       if (diverged.at === undefined) {
         this.#isInvestigating = true;
         void investigate({ ...this.#options, comparison, f: epoch.f }, dissent, this.#ending.signal).then(
           (found) => {
             this.#isInvestigating = false;
-            if (follower.diverged === undefined || this.#ending.signal.aborted) return;
-            follower.setDiverged(found);
+            if (applier.diverged === undefined || this.#ending.signal.aborted) return;
+            applier.setDiverged(found);
             onLocated(found);
           },
         );

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/base/index.ts';
+import { Backpressure } from '../../src/replica/backpressure.ts';
 import { BeginningTally, beginningNoteIn } from '../../src/replica/beginning.ts';
-import { Brake } from '../../src/replica/brake.ts';
 import { runs } from '../kit/runs.ts';
 
 const epochOf = (n, f, number = 1) => ({ number, names: Array.from({ length: n }, (_, i) => `p${i}`), f });
@@ -76,24 +76,24 @@ const pace = (index, ordered, appliedBytes = 0, deliveredBytes = 0) => ({
   deliveredBytes,
 });
 
-test('the brake lets one message in for two that are applied, and only while the replica is behind', () => {
-  const brake = new Brake();
-  brake.look(pace(0, 1_000), 0);
-  expect(brake.holds(pace(0, 9_000))).toBe(false);
-  brake.look(pace(100, 2_000), 500);
-  expect([2_000, 2_050, 2_051].map((ordered) => brake.holds(pace(200, ordered)))).toEqual([
+test('backpressure lets one message in for two that are applied, and only while the replica is behind', () => {
+  const backpressure = new Backpressure();
+  backpressure.update(pace(0, 1_000), 0);
+  expect(backpressure.holds(pace(0, 9_000))).toBe(false);
+  backpressure.update(pace(100, 2_000), 500);
+  expect([2_000, 2_050, 2_051].map((ordered) => backpressure.holds(pace(200, ordered)))).toEqual([
     false,
     false,
     true,
   ]);
-  expect(brake.holds(pace(9_000, 9_000))).toBe(false);
-  brake.look(pace(9_000, 9_000), 900);
-  expect(brake.holds(pace(9_000, 99_000))).toBe(false);
+  expect(backpressure.holds(pace(9_000, 9_000))).toBe(false);
+  backpressure.update(pace(9_000, 9_000), 900);
+  expect(backpressure.holds(pace(9_000, 99_000))).toBe(false);
 });
 
 test('short messages that are applied do not pay for long ones', () => {
-  const brake = new Brake();
-  for (const nowMs of [0, 500]) brake.look(pace(0, 100_000), nowMs);
-  const holds = (deliveredBytes) => brake.holds(pace(90_000, 100_001, 1_000_000, deliveredBytes));
+  const backpressure = new Backpressure();
+  for (const nowMs of [0, 500]) backpressure.update(pace(0, 100_000), nowMs);
+  const holds = (deliveredBytes) => backpressure.holds(pace(90_000, 100_001, 1_000_000, deliveredBytes));
   expect([500_000, 500_001].map(holds)).toEqual([false, true]);
 });

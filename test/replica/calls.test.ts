@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Prng, QuorumcastError } from '../../src/base/index.ts';
-import { Calls } from '../../src/replica/calls.ts';
+import { PendingCalls } from '../../src/replica/calls.ts';
 import { alone } from './machine/kit.ts';
 
 const PASSED_OVER = new QuorumcastError('ERR_RETENTION', 'passed over', { definite: false });
@@ -20,7 +20,7 @@ function caller() {
   const prng = new Prng(1);
   const sent = [];
   let nowMs = 0;
-  const calls = new Calls({
+  const calls = new PendingCalls({
     order: { takesLists: true, send: async (payloads) => void sent.push(...payloads) },
     clock: { driven: {}, nowMs: () => nowMs },
     random: (length) => prng.bytes(length),

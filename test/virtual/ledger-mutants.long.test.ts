@@ -98,7 +98,7 @@ const MUTANTS = [
   },
   {
     name: 'the order is acknowledged before the commit',
-    file: 'replica/follower.js',
+    file: 'replica/applier.js',
     find: 'this.#markSaving(index);',
     replace: 'this.#markSaving(index); void this.#options.order.acknowledge(index);',
     plan: {},

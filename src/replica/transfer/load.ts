@@ -1,6 +1,6 @@
 import type { ByteString, Located, StateStore } from '../../state/index.ts';
 import { PartialWriter } from './partial-writer.ts';
-import { Walk } from './walk.ts';
+import { TrieWalk } from './walk.ts';
 
 /** Options of `loadState`. */
 export interface LoadOptions {
@@ -16,7 +16,7 @@ export interface LoadOptions {
  */
 export async function loadState(store: StateStore, options: LoadOptions): Promise<boolean> {
   const writer = new PartialWriter(store);
-  const walk = new Walk(store, options.root);
+  const walk = new TrieWalk(store, options.root);
   const asked: Pick<Located, 'path' | 'hash'>[] = [];
   const source = {
     ask: (path: string, hash: ByteString) => void asked.push({ path, hash }),

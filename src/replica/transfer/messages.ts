@@ -1,4 +1,4 @@
-// What giver and taker send each other. The channel's frame has the checksum.
+// What server and client send each other. The channel's frame has the checksum.
 import {
   type ByteString,
   fromByteString,
@@ -12,7 +12,7 @@ import {
   u32At,
 } from '../../state/index.ts';
 
-/** Most questions that a taker has open, and that a giver keeps for it. */
+/** Most questions that a client has open, and that a server keeps for it. */
 export const QUESTIONS_MAX = 16;
 
 const VERSION = '\x01';
@@ -29,7 +29,7 @@ export interface Ask {
   readonly path: Path;
 }
 
-/** Says that the taker needs this state no longer. */
+/** Says that the client needs this state no longer. */
 export interface Done {
   readonly kind: 'done';
   readonly root: ByteString;
@@ -45,7 +45,7 @@ export interface Part {
   readonly bytes: ByteString;
 }
 
-/** Says that the giver does not hold the state that a question is about. */
+/** Says that the server does not hold the state that a question is about. */
 export interface Gone {
   readonly kind: 'gone';
   readonly id: ByteString;

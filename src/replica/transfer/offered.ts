@@ -8,7 +8,7 @@ import {
   toByteString,
 } from '../../state/index.ts';
 
-/** A view stays this long after the next seal, so that a taker can learn of it and ask. */
+/** A view stays this long after the next seal, so that a client can learn of it and ask. */
 const RECENT_MS = 5_000;
 const RECENT_MAX = 16;
 /** The last few stay longer: they cost little, and a member that has diverged compares its keys with them. */

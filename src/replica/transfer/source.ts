@@ -2,11 +2,11 @@ import type { Channel, NodeClock } from '../../runtime/index.ts';
 import type { ByteString, HashBytes, Path } from '../../state/index.ts';
 import { type Ask, encodeMessage, type Gone, type Part, QUESTIONS_MAX, questionId } from './messages.ts';
 
-/** A peer earns back a millisecond of the taker's patience with this many bytes. */
+/** A peer earns back a millisecond of the client's patience with this many bytes. */
 const BYTES_PER_MS_LEAST = 256;
 /** In a deep trie few questions can be open, so that the round trip sets the pace. Each piece then earns this much. */
 const ROUND_TRIP_MS = 100;
-/** How often a taker that waits checks that the peer is still connected. */
+/** How often a client that waits checks that the peer is still connected. */
 const LINK_CHECK_MS = 3_000;
 
 /** Why a source gives no more pieces. */
@@ -22,7 +22,7 @@ interface Question {
 export interface SourceOptions {
   readonly peer: string;
   readonly root: ByteString;
-  /** How long the peer may keep the taker waiting. What it earns back never adds up to more. */
+  /** How long the peer may keep the client waiting. What it earns back never adds up to more. */
   readonly patienceMs: number;
   readonly channel: Channel;
   readonly clock: NodeClock;

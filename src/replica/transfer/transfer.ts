@@ -8,12 +8,12 @@ import {
   type StateView,
   toByteString,
 } from '../../state/index.ts';
-import { Giver } from './giver.ts';
+import { TransferClient, type TransferFault } from './client.ts';
 import { decodeMessage } from './messages.ts';
 import { OfferedViews, type Restored } from './offered.ts';
 import { PartialWriter } from './partial-writer.ts';
-import { Taker, type TransferFault } from './taker.ts';
-import { type Difference, Walk } from './walk.ts';
+import { TransferServer } from './server.ts';
+import { type Difference, TrieWalk } from './walk.ts';
 
 /** The pause between two turns of a fetch. */
 const RETRY_MS = 250;
@@ -75,8 +75,8 @@ export class StateTransfer {
   readonly #options: TransferOptions;
   readonly #channel: Channel;
   readonly #views: OfferedViews;
-  readonly #giver: Giver;
-  readonly #takers = new Set<Taker>();
+  readonly #server: TransferServer;
+  readonly #clients = new Set<TransferClient>();
   #offeredKeys = 0;
   #isClosed = false;
 
@@ -86,11 +86,11 @@ export class StateTransfer {
     this.#channel = channels.open(topic, {
       receive: (from, body) => this.#receive(from, body),
       linked: (peer) => {
-        for (const taker of this.#takers) taker.linked(peer);
+        for (const client of this.#clients) client.linked(peer);
       },
     });
     this.#views = new OfferedViews(clock);
-    this.#giver = new Giver({
+    this.#server = new TransferServer({
       hash: store.trie.hash,
       stateBytes: () => store.diskBytes || this.#offeredKeys * KEY_BYTES_GUESS,
       views: this.#views,
@@ -141,8 +141,8 @@ export class StateTransfer {
    */
   fetch<Target extends FetchTarget>(options: FetchOptions<Target>): Promise<Target> {
     const writer = new PartialWriter(this.#options.store);
-    return this.#withTaker(options.signal, (taker) =>
-      this.#follow(taker, writer, options).finally(() => writer.settle()),
+    return this.#withClient(options.signal, (client) =>
+      this.#follow(client, writer, options).finally(() => writer.settle()),
     );
   }
 
@@ -158,12 +158,12 @@ export class StateTransfer {
     limit,
     signal,
   }: DiffOptions): Promise<{ keys: Difference[]; complete: boolean }> {
-    return this.#withTaker(signal, async (taker) => {
-      const walk = new Walk(base, toByteString(root));
+    return this.#withClient(signal, async (client) => {
+      const walk = new TrieWalk(base, toByteString(root));
       const keys: Difference[] = [];
       for (const peer of peers) {
-        if (walk.isComplete || keys.length > limit || taker.next([peer]) === undefined) continue;
-        for await (const differences of taker.turn(walk, peer)) if (keys.push(...differences) > limit) break;
+        if (walk.isComplete || keys.length > limit || client.next([peer]) === undefined) continue;
+        for await (const differences of client.turn(walk, peer)) if (keys.push(...differences) > limit) break;
       }
       keys.sort((a, b) => (a.key < b.key ? -1 : 1));
       return { keys: keys.slice(0, limit), complete: keys.length <= limit && walk.isComplete };
@@ -173,32 +173,32 @@ export class StateTransfer {
   /** Ends fetches and comparisons, and releases all views. Call it before the store is closed. Idempotent. */
   close(): void {
     this.#isClosed = true;
-    for (const taker of this.#takers) taker.stop(closed());
-    this.#giver.close();
+    for (const client of this.#clients) client.stop(closed());
+    this.#server.close();
     this.#views.close();
     this.#channel.close();
   }
 
   async #follow<Target extends FetchTarget>(
-    taker: Taker,
+    client: TransferClient,
     writer: PartialWriter,
     { target, onProgress }: FetchOptions<Target>,
   ): Promise<Target> {
     const { store } = this.#options;
-    let walk: Walk | undefined;
+    let walk: TrieWalk | undefined;
     let bytesBefore = 0;
     for (;;) {
-      taker.throwIfStopped();
+      client.throwIfStopped();
       const seal = target();
       if (seal !== undefined) {
         const root = toByteString(seal.root);
         if (walk?.root !== root) {
           bytesBefore += walk?.bytes ?? 0;
-          walk = new Walk(store, root);
+          walk = new TrieWalk(store, root);
         }
-        const peer = walk.isComplete ? undefined : taker.next(seal.peers);
+        const peer = walk.isComplete ? undefined : client.next(seal.peers);
         if (peer !== undefined) {
-          for await (const differences of taker.turn(walk, peer)) {
+          for await (const differences of client.turn(walk, peer)) {
             await writer.add(differences);
             onProgress?.({
               keys: walk.keys,
@@ -215,19 +215,19 @@ export class StateTransfer {
           return seal;
         }
       }
-      await taker.pause(RETRY_MS);
+      await client.pause(RETRY_MS);
     }
   }
 
-  async #withTaker<Result>(
+  async #withClient<Result>(
     signal: Signal | undefined,
-    work: (taker: Taker) => Promise<Result>,
+    work: (client: TransferClient) => Promise<Result>,
   ): Promise<Result> {
     if (this.#isClosed) throw closed();
     const { store, clock, onFault } = this.#options;
-    const taker = new Taker({ channel: this.#channel, clock, hash: store.trie.hash, onFault });
+    const client = new TransferClient({ channel: this.#channel, clock, hash: store.trie.hash, onFault });
     const abort = (): void => {
-      taker.stop(
+      client.stop(
         new QuorumcastError('ERR_ABORTED', 'the transfer of the state was aborted', {
           cause: signal?.reason,
         }),
@@ -235,11 +235,11 @@ export class StateTransfer {
     };
     if (signal?.aborted) abort();
     const unwatch = signal && onAbort(signal, abort);
-    this.#takers.add(taker);
+    this.#clients.add(client);
     try {
-      return await work(taker);
+      return await work(client);
     } finally {
-      this.#takers.delete(taker);
+      this.#clients.delete(client);
       unwatch?.();
     }
   }
@@ -248,10 +248,10 @@ export class StateTransfer {
     const message = decodeMessage(body);
     if (message === 'unknown-version') return;
     if (message === 'malformed') {
-      for (const taker of this.#takers) taker.interrupt(from);
+      for (const client of this.#clients) client.interrupt(from);
       this.#options.onFault(from, 'malformed-transfer');
-    } else if (message.kind === 'ask' || message.kind === 'done') this.#giver.receive(from, message);
-    else for (const taker of this.#takers) taker.receive(from, message);
+    } else if (message.kind === 'ask' || message.kind === 'done') this.#server.receive(from, message);
+    else for (const client of this.#clients) client.receive(from, message);
   }
 }
 

@@ -29,7 +29,7 @@ export interface Pieces {
 }
 
 /** Compares a local state with another from the root down, and skips the subtrees that are equal. */
-export class Walk {
+export class TrieWalk {
   readonly root: ByteString;
   /** The keys of the certified state that have been compared. */
   keys = 0;

@@ -149,7 +149,7 @@ export class LyingMember extends Member {
     const replica = this.node?.machines.all[0];
     if (replica instanceof Replica && this.stage.nowMs() % RUSH_MS === 0)
       for (const { name, isFetching } of this.stage.correct())
-        if (isFetching) this.liar.offer(replica.sources?.shelf.offers ?? [], name);
+        if (isFetching) this.liar.offer(replica.sources?.sealStore.offers ?? [], name);
     this.server.step();
   }
 

@@ -9,7 +9,7 @@ type Subject = 'ask' | 'tick' | 'ready' | 'note' | 'resume';
  * Broadcasts what a replica says on its own account. Each subject has at most one message on its way, so that nothing piles up
  * while the order stands still.
  */
-export class Speaker {
+export class ControlSender {
   readonly #order: OrderAccess;
   readonly #clock: NodeClock;
   /** By subject: the time and the index from which on it may speak again. */
@@ -27,7 +27,7 @@ export class Speaker {
   }
 
   /** Call it only if the subject is free. A node that drains or closes refuses the message: then `onRefused` is called. */
-  say(subject: Subject, payload: Uint8Array, onRefused?: () => void): void {
+  send(subject: Subject, payload: Uint8Array, onRefused?: () => void): void {
     this.#free.set(subject, { atMs: Number.POSITIVE_INFINITY, index: 0 });
     this.#order.say(payload).then(
       () => this.#free.set(subject, { atMs: 0, index: this.#order.length }),

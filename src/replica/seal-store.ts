@@ -6,7 +6,7 @@ import { OFFERS_MAX, type SealOffer } from './peer-messages.ts';
 import { StateTransfer } from './transfer/index.ts';
 
 /** The store of one machine, and the seals of it that this member can show to others. */
-export class Shelf {
+export class SealStore {
   readonly store: StateStore;
   readonly transfer: StateTransfer;
   /** The newest first. */
@@ -27,9 +27,9 @@ export class Shelf {
   }
 
   /** `discard` deletes what is stored. @throws QuorumcastError */
-  static async open(node: Node, machine: string, discard: boolean): Promise<Shelf> {
+  static async open(node: Node, machine: string, discard: boolean): Promise<SealStore> {
     const owner = ownerOfStates(node.cluster.name);
-    return new Shelf(node, machine, await node.ports.storage.openState(machine, { owner, discard }));
+    return new SealStore(node, machine, await node.ports.storage.openState(machine, { owner, discard }));
   }
 
   /** Describes the last damage that a read of the store has met, whoever asked for it. */

@@ -12,8 +12,8 @@ import {
   type StateReader,
   USER_SPACE,
 } from '../state/index.ts';
+import type { Applier } from './applier.ts';
 import { withEffect } from './calls.ts';
-import type { Follower } from './follower.ts';
 import {
   isRefusal,
   obstacleError,
@@ -34,7 +34,7 @@ const MESSAGE_LENGTH_MAX = 1_024;
 type ProveOptions = NonNullable<Parameters<ClientAccess['prove']>[1]>;
 
 /** What a member does for clients that trust nobody: it relays their commands, and proves seals and values. */
-export class ClientDesk implements ClientAccess {
+export class ClientService implements ClientAccess {
   readonly #replica: Replica;
   /** Many readers share the receipt of one seal, until the epoch of its signatures ends. */
   readonly #receipts = new WeakMap<
@@ -42,8 +42,8 @@ export class ClientDesk implements ClientAccess {
     { readonly epoch: number; readonly receipt: Promise<string> }
   >();
   readonly #relayed = new RelayedCommands();
-  /** The followers that have been at work during a relay. */
-  readonly #followers = new WeakSet<Follower>();
+  /** The appliers that have been at work during a relay. */
+  readonly #appliers = new WeakSet<Applier>();
   readonly #demand: SealDemand;
   /** The verifications that began in this turn, and their end. */
   #turn: { readonly checks: Promise<boolean>[]; readonly done: Promise<unknown> } | undefined;
@@ -115,8 +115,8 @@ export class ClientDesk implements ClientAccess {
   #verdict(digest: string, part: SignedPart, isRepetition: boolean, signal?: Signal): Promise<Verdict> {
     const served = this.#served();
     // A state that was fetched or repaired may have other entries at the same places.
-    if (!this.#followers.has(served)) {
-      this.#followers.add(served);
+    if (!this.#appliers.has(served)) {
+      this.#appliers.add(served);
       this.#relayed.clear();
     }
     if (signal?.aborted === true) throw withEffect(abortError(signal, 'the command'), 'none');
@@ -215,12 +215,12 @@ export class ClientDesk implements ClientAccess {
       this.#served();
       const name = this.#logName();
       const { log, sources } = replica;
-      const offers = sources?.shelf.offers ?? [];
+      const offers = sources?.sealStore.offers ?? [];
       const recent = offers.filter((offer) => offer.index >= index && offer.now >= time);
       const isSigned = (offer: SealOffer): boolean =>
         this.#receipts.has(offer) || offer.size < (log?.certified ?? 0);
       const offer = recent.find(isSigned) ?? recent.at(-1);
-      const state = offer && sources?.shelf.stateAt(offer);
+      const state = offer && sources?.sealStore.stateAt(offer);
       if (offer !== undefined && state !== undefined) {
         const found = read(state);
         const receipt = await withSignal(this.#receiptOf(offer), signal, 'the proof');
@@ -243,7 +243,7 @@ export class ClientDesk implements ClientAccess {
   }
 
   /** @throws QuorumcastError why this member serves no client at present */
-  #served(): Follower {
+  #served(): Applier {
     const { refusal, served, isCurrent } = this.#replica;
     if (refusal !== undefined) throw refusal;
     if (served === undefined || !isCurrent) throw this.#notReady();

@@ -3,17 +3,17 @@ import type { Channel, NodeClock } from '../../runtime/index.ts';
 import type { HashBytes } from '../../state/index.ts';
 import type { Gone, Part } from './messages.ts';
 import { Source } from './source.ts';
-import type { Difference, Walk } from './walk.ts';
+import type { Difference, TrieWalk } from './walk.ts';
 
-/** How long a peer may keep the taker waiting in its first turn. That doubles whenever it was too slow, up to the second value. */
+/** How long a peer may keep the client waiting in its first turn. That doubles whenever it was too slow, up to the second value. */
 const PATIENCE_MS = 3_000;
 const PATIENCE_MS_MAX = 30 * 60_000;
 
 /** How a peer has broken the rules of a transfer. */
 export type TransferFault = 'malformed-transfer' | 'false-piece';
 
-/** Options of `Taker`. */
-export interface TakerOptions {
+/** Options of `TransferClient`. */
+export interface TransferClientOptions {
   readonly channel: Channel;
   readonly clock: NodeClock;
   readonly hash: HashBytes;
@@ -24,15 +24,15 @@ export interface TakerOptions {
  * Asks the peers of one fetch or comparison in turn. None is ever left out, and patience with a slow one grows, so a correct peer
  * gets a turn that is long enough. A liar wastes only its own turns.
  */
-export class Taker {
-  readonly #options: TakerOptions;
+export class TransferClient {
+  readonly #options: TransferClientOptions;
   /** By peer, the one whose turn began last at the end: the patience for its next turn. */
   readonly #patienceMs = new Map<string, number>();
   #source: Source | undefined;
   #stopped: QuorumcastError | undefined;
   #wake: (() => void) | undefined;
 
-  constructor(options: TakerOptions) {
+  constructor(options: TransferClientOptions) {
     this.#options = options;
   }
 
@@ -49,7 +49,7 @@ export class Taker {
    * Yields the differences that one peer shows, and lets other work run in between. Ends when the walk is complete, or the peer
    * fails. @throws the reason of `stop`
    */
-  async *turn(walk: Walk, peer: string): AsyncGenerator<Difference[]> {
+  async *turn(walk: TrieWalk, peer: string): AsyncGenerator<Difference[]> {
     const { channel, clock, hash, onFault } = this.#options;
     const patienceMs = this.#patienceMs.get(peer) ?? PATIENCE_MS;
     this.#patienceMs.delete(peer);

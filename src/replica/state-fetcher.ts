@@ -2,9 +2,10 @@ import type { FetchProgress } from '../api/index.ts';
 import type { Signal } from '../base/index.ts';
 import type { Node } from '../runtime/index.ts';
 import { aborter } from './abort.ts';
+import { pinnedBytesMax } from './backpressure.ts';
 import { type BeginningNote, BeginningTally, BeginningVoter, beginningNoteIn } from './beginning.ts';
-import { pinnedBytesMax } from './brake.ts';
-import type { PatientDisk } from './committer.ts';
+import type { RetryingDisk } from './committer.ts';
+import type { ControlSender } from './control-sender.ts';
 import { type Obstacle, obstacleToBeginning } from './first-start.ts';
 import { beganAt } from './lineage.ts';
 import type { MachineMessages } from './machine/index.ts';
@@ -14,8 +15,7 @@ import type { Peers } from './peers.ts';
 import type { Resumption } from './resumption.ts';
 import { encodeSaved, type Saved } from './saved.ts';
 import type { SealSearch, Vouched } from './seal-search.ts';
-import { rootOf, type Shelf } from './shelf.ts';
-import type { Speaker } from './speaker.ts';
+import { rootOf, type SealStore } from './seal-store.ts';
 import type { FetchTarget } from './transfer/index.ts';
 import { majorityOf } from './watch.ts';
 
@@ -30,16 +30,16 @@ const RECENT_MS = 3_000;
 /** The bytes that count as one piece in the report of progress. */
 const PIECE_BYTES = 65_536;
 
-export interface ArrivalOptions {
+export interface StateFetcherOptions {
   readonly node: Node;
   /** The name of the machine. */
   readonly name: string;
   readonly order: OrderAccess;
-  readonly shelf: Shelf;
-  readonly disk: PatientDisk;
+  readonly sealStore: SealStore;
+  readonly disk: RetryingDisk;
   readonly peers: Peers;
   readonly search: SealSearch;
-  readonly speaker: Speaker;
+  readonly sender: ControlSender;
   /** Encodes and decodes notes; undefined if this member knows that the machine exists. */
   readonly newcomer: MachineMessages | undefined;
   /** Whether it is no newcomer only because it had a state, which is gone. */
@@ -59,8 +59,8 @@ export interface ArrivalOptions {
 }
 
 /** Gets a state for a member that has none to go on with: that of the others, or the empty one if they agree that it is new. */
-export class Arrival {
-  readonly #options: ArrivalOptions;
+export class StateFetcher {
+  readonly #options: StateFetcherOptions;
   readonly #tally: BeginningTally;
   readonly #voter: BeginningVoter;
   readonly #sinceMs: number;
@@ -83,7 +83,7 @@ export class Arrival {
   /** Why a vote could not be saved. */
   #failure: unknown;
 
-  constructor(options: ArrivalOptions) {
+  constructor(options: StateFetcherOptions) {
     const { vote } = options;
     this.#options = options;
     this.#tally = new BeginningTally(vote?.tally);
@@ -124,7 +124,7 @@ export class Arrival {
   }
 
   /** The members that offer the seal that it fetches; undefined while there is none. */
-  get givers(): readonly string[] | undefined {
+  get providers(): readonly string[] | undefined {
     return this.#target?.peers;
   }
 
@@ -138,7 +138,7 @@ export class Arrival {
   }
 
   /** The members for whose sake it does not vote again: one of them may hold a state that its own vote has begun. */
-  get doubters(): readonly string[] {
+  get possibleHolders(): readonly string[] {
     return this.#hasMissed ? this.#options.peers.mayHaveState : [];
   }
 
@@ -175,12 +175,12 @@ export class Arrival {
   }
 
   async #download(signal: Signal): Promise<void> {
-    const { node, order, search, shelf, former, onProgress } = this.#options;
+    const { node, order, search, sealStore, former, onProgress } = this.#options;
     const report = (progress: FetchProgress): void => {
       this.#progress = progress;
       onProgress(progress);
     };
-    await shelf.transfer.fetch({
+    await sealStore.transfer.fetch({
       signal,
       target: () => {
         if (this.#failure !== undefined) throw this.#failure;
@@ -271,11 +271,11 @@ export class Arrival {
   }
 
   #vote(): void {
-    const { node, order, peers, speaker, newcomer } = this.#options;
+    const { node, order, peers, sender, newcomer } = this.#options;
     const nowMs = node.ports.clock.nowMs();
     if (newcomer === undefined || this.#target !== undefined || this.#progress !== undefined) return;
     const read = this.#read;
-    if (read === undefined || this.#isOver || this.#savingVote !== undefined || !speaker.isFree('note', read))
+    if (read === undefined || this.#isOver || this.#savingVote !== undefined || !sender.isFree('note', read))
       return;
     if (this.#ownVote === 'withdrawing') this.#ownVote = 'none';
     if (this.#best() !== undefined) {
@@ -286,40 +286,40 @@ export class Arrival {
     if (read < order.length - LOOK_BACK || nowMs - this.#sinceMs < (holders > 0 ? PROOF_WAIT_MS : LISTEN_MS))
       return;
     const { epoch } = order;
-    if (this.#hasBegun || this.doubters.length > 0 || holders > epoch.f) return;
+    if (this.#hasBegun || this.possibleHolders.length > 0 || holders > epoch.f) return;
     if (this.obstacle !== undefined) return;
     const note = this.#voter.next(this.#tally.memory, epoch.number, nowMs);
     if (note === undefined) return;
-    if ('vote' in note) this.#savingVote = this.#saveAndSay(note, read);
-    else this.#say(note);
+    if ('vote' in note) this.#savingVote = this.#saveAndSend(note, read);
+    else this.#send(note);
   }
 
   #withdraw(): void {
     this.#ownVote = 'withdrawing';
     this.#voter.repeat();
-    this.#say({ withdraw: true });
+    this.#send({ withdraw: true });
   }
 
   /** After a crash it must find out what came of its vote, or it could help to begin the machine twice. */
-  async #saveAndSay(note: BeginningNote, index: number): Promise<void> {
-    const { node, order, shelf, disk } = this.#options;
+  async #saveAndSend(note: BeginningNote, index: number): Promise<void> {
+    const { node, order, sealStore, disk } = this.#options;
     const hasMissed = this.#hasMissed || undefined;
     const saved: Saved = { index, tally: this.#tally.memory, isVoter: true, hasMissed, isUsed: false };
     const meta = encodeSaved(saved, node.current.definition);
     this.#ownVote = 'open';
     try {
-      await disk.write(() => shelf.store.commit(new Map(), meta));
+      await disk.write(() => sealStore.store.commit(new Map(), meta));
       await order.acknowledge(index);
-      if (!this.#isOver) this.#say(note);
+      if (!this.#isOver) this.#send(note);
     } catch (error) {
       this.#failure = error;
     }
     this.#savingVote = undefined;
   }
 
-  #say(note: BeginningNote): void {
-    const { speaker, newcomer } = this.#options;
-    speaker.say('note', (newcomer as MachineMessages).noteMessage(JSON.stringify(note)), () => {
+  #send(note: BeginningNote): void {
+    const { sender, newcomer } = this.#options;
+    sender.send('note', (newcomer as MachineMessages).noteMessage(JSON.stringify(note)), () => {
       if (this.#ownVote === 'withdrawing') this.#ownVote = 'open';
       this.#voter.repeat();
     });

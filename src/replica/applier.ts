@@ -4,11 +4,11 @@ import type { TextDigest } from '../record/index.ts';
 import { MESSAGE_BYTES, type Node } from '../runtime/index.ts';
 import type { StateStore } from '../state/index.ts';
 import { type Aborter, aborter } from './abort.ts';
+import { Backpressure, type Pace, pinnedBytesMax } from './backpressure.ts';
 import { BeginningTally, beginningNoteIn } from './beginning.ts';
-import { Brake, type Pace, pinnedBytesMax } from './brake.ts';
-import type { Calls } from './calls.ts';
+import type { PendingCalls } from './calls.ts';
 import { ChangeFeed } from './change-feed.ts';
-import { type Commit, Committer, type PatientDisk } from './committer.ts';
+import { type Commit, Committer, type RetryingDisk } from './committer.ts';
 import type { Batch, EpochMembers, LoggedLines, Machine, RulesWarning, Step } from './machine/index.ts';
 import { isLostPlace, type OrderAccess, type OrderedRun } from './order-access.ts';
 import type { OutcomeLog } from './outcome-log.ts';
@@ -25,7 +25,7 @@ const SAVE_BYTES = 4_194_304;
 /** A save that has to look at so many bytes waits a millisecond longer. */
 const COST_BYTES_PER_MS = 1_000;
 
-/** Why a follower has ended. */
+/** Why a applier has ended. */
 export type Ending =
   /** Its signal has fired, or the node has closed. */
   | { readonly kind: 'closed' }
@@ -37,15 +37,15 @@ export type Ending =
   | { readonly kind: 'anew'; readonly index: number }
   | { readonly kind: 'failed'; readonly error: unknown };
 
-export interface FollowerOptions {
+export interface ApplierOptions {
   readonly node: Node;
   readonly order: OrderAccess;
   /** The order itself, or what verifies its signatures on the way. */
   readonly reader: Pick<OrderAccess, 'read'>;
   readonly store: StateStore;
   readonly log: OutcomeLog;
-  readonly disk: PatientDisk;
-  readonly calls: Calls;
+  readonly disk: RetryingDisk;
+  readonly calls: PendingCalls;
   readonly pacer: SealPacer;
   readonly machine: Machine;
   readonly digest: TextDigest;
@@ -65,12 +65,12 @@ export interface FollowerOptions {
   readonly onLog: (logged: LoggedLines, index: number) => void;
 }
 
-/** Applies the order to one state, from where that was saved, and has it committed. Another state gets another follower. */
-export class Follower {
+/** Applies the order to one state, from where that was saved, and has it committed. Another state gets another applier. */
+export class Applier {
   readonly machine: Machine;
   readonly tally: BeginningTally;
-  readonly brake = new Brake();
-  readonly #options: FollowerOptions;
+  readonly backpressure = new Backpressure();
+  readonly #options: ApplierOptions;
   readonly #committer: Committer;
   readonly #reading: Aborter;
   /** What was ordered at its start. */
@@ -101,7 +101,7 @@ export class Follower {
   #sliceEndMs = 0;
 
   /** The outcome log must stand where `saved` says. */
-  constructor(options: FollowerOptions) {
+  constructor(options: ApplierOptions) {
     const { node, store, log, disk, saved, order } = options;
     this.#options = options;
     this.machine = options.machine;
@@ -193,7 +193,7 @@ export class Follower {
   get isBraking(): boolean {
     if (this.#ending !== undefined) return false;
     const { kind } = this.machine.condition;
-    if (!this.#isOccupied) return kind === 'running' && this.brake.holds(this.#standing);
+    if (!this.#isOccupied) return kind === 'running' && this.backpressure.holds(this.#standing);
     const { machines, ports } = this.#options.node;
     const grownBytes = machines.deliveredBytes - (this.#migratesSinceBytes ?? machines.deliveredBytes);
     return grownBytes > pinnedBytesMax(ports.storage.files !== undefined);
@@ -256,7 +256,7 @@ export class Follower {
     } catch (error) {
       this.end({ kind: 'failed', error });
     }
-    this.brake.release();
+    this.backpressure.release();
     this.#options.node.machines.release();
     await this.#committer.idle();
     this.#feed?.close();
@@ -374,14 +374,14 @@ export class Follower {
 
   #pace(): void {
     const { node } = this.#options;
-    const wasBehind = this.brake.behindSinceMs !== undefined || this.#migratesSinceBytes !== undefined;
+    const wasBehind = this.backpressure.behindSinceMs !== undefined || this.#migratesSinceBytes !== undefined;
     const isMigrating = this.#isOccupied;
     this.#migratesSinceBytes = isMigrating
       ? (this.#migratesSinceBytes ?? node.machines.deliveredBytes)
       : undefined;
     // The backlog of a migration is worked off like that of a start.
-    if (isMigrating) this.brake.release();
-    else this.brake.look(this.#standing, node.ports.clock.nowMs());
+    if (isMigrating) this.backpressure.release();
+    else this.backpressure.update(this.#standing, node.ports.clock.nowMs());
     if (wasBehind && !this.isBraking) node.machines.release();
   }
 
@@ -406,10 +406,10 @@ export class Follower {
       } else if (step.kind === 'sync' && this.machine.isPaused) calls.putOff(step.id, 0);
       else if (step.kind === 'sync') calls.synced(step.id, index);
       else if (step.kind === 'put-off') calls.putOff(step.id, step.position);
-      else if (step.kind === 'ask' && step.from !== node.name) pacer.heardAsk();
+      else if (step.kind === 'ask' && step.from !== node.name) pacer.peerAsked();
       else if (step.kind === 'log') this.#options.onLog(step, index);
       else if (step.kind === 'warning') onWarning(step.warning);
-      else if (step.kind === 'note' && epoch !== undefined) this.#hear(step.text, step.from, epoch);
+      else if (step.kind === 'note' && epoch !== undefined) this.#countNote(step.text, step.from, epoch);
       else if (step.kind === 'seal') {
         const { batch, version, now } = step.seal;
         if (this.#base !== undefined) this.#nextLeaf += 1;
@@ -427,7 +427,7 @@ export class Follower {
     this.#isUsed = from === this.#options.node.name || this.#users.add(from).size > f;
   }
 
-  #hear(text: string, from: string, epoch: EpochMembers): void {
+  #countNote(text: string, from: string, epoch: EpochMembers): void {
     const note = beginningNoteIn(text);
     const index = this.#index;
     const begins = note && this.tally.take(note, from, index, epoch);

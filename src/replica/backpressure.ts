@@ -19,7 +19,7 @@ export function pinnedBytesMax(isDurable: boolean): number {
  * in messages and in bytes: else a liar could pay for long messages with empty ones. So the backlog shrinks under any load, and
  * a member with a long backlog still takes part.
  */
-export class Brake {
+export class Backpressure {
   /** What was ordered at some time. The replica is on time if it gets there soon. */
   #goal: { readonly ordered: number; readonly sinceMs: number } | undefined;
   /** Where the replica and its member stood when it fell behind. */
@@ -30,7 +30,7 @@ export class Brake {
     return this.#behind?.sinceMs;
   }
 
-  look(pace: Pace, nowMs: number): void {
+  update(pace: Pace, nowMs: number): void {
     const { index, ordered } = pace;
     const goal = this.#goal;
     if (index >= ordered) this.release();

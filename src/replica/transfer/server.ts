@@ -13,12 +13,12 @@ const ALLOWANCE_BYTES_LEAST = 16 * 2 ** 20;
 const QUESTION_BYTES = 1_024;
 /** An answer costs at least this many bytes for each millisecond of work: answers then take at most a quarter of the time. */
 const WORK_BYTES_PER_MS = 4 * PEAK_BYTES_PER_MS;
-/** Timers are late, so the giver may make up for this much time at once. */
+/** Timers are late, so the server may make up for this much time at once. */
 const CATCH_UP_MS = 20;
 /** Answers wait while the link holds more than this, so that votes do not wait behind them. */
 const QUEUED_BYTES_MAX = 256 * 1_024;
 const BUSY_LINK_MS = 10;
-/** So many subtrees are remembered as long for each asker. A taker asks for them soon. */
+/** So many subtrees are remembered as long for each asker. A client asks for them soon. */
 const LONG_PATHS_MAX = 256;
 
 interface Asker {
@@ -29,8 +29,8 @@ interface Asker {
   paidMs: number;
 }
 
-/** Options of `Giver`. */
-export interface GiverOptions {
+/** Options of `TransferServer`. */
+export interface TransferServerOptions {
   readonly hash: HashBytes;
   /** Estimates the size of the state. */
   readonly stateBytes: () => number;
@@ -42,15 +42,15 @@ export interface GiverOptions {
 }
 
 /** Answers questions for pieces of the offered views: the askers in turn, and within a budget. */
-export class Giver {
-  readonly #options: GiverOptions;
+export class TransferServer {
+  readonly #options: TransferServerOptions;
   /** The one that was served last comes last. */
   readonly #askers = new Map<string, Asker>();
   /** When all that was served is paid off at the peak rate. */
   #paidMs = -Infinity;
   #cancel: Cancel | undefined;
 
-  constructor(options: GiverOptions) {
+  constructor(options: TransferServerOptions) {
     this.#options = options;
   }
 
@@ -64,7 +64,7 @@ export class Giver {
       return;
     }
     this.#options.views.lease(from, message.root);
-    // A correct taker has given up its oldest questions if it asks more.
+    // A correct client has given up its oldest questions if it asks more.
     if (questions.push(message) > 2 * QUESTIONS_MAX) questions.shift();
     if (questions.length === 1) this.#serve();
   }

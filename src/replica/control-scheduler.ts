@@ -1,17 +1,17 @@
 import type { Cancel, Node } from '../runtime/index.ts';
+import type { Applier } from './applier.ts';
 import { BeginningVoter } from './beginning.ts';
-import type { Follower } from './follower.ts';
+import type { ControlSender } from './control-sender.ts';
 import type { EpochMembers, MachineMessages } from './machine/index.ts';
 import type { Peers } from './peers.ts';
 import { RevisionTimer } from './revision-timer.ts';
 import type { SealPacer } from './seal-pacer.ts';
-import type { Speaker } from './speaker.ts';
 import { SteadyClock } from './steady-clock.ts';
 
-export interface AnnouncerOptions {
+export interface ControlSchedulerOptions {
   readonly node: Node;
-  readonly follower: Follower;
-  readonly speaker: Speaker;
+  readonly applier: Applier;
+  readonly sender: ControlSender;
   readonly pacer: SealPacer;
   readonly peers: Peers;
   readonly messages: MachineMessages;
@@ -19,15 +19,15 @@ export interface AnnouncerOptions {
   readonly name: string;
 }
 
-/** Decides what one follower says in the order besides commands: its clock, its next version, its notes, its asks for seals and the end of its pause. */
-export class Announcer {
-  readonly #options: AnnouncerOptions;
+/** Decides what one applier says in the order besides commands: its clock, its next version, its notes, its asks for seals and the end of its pause. */
+export class ControlScheduler {
+  readonly #options: ControlSchedulerOptions;
   readonly #voter: BeginningVoter;
   readonly #revisionTimer: RevisionTimer;
   readonly #time: SteadyClock;
   #ticks: { readonly everyMs: number; readonly version: number; readonly stop: Cancel } | undefined;
 
-  constructor(options: AnnouncerOptions) {
+  constructor(options: ControlSchedulerOptions) {
     this.#options = options;
     this.#time = new SteadyClock(options.node.ports.clock);
     this.#revisionTimer = new RevisionTimer(options.node, options.name);
@@ -36,22 +36,22 @@ export class Announcer {
 
   /** Whether something should not wait for the replica's timer. */
   get isUrgent(): boolean {
-    const { pacer, follower } = this.#options;
-    return pacer.isUrgent || follower.machine.isPaused || follower.machine.tickMs !== this.#ticks?.everyMs;
+    const { pacer, applier } = this.#options;
+    return pacer.isUrgent || applier.machine.isPaused || applier.machine.tickMs !== this.#ticks?.everyMs;
   }
 
   /** Broadcasts what is due. `isSealAwaited`: a caller at this member waits for a seal. */
   announce(epoch: EpochMembers, isSealAwaited: boolean): void {
-    const { node, follower, speaker } = this.#options;
-    const { machine, index, base } = follower;
+    const { node, applier, sender } = this.#options;
+    const { machine, index, base } = applier;
     this.#time.read();
     this.#keepTime(machine.tickMs);
     // Before the outcome log has begun, members may have read from different indexes, and so have counted different votes.
     const mayRevise = machine.awaitsRevision && base !== undefined && this.#revisionTimer.isDue(epoch);
-    const ready = speaker.isFree('ready', index) ? machine.readyMessage(epoch, mayRevise) : undefined;
-    if (ready !== undefined) speaker.say('ready', ready);
-    if (machine.isPaused && speaker.isFree('resume', index))
-      speaker.say('resume', machine.resumeMessage(node.cluster.payloadBytes));
+    const ready = sender.isFree('ready', index) ? machine.readyMessage(epoch, mayRevise) : undefined;
+    if (ready !== undefined) sender.send('ready', ready);
+    if (machine.isPaused && sender.isFree('resume', index))
+      sender.send('resume', machine.resumeMessage(node.cluster.payloadBytes));
     if (base === undefined) this.#vote(epoch);
     else {
       this.#withdraw();
@@ -68,46 +68,46 @@ export class Announcer {
    * they have none: no quorum can then have signed one.
    */
   #vote({ number, names, f }: EpochMembers): void {
-    const { node, follower, speaker, peers, messages } = this.#options;
-    if (!speaker.isFree('note', follower.index) || peers.runtimes.length <= f) return;
+    const { node, applier, sender, peers, messages } = this.#options;
+    if (!sender.isFree('note', applier.index) || peers.runtimes.length <= f) return;
     if (1 + peers.withoutLog.length < names.length - f) return;
-    const note = this.#voter.next(follower.tally.memory, number, node.ports.clock.nowMs());
+    const note = this.#voter.next(applier.tally.memory, number, node.ports.clock.nowMs());
     if (note !== undefined)
-      speaker.say('note', messages.noteMessage(JSON.stringify(note)), () => this.#voter.repeat());
+      sender.send('note', messages.noteMessage(JSON.stringify(note)), () => this.#voter.repeat());
   }
 
   #withdraw(): void {
-    const { follower, speaker, messages } = this.#options;
-    if (follower.hasOpenVote && speaker.isFree('note', follower.index))
-      speaker.say('note', messages.noteMessage(JSON.stringify({ withdraw: true })));
+    const { applier, sender, messages } = this.#options;
+    if (applier.hasOpenVote && sender.isFree('note', applier.index))
+      sender.send('note', messages.noteMessage(JSON.stringify({ withdraw: true })));
   }
 
   #ask(isSealAwaited: boolean): void {
-    const { node, follower, speaker, pacer } = this.#options;
-    const { machine } = follower;
-    if (!speaker.isFree('ask', follower.index)) return;
+    const { node, applier, sender, pacer } = this.#options;
+    const { machine } = applier;
+    if (!sender.isFree('ask', applier.index)) return;
     // The commit that runs may be the seal that the caller needs.
-    if (isSealAwaited && !follower.isSealing) pacer.want();
+    if (isSealAwaited && !applier.isSealing) pacer.want();
     const unsealed = {
       workBytes: machine.unsealedWork,
       costBytes: machine.sealCost,
       isPlain: machine.isPlain,
-      isSealing: follower.isSealing,
+      isSealing: applier.isSealing,
       hasAsked: machine.asked.includes(node.name),
     };
-    if (pacer.isDue(unsealed, node.ports.clock.nowMs())) speaker.say('ask', machine.askMessage());
+    if (pacer.isDue(unsealed, node.ports.clock.nowMs())) sender.send('ask', machine.askMessage());
   }
 
   /** Tells this member's clock at once and then regularly, for as long as the rules want that. A new version may have reset the time. */
   #keepTime(everyMs: number | undefined): void {
-    const { node, follower, speaker } = this.#options;
-    const { version } = follower.machine;
+    const { node, applier, sender } = this.#options;
+    const { version } = applier.machine;
     if (everyMs === this.#ticks?.everyMs && version === this.#ticks?.version) return;
     const { clock } = node.ports;
     const tell = (): void => {
       // A virtual clock begins at 0, which stands for no time.
       const nowMs = Math.max(1, this.#time.read());
-      if (speaker.isFree('tick', follower.index)) speaker.say('tick', follower.machine.tickMessage(nowMs));
+      if (sender.isFree('tick', applier.index)) sender.send('tick', applier.machine.tickMessage(nowMs));
     };
     this.#ticks?.stop();
     this.#ticks = everyMs === undefined ? undefined : { everyMs, version, stop: clock.every(everyMs, tell) };
