@@ -1,6 +1,6 @@
 import { onAbort, type Signal } from '../base/index.ts';
 
-/** The platform's own. */
+/** Declared here because this code is compiled without the types of any platform. */
 declare const AbortController: new () => Aborter;
 
 export interface Aborter {
@@ -8,7 +8,10 @@ export interface Aborter {
   abort(): void;
 }
 
-/** Returns a controller that also fires with `parent`. Abort it in the end, so that the parent forgets it. */
+/**
+ * Returns a controller that is also aborted with `parent`. Always abort it when done, to remove its listener from
+ * `parent`.
+ */
 export function aborter(parent?: Signal): Aborter {
   const controller = new AbortController();
   if (parent?.aborted === true) controller.abort();

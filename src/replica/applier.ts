@@ -17,21 +17,21 @@ import type { EarlierMessages } from './recorded-order.ts';
 import type { Diverged, Saved } from './saved.ts';
 import { type SealPacer, UNSEALED_MS_MAX } from './seal-pacer.ts';
 
-/** Applying gives way to the event loop after this time. */
+/** Applying yields to the event loop after this time. */
 const SLICE_MS = 8;
-/** Without a seal, the state is saved after this time, or once so much of the order was read. */
+/** Between seals, the state is saved after `SAVE_MS`, or after `SAVE_BYTES` of messages were applied. */
 const SAVE_MS = 10_000;
 const SAVE_BYTES = 4_194_304;
-/** A save that has to look at so many bytes waits a millisecond longer. */
+/** Expensive saves are rarer: each this many bytes that a save must process delay it by a millisecond. */
 const COST_BYTES_PER_MS = 1_000;
 
-/** Why a applier has ended. */
+/** Why an applier has ended. */
 export type Ending =
-  /** Its signal has fired, or the node has closed. */
+  /** The signal was aborted, or the node has closed. */
   | { readonly kind: 'closed' }
-  /** It was told to make way for another state. */
+  /** The state must be replaced by one from peers. */
   | { readonly kind: 'replaced' }
-  /** The log no longer has its next message. */
+  /** The log no longer has the next message to apply. */
   | { readonly kind: 'lost' }
   /** The members have agreed that the machine begins after this index. */
   | { readonly kind: 'anew'; readonly index: number }
@@ -40,7 +40,9 @@ export type Ending =
 export interface ApplierOptions {
   readonly node: Node;
   readonly order: OrderAccess;
-  /** The order itself, or what verifies its signatures on the way. */
+  /**
+   * The source of messages: the order itself, or `SignatureChecks`, which verifies clients' signatures ahead of time.
+   */
   readonly reader: Pick<OrderAccess, 'read'>;
   readonly store: StateStore;
   readonly log: OutcomeLog;
@@ -52,12 +54,15 @@ export interface ApplierOptions {
   readonly saved: Saved;
   /** By version: the digest of the rules that is saved with the state. */
   readonly rulesDigests: ReadonlyMap<number, string>;
-  /** Present if the state is older than the log: it is from before a recovery, or was fetched so. */
+  /**
+   * Supplies the messages between the state and the start of the log. Present after a recovery, or after fetching an
+   * old seal.
+   */
   readonly resumption?: EarlierMessages | undefined;
   readonly signal: Signal;
-  /** It has applied a part of the order. */
+  /** Called after some messages were applied. */
   readonly onProgress: () => void;
-  /** The store has a new commit, which is this seal or none. */
+  /** Called after each commit. `offer` is present if the commit is a seal with an entry in the outcome log. */
   readonly onCommitted: (offer: SealOffer | undefined) => void;
   readonly onRebased: () => void;
   readonly onNote: (text: string, from: string, index: number, epoch: EpochMembers) => void;
@@ -65,7 +70,16 @@ export interface ApplierOptions {
   readonly onLog: (logged: LoggedLines, index: number) => void;
 }
 
-/** Applies the order to one state, from where that was saved, and has it committed. Another state gets another applier. */
+/**
+ * Applies the ordered messages to one state, starting after the index at which that state was saved. It passes results
+ * to `PendingCalls`, and entries and writes to its `Committer`.
+ *
+ * `Replica` calls `run` once, `tick` regularly, and `end` or `crash` to stop it. An applier is never restarted: a state
+ * that is fetched or begun anew gets a new one.
+ *
+ * Messages are applied in order and without gaps. The state is saved only between messages, and an index is
+ * acknowledged to the log only after its commit is durable.
+ */
 export class Applier {
   readonly machine: Machine;
   readonly tally: BeginningTally;
@@ -73,22 +87,22 @@ export class Applier {
   readonly #options: ApplierOptions;
   readonly #committer: Committer;
   readonly #reading: Aborter;
-  /** What was ordered at its start. */
+  /** The length of the order when this applier was created. Applying up to this index counts as replay. */
   readonly #replayUntil: number;
-  /** The members whose commands it has applied since then. */
+  /** The members whose commands were applied after the replay. */
   readonly #users = new Set<string>();
   #ending: Ending | undefined;
   #index: number;
   #committed: number;
   /** The last commit that was begun. */
   #saving: { readonly index: number; readonly atMs: number };
-  /** The seals that are not committed yet. */
+  /** The number of seals that are not committed yet. */
   #openSeals = 0;
   #unsavedBytes = 0;
   #appliedBytes = 0;
-  /** What the member had delivered when the migration that runs began. */
+  /** The member's count of delivered bytes when the current migration began. */
   #migratesSinceBytes: number | undefined;
-  /** The base of the outcome log and the number of its next entry, with all that the committer has yet to write. */
+  /** The base of the outcome log and the number of its next entry, counting what the committer has not written yet. */
   #base: number | undefined;
   #nextLeaf: number;
   #isUsed: boolean;
@@ -100,7 +114,7 @@ export class Applier {
   #isCrashed = false;
   #sliceEndMs = 0;
 
-  /** The outcome log must stand where `saved` says. */
+  /** The outcome log must already be at the position in `saved`. */
   constructor(options: ApplierOptions) {
     const { node, store, log, disk, saved, order } = options;
     this.#options = options;
@@ -129,17 +143,17 @@ export class Applier {
     });
   }
 
-  /** It has applied the order up to here. */
+  /** The index of the last message that was applied. */
   get index(): number {
     return this.#index;
   }
 
-  /** The index of the state with which it began. */
+  /** The index of the state that this applier started from. */
   get startIndex(): number {
     return this.#options.saved.index;
   }
 
-  /** After a restart it continues here. */
+  /** The index of the last durable commit, from which a restart continues. */
   get committed(): number {
     return this.#committed;
   }
@@ -154,7 +168,7 @@ export class Applier {
     return this.#nextLeaf;
   }
 
-  /** Calls back once the outcome log has that size. */
+  /** Calls back once the outcome log has reached the present value of `outcomes`. */
   afterOutcomes(callback: () => void): void {
     this.#committer.afterEntries(callback);
   }
@@ -164,7 +178,7 @@ export class Applier {
     return this.#openSeals > 0;
   }
 
-  /** The changes of its store. They are remembered from the first call on. */
+  /** The feed of the store's changes. Changes are recorded only from the first access on. */
   get feed(): ChangeFeed {
     const { store, node } = this.#options;
     this.#feed ??= new ChangeFeed({
@@ -184,12 +198,18 @@ export class Applier {
     return this.#began;
   }
 
-  /** Whether a note of this member may still count. A liar could complete that vote at any later time. */
+  /**
+   * Whether this member's support or vote for a beginning may still count. A faulty member could complete that vote at
+   * any later time.
+   */
   get hasOpenVote(): boolean {
     return this.#mayHaveVoted === true || this.tally.counts(this.#options.node.name);
   }
 
-  /** Whether the member must wait for it. A migration can take long, and stops all other traffic only when that fills the log. */
+  /**
+   * Whether the member must wait for this applier. A migration can take long, so it holds back other traffic only once
+   * the log has grown by `pinnedBytesMax`.
+   */
   get isBraking(): boolean {
     if (this.#ending !== undefined) return false;
     const { kind } = this.machine.condition;
@@ -209,7 +229,7 @@ export class Applier {
     return this.#ending !== undefined;
   }
 
-  /** Whether it has applied all that was ordered at its start. */
+  /** Whether everything that was ordered before this applier was created has been applied. */
   get hasReplayed(): boolean {
     return this.#index >= this.#replayUntil && this.machine.condition.kind !== 'migrating';
   }
@@ -218,7 +238,7 @@ export class Applier {
     return this.#diverged;
   }
 
-  /** Notes a divergence, or its end, with the next commit. */
+  /** Records a divergence, or its end. The next commit stores it. */
   setDiverged(diverged: Diverged | undefined): void {
     this.#diverged = diverged;
     this.#isNoteDue = true;
@@ -229,21 +249,21 @@ export class Applier {
     this.#isNoteDue = true;
   }
 
-  /** Ends it after the present message. A failure outweighs every other reason. */
+  /** Stops applying after the current message. The first reason is kept, except that a failure replaces any other. */
   end(ending: Ending): void {
     if (this.#ending === undefined || (ending.kind === 'failed' && this.#ending.kind !== 'failed'))
       this.#ending = ending;
     this.#reading.abort();
   }
 
-  /** Ends it without another write. */
+  /** Stops applying, and writes nothing more. */
   crash(): void {
     this.#committer.stop();
     this.#isCrashed = true;
     this.end({ kind: 'closed' });
   }
 
-  /** Resolves when it has ended and all is committed. Never rejects. */
+  /** Applies messages until the applier is ended, then waits for the pending commits. Never rejects. */
   async run(): Promise<Ending> {
     const { machine } = this;
     try {
@@ -279,7 +299,8 @@ export class Applier {
           // A state can be saved only at the end of a message.
           if (!this.machine.isMidway || this.#ending?.kind === 'failed' || this.#isCrashed) return;
         }
-        // Clients wait for receipts, and members that verify signatures seldom catch up at the same index.
+        // Normally the root is offered for cosigning once the applier has caught up. With clients it is offered after
+        // every run: they wait for receipts, and members that verify signatures seldom catch up at the same index.
         const isAwaited = this.machine.clients !== undefined && this.hasReplayed;
         if (isAwaited || this.#index >= order.length) this.#committer.offer();
         this.#progressed();
@@ -299,12 +320,15 @@ export class Applier {
     yield* this.#options.reader.read(this.#index, signal);
   }
 
-  /** What keeps it from applying the messages that precede its log. */
+  /** Why the messages that precede this member's log cannot be applied yet; undefined if nothing blocks them. */
   get recoveryWait(): MachineWait | undefined {
     return this.#options.resumption?.wait;
   }
 
-  /** Whether it works off something else than the present order: that may take long, and must not hold back the member. */
+  /**
+   * True during a migration, or while messages from before the log are applied. Either may take long, and must not hold
+   * back the member.
+   */
   get #isOccupied(): boolean {
     const { resumption } = this.#options;
     const isResuming =
@@ -312,7 +336,10 @@ export class Applier {
     return isResuming || this.machine.condition.kind === 'migrating';
   }
 
-  /** Applies messages from `at` on until it must pause, and returns where to go on. */
+  /**
+   * Applies the messages of a run from position `first` until a pause is due. Returns the position at which to
+   * continue.
+   */
   #apply({ from, firstIndex, payloads, epoch }: OrderedRun, first: number): number {
     let at = first;
     do {
@@ -341,7 +368,10 @@ export class Applier {
     );
   }
 
-  /** Waits for the event loop and the disk, and runs a migration. Returns whether the machine takes another message. */
+  /**
+   * Yields to the event loop, waits for the disk, and runs a pending migration. Returns whether the machine can take
+   * another message.
+   */
   async #prepare(): Promise<boolean> {
     const { clock } = this.#options.node.ports;
     const { signal } = this.#reading;
@@ -379,13 +409,16 @@ export class Applier {
     this.#migratesSinceBytes = isMigrating
       ? (this.#migratesSinceBytes ?? node.machines.deliveredBytes)
       : undefined;
-    // The backlog of a migration is worked off like that of a start.
+    // The backlog that builds up during a migration is treated like the backlog at startup.
     if (isMigrating) this.backpressure.release();
     else this.backpressure.update(this.#standing, node.ports.clock.nowMs());
     if (wasBehind && !this.isBraking) node.machines.release();
   }
 
-  /** `from` and `epoch` are those of the message, if the steps come from one. */
+  /**
+   * Carries out the steps that the machine has returned. `from` and `epoch` describe the message that caused them, if
+   * one did.
+   */
   #take(steps: readonly Step[], from: string | undefined, epoch: EpochMembers | undefined): void {
     const { calls, pacer, node, onWarning } = this.#options;
     const index = this.#index;
@@ -421,7 +454,10 @@ export class Applier {
     }
   }
 
-  /** What liars alone have submitted, or what is only replayed, does not show that the machine is in use. */
+  /**
+   * Marks the state as used after a command of this member, or of f+1 members. Replayed commands, and those that faulty
+   * members alone could have sent, do not count.
+   */
   #usedBy(from: string, { f }: EpochMembers): void {
     if (this.#index <= this.#replayUntil) return;
     this.#isUsed = from === this.#options.node.name || this.#users.add(from).size > f;
@@ -450,7 +486,8 @@ export class Applier {
     // A state that a quorum has signed is in use, whoever has submitted its commands.
     if (!this.#isUsed && this.#options.log.certified > 0) [this.#isUsed, this.#isNoteDue] = [true, true];
     const { sealCost, unsealedWork, isPlain } = this.machine;
-    // Many writes are about to be sealed, and would be written twice. Readers of the feed should not wait for that.
+    // A large set of writes will soon be sealed, and saving now would write it twice. So the save is delayed, unless
+    // readers of the feed are waiting for it.
     const sealMs = isPlain || this.#feed ? 0 : Math.min(UNSEALED_MS_MAX, unsealedWork / COST_BYTES_PER_MS);
     const isOld = nowMs - this.#saving.atMs >= SAVE_MS + sealCost / COST_BYTES_PER_MS + sealMs;
     try {
@@ -465,7 +502,7 @@ export class Applier {
     if (!this.#committer.isCommitting && this.#ending === undefined) this.#save();
   }
 
-  /** Commits between two seals. That changes no later seal, so each member does it when it needs to. */
+  /** Commits between two seals. This does not affect any later seal, so each member can save whenever it needs to. */
   #save(): void {
     if (this.#index === this.#saving.index && !this.#isNoteDue) return;
     if (this.machine.condition.kind === 'migrating' || this.machine.isMidway) return;

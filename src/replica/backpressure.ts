@@ -1,7 +1,9 @@
-/** A replica that has not reached within this time what was ordered is behind. */
+/** A replica counts as behind if it takes longer than this to apply what has been ordered. */
 const BEHIND_MS = 500;
 
-/** How far a replica and its member have come. Only the changes of the bytes mean something. */
+/**
+ * The progress of a replica and of its member. The byte counts have no fixed origin, so only their differences matter.
+ */
 export interface Pace {
   readonly index: number;
   readonly ordered: number;
@@ -9,18 +11,24 @@ export interface Pace {
   readonly deliveredBytes: number;
 }
 
-/** By how much the log may grow while a replica migrates or fetches a state. A log in memory holds less for a pin than a disk. */
+/**
+ * How much the log may grow while a replica migrates or fetches a state. The limit is lower for a log in memory than on
+ * disk.
+ */
 export function pinnedBytesMax(isDurable: boolean): number {
   return isDurable ? 2 ** 30 : 2 ** 27;
 }
 
 /**
- * Slows a member down to the pace of its replica. While the replica is behind, the member may take half as much as is applied,
- * in messages and in bytes: else a liar could pay for long messages with empty ones. So the backlog shrinks under any load, and
- * a member with a long backlog still takes part.
+ * Slows a member down to the pace of its replica. Call `update` regularly; `holds` then says whether the member must
+ * wait.
+ *
+ * While the replica is behind, the member may take in half as much as the replica applies. So the backlog shrinks under
+ * any load, and a member with a long backlog still takes part. The limit counts both messages and bytes, because
+ * otherwise a faulty member could offset long messages with empty ones.
  */
 export class Backpressure {
-  /** What was ordered at some time. The replica is on time if it gets there soon. */
+  /** The length of the order at `sinceMs`. The replica is on time if it reaches that index within `BEHIND_MS`. */
   #goal: { readonly ordered: number; readonly sinceMs: number } | undefined;
   /** Where the replica and its member stood when it fell behind. */
   #behind: (Pace & { readonly sinceMs: number }) | undefined;

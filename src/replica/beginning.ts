@@ -1,16 +1,19 @@
-// Where the outcome log of a machine begins, if not at index 0: docs/protocols/state.md, "The beginning".
+// The vote on where a machine's outcome log begins, if not at index 0. See docs/protocols/state.md, "The beginning".
 import { isCount } from '../proof/index.ts';
 import type { EpochMembers } from './machine/index.ts';
 
-/** `carry`: the log begins anew over the state that members have. `anew`: the machine itself begins, with no state. */
+/**
+ * `carry`: a new outcome log begins over the state that members already have. `anew`: the machine begins with its
+ * initial state.
+ */
 export type BeginningKind = 'carry' | 'anew';
 
-/** What members say in the order. Proposals are named by their index. */
+/** The messages of the vote, which are sent as notes in the total order. A proposal is identified by its index. */
 export type BeginningNote =
   | { readonly propose: BeginningKind }
   | { readonly support: readonly number[] }
   | { readonly vote: number }
-  /** Its sender has an outcome log now, and takes back all that it has said. */
+  /** The sender now has an outcome log, and withdraws all its support and votes. */
   | { readonly withdraw: true };
 
 interface Proposal {
@@ -20,16 +23,16 @@ interface Proposal {
   supporters: string[];
 }
 
-/** All that a tally remembers, as JSON. */
+/** The complete state of a tally. It is stored as JSON. */
 export interface TallyMemory {
   epoch: number;
-  /** The newest of each member, in the order of their indexes. */
+  /** The newest proposal of each member, sorted by index. */
   proposals: Proposal[];
   /** The one proposal to begin anew that can still win. */
   opened?: { readonly index: number; voters: string[] } | undefined;
 }
 
-/** Decodes the text of a note; undefined if it is none. */
+/** Decodes the text of a note. Returns undefined if the text is not a message of this vote. */
 export function beginningNoteIn(text: string): BeginningNote | undefined {
   if (text === '') return undefined;
   try {
@@ -44,8 +47,10 @@ export function beginningNoteIn(text: string): BeginningNote | undefined {
 }
 
 /**
- * Counts the notes. Members begin to read at different indexes, so each decision follows from the messages after one proposal
- * alone: whoever has read that proposal comes to the same decision at the same index, and the others come to none.
+ * Counts the vote. Call `take` for each note in the sequence of the order, and `forget` after a gap.
+ *
+ * Members start reading at different indexes, so a decision depends only on the messages from one proposal on. Every
+ * member that has read that proposal reaches the same decision at the same index, and the others reach none.
  */
 export class BeginningTally {
   #memory: TallyMemory;
@@ -54,17 +59,17 @@ export class BeginningTally {
     this.#memory = memory;
   }
 
-  /** Later notes change it. */
+  /** The live state, not a copy: later calls of `take` modify it. */
   get memory(): Readonly<TallyMemory> {
     return this.#memory;
   }
 
-  /** The reader has missed a part of the order. */
+  /** Resets the tally. Call it when the reader has missed a part of the order. */
   forget(): void {
     this.#memory = { epoch: 0, proposals: [] };
   }
 
-  /** Whether something that this member has said can still contribute to a beginning. */
+  /** Whether this member's support or vote can still contribute to a beginning. */
   counts(member: string): boolean {
     const { proposals, opened } = this.#memory;
     return (
@@ -72,9 +77,9 @@ export class BeginningTally {
     );
   }
 
-  /** Returns what begins right after this note, if anything does. */
+  /** Counts one note. Returns the kind of beginning that the note decides, if it decides one. */
   take(note: BeginningNote, from: string, index: number, epoch: EpochMembers): BeginningKind | undefined {
-    // Each epoch can have f liars of its own.
+    // Each epoch can have f faulty members of its own, so counts do not carry over.
     if (epoch.number !== this.#memory.epoch) this.#memory = { epoch: epoch.number, proposals: [] };
     const memory = this.#memory;
     if ('withdraw' in note) {
@@ -102,7 +107,10 @@ export class BeginningTally {
     return this.#open('carry', epoch.f) === undefined ? undefined : 'carry';
   }
 
-  /** Takes out the newest proposal that a correct member supports, and the older ones, which not all of its readers know. */
+  /**
+   * Removes the newest proposal with more than f supporters, and returns its index. Older proposals of that kind are
+   * removed too, because some readers of this one have not seen them.
+   */
   #open(kind: BeginningKind, f: number): number | undefined {
     const { proposals } = this.#memory;
     const index = proposals.findLast((one) => one.kind === kind && one.supporters.length > f)?.index;
@@ -112,12 +120,15 @@ export class BeginningTally {
   }
 }
 
-/** So many indexes fit into a note. The oldest go first, since a liar can only renew its proposal. */
+/**
+ * The most indexes that fit into one note. The oldest are supported first, since a faulty member can only make its
+ * proposal newer.
+ */
 const SUPPORTED_MAX = 56;
 const FIRST_PAUSE_MS = 250;
 const PAUSE_MS_MAX = 30_000;
 
-/** Decides what a member without an outcome log says. */
+/** Chooses the notes that a member without an outcome log sends: its proposal, its support for others, and its vote. */
 export class BeginningVoter {
   readonly #self: string;
   readonly #kind: BeginningKind;
@@ -150,13 +161,14 @@ export class BeginningVoter {
       )
       .slice(0, SUPPORTED_MAX);
     if (support.length === 0 || nowMs < this.#supportAtMs) return undefined;
-    // Each support can end the vote that runs. The pauses grow until a vote fits in, however often a liar proposes.
+    // Any support can open a new vote and so cancel the one in progress. The pauses grow until a vote has time to
+    // complete, however often a faulty member proposes.
     this.#pauseMs = Math.min(PAUSE_MS_MAX, 1.5 * this.#pauseMs);
     this.#supportAtMs = nowMs + this.#pauseMs;
     return { support };
   }
 
-  /** A note could not be broadcast: all is said again. */
+  /** Makes `next` send the proposal and the vote again, for example after a broadcast has failed. */
   repeat(): void {
     this.#proposedIn = undefined;
     this.#votedFor = undefined;

@@ -4,21 +4,21 @@ import type { NodeClock } from '../runtime/index.ts';
 import { type Machine, type Outcome, type PreparedCommand, unconfirmed } from './machine/index.ts';
 import type { OrderAccess } from './order-access.ts';
 
-/** A message of commands is at most this long, unless one command is. */
+/** The size limit of a message of commands. Only a single longer command may exceed it. */
 const LIST_BYTES = 32_768;
-/** No message takes more commands. */
+/** The most commands in one message. */
 const LIST_COMMANDS = 256;
 
 /** How long a refusal waits for the other members to confirm it. */
 const CONFIRMATION_MS = 10_000;
 
-/** A place in an outcome log. */
+/** The position of an entry in an outcome log. */
 interface Entry {
   readonly base: number;
   readonly leaf: number;
 }
 
-/** What came of a call, and where. */
+/** The outcome of a call, and its position in the order. */
 export interface Answer {
   readonly index: number;
   /** Undefined for `sync`. */
@@ -32,9 +32,9 @@ interface Call {
   readonly command: PreparedCommand | undefined;
   readonly resolve: (answer: Answer) => void;
   readonly reject: (error: unknown) => void;
-  /** Its message; undefined while it is held. */
+  /** The message that carries the call; undefined while the call is held back. */
   sentIn: Message | undefined;
-  /** Stays true when the call is put off: if this member has diverged, the others may have applied it. */
+  /** Stays true when the call is put off, because the others may have applied it if this member has diverged. */
   wasSent: boolean;
   isSettled: boolean;
   forgetSignal: (() => void) | undefined;
@@ -56,27 +56,46 @@ export interface PendingCallsOptions {
   readonly encoder: () => Machine | undefined;
 }
 
-/** The calls of `submit` and `sync` that wait. Those of one turn leave together. */
+/**
+ * Tracks the calls of `submit` and `sync` until their messages are ordered and applied.
+ *
+ * `add` holds a call, and `release` broadcasts the held calls, batching those of one turn of the event loop. The
+ * `Applier` then reports each result through `answer`, `synced` or `putOff`. A call that was put off had no effect
+ * here, and is sent again. A refusal that may be local to this member waits for `confirm`.
+ *
+ * Each call settles exactly once.
+ */
 export class PendingCalls {
   readonly #options: PendingCallsOptions;
   #held = new Set<Call>();
-  /** The calls that the machine has put off, in their order. They leave before those that are held. */
+  /** The calls that the machine has put off, in their original order. They are sent before the other held calls. */
   #putOff: Call[] = [];
-  /** So many calls may be on their way. It shrinks when calls are put off, so that few are sent in vain, and grows with each answer. */
+  /**
+   * The most calls in flight. The window shrinks when calls are put off, so that few are sent in vain, and grows with
+   * each answer.
+   */
   #window = Number.POSITIVE_INFINITY;
   /** Sent calls that take no room in the window, because the order may bring no further answer to them. */
   readonly #outsideWindow = new Set<Call>();
   /** Refusals that may have happened at this member only. They wait until a quorum has the same entry. */
   readonly #unconfirmed = new Map<Call, { readonly answer: Answer; readonly untilMs: number }>();
-  /** The last entry from which on this member may differ from the others, until a quorum has it too. */
+  /**
+   * The last entry at which this member may have diverged from the others. Cleared once a quorum has the same entry.
+   */
   #doubted: Entry | undefined;
-  /** The last such refusal of an own command, even if its caller has given up. Its cost may have paused this member alone. */
+  /**
+   * The last unconfirmed refusal of this member's own command, even if the caller has given up. The cost of that
+   * command may have paused this member's commands here but not at the others.
+   */
   #ownDoubt: { readonly entry: Entry; readonly untilMs: number } | undefined;
   /** By id, in the order in which they were sent. */
   readonly #sent = new Map<string, Message>();
   #count = 0;
   #isScheduled = false;
-  /** One call for many ids: each call to the system's generator costs more than a command. */
+  /**
+   * Random digits for future ids. They are drawn in bulk, because a call to the system's generator costs more than a
+   * command.
+   */
   #ids = '';
 
   constructor(options: PendingCallsOptions) {
@@ -87,12 +106,12 @@ export class PendingCalls {
     return this.#count;
   }
 
-  /** Whether calls wait for something that only time brings about. */
+  /** Whether calls are held back or await confirmation, so that they depend on the replica's timer. */
   get isHolding(): boolean {
     return this.#held.size > 0 || this.#unconfirmed.size > 0;
   }
 
-  /** Takes a command, or a `sync` if there is none. */
+  /** Adds a command, or a `sync` if `command` is undefined. */
   add(command: PreparedCommand | undefined, signal: Signal | undefined): Promise<Answer> {
     return new Promise((resolve, reject) => {
       const call: Call = {
@@ -114,7 +133,10 @@ export class PendingCalls {
     });
   }
 
-  /** The first calls of a turn of the event loop leave at once. Later ones, such as those of other HTTP requests, share a list. */
+  /**
+   * Sends the first calls of a turn of the event loop at once. Later calls, such as those of other HTTP requests, are
+   * batched.
+   */
   #releaseFirst(): void {
     const { clock } = this.#options;
     const releaseRest = (): void => {
@@ -154,7 +176,8 @@ export class PendingCalls {
 
   #takeHeld(): Call[] {
     const held = this.#held;
-    // The cost of an unconfirmed refusal may have paused this member alone. Then the others have applied what it has put off.
+    // The cost of an unconfirmed refusal may have caused a pause at this member only. In that case the others have
+    // applied the calls that were put off here, so they must not be sent again yet.
     if (this.#putOff.length > 0 && this.#ownDoubt !== undefined) return [];
     const room = this.#window - (this.#count - held.size - this.#outsideWindow.size);
     if (room < Math.min(held.size, LIST_COMMANDS)) return [];
@@ -189,7 +212,7 @@ export class PendingCalls {
 
   #send(messages: readonly Message[]): void {
     this.#options.order.send(messages.map(({ payload }) => payload)).catch((error: unknown) => {
-      // One message that the node refuses must not take the others with it.
+      // If the node refuses a batch, each message is retried alone, so that one bad message does not fail the others.
       const isRefused = messages.length > 1 && error instanceof QuorumcastError && error.definite;
       for (const message of messages) {
         if (!isRefused) for (const call of message.calls) this.#reject(call, error);
@@ -198,12 +221,15 @@ export class PendingCalls {
     });
   }
 
-  /** The others may have applied what this entry refuses, whoever submitted it. Later refusals may then follow from a wrong state. */
+  /**
+   * Marks a refusal that may be local to this member, whoever submitted the command. The others may have applied that
+   * command, so later refusals here may result from a wrong state.
+   */
   doubt(entry: Entry): void {
     this.#doubted = entry;
   }
 
-  /** The command at this position of an own message was applied. */
+  /** Reports the outcome of the command at this position in one of this member's messages. */
   answer(id: string, position: number, answer: Answer): void {
     const call = this.#sent.get(id)?.calls[position];
     this.#window += 1;
@@ -218,7 +244,9 @@ export class PendingCalls {
     } else this.#resolve(call, answer);
   }
 
-  /** Gives out the refusals whose entries a quorum shares, and as not definite those that have waited too long for that. */
+  /**
+   * Settles the refusals whose entries a quorum shares. Those that have waited too long are settled as not definite.
+   */
   confirm(isShared: (entry: Entry) => boolean): void {
     if (this.#doubted !== undefined && isShared(this.#doubted)) this.#doubted = undefined;
     const nowMs = this.#options.clock.nowMs();
@@ -236,7 +264,10 @@ export class PendingCalls {
     for (const call of this.#putOff) if (call.command !== undefined) this.#reject(call, error);
   }
 
-  /** The calls of an own message from this position on had no effect. They are held again. */
+  /**
+   * Reports that the calls from this position on in one of this member's messages had no effect. They are held to be
+   * sent again.
+   */
   putOff(id: string, position: number): void {
     const calls = this.#sent.get(id)?.calls.slice(position) ?? [];
     this.#sent.delete(id);
@@ -249,15 +280,16 @@ export class PendingCalls {
     }
   }
 
-  /** An own `sync` was reached. */
+  /** Reports that one of this member's `sync` messages was applied. */
   synced(id: string, index: number): void {
     for (const call of this.#sent.get(id)?.calls ?? [])
       this.#resolve(call, { index, outcome: undefined, entry: undefined });
   }
 
   /**
-   * The replica has passed over a part of the order, and so perhaps over messages that were sent. The messages of one member keep
-   * their order: those that have no answer when a later `sync` has one will never get any.
+   * Reports that a fetched state has skipped a part of the order, which may contain messages that were sent. The
+   * messages of one member stay in order, so this sends a `sync`: a call that is still unanswered when the `sync`
+   * returns was skipped.
    */
   passedOver(error: QuorumcastError): void {
     // The fetched outcome log may have other entries in their places.
@@ -266,7 +298,7 @@ export class PendingCalls {
     this.#doubted = undefined;
     const messages = [...this.#sent.values()];
     if (messages.length === 0) return;
-    // A call that is put off meanwhile was not passed over. It is sent again, and gets its answer.
+    // A call that is put off in the meantime was not skipped. It is sent again, and gets its answer.
     const unanswered = (): Call[] =>
       messages.flatMap((message) =>
         message.calls.filter((call) => call.sentIn === message && !call.isSettled),
@@ -300,7 +332,7 @@ export class PendingCalls {
     if (this.#settle(call)) call.reject(error);
   }
 
-  /** Returns false if it was settled before. */
+  /** Returns false if the call was already settled. */
   #settle(call: Call): boolean {
     if (call.isSettled) return false;
     call.isSettled = true;
@@ -338,7 +370,7 @@ function mayBeApplied(): QuorumcastError {
   });
 }
 
-/** Returns the error with the `definite` that fits one call. */
+/** Returns the error with `definite` set to say whether the call is known to have had no effect. */
 export function withEffect(error: QuorumcastError, effect: 'none' | 'unknown'): QuorumcastError {
   const definite = effect === 'none';
   if (error.definite === definite) return error;

@@ -11,22 +11,25 @@ import {
   type Writes,
 } from '../state/index.ts';
 
-/** The memory for changed keys. Each counts its length and `KEY_BYTES`, each commit `COMMIT_BYTES`. */
+/** The memory limit for changed keys. A key counts as its length plus `KEY_BYTES`, and a commit as `COMMIT_BYTES`. */
 const KEPT_BYTES_MAX = 67_108_864;
 const KEY_BYTES = 40;
 const COMMIT_BYTES = 256;
-/** A page is read without giving way to the event loop. */
+/** Pages are small, because each is read without yielding to the event loop. */
 const PAGE_KEYS = 2_048;
 const PAGE_CHARS = 524_288;
-/** A page also ends after passing so many keys that were sent already. */
+/** A page also ends after skipping this many keys that were already sent. */
 const PASSED_MAX = 65_536;
-/** Entries are read so many at a time, since each may have 64 KiB. */
+/** Entries are read in batches of this size, since each may have 64 KiB. */
 const READ_ENTRIES = 64;
-/** An old state keeps the store from reusing pages, so few are held, and only while their readers ask. */
+/**
+ * An open view of an old state keeps the store from reusing pages. So few are held, and only while their readers are
+ * active.
+ */
 const GOALS_MAX = 4;
 const GOAL_IDLE_MS = 10_000;
 
-/** One commit. All changed keys are numbered, and its own end before `end`. */
+/** One commit. Changed keys are numbered across all commits, and `end` is the number after this commit's last key. */
 interface Written {
   readonly index: number;
   readonly root: string;
@@ -35,7 +38,7 @@ interface Written {
   readonly bytes: number;
 }
 
-/** The state that one reader is brought to. */
+/** The state that one reader's copy will equal once it has read all pages. */
 interface Goal {
   readonly commit: Written;
   readonly view: StateView;
@@ -48,23 +51,26 @@ export interface ChangeFeedOptions {
   readonly store: StateStore;
   /** The index of the store's last commit. */
   readonly index: number;
-  /** Keeps the cursors of another feed from being taken for places in this one. */
+  /** Distinguishes this feed's cursors from those of other feeds. */
   readonly id: string;
   readonly nowMs: () => number;
   readonly bytesMax?: number;
 }
 
 /**
- * Lets others keep a copy of a store. It remembers which keys the last commits have changed. A reader without a known cursor first
- * gets all keys, each page from the commit that is the last by then. The keys that have changed meanwhile follow, all from one commit.
- * So the copy is one state at the end, and no old state is held while millions of keys are read.
+ * Lets readers keep a copy of a store. The `Applier` calls `add` after each commit, and readers call `page` with the
+ * cursor of their previous page. The feed remembers which keys the recent commits have changed.
  *
- * A cursor is the root of a commit, which means the same at every member and after a restart; or `ID.NUMBER.aKEY` while all keys are
- * read; or `ID.NUMBER.bGOAL` among changed keys.
+ * A reader without a known cursor first gets all keys, each page from the latest commit at that moment. It then gets
+ * the keys that changed in the meantime, all from one commit. So the copy ends as one consistent state, and no old
+ * state is held open while millions of keys are read.
+ *
+ * A cursor has one of three forms: the root of a commit, which means the same at every member and after a restart;
+ * `ID.NUMBER.aKEY` while all keys are read; or `ID.NUMBER.bGOAL` while changed keys are read.
  */
 export class ChangeFeed {
   readonly #options: ChangeFeedOptions;
-  /** Oldest first. The keys of the first are not needed: nobody can continue before it. */
+  /** Oldest first. The keys of the first commit are never sent, because no reader can continue from before it. */
   readonly #commits: Written[];
   readonly #goals = new Map<number, Goal>();
   #goalCount = 0;
@@ -75,7 +81,7 @@ export class ChangeFeed {
     this.#commits = [{ index: options.index, root: toHex(options.store.root), keys: [], end: 0, bytes: 0 }];
   }
 
-  /** The store has committed these writes. */
+  /** Records writes that the store has committed. */
   add(index: number, writes: Writes): void {
     const { store, nowMs, bytesMax = KEPT_BYTES_MAX } = this.#options;
     const keys = [...writes.keys()].filter((key) => key.startsWith(USER_SPACE));
@@ -108,7 +114,7 @@ export class ChangeFeed {
     return root === toHex(this.#options.store.root) ? root : undefined;
   }
 
-  /** Returns the page after a cursor. If that is unknown here, the pages begin anew with all keys. */
+  /** Returns the page after a cursor. An unknown cursor starts over with all keys. */
   page(cursor = ''): StateChanges {
     const [, id, digits, kind, rest = ''] = /^(\w+)\.(\d+)\.([ab])(\w*)$/.exec(cursor) ?? [];
     const next =
@@ -172,7 +178,7 @@ export class ChangeFeed {
     return { index: commit.index, cursor: commit.root, complete: true, entries };
   }
 
-  /** A reader whose goal was dropped goes on to a later one, which has all keys that differ from the earlier. */
+  /** A reader whose goal was dropped continues towards a later one, which covers every key that has changed since. */
   #newGoal(): number {
     const [oldest] = this.#goals.keys();
     if (oldest !== undefined && this.#goals.size === GOALS_MAX) this.#drop(oldest);

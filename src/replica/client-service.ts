@@ -28,12 +28,17 @@ import type { Replica } from './replica.ts';
 import { SealDemand } from './seal-demand.ts';
 import type { ClientAccess, ProvenSeal, RelayOptions, SealOptions, SignedOutcome } from './types.ts';
 
-/** Rules choose the text of their refusals. */
+/** The rules choose the text of a refusal, so its length must be limited here. */
 const MESSAGE_LENGTH_MAX = 1_024;
 
 type ProveOptions = NonNullable<Parameters<ClientAccess['prove']>[1]>;
 
-/** What a member does for clients that trust nobody: it relays their commands, and proves seals and values. */
+/**
+ * Serves external clients, which trust no single member: it relays their signed commands, and proves seals and values.
+ *
+ * `relay` verifies the signature, has the command ordered unless its verdict is cached, and waits for the receipt.
+ * Every successful answer carries a receipt that a quorum has signed.
+ */
 export class ClientService implements ClientAccess {
   readonly #replica: Replica;
   /** Many readers share the receipt of one seal, until the epoch of its signatures ends. */
@@ -42,10 +47,10 @@ export class ClientService implements ClientAccess {
     { readonly epoch: number; readonly receipt: Promise<string> }
   >();
   readonly #relayed = new RelayedCommands();
-  /** The appliers that have been at work during a relay. */
+  /** The appliers seen by earlier relays. A new applier invalidates the cached verdicts. */
   readonly #appliers = new WeakSet<Applier>();
   readonly #demand: SealDemand;
-  /** The verifications that began in this turn, and their end. */
+  /** The signature checks that began in this turn, and a promise that resolves when all have settled. */
   #turn: { readonly checks: Promise<boolean>[]; readonly done: Promise<unknown> } | undefined;
 
   constructor(replica: Replica) {
@@ -90,7 +95,8 @@ export class ClientService implements ClientAccess {
       const verdict = await this.#verdict(digest, part, isRepetition, signal);
       if ('error' in verdict) throw verdict.error;
       const receipt = await this.#commandReceipt(digest, verdict, signal);
-      // Programs tell a repetition by its receipt, and only a second entry can be marked as one.
+      // Programs recognise a repetition by its receipt, and only a second entry can be marked as one. So order it
+      // again.
       if (verdict.isAnswered && !verdict.isRepetition && !reuseReceipt) {
         this.#relayed.forget(digest, verdict);
         continue;
@@ -111,7 +117,10 @@ export class ClientService implements ClientAccess {
     }
   }
 
-  /** Orders a command unless it is known. A caller that gives up does not withdraw it, so its next attempt finds it. */
+  /**
+   * Has a command ordered unless its verdict is known or pending. Aborting does not withdraw the command, so a retry
+   * finds it.
+   */
   #verdict(digest: string, part: SignedPart, isRepetition: boolean, signal?: Signal): Promise<Verdict> {
     const served = this.#served();
     // A state that was fetched or repaired may have other entries at the same places.
@@ -154,12 +163,17 @@ export class ClientService implements ClientAccess {
     }
   }
 
-  /** To a client ERR_RETENTION says that all have forgotten its command. What only this member has missed, a repetition tells. */
+  /**
+   * To a client, ERR_RETENTION means that every member has forgotten its command. If only this member has missed the
+   * outcome, a retry will find it, so the error becomes ERR_NOT_READY.
+   */
   readonly #unknown = (error: unknown): never => {
     throw error instanceof QuorumcastError && error.code === 'ERR_RETENTION' ? this.#notReady(error) : error;
   };
 
-  /** The commands of one turn keep their order, and leave in one message. */
+  /**
+   * Waits for all signature checks of this turn, so that their commands keep their order and are sent in one message.
+   */
   async #together(check: Promise<boolean>): Promise<boolean> {
     if (this.#turn === undefined) {
       const checks: Promise<boolean>[] = [];
@@ -283,10 +297,11 @@ export class ClientService implements ClientAccess {
     );
   }
 
-  /** A test cluster moves its time for the caller, and says so if that is in vain. */
+  /** In a test cluster, advances virtual time until the call settles, and explains the failure if it never does. */
   #driven<Value>(call: Promise<Value>, what: string): Promise<Value> {
     const work = call.catch((error: unknown) => {
-      // What has stopped the machine can quote an exception of the rules, and is no mistake of the client.
+      // The error that stopped the machine may quote an exception of the rules, and is not the client's fault. So it is
+      // hidden.
       const isFailure = error instanceof QuorumcastError && error.code === this.#replica.failed?.code;
       throw isFailure && error.code !== 'ERR_CLOSED' ? this.#notReady(error) : error;
     });
@@ -298,7 +313,7 @@ export class ClientService implements ClientAccess {
 /** @throws QuorumcastError ERR_USAGE */
 function partOf(signed: SignedCommand): { readonly part: SignedPart; readonly json: string } {
   try {
-    // This has the limits of a command, and gives the text that `sortedJson` gives.
+    // `encodeValue` enforces the limits of a command, and returns the same text as `sortedJson`.
     const json = encodeValue(signed.command);
     const signature = hexField('signature', signed.signature, SIGNATURE_BYTES);
     return { part: { bytes: signedFields(signed, json), signature }, json };
@@ -320,7 +335,10 @@ function hiddenNeighbour(): QuorumcastError {
   );
 }
 
-/** The text of an exception is for the operator, not for strangers. */
+/**
+ * Returns the message of a deliberate refusal. The text of an exception is for the operator, and is never shown to
+ * clients.
+ */
 function messageOf(error: unknown): { readonly message?: string } {
   const isMeant = isRefusal(error) && error.code !== REFUSED.exception && error.message !== error.code;
   return isMeant ? { message: error.message.slice(0, MESSAGE_LENGTH_MAX) } : {};

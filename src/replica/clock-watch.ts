@@ -5,7 +5,7 @@ import type { EpochMembers, Machine } from './machine/index.ts';
 
 /** Clocks that differ by more than this are reported. */
 const TOLERANCE_MS = 30_000;
-/** The agreed time stands if it has not moved for two ticks and this long. */
+/** The agreed time counts as stalled if it has not advanced for two ticks plus this long. */
 const STANDSTILL_MS = 10_000;
 /** A finding is logged again after this time at the earliest, so that a faulty member cannot fill the log. */
 const REPEAT_MS = 600_000;
@@ -13,20 +13,23 @@ const REPEAT_MS = 600_000;
 /** The last tick of a member. */
 interface Reading {
   readonly toldMs: number;
-  /** When it was applied here, on the monotonic clock. */
+  /** When the tick was applied here, on the monotonic clock. */
   readonly seenMs: number;
-  /** Whether the state had it already at the first look. It may then be of any age. */
+  /** True if the tick was already in the state at the first call of `observe`. Its age is then unknown. */
   readonly isStored: boolean;
   /**
-   * Whether the tick before it was behind too, and the two came at about the pace of a clock. A single late tick has only waited
-   * in the order, and a member that catches up sees old ticks in quick succession.
+   * True if the previous tick was behind too, and the two arrived about as far apart as their times. This rules out two
+   * harmless cases: a single tick that was delayed in the order, and old ticks in quick succession while this member
+   * catches up.
    */
   readonly wasBehind: boolean;
 }
 
 /**
- * Compares the clocks that members tell, and the agreed time, with this member's clock. It only reports: nothing that it finds
- * reaches the state or makes the machine unready, because a faulty member can tell any time.
+ * Compares the clocks that members report, and the agreed time, with this member's clock. Call `observe` regularly,
+ * then read `findings` or `warnings`.
+ *
+ * Findings are only reported. They never affect the state or readiness, because a faulty member can report any time.
  */
 export class ClockWatch {
   readonly #self: string;
@@ -63,14 +66,15 @@ export class ClockWatch {
     }
   }
 
-  /** The wrong clocks, and an agreed time that stands. */
+  /** Reports wrong clocks, and an agreed time that has stalled. */
   findings({ names }: EpochMembers): MachineWait[] {
     const differing = [...this.#readings].flatMap(([name, reading]) => {
       const offsetMs = this.#offsetMs(reading);
       const isOff = offsetMs > TOLERANCE_MS || (offsetMs < -TOLERANCE_MS && reading.wasBehind);
       return isOff && names.includes(name) ? [{ name, offsetMs }] : [];
     });
-    // Faulty members are no majority, so they cannot put the blame on this member.
+    // This member's own clock is blamed only if a majority disagrees with it, which faulty members alone cannot bring
+    // about.
     const majority = [1, -1]
       .map((sign) => differing.filter(({ offsetMs }) => Math.sign(offsetMs) === sign))
       .find((side) => 2 * side.length > names.length);
@@ -109,7 +113,7 @@ export class ClockWatch {
     return text === undefined ? [] : [{ code: 'standstill', members: [], text }];
   }
 
-  /** How far that member's clock is ahead now, if it has run on since its tick. */
+  /** How far that member's clock is ahead of this member's, assuming that it has run normally since its tick. */
   #offsetMs({ toldMs, seenMs }: Reading): number {
     return toldMs + (this.#clock.nowMs() - seenMs) - this.#clock.wallMs();
   }

@@ -10,7 +10,7 @@ import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
 import { encodeSaved, type Saved } from './saved.ts';
 
-/** So many commits may wait before applying does. */
+/** Applying pauses when more commits than this are queued. */
 const COMMITS_MAX = 2;
 const RETRY_MS = 1_000;
 
@@ -34,22 +34,24 @@ export interface CommitterOptions {
   readonly store: StateStore;
   readonly log: OutcomeLog;
   readonly digest: TextDigest;
-  /** A commit is durable. `offer` is there if it is a seal in the outcome log. */
+  /** Called when a commit is durable. `offer` is present if the commit is a seal with an entry in the outcome log. */
   readonly onCommitted: (commit: Commit, offer: SealOffer | undefined) => void;
-  /** The outcome log has begun anew. */
+  /** Called when a new outcome log has begun. */
   readonly onRebased: () => void;
-  /** Nothing more is committed. */
+  /** Called when a write has failed for good. Nothing is committed afterwards. */
   readonly onError: (error: unknown) => void;
   readonly disk: RetryingDisk;
 }
 
-/** Repeats writes that fail for lack of room, until the replica closes. */
+/**
+ * Retries writes that fail with ERR_STORAGE_FAILED, such as on a full disk, until they succeed or `giveUp` is called.
+ */
 export class RetryingDisk {
   readonly #node: Node;
   readonly #onChange: () => void;
   #wake: (() => void) | undefined;
   #hasGivenUp = false;
-  /** The failure that it waits to end. */
+  /** The error of the write that is being retried; undefined while writes succeed. */
   failure: QuorumcastError | undefined;
 
   constructor(node: Node, onChange: () => void) {
@@ -82,7 +84,7 @@ export class RetryingDisk {
     if (isChange) this.#onChange();
   }
 
-  /** Lets a write that waits have one last try. */
+  /** Stops retrying. A write that is waiting gets one last attempt. */
   giveUp(): void {
     this.#hasGivenUp = true;
     this.#wake?.();
@@ -99,8 +101,15 @@ export function appendSeal(log: OutcomeLog, saved: Saved, root: Uint8Array): Sea
 }
 
 /**
- * Writes what a machine gives out, in its order, while the machine goes on. The entry of a seal needs the root that its commit
- * returns, so later entries wait here until then. So do those behind entries that another thread hashes.
+ * Writes a machine's output in the background while applying continues: entries go to the outcome log, and batches to
+ * the store.
+ *
+ * The `Applier` queues work with `leaf`, `commit`, `rebase` and `offer`, and waits for `progress` while `isFull`. At
+ * its end it awaits `idle`.
+ *
+ * Everything is written in the order in which it was queued, and the outcome log is durable before the commit that
+ * refers to it. The entry of a seal needs the root that its commit returns, so later entries wait until then. Entries
+ * also wait behind those that another thread is hashing.
  */
 export class Committer {
   readonly #options: CommitterOptions;
@@ -129,7 +138,7 @@ export class Committer {
     return this.#progress.wait();
   }
 
-  /** Takes the entry with this number. It may wait for `flush`, or for what is written after it. */
+  /** Queues the entry with this number. It may stay buffered until `flush`, or until other work is queued. */
   leaf(leaf: number, draft: EntryDraft): void {
     this.#hasher.add(leaf, draft);
     if (this.#hasher.isFull) this.flush();
@@ -141,7 +150,7 @@ export class Committer {
     this.#push(commit);
   }
 
-  /** The outcome log begins anew after this index. */
+  /** Begins a new outcome log after this index. */
   rebase(index: number): void {
     this.flush();
     this.#push({ rebase: index });
@@ -154,7 +163,7 @@ export class Committer {
     else if (this.#queue.at(-1) !== OFFER) this.#push(OFFER);
   }
 
-  /** Calls back once all entries so far are in the log, unless it stops before. */
+  /** Calls back once all entries queued so far are in the log. Never calls back if the committer stops first. */
   afterEntries(callback: () => void): void {
     this.flush();
     this.#push(callback);
@@ -172,7 +181,7 @@ export class Committer {
     this.#progress.notify();
   }
 
-  /** Has the entries so far hashed and appended. */
+  /** Starts hashing and appending the buffered entries. */
   flush(): void {
     const hashed = this.#isStopped ? undefined : this.#hasher.take();
     if (hashed === undefined) return;
@@ -186,7 +195,7 @@ export class Committer {
   }
 
   async #run(): Promise<void> {
-    // The caller may add more first, and has `#running` set by then.
+    // Yield first, so that the caller can set `#running` and queue more items.
     await undefined;
     try {
       while (this.#queue.length > 0 && !this.#isStopped) await this.#write(this.#queue.splice(0));

@@ -4,11 +4,11 @@ import { type PeerMessage, PROBED_MAX } from './peer-messages.ts';
 import type { Peers } from './peers.ts';
 
 const PROBE_MS = 500;
-/** So long the members that have not answered can still outvote those that differ. */
+/** How long to wait for further answers, which could still outvote the peers that differ. */
 const GRACE_MS = 2_000;
 const ANSWER_MS = 2_000;
 
-/** The outcome log as far as it is final here. */
+/** The part of this member's outcome log that is final. */
 export interface ComparedLog {
   readonly base: number;
   readonly size: number;
@@ -16,7 +16,10 @@ export interface ComparedLog {
   rootAt(size: number): Promise<Uint8Array>;
 }
 
-/** More than f members have another outcome log at this size, and no fewer than have this one. */
+/**
+ * More than f members have a different outcome log at this size, and they are at least as many as those that agree with
+ * this member.
+ */
 export interface Dissent {
   readonly size: number;
   readonly members: readonly string[];
@@ -26,23 +29,26 @@ type Roots = Extract<PeerMessage, { kind: 'roots' }>['roots'];
 
 /** What is known of one peer. */
 interface Standing {
-  /** The size that it was last asked for; 0 if it is to be asked again. */
+  /** The size in the last probe sent to the peer; 0 if the peer should be probed again. */
   asked: number;
-  /** The id of the probe that it has yet to answer. */
+  /** The id of the probe that the peer has not answered yet. */
   open: number | undefined;
   answer: { readonly size: number; readonly isEqual: boolean } | undefined;
 }
 
 /**
- * Compares this member's outcome log with that of each peer. Cosignatures alone would not do: members whose writes differ seal at
- * different sizes, and members that all differ certify nothing. So each asks for the others' roots at its own size.
+ * Compares this member's outcome log with that of each peer. `tick` sends probes, `receive` handles probes and answers,
+ * and `judge` says whether this member has diverged. If so, `locate` finds the first entry that differs.
+ *
+ * Cosignatures alone would not reveal a divergence: members whose writes differ seal at different sizes, and if all
+ * members differ, nothing is certified. So each member asks for the others' roots at the size of its own log.
  */
 export class LogComparison {
   readonly #log: ComparedLog;
   readonly #peers: Peers;
   readonly #clock: NodeClock;
   readonly #standings = new Map<string, Standing>();
-  /** By id of a probe of `locate`: takes an answer. */
+  /** The handlers for answers to the probes of `locate`, by the id of the probe. */
   readonly #locating = new Map<number, (from: string, roots: Roots) => void>();
   #epoch = 0;
   #probedMs = Number.NEGATIVE_INFINITY;
@@ -68,7 +74,7 @@ export class LogComparison {
 
   /** Asks the peers that have not been asked about the present size. */
   tick(epoch: number): void {
-    // Each epoch can have f liars of its own.
+    // Each epoch can have f faulty members of its own, so answers do not carry over.
     if (epoch !== this.#epoch) this.#standings.clear();
     this.#epoch = epoch;
     const nowMs = this.#clock.nowMs();
@@ -103,7 +109,7 @@ export class LogComparison {
     const standing = this.#standings.get(from);
     if (message.kind === 'hello') this.#standings.delete(from);
     else if (message.kind === 'probe' && message.base === this.#log.base) {
-      // It was too short to answer in full, and has grown since.
+      // The peer's log was too short for a full answer and has grown since, so probe it again.
       const answered = standing?.answer?.size ?? 0;
       if (standing !== undefined && answered < standing.asked && (message.sizes[0] ?? 0) > answered)
         standing.asked = 0;

@@ -19,7 +19,13 @@ export interface ControlSchedulerOptions {
   readonly name: string;
 }
 
-/** Decides what one applier says in the order besides commands: its clock, its next version, its notes, its asks for seals and the end of its pause. */
+/**
+ * Decides which control messages a replica broadcasts, and when: clock ticks, readiness for the next version of the
+ * rules, votes on the beginning of the outcome log, requests for a seal, and the end of a pause.
+ *
+ * Each `Applier` has its own scheduler. `Replica` calls `announce` on each tick, and sooner if `isUrgent`, but never
+ * during replay. It calls `close` when the applier has ended.
+ */
 export class ControlScheduler {
   readonly #options: ControlSchedulerOptions;
   readonly #voter: BeginningVoter;
@@ -34,13 +40,13 @@ export class ControlScheduler {
     this.#voter = new BeginningVoter(options.node.name, 'carry');
   }
 
-  /** Whether something should not wait for the replica's timer. */
+  /** True if `announce` should be called now, without waiting for the replica's next tick. */
   get isUrgent(): boolean {
     const { pacer, applier } = this.#options;
     return pacer.isUrgent || applier.machine.isPaused || applier.machine.tickMs !== this.#ticks?.everyMs;
   }
 
-  /** Broadcasts what is due. `isSealAwaited`: a caller at this member waits for a seal. */
+  /** Broadcasts the messages that are due. `isSealAwaited` is true if a caller at this member is waiting for a seal. */
   announce(epoch: EpochMembers, isSealAwaited: boolean): void {
     const { node, applier, sender } = this.#options;
     const { machine, index, base } = applier;
@@ -64,8 +70,8 @@ export class ControlScheduler {
   }
 
   /**
-   * Votes to begin an outcome log over the imported state. That ends any log that others have, so n−f members must first say that
-   * they have none: no quorum can then have signed one.
+   * Votes to begin an outcome log over the imported state. A new log would end any log that other members have, so n−f
+   * members must first report that they have none. That proves that no quorum has signed one.
    */
   #vote({ number, names, f }: EpochMembers): void {
     const { node, applier, sender, peers, messages } = this.#options;
@@ -86,7 +92,7 @@ export class ControlScheduler {
     const { node, applier, sender, pacer } = this.#options;
     const { machine } = applier;
     if (!sender.isFree('ask', applier.index)) return;
-    // The commit that runs may be the seal that the caller needs.
+    // The seal that is being committed may already be the one that the caller needs.
     if (isSealAwaited && !applier.isSealing) pacer.want();
     const unsealed = {
       workBytes: machine.unsealedWork,
@@ -98,14 +104,17 @@ export class ControlScheduler {
     if (pacer.isDue(unsealed, node.ports.clock.nowMs())) sender.send('ask', machine.askMessage());
   }
 
-  /** Tells this member's clock at once and then regularly, for as long as the rules want that. A new version may have reset the time. */
+  /**
+   * Broadcasts this member's clock now and then every `everyMs`, for as long as the rules use time. The timer restarts
+   * with each version of the rules, because a new version may have reset the agreed time.
+   */
   #keepTime(everyMs: number | undefined): void {
     const { node, applier, sender } = this.#options;
     const { version } = applier.machine;
     if (everyMs === this.#ticks?.everyMs && version === this.#ticks?.version) return;
     const { clock } = node.ports;
     const tell = (): void => {
-      // A virtual clock begins at 0, which stands for no time.
+      // A virtual clock starts at 0, but the machine reads 0 as "no time yet".
       const nowMs = Math.max(1, this.#time.read());
       if (sender.isFree('tick', applier.index)) sender.send('tick', applier.machine.tickMessage(nowMs));
     };

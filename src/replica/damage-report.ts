@@ -10,7 +10,7 @@ export class DamageReport {
   readonly #logged = new Set<string>();
   #text: string | undefined;
 
-  /** `code` is that of the warnings. */
+  /** `code` is the code of the warnings that are logged. */
   constructor(node: Node, code: string) {
     this.#node = node;
     this.#code = code;

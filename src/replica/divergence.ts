@@ -13,7 +13,7 @@ import type { SealSearch } from './seal-search.ts';
 import { rootOf, type SealStore } from './seal-store.ts';
 import type { StateDifference } from './types.ts';
 
-/** So long it looks for the keys that differ. */
+/** How long `investigate` searches for the keys that differ. */
 const KEYS_MS = 5_000;
 const POLL_MS = 100;
 const KEYS_NAMED = 8;
@@ -21,7 +21,7 @@ const KEYS_NAMED = 8;
 export interface Sources {
   readonly clock: NodeClock;
   readonly sealStore: SealStore;
-  /** Somebody must keep it asking. */
+  /** The caller must keep calling `search.ask`, or no offers arrive. */
   readonly search: SealSearch;
 }
 
@@ -58,7 +58,8 @@ export async function differingKeys(
       // Objects that differ only in the order of their fields have no such path.
       const hasPaths = paths !== undefined && paths.length > 0;
       const others = keys.filter((one) => !(hasPaths && isPiece(one)));
-      // What the machine keeps for itself sorts first, and mostly differs as a consequence.
+      // The machine's internal keys sort first, but usually differ only as a consequence. So the user's keys are listed
+      // first.
       const byUse = [
         ...others.filter(({ key }) => key.startsWith(USER_SPACE)),
         ...others.filter(({ key }) => !key.startsWith(USER_SPACE)),
@@ -74,7 +75,7 @@ export async function differingKeys(
   throw new QuorumcastError('ERR_ABORTED', 'the comparison of keys was aborted');
 }
 
-/** A liar's state can have any bytes as a key. */
+/** Describes a key without throwing: a faulty member's state can have any bytes as a key. */
 function nameOf(key: ByteString): string {
   try {
     return describeKey(key);
@@ -83,7 +84,10 @@ function nameOf(key: ByteString): string {
   }
 }
 
-/** Finds where a dissent begins and which keys it concerns. What the others do not tell in time stays open. Never rejects. */
+/**
+ * Finds where the outcome logs first differ, and which keys differ. Details that peers do not supply in time are left
+ * out. Never rejects.
+ */
 export async function investigate(
   sources: Sources & { readonly comparison: LogComparison; readonly log: OutcomeLog; readonly f: number },
   dissent: Dissent,
@@ -118,7 +122,10 @@ export function divergenceText({ members, index, at, keys }: Divergence): string
   return `differs from that of ${members.join(', ')}${where}${keys.length === 0 ? '' : `; see ${keys.join(', ')}`}`;
 }
 
-/** `remedy`: whether a majority has one state, and if so, whether this member still takes it by itself. */
+/**
+ * `remedy` is 'undecided' while no majority has one state, 'repairing' while this member fetches it, and 'exhausted'
+ * after too many repairs.
+ */
 export function divergedError(
   machine: string,
   divergence: Divergence,

@@ -1,11 +1,12 @@
-// Notices at a start that the rules in force are not those under which the state was saved.
+// Detects at startup that the rules in force were edited since the state was saved.
 import type { CheckedRules, MachinePlatform, RulesWarning } from './machine/index.ts';
 
 const DIGITS = 32;
 
 /**
- * A digest of each version's `fingerprint`, or else of the source text that decides its outcomes. It leaves out `migrate`, which
- * may be mended in place. It stays at this member, so compilers need not agree on it.
+ * Returns a digest of each version's `fingerprint`, or else of the source text that decides its outcomes. `migrate` is
+ * left out, because it may be fixed in place. The digest never leaves this member, so different compilers need not
+ * agree on it.
  */
 export function rulesDigests({ versions }: CheckedRules, platform: MachinePlatform): Map<number, string> {
   const digests = new Map<number, string>();
@@ -20,7 +21,7 @@ export function rulesDigests({ versions }: CheckedRules, platform: MachinePlatfo
   return digests;
 }
 
-/** It is no error, because another compiler or a comment changes the text too. */
+/** This is only a warning, because another compiler or an edited comment also changes the source text. */
 export function editedWarning(machine: string, version: number): RulesWarning {
   return {
     code: 'QUORUMCAST_RULES',

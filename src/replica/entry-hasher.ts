@@ -8,12 +8,15 @@ import {
 } from '../record/index.ts';
 import type { NodePlatform } from '../runtime/index.ts';
 
-/** Fewer entries are hashed in less time than it takes to hand them to another thread. */
+/** Below this many entries, hashing is faster than handing them to another thread. */
 const THREAD_ENTRIES_MIN = 48;
-/** So many entries are hashed together at most, which takes a few milliseconds. */
+/** The most entries in one batch. Hashing them takes a few milliseconds. */
 export const RUN_ENTRIES_MAX = 512;
 
-/** Gathers the drafts of an outcome log, and has them hashed: in another thread, if there is one and they are many. */
+/**
+ * Collects draft entries of an outcome log and hashes them in batches. Large batches go to another thread, if there is
+ * one.
+ */
 export class EntryHasher {
   readonly #digest: TextDigest;
   readonly #inThread: NodePlatform['hashInThread'];
@@ -30,7 +33,7 @@ export class EntryHasher {
     return this.#drafts.length >= RUN_ENTRIES_MAX;
   }
 
-  /** `leaf`: its number in the log, which follows that of the last draft unless that was taken. */
+  /** `leaf` is the entry's number in the log. Numbers must be consecutive between two calls of `take`. */
   add(leaf: number, draft: EntryDraft): void {
     if (this.#drafts.push(draft) === 1) this.#first = leaf;
   }

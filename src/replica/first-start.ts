@@ -4,7 +4,7 @@ import type { EpochDefinition } from '../engine/index.ts';
 import type { Node } from '../runtime/index.ts';
 import type { Peers } from './peers.ts';
 
-/** Why a member without a state must not take a machine for new. */
+/** Why a member without a state must not assume that the machine is new. */
 export type Obstacle =
   /** The definition in force says that the machine exists. */
   | { readonly kind: 'named' }
@@ -12,9 +12,10 @@ export type Obstacle =
   | { readonly kind: 'unconfirmed'; readonly members: readonly string[] };
 
 /**
- * Returns undefined if this member may vote. The n−f votes that begin a machine include a correct holder of any state that a
- * quorum of the same members has signed. They say nothing about a state that other members have signed, so after a change of
- * members it takes a definition that lists all machines, or the word of every member.
+ * Returns undefined if this member may vote. If a quorum of the present members has signed a state, the n−f votes that
+ * begin a machine would need a correct holder of that state. But those votes prove nothing about a state that earlier
+ * members signed. So after a change of members, either a definition must list all machines, or every member must
+ * confirm that it has no state.
  */
 export function obstacleToBeginning(node: Node, peers: Peers, machine: string): Obstacle | undefined {
   const { definition } = node.current;

@@ -34,7 +34,12 @@ const DIFF_MS = 30_000;
 
 type WithSignal = { readonly signal?: Signal };
 
-/** What programs get from `replicate`: checks their calls, and answers them from a replica that has started. */
+/**
+ * The object that `replicate` returns. It validates a program's calls, and answers them from a `Replica`.
+ *
+ * Create it only after `Replica.whenStarted` has resolved. The handle always reads through the replica, so it stays
+ * valid when the replica replaces its state.
+ */
 export class MachineHandle
   implements ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>
 {
@@ -42,7 +47,7 @@ export class MachineHandle
   readonly clients: ClientService;
   readonly #replica: Replica;
 
-  /** The signal closes it. */
+  /** Aborting `signal` closes the replica. */
   constructor(replica: Replica, signal: Signal | undefined) {
     this.name = replica.name;
     this.clients = new ClientService(replica);
@@ -189,7 +194,7 @@ export class MachineHandle
     const { signal } = options;
     const replica = this.#replica;
     const log = this.#signedLog();
-    // This refuses a plain object, and a key that is none.
+    // `get` throws if the state is a plain object, or if the key is invalid.
     this.get(key);
     const encoded = encodeKey(key, USER_SPACE);
     const { base = 0, outcomes } = this.#served;
@@ -216,7 +221,7 @@ export class MachineHandle
     return this.#driven(this.#diff(member, options), 'the comparison');
   }
 
-  /** It works at a member that has diverged, too. */
+  /** Unlike other calls, this also works at a member that has diverged. */
   async #diff(member: string, options: WithSignal & { readonly limit?: number }): Promise<StateDifference> {
     checkCall('diff', options, ['limit', 'signal']);
     const { limit = DIFF_KEYS, signal } = options;
@@ -254,8 +259,9 @@ export class MachineHandle
   }
 
   /**
-   * Returns what a copy of the state has to write after a cursor, or the plain object. It waits for something new until `patience`
-   * fires. `current`: the page includes all that is applied now. @throws QuorumcastError as `get`; ERR_ABORTED, ERR_TIMEOUT
+   * Returns the changes after `cursor`, or the whole state if it is a plain object. If nothing has changed, it waits
+   * until `patience` is aborted. With `current`, the page includes everything that is applied now.
+   * @throws QuorumcastError as `get`; ERR_ABORTED, ERR_TIMEOUT
    */
   async changes(
     cursor: string | undefined,
@@ -322,7 +328,7 @@ export class MachineHandle
     });
   }
 
-  /** A test cluster moves its time for the caller, and says so if that is in vain. */
+  /** In a test cluster, advances virtual time until the work settles, and explains the failure if it never does. */
   #driven<Value>(work: Promise<Value>, what: string): Promise<Value> {
     const why = (): string => 'A quorum of members must run this state machine.';
     return this.#replica.node.ports.clock.driven?.call(work, what, why) ?? ignoreUnhandledClose(work);
@@ -335,7 +341,7 @@ function resultOf({ outcome }: Answer): unknown {
   throw outcome.error;
 }
 
-/** Returns a value as it comes back from JSON. */
+/** Returns a copy of the value after a round trip through JSON. */
 function copyOf(value: unknown): unknown {
   const text = JSON.stringify(value);
   return text === undefined ? undefined : JSON.parse(text);

@@ -1,5 +1,6 @@
-// A store is usually saved a little after its last seal. What a member notes when it closes leads back there, so that a backup of
-// its data directory has a state that a quorum has signed: docs/backup.md.
+// The last commit of a store is usually a little later than its last seal. On closing, a member writes a file from
+// which that seal can be rebuilt, so that a backup of the data directory has a state that a quorum has signed. See
+// docs/backup.md.
 import { encodeUtf8, fromBase64, toBase64, toHex } from '../base/index.ts';
 import type { Sha256 } from '../crypto/index.ts';
 import type { Files } from '../runtime/index.ts';
@@ -16,7 +17,7 @@ import type { Replica } from './replica.ts';
 import { rootOf } from './seal-store.ts';
 import { type Snapshot, signedOffer, snapshotOf } from './snapshot.ts';
 
-/** A member that stops under heavy load notes nothing, rather than take long to close. */
+/** If the pieces are larger than this, as under heavy load, no file is written, so that closing stays fast. */
 const PIECES_BYTES_MAX = 4_194_304;
 
 /** A signed seal, and those of its pieces that the store no longer has. */
@@ -25,12 +26,16 @@ export interface LastSeal {
   readonly pieces: ReadonlyMap<Path, Uint8Array | undefined>;
 }
 
-/** Call it when the replica has made its last commit. @throws QuorumcastError */
+/**
+ * Writes NAME.seal.json. Call it after the replica's last commit.
+ * @throws QuorumcastError
+ */
 export async function noteLastSeal(replica: Replica): Promise<void> {
   const { storage, platform } = replica.node.ports;
   if (storage.files === undefined || replica.node.current.definition.record === undefined) return;
   const sealStore = replica.sources?.sealStore;
-  // Signatures from before the cluster had its record make no receipt, and nothing may wait here for new ones.
+  // Signatures from before the cluster had a record cannot form a receipt. Drop them now, because closing must not wait
+  // for new ones.
   replica.log?.review(false);
   const offer = signedOffer(replica);
   if (sealStore === undefined || offer === undefined) return;
@@ -42,7 +47,7 @@ export async function noteLastSeal(replica: Replica): Promise<void> {
   await writeSealFile(storage.files, platform.sha256, fileOf(replica.name), fields);
 }
 
-/** Returns undefined if there is no note, or if it is damaged, of a later release, or older than the store. */
+/** Returns undefined if the file is missing, damaged, from a later release, or older than the store. */
 export function readLastSeal(
   files: Files,
   sha256: Sha256,
@@ -77,7 +82,10 @@ export function writeSealFile(files: Files, sha256: Sha256, name: string, fields
   return files.write(name, `${JSON.stringify({ ...fields, checksum: checksumOf(sha256, fields) })}\n`);
 }
 
-/** Reads such a file; undefined if there is none, or if it is damaged, of a later release, or older than the store. */
+/**
+ * Reads a file of `writeSealFile`. Returns undefined if it is missing, damaged, from a later release, or older than the
+ * store.
+ */
 export async function readSealFile<Fields>(
   files: Files,
   sha256: Sha256,

@@ -1,4 +1,5 @@
-// Tells a continuation of this member's state from another beginning of the machine: docs/protocols/state.md, "The beginning".
+// Decides whether an outcome log continues this member's state, or belongs to another beginning of the machine. See
+// docs/protocols/state.md, "The beginning".
 import type { Began } from './peer-messages.ts';
 import type { Peers } from './peers.ts';
 

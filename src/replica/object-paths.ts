@@ -3,7 +3,7 @@ import { ownKey } from './machine/index.ts';
 import type { Difference } from './transfer/index.ts';
 import type { StateDifference } from './types.ts';
 
-/** A plain object of more pieces is not parsed for a report: that would hold up the node. */
+/** A plain object with more pieces than this is not parsed for a report, because parsing would block the node. */
 export const PARSED_PIECES_MAX = 64;
 
 const PIECES = ownKey('object');

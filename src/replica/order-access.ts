@@ -27,7 +27,10 @@ export function membersOf(cluster: Members): EpochMembers {
 
 const OBJECT_BEGINS = 0x7b;
 
-/** A replica's way to the total order. Messages pass through a program's wrapper around the node, if it gave one. */
+/**
+ * A replica's access to the total order: sending, reading and acknowledging. If the program passed a wrapper around the
+ * node to `replicate`, messages are sent and read through that wrapper.
+ */
 export class OrderAccess {
   readonly #node: Node;
   readonly #wrapper: Messenger | undefined;
@@ -42,7 +45,7 @@ export class OrderAccess {
     this.#platform = platform;
   }
 
-  /** The name under which it reads. */
+  /** The name of the consumer under which the replica reads the order. */
   get consumer(): string {
     return this.#consumer;
   }
@@ -58,7 +61,10 @@ export class OrderAccess {
     return log?.begun === true ? log.first : undefined;
   }
 
-  /** The number of this member's last message that `fits`, and may have lost its index in a crash; 0 if there is none. */
+  /**
+   * Returns the sequence number of this member's last message that `fits` and may have lost its index in a crash; 0 if
+   * there is none.
+   */
   async lastDoubtful(fits: (payload: Uint8Array) => boolean): Promise<number> {
     const { store, id, orderer } = this.#node.current;
     if (orderer?.mayHaveLostRound !== true) return 0;
@@ -70,7 +76,7 @@ export class OrderAccess {
     return 0;
   }
 
-  /** Whether this member's message with this number has its index. */
+  /** Whether this member's message with this sequence number has been ordered. */
   hasOrderedOwn(seq: number): boolean {
     const { orderer, id } = this.#node.current;
     return seq === 0 || orderer?.isOrdered(id, seq) !== false;
@@ -98,12 +104,12 @@ export class OrderAccess {
     else await this.#wrapper.broadcast(this.#asBefore(only));
   }
 
-  /** Resolves when the message has its index. */
+  /** Broadcasts one message, and resolves when it has been ordered. */
   async say(payload: Uint8Array): Promise<void> {
     await (this.#wrapper ?? this.#node).broadcast(this.#asBefore(payload), { waitFor: 'ordered' });
   }
 
-  /** Wrappers of released programs expect the JSON of a plain object as text. */
+  /** Wrappers written for earlier releases expect the JSON messages of a plain-object machine as text, not bytes. */
   #asBefore(payload: Uint8Array): Uint8Array | string {
     return (payload[0] === OBJECT_BEGINS ? this.#platform.textOf(payload) : undefined) ?? payload;
   }
@@ -114,7 +120,7 @@ export class OrderAccess {
     return this.#wrapper?.ordered(options) ?? this.#node.orderedBatches(options);
   }
 
-  /** Describes what `read` gave. */
+  /** Converts an item from `read` to an `OrderedRun`. */
   runOf(read: Delivery | DeliveryBatch | OrderedRun): OrderedRun {
     if (!('cursor' in read)) return read;
     const payloads = 'payloads' in read ? read.payloads : [read.payload];

@@ -1,11 +1,12 @@
-// A part of an outcome log as a backup stores it. The edge after it checks it, and it has the edge that checks the one before.
+// A block is a part of an outcome log, as a backup stores it. Blocks are verified from last to first: each is checked
+// against the tree edge after it, and contains the edge against which the previous block is checked.
 import { bytesEqual } from '../base/index.ts';
 import { ByteReader, ByteWriter } from '../codec/index.ts';
 import { DIGEST_BYTES, type Sha256 } from '../crypto/index.ts';
 import { decodeBundle, edgeSubtrees, leafHash, TreeEdge } from '../proof/index.ts';
 import type { MerkleLog } from '../record/index.ts';
 
-/** Blocks end at multiples of this, but for the last one. */
+/** Every block except the last ends at a multiple of this. */
 export const BLOCK_ENTRIES = 4_096;
 
 /** "QCOB" and the version. */
@@ -33,7 +34,10 @@ export function encodeBlock({ edge, entries }: OutcomeBlock): Uint8Array {
   return writer.take();
 }
 
-/** Decodes untrusted bytes, and returns the entries that lead to the trusted edge; undefined unless there are any. */
+/**
+ * Decodes untrusted bytes, and returns the entries that lead up to the trusted edge. Returns undefined if they do not
+ * match it.
+ */
 export function checkBlock(sha256: Sha256, bytes: Uint8Array, trusted: TreeEdge): OutcomeBlock | undefined {
   const reader = new ByteReader(bytes);
   const isBlock = bytesEqual(reader.view(HEADER.length), HEADER);

@@ -29,7 +29,7 @@ import { DamageReport } from './damage-report.ts';
 import { blockBefore } from './outcome-block.ts';
 import { outcomesOf, type Saved } from './saved.ts';
 
-/** A member without a data directory keeps at least so many entries. */
+/** A member without a data directory keeps at least this many entries. */
 const VOLATILE_ENTRIES = 65_536;
 const DAMAGE_HINT =
   'check the disk, and ask another member for lost receipts. The state and new receipts are not affected, and a restart ends this report';
@@ -37,8 +37,14 @@ const DAMAGE_HINT =
 type Position = NonNullable<Saved['log']>;
 
 /**
- * The outcome log of one machine, and its cosigning. Each commit of the state notes the log's edge, so the state decides where the
- * log stands: entries beyond it are derived again, and lost ones only cost their receipts.
+ * The Merkle log of one machine's outcomes and seals. Members cosign its roots, and a receipt proves one entry against
+ * such a root.
+ *
+ * Call `open`, then `continueAt` with the position saved in the state, then append entries. Call `flush` before each
+ * commit of the state. `suspend` stops cosigning while the state is replaced.
+ *
+ * Each commit of the state records the log's edge, so the state decides the log's position. Entries beyond that
+ * position are computed again, and losing earlier entries loses only their receipts.
  */
 export class OutcomeLog {
   readonly #node: Node;
@@ -83,12 +89,12 @@ export class OutcomeLog {
     return outcomes;
   }
 
-  /** Describes the last damage that was found in its files since it was opened. */
+  /** Describes the last damage that was found in the log's files since they were opened. */
   get damage(): string | undefined {
     return this.#damage.text;
   }
 
-  /** The index after which it begins; undefined while it is not in use. */
+  /** The index of the order after which this log begins; undefined while the log is not in use. */
   get base(): number | undefined {
     return this.#base;
   }
@@ -102,7 +108,11 @@ export class OutcomeLog {
     return this.#cosigning?.certified()?.size ?? 0;
   }
 
-  /** Continues at this position, with the stored entries that lead there. It can be repeated. @throws QuorumcastError */
+  /**
+   * Moves the log to this position, keeps the stored entries that lead there, and starts cosigning. It is safe to
+   * retry.
+   * @throws QuorumcastError
+   */
   async continueAt({ base, size, edge: encoded }: Position): Promise<void> {
     this.suspend();
     const log = this.#log;
@@ -120,13 +130,17 @@ export class OutcomeLog {
     log.beginAt(edge);
     this.#stored = String(base);
     this.#isBaseLost = false;
-    // After a crash, a fetched state without any outcome log would look like one whose log was deleted.
+    // Write the log's head now. Otherwise a crash would leave a fetched state whose outcome log seems to have been
+    // deleted.
     if (size > 0 && log.note === undefined) await log.flush(encodeUtf8(this.#stored));
     this.#base = base;
     this.#cosign();
   }
 
-  /** Forgets the entries from this one on, or all if those before it are incomplete. @throws QuorumcastError */
+  /**
+   * Truncates the log to `size` entries, or to none if the hashes at that size are missing.
+   * @throws QuorumcastError
+   */
   async keepOnly(size: number): Promise<void> {
     if (size >= this.#log.size && !this.#isTruncating) return;
     this.#isTruncating = true;
@@ -155,7 +169,8 @@ export class OutcomeLog {
     this.#cosigning?.close();
     if (this.#base === undefined) return;
     this.#isMuted = false;
-    // Members notice a new record at different times. What one signs for the old origin meanwhile would pass for a forgery.
+    // Members notice a new record at different times. The topics differ, so that a signature for the old origin is not
+    // mistaken for a forgery.
     const kind = this.#node.current.definition.record === undefined ? 'keyless' : 'outcomes';
     this.#cosigning = this.#node.cosignings.open(`${kind}/${this.#machine}/${this.#base}`, {
       origin: this.#origin(this.#base),
@@ -169,7 +184,10 @@ export class OutcomeLog {
     this.state();
   }
 
-  /** Cosigns anew if the cluster has got its record, or if cosigning had stopped over a dissent that `isUndisputed` ends. */
+  /**
+   * Restarts cosigning if the cluster has just got a record, or if cosigning stopped over a disagreement and
+   * `isUndisputed` is true.
+   */
   review(isUndisputed: boolean): void {
     if (this.#base === undefined) return;
     if (this.#cosigning?.origin !== this.#origin(this.#base) || (this.#isMuted && isUndisputed))
@@ -184,7 +202,7 @@ export class OutcomeLog {
     this.#log.appendHashed(entries);
   }
 
-  /** Has the present root cosigned, or soon a later one. */
+  /** Offers the present root for cosigning. A later root may be signed in its place. */
   offer(): void {
     if (this.size > (this.#cosigning?.offered ?? this.size))
       this.#cosigning?.offer(this.size, this.#log.root());
@@ -196,12 +214,15 @@ export class OutcomeLog {
     return (isCurrent && this.#cosigning?.vouchersOf(head)) || [];
   }
 
-  /** A receipt will soon be needed. */
+  /** Speeds up cosigning, because a receipt will soon be needed. */
   hurry(): void {
     this.#cosigning?.hurry();
   }
 
-  /** Cosigns the present root, and first that of the record: a recovery can use a signed state only below a checkpoint of the record. */
+  /**
+   * Cosigns the present root now. The record is signed first, because a recovery can use a signed state only if a
+   * checkpoint of the record covers it.
+   */
   state(): void {
     if (this.size <= (this.#cosigning?.stated ?? this.size)) return;
     this.#node.record?.signNow();
@@ -300,7 +321,10 @@ export class OutcomeLog {
   }
 }
 
-/** A log that begins elsewhere is another log: no member signs two trees under one name. */
+/**
+ * Returns the name under which an outcome log is signed. The name includes the base, so that no member signs two trees
+ * under one name.
+ */
 export function outcomeOrigin(record: string, machine: string, base: number): string {
   return `${record}/state/${machine}${base === 0 ? '' : `@${base}`}`;
 }

@@ -1,4 +1,5 @@
-// What replicas of one machine tell each other over their channel: docs/wire.md. The frame has the checksum.
+// The messages that replicas of one machine send each other directly, outside the order. They have no checksum of their
+// own, because the frame has one. See docs/wire.md.
 import { isCount } from '../proof/index.ts';
 
 /** A seal, and all that a member needs to continue after it. Hashes are in base64. */
@@ -15,7 +16,7 @@ export interface SealOffer {
   readonly edge: string;
 }
 
-/** A seal, and the proof that f+1 members of one epoch have stated it. */
+/** A seal, and the proof that f+1 members of one epoch vouch for it. */
 export type ProvenOffer = { readonly offer: SealOffer; readonly epoch: number } & (
   | /** Cosignatures of the outcome log up to the seal's entry: the member's number, the time, and the signature in base64. */
   { readonly signatures: readonly (readonly [number, number, string])[] }
@@ -29,21 +30,24 @@ export type ProvenOffer = { readonly offer: SealOffer; readonly epoch: number } 
  */
 export type Began = 'anew' | 'unknown' | undefined;
 
-/** What a replica says of its state. One that starts, fetches or closes says none of this. */
+/**
+ * What a replica tells its peers about its state. All fields are absent while it starts, fetches an existing state, or
+ * closes.
+ */
 export interface Standing {
-  /** The index after which its outcome log begins. */
+  /** The index after which the sender's outcome log begins. */
   readonly base?: number | undefined;
   readonly began?: Began;
-  /** It has never had a state of this machine. */
+  /** The sender has never had a state of this machine. */
   readonly isNew?: true | undefined;
-  /** Its state comes from the file of an earlier release, and has no outcome log yet. */
+  /** The sender's state was imported from the file of an earlier release, and has no outcome log yet. */
   readonly isImported?: true | undefined;
 }
 
 export type PeerMessage =
-  /** Its sender runs the machine, and may have another state than before. `asks` wants a hello in return. */
+  /** The sender runs the machine, and its state may have been replaced. `asks` requests a hello in return. */
   | ({ readonly kind: 'hello'; readonly runtime: string; readonly asks?: boolean } & Standing)
-  /** Asks for the last seals. `fresh` also asks to bring about another one. */
+  /** Asks for the peer's latest seals. With `fresh`, the peer should also request a new seal. */
   | { readonly kind: 'want'; readonly fresh: boolean }
   | { readonly kind: 'offers'; readonly offers: readonly SealOffer[] }
   | ({ readonly kind: 'proven' } & ProvenOffer)
@@ -58,7 +62,7 @@ const STATEMENTS_MAX = 128;
 const FORMAT = 1;
 const BYTES_MAX = 16_384;
 
-/** All of it is ASCII. */
+/** Every field is ASCII, so each character becomes one byte. */
 export function encodePeerMessage(message: PeerMessage): Uint8Array {
   const text = JSON.stringify({ format: FORMAT, ...message });
   return Uint8Array.from(text, (character) => character.charCodeAt(0));
@@ -89,7 +93,7 @@ export function decodePeerMessage(body: Uint8Array): PeerMessage | undefined {
       return { kind, id, base, sizes };
     if (kind === 'roots' && isCount(id) && isList(roots, PROBED_MAX, isRoot)) return { kind, id, roots };
   } catch {
-    // It is no JSON, or has null in the place of an object.
+    // The body is not JSON, or has null where an object is expected.
   }
   return undefined;
 }

@@ -8,12 +8,18 @@ import {
   type Standing,
 } from './peer-messages.ts';
 
-/** What a peer's messages may cost in a second. A question costs one for each root or offer that it asks for. */
+/**
+ * The rate limit for each peer, in units of cost a second. A request costs about one unit for each root or offer that
+ * it asks for.
+ */
 const COST_PER_SECOND = 256;
 
 type Hello = Extract<PeerMessage, { kind: 'hello' }>;
 
-/** The other replicas of one machine: their channel, and what each has said of itself. */
+/**
+ * The channel to the other replicas of one machine. It limits the rate of each peer's messages, and remembers each
+ * peer's last hello. A hello is only a claim: a faulty peer can send any.
+ */
 export class Peers {
   readonly #node: Node;
   readonly #name: string;
@@ -34,7 +40,7 @@ export class Peers {
     this.#own = { kind: 'hello', runtime };
     this.#channel = node.channels.open(`machine/${name}`, {
       linked: (peer) => {
-        // It may have been restarted without the machine.
+        // The peer may have restarted without the machine.
         this.#hellos.delete(peer);
         this.send(peer, { ...this.#own, asks: true });
       },
@@ -110,13 +116,13 @@ export class Peers {
     return [{ name: this.#node.name, runtime: this.#own.runtime }, ...others];
   }
 
-  /** Tells all that this member has another outcome log from now on, or none. */
+  /** Tells all peers which outcome log this member has from now on, if any. */
   announce(standing: Standing): void {
     this.#own = { kind: 'hello', runtime: this.#own.runtime, ...standing };
     this.sendAll(this.#own);
   }
 
-  /** Numbers a question. */
+  /** Returns an id for a new request. */
   newId(): number {
     this.#lastId += 1;
     return this.#lastId;

@@ -1,4 +1,4 @@
-// Reads ordered messages that this member's log lacks from the record, which checks them against their entries.
+// Reads ordered messages from the record when this member's log lacks them. The record verifies each against its entry.
 import type { MachineWait } from '../api/index.ts';
 import { QuorumcastError, type Signal } from '../base/index.ts';
 import { parseHandover } from '../proof/index.ts';
@@ -11,15 +11,18 @@ const RETRY_MS = 250;
 
 /** The messages between a state and the beginning of this member's log. */
 export interface EarlierMessages {
-  /** The index of the last one. */
+  /** The index of the last of these messages. */
   readonly ordered: number;
-  /** What holds them up; undefined if nothing does. */
+  /** Why the next message is not available; undefined if nothing blocks it. */
   readonly wait: MachineWait | undefined;
-  /** Yields those after `index`. It ends early with the signal or the node. */
+  /** Yields the messages after `index`. Ends early if the signal is aborted or the node closes. */
   runsAfter(index: number, signal: Signal): AsyncGenerator<OrderedRun>;
 }
 
-/** The members that ordered this index, and the last index of their epoch; undefined while peers have yet to tell them. */
+/**
+ * The members that ordered this index, and the last index of their epoch. Undefined until that epoch has been learned
+ * from peers.
+ */
 export function epochOfIndex(
   node: Node,
   index: number,
@@ -37,7 +40,10 @@ export function epochOfIndex(
   return undefined;
 }
 
-/** Returns messages from `first` up to at most `last`; none if the first, or the definition of its epoch, is not to be had now. */
+/**
+ * Returns messages from `first` up to at most `last`. Returns none if the first message or its epoch's definition is
+ * not available now.
+ */
 export async function recordedRuns(
   node: Node,
   first: number,
@@ -61,7 +67,9 @@ export async function recordedRuns(
   return runs;
 }
 
-/** The messages between a fetched seal and the beginning of this member's log. Peers that still have them give them. */
+/**
+ * Supplies the messages between a fetched seal and the beginning of this member's log, from peers that still have them.
+ */
 export class LogGap implements EarlierMessages {
   readonly #last: () => number;
   readonly #node: Node;
@@ -69,7 +77,10 @@ export class LogGap implements EarlierMessages {
   readonly #explain: (first: number) => string;
   wait: MachineWait | undefined;
 
-  /** `last` returns the index before the log, which retention may move. `explain` words the wait for the messages from `first` on. */
+  /**
+   * `last` returns the index just before the log, which retention may advance. `explain` returns the status text for a
+   * wait for the messages from `first` on.
+   */
   constructor(node: Node, peers: Peers, last: () => number, explain?: (first: number) => string) {
     this.#node = node;
     this.#peers = peers;

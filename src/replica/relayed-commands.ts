@@ -1,6 +1,6 @@
 import { QuorumcastError } from '../base/index.ts';
 
-/** The memory for commands that wait for their place in the order. */
+/** The memory limit for commands that are waiting to be ordered. */
 const PENDING_BYTES_MAX = 33_554_432;
 /** A waiting command is held several times: as JSON, as signed bytes and in its message. */
 const PENDING_COPIES = 4;
@@ -8,7 +8,7 @@ const PENDING_OVERHEAD_BYTES = 1_024;
 /** Verdicts are kept in two generations of this size. */
 const GENERATION_BYTES = 8_388_608;
 const VERDICT_OVERHEAD_BYTES = 320;
-/** An error has a stack trace. */
+/** The estimated size of an error, including its stack trace. */
 const ERROR_BYTES = 2_048;
 /** A command that was turned away may succeed later. It is ordered again after this much agreed time. */
 const TURNED_AWAY_MS = 5_000;
@@ -35,7 +35,10 @@ export interface TurnedAway {
 
 export type Verdict = Logged | TurnedAway;
 
-/** The signed commands that this member has relayed lately, by digest, so that a repetition need not be ordered again. */
+/**
+ * Caches the verdicts on the signed commands that this member has recently relayed, by digest, so that a repetition
+ * need not be ordered again. Call `find` first, and `add` if it finds nothing.
+ */
 export class RelayedCommands {
   readonly #pending = new Map<string, Promise<Verdict>>();
   #pendingBytes = 0;
@@ -43,7 +46,10 @@ export class RelayedCommands {
   #older = new Map<string, Verdict>();
   #newerBytes = 0;
 
-  /** Returns the verdict on a command, also one that is still to come. `now` is the agreed time, which a reset makes fall. */
+  /**
+   * Returns the verdict on a command, whether known or pending. `now` is the agreed time, which can go back after a
+   * reset.
+   */
   find(digest: string, now: number): Promise<Verdict> | undefined {
     const verdict = this.#newer.get(digest) ?? this.#older.get(digest);
     if (verdict === undefined || ('error' in verdict && Math.abs(now - verdict.now) >= TURNED_AWAY_MS))
@@ -51,7 +57,10 @@ export class RelayedCommands {
     return Promise.resolve(verdict);
   }
 
-  /** Has a command of this length ordered by `order`, and keeps the verdict. @throws QuorumcastError ERR_BACKLOG_FULL */
+  /**
+   * Calls `order` for a command of `length` bytes, and caches the verdict.
+   * @throws QuorumcastError ERR_BACKLOG_FULL
+   */
   add(digest: string, length: number, order: () => Promise<Verdict>): Promise<Verdict> {
     const bytes = PENDING_COPIES * length + PENDING_OVERHEAD_BYTES;
     if (this.#pendingBytes + bytes > PENDING_BYTES_MAX)
@@ -66,7 +75,7 @@ export class RelayedCommands {
         this.#pending.delete(digest);
         this.#pendingBytes -= bytes;
       });
-    // All callers may have given up before it fails.
+    // Avoid an unhandled rejection: all callers may have given up before the promise rejects.
     verdict.catch(() => undefined);
     this.#pending.set(digest, verdict);
     this.#pendingBytes += bytes;

@@ -56,47 +56,59 @@ const TICK_MS = 100;
 
 /** What a replica needs of its JavaScript runtime besides the ports of its node. */
 export interface ReplicaPlatform extends MachinePlatform {
-  /** Its version. Results of arithmetic can differ between versions, so members show them to each other. */
+  /**
+   * The runtime's version. Members report it to each other, because results of arithmetic can differ between versions.
+   */
   readonly runtime: string;
-  /** Tells the programmer, also if the program listens to no event. */
+  /** Shows a warning to the programmer, even if the program listens to no event. */
   readonly warn: (warning: RulesWarning) => void;
 }
 
 export interface ReplicaOptions {
   readonly node: Node;
-  /** The node as the program gave it. */
+  /** The node that the program passed to `replicate`, which may be a wrapper. */
   readonly given: Messenger;
   readonly rules: CheckedRules;
   readonly platform: ReplicaPlatform;
   readonly onProgress?: ((progress: FetchProgress) => void) | undefined;
 }
 
-/** The state to go on with. */
+/** The state from which an `Applier` starts. */
 interface Start {
   readonly saved: Saved;
   readonly imported?: ImportedState;
 }
 
-/** The state that a replica has to get from its peers. */
+/** Describes the state that a `StateFetcher` must obtain. */
 interface FetchRequest {
   readonly isNewcomer: boolean;
   readonly hadState?: boolean;
   readonly vote?: Saved;
   readonly indexMin: number;
-  /** It has diverged, and takes only the state of a majority. */
+  /** True if this member has diverged, and so accepts only the state of a majority. */
   readonly isRepair?: boolean;
 }
 
 /**
- * One state machine at one member, from its start to its end. It alternates between two phases: a `Applier` applies the order to
- * a state, and an `StateFetcher` gets another state when there is none, or none that can go on.
+ * Runs one state machine at one member. Start reading at `#run`, which alternates between two phases: an `Applier`
+ * applies the order to a state, and a `StateFetcher` obtains a state when this member has none, needs messages that the
+ * log has dropped, or has diverged.
+ *
+ * The constructor starts the replica, `whenStarted` resolves once it can serve calls, and `close` saves the state and
+ * stops it. In between, `#tick` drives all periodic work. Programs reach it through a `MachineHandle`.
+ *
+ * At most one phase is active at a time, so the store has only one writer. The index that programs see never goes back:
+ * a new applier is served only once it has caught up with the previous one.
+ *
+ * A seal is a commit that every member makes at the same index, and whose root the members cosign in the outcome log.
+ * Peers transfer and compare states at seals. See docs/protocols/state.md.
  */
 export class Replica implements HostedMachine {
   readonly name: string;
   readonly node: Node;
   readonly calls: PendingCalls;
   readonly signatures: SignatureChecks;
-  /** Notified when its phase changes, and of each seal. */
+  /** Notified when the phase or the status changes, and after each commit. */
   readonly changed = new Condition();
   readonly #options: ReplicaOptions;
   readonly #order: OrderAccess;
@@ -120,31 +132,39 @@ export class Replica implements HostedMachine {
   #watch: DivergenceWatch | undefined;
   #scheduler: ControlScheduler | undefined;
   #keeper: SealKeeper | undefined;
-  /** Why the present applier makes way. */
+  /** Set when the state must be replaced by one from peers. */
   #fetchRequest: FetchRequest | undefined;
-  /** The last applier that was current. Programs read its state until the next one has come as far. */
+  /**
+   * The applier whose state programs read. After a fetch it stays the old one until the new one has caught up with it.
+   */
   #served: Applier | undefined;
-  /** The last applier, also after its end, for as long as the store has its state. */
+  /** The most recent applier, even if it has ended. It describes the state that the store last held. */
   #latest: Applier | undefined;
   /** What the peers were last told about this machine. */
   #toldHolding: Replica['holding'] | undefined;
   /** The number of callers that wait for a seal. */
   #sealWaiters = 0;
-  /** Where the applier stood when it saw that the others have a later outcome log. */
+  /** The applier's index when it became known that the others have a later outcome log. */
   #outdatedAt: number | undefined;
   #divergence: Divergence | undefined;
   #reported: MachineState = 'starting';
   #failed: QuorumcastError | undefined;
-  /** What made it fail, as it was thrown: `replicate` rejects with the very exception of `initial` or `load`. */
+  /**
+   * The original exception behind `#failed`, so that `replicate` can reject with exactly what `initial` or `load`
+   * threw.
+   */
   #thrown: unknown;
   /** Why the state could not be saved at the end. */
   #unsaved: QuorumcastError | undefined;
   #isClosed = false;
   #isCrashed = false;
-  /** Whether its start waits for the member's own messages. */
+  /** True while the start waits for this member's own messages to be ordered again. */
   #isReordering = false;
 
-  /** Starts it. @throws QuorumcastError ERR_CONSUMER_BUSY */
+  /**
+   * Starts the replica.
+   * @throws QuorumcastError ERR_CONSUMER_BUSY
+   */
   constructor(options: ReplicaOptions) {
     const { node, given, rules, platform } = options;
     const { clock } = node.ports;
@@ -187,7 +207,7 @@ export class Replica implements HostedMachine {
     this.#running = this.#run();
   }
 
-  /** Why calls are refused; undefined while it works, and after a clean end. */
+  /** Why calls are refused; undefined while the replica works, and after it has closed cleanly. */
   get failed(): QuorumcastError | undefined {
     const diverged = this.#applier?.diverged;
     return (
@@ -195,7 +215,7 @@ export class Replica implements HostedMachine {
     );
   }
 
-  /** The same, and ERR_CLOSED after its end. */
+  /** Like `failed`, but ERR_CLOSED once the replica has ended. */
   get refusal(): QuorumcastError | undefined {
     return this.failed ?? (this.#ending.signal.aborted ? closed(this.name) : undefined);
   }
@@ -205,7 +225,7 @@ export class Replica implements HostedMachine {
     return this.#served;
   }
 
-  /** Whether that applier is at work, and so its store holds its state. */
+  /** True if the served applier is the active one, so that the store holds the state that programs see. */
   get isCurrent(): boolean {
     return this.#served !== undefined && this.#served === this.#applier;
   }
@@ -214,14 +234,14 @@ export class Replica implements HostedMachine {
     return this.#log;
   }
 
-  /** What a comparison of keys reads. */
+  /** The parts that `differingKeys` needs; undefined until the store is open. */
   get sources(): Sources | undefined {
     return (
       this.#sealStore && { clock: this.node.ports.clock, sealStore: this.#sealStore, search: this.#search }
     );
   }
 
-  /** Fires at its end. */
+  /** Aborted when the replica ends. */
   get signal(): Signal {
     return this.#ending.signal;
   }
@@ -234,7 +254,10 @@ export class Replica implements HostedMachine {
     return isDurable ? applier.committed : applier.index;
   }
 
-  /** Whether nobody gives the messages after a fetched state. That can last, so it must hold back neither log nor member. */
+  /**
+   * True while no peer supplies the messages that follow a fetched state. That can last indefinitely, so the replica
+   * must neither pin the log nor slow the member down.
+   */
   get #isStranded(): boolean {
     return this.#applier?.recoveryWait !== undefined && this.#resumption?.wait === undefined;
   }
@@ -268,7 +291,10 @@ export class Replica implements HostedMachine {
     return { base: this.#latest.base, mayBeImported };
   }
 
-  /** Resolves once it has a state that is no older than what was ordered here at its start. @throws QuorumcastError */
+  /**
+   * Resolves once the state includes everything that this member had ordered when the replica started.
+   * @throws QuorumcastError
+   */
   async whenStarted(): Promise<void> {
     while (this.#served === undefined) {
       if (this.#ending.signal.aborted) throw this.#thrown ?? this.#failed ?? closed(this.name);
@@ -276,7 +302,7 @@ export class Replica implements HostedMachine {
     }
   }
 
-  /** Has seals made until `work` is settled. */
+  /** Keeps requesting seals until `work` has settled. */
   async sealing<Value>(work: () => Promise<Value>): Promise<Value> {
     this.#sealWaiters += 1;
     this.#sendControlMessages();
@@ -364,18 +390,22 @@ export class Replica implements HostedMachine {
         this.#failed ??= error;
       });
     this.#peers.close();
-    // Without the note a backup of the data directory is only unsigned.
+    // A failure is tolerable: without this file, a backup of the data directory only lacks the signatures.
     if (!this.#isCrashed && this.#thrown === undefined) await noteLastSeal(this).catch(() => undefined);
     await Promise.allSettled([this.#log?.close(), this.#sealStore?.close()]);
   }
 
-  /** Finds what to begin with: the store, the file of an earlier release, the first message of the order, or the peers. */
+  /**
+   * Chooses the starting point: the stored state, the state file of an earlier release, the first message of the order,
+   * or a fetch.
+   */
   async #first({ store }: SealStore): Promise<Start | FetchRequest> {
     const order = this.#order;
     while (order.first === undefined && !this.#ending.signal.aborted) await this.changed.wait();
     await this.#awaitOwnMessages();
     const saved = store.partial ? undefined : this.#saved();
-    // Only other states can have to do with a recovery, and looking for one reads the definitions of all epochs.
+    // Looking for a recovery reads the definitions of all epochs. A current state cannot be affected by one, so it
+    // skips that.
     const isCurrent =
       saved !== undefined &&
       saved.index >= (order.first ?? 1) &&
@@ -400,14 +430,17 @@ export class Replica implements HostedMachine {
       return { saved: { index: file.index, isUsed: true }, imported: file };
     }
     if (order.first === 1 && !store.partial) return { saved: savedAnew(0) };
-    // If all operators move a state away, the machine must not begin anew without a word.
+    // A member that once had a state is no newcomer. Otherwise the machine would silently begin anew if every operator
+    // moved the state away.
     const hadState = !store.partial && order.isAcknowledged;
     return { isNewcomer: !store.partial && !hadState, hadState, indexMin: 0 };
   }
 
   /**
-   * A crash can take back the last round here, if a faulty member's mark helped to decide it. A command that this member has
-   * confirmed is then delivered and not ordered. No other start waits, since programs may start their members one after another.
+   * Waits until this member's own commands are ordered again. A crash can undo the last round of the order at this
+   * member, if a faulty member's mark helped to decide that round. A command that this member has confirmed is then
+   * delivered but not ordered. The start waits only in this case, since programs may start their members one after
+   * another.
    */
   async #awaitOwnMessages(): Promise<void> {
     const seq = await this.#order.lastDoubtful((payload) => this.#messages.isCall(payload));
@@ -466,7 +499,7 @@ export class Replica implements HostedMachine {
     const keeper = await SealKeeper.open({ node, order, machine: this.name, messages, sealStore, log });
     const gap =
       saved.gapUntil === undefined ? undefined : new LogGap(node, this.#peers, () => (order.first ?? 1) - 1);
-    // Nothing else names the cluster through all its epochs.
+    // The name is the only identifier of the cluster that is the same in all epochs.
     const origin = `${node.cluster.name}/${this.name}`;
     const digests = rulesDigests(rules, platform);
     const rulesLog = new RulesLog(node, this.name);
@@ -534,7 +567,10 @@ export class Replica implements HostedMachine {
     return ending;
   }
 
-  /** Compares the outcome log that the applier has now, or works towards one. */
+  /**
+   * Starts watching the applier's present outcome log for divergence, if it has one, and tells the peers about that
+   * log.
+   */
   #compare(applier: Applier): void {
     const { node, name } = this;
     const [sources, log] = [this.sources as Sources, this.#log as OutcomeLog];
@@ -559,7 +595,10 @@ export class Replica implements HostedMachine {
     this.#peers.announce(base === undefined ? { isImported: true } : { base, began: applier.began });
   }
 
-  /** Returns what comes after a applier. @throws what ends the replica */
+  /**
+   * Cleans up after an applier has ended, and returns the next phase.
+   * @throws the error that ends the replica
+   */
   async #after(ending: Ending): Promise<Start | FetchRequest> {
     const applier = this.#applier as Applier;
     const [sealStore, log] = [this.#sealStore as SealStore, this.#log as OutcomeLog];
@@ -584,7 +623,9 @@ export class Replica implements HostedMachine {
     return ending.kind === 'anew' ? this.#beginAfter(ending.index, true) : request;
   }
 
-  /** Begins with the initial state. `discards`: the store has keys of another. */
+  /**
+   * Begins with the initial state. Pass `discards` if the store holds keys of another state, which are then deleted.
+   */
   async #beginAfter(index: number, discards: boolean): Promise<Start> {
     if (discards) {
       await this.#sealStore?.close();
@@ -667,7 +708,10 @@ export class Replica implements HostedMachine {
       this.node.reporter.warn({ ...warning, message: `the state machine "${this.name}": ${message}` });
   }
 
-  /** Looks whether the applier has to make way for the state of the others, and searches for that state meanwhile. */
+  /**
+   * Returns a request if the state must now be replaced by one from peers. While that may become necessary, it asks
+   * peers for seals.
+   */
   #fetchRequestOf(applier: Applier, nowMs: number): FetchRequest | undefined {
     const { epoch, first = 1 } = this.#order;
     const [search, watch] = [this.#search, this.#watch];
@@ -677,15 +721,16 @@ export class Replica implements HostedMachine {
       this.#repairs.add(nowMs);
       return { isNewcomer: false, indexMin: watch?.wantsSealsFrom ?? 0, isRepair };
     }
-    // The others have begun an outcome log at a place that this member has passed without knowing it.
+    // True if the others have begun an outcome log at an index that this member passed without noticing the vote.
     const { base = -1, index } = applier;
     const isOutdated =
       applier.hasReplayed && this.#peers.withLog((other) => other > base && other <= index).length > epoch.f;
-    // Others may have come through the messages that precede the log, which nobody gives any more.
+    // The messages before the log may no longer be available anywhere, but peers that applied them can offer a later
+    // seal.
     if (applier.recoveryWait !== undefined) {
       search.ask(nowMs, !this.#isStranded);
       const isPassed = search.trusted(index + 1) !== undefined;
-      // Only a liar may have that later seal, so the way back to the present one stays open.
+      // Perhaps only a faulty member has that later seal, so the fetch may also return to the present one.
       return isPassed ? { isNewcomer: false, indexMin: applier.startIndex } : undefined;
     }
     this.#outdatedAt = isOutdated ? (this.#outdatedAt ?? index) : undefined;
@@ -696,7 +741,7 @@ export class Replica implements HostedMachine {
       return undefined;
     }
     const vouched = search.best(Math.max(indexMin, first - 1), epoch.f + 1);
-    // A member that waits for a majority needs no stream of new seals to see it come.
+    // A member that waits for a majority to form does not need a stream of new seals to notice it.
     const isPatient = !isOutdated && this.#sealWaiters === 0 && watch?.isStalemate === true;
     search.ask(nowMs, isPatient || (isOutdated && vouched !== undefined));
     const isThere =
@@ -704,7 +749,7 @@ export class Replica implements HostedMachine {
     return isThere ? { isNewcomer: false, indexMin } : undefined;
   }
 
-  /** A replica that replays says nothing: it would answer what is long past. */
+  /** Sends the control messages that are due. None are sent during replay, because they would answer old requests. */
   #sendControlMessages(): void {
     if (this.isCurrent && this.#applier?.isEnded === false)
       this.#scheduler?.announce(this.#order.epoch, this.#sealWaiters > 0);
@@ -734,7 +779,7 @@ export class Replica implements HostedMachine {
     };
   }
 
-  /** Reports a change of its state, and refuses the calls that wait if it has diverged. */
+  /** Reports a change of status, and rejects the pending calls if the replica has failed or diverged. */
   #review(): void {
     if (this.holding !== this.#toldHolding) this.node.inventory.update();
     this.#toldHolding = this.holding;

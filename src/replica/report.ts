@@ -1,4 +1,4 @@
-// What a replica says of itself in `status()`.
+// Computes the state and the reasons for waiting that a replica shows in `status()`.
 import type { MachineState, MachineWait } from '../api/index.ts';
 import type { QuorumcastError } from '../base/index.ts';
 import type { Applier } from './applier.ts';
@@ -9,7 +9,7 @@ import type { Peers } from './peers.ts';
 import type { StateFetcher } from './state-fetcher.ts';
 import { type DivergenceWatch, majorityOf } from './watch.ts';
 
-/** A replica that has been behind for so long lags. */
+/** A replica is reported as lagging once it has been behind for this long. */
 const LAGGING_MS = 5_000;
 /** The text of an exception can quote a command, so reports cut it to this length. */
 const EXCEPTION_LENGTH = 200;
@@ -54,7 +54,7 @@ export function stateOf({
   return nowMs - (applier.backpressure.behindSinceMs ?? nowMs) >= LAGGING_MS ? 'lagging' : 'running';
 }
 
-/** The most urgent comes first. */
+/** Lists what the replica waits for, the most urgent first. */
 export function waitsOf(observed: Observed): MachineWait[] {
   const { failed, diskFailure, fetcher, applier } = observed;
   if (failed !== undefined) return [wait('operator', [], sentence(failed))];
@@ -65,7 +65,7 @@ export function waitsOf(observed: Observed): MachineWait[] {
     ...(diskFailure ? [wait('disk', [], `it goes on once it can write again: ${diskFailure.message}`)] : []),
     ...(fetcher ? [fetcherWait(fetcher, observed)] : []),
     ...(applier ? applierWaits(applier, observed) : []),
-    // The first entry explains why calls wait, and damage makes none wait.
+    // Damage comes last: the first entry is used to explain why calls wait, and damage blocks no call.
     ...(observed.damage ? [wait('damage', [], observed.damage)] : []),
   ];
 }

@@ -1,4 +1,4 @@
-// How a machine goes on after a recovery: docs/protocols/epochs.md, "Recovery".
+// How a machine continues after a recovery. See docs/protocols/epochs.md, "Recovery".
 import type { MachineWait } from '../api/index.ts';
 import { fromBase64, type Signal, toHex } from '../base/index.ts';
 import type { EpochDefinition } from '../engine/index.ts';
@@ -9,7 +9,7 @@ import type { Peers } from './peers.ts';
 import { type EarlierMessages, LogGap } from './recorded-order.ts';
 import type { Saved } from './saved.ts';
 
-/** Interval of looks at what it waits for. */
+/** How often `runsAfter` checks whether enough peers have the recovered state. */
 const POLL_MS = 250;
 
 /**
@@ -55,18 +55,21 @@ export class Resumption implements EarlierMessages {
     return this.#state.index;
   }
 
-  /** Its root; undefined for the initial state. */
+  /** The root of that state; undefined for the initial state. */
   get root(): Uint8Array | undefined {
     return this.#state.root === undefined ? undefined : fromBase64(this.#state.root);
   }
 
-  /** Its note. */
+  /** The metadata to commit with that state. */
   get saved(): Saved {
     const { index, log, seal } = this.#state;
     return { index, log, seal, isUsed: true, began: log?.base ? 'unknown' : undefined };
   }
 
-  /** Whether this member's log still begins where the recovered epoch does. Otherwise that state leads nowhere here. */
+  /**
+   * Whether this member's log still begins where the recovered epoch does. If not, the recovered state is too old to
+   * continue from.
+   */
   get isInReach(): boolean {
     return this.#node.readers.order?.store.log.first === this.ordered + 1;
   }
@@ -76,12 +79,18 @@ export class Resumption implements EarlierMessages {
     return this.#wait ?? this.#gap.wait;
   }
 
-  /** Whether the definition with this digest is the recovered one, or a later one. A state of another may contain commands that are void. */
+  /**
+   * Whether the definition with this digest is the recovered one, or a later one. A state that was saved under any
+   * other may contain commands that the recovery has discarded.
+   */
   isSince(digest: string): boolean {
     return this.#since.includes(digest);
   }
 
-  /** Yields the messages after `index` that precede the recovered epoch. It ends early with the signal or the node. */
+  /**
+   * Yields the messages after `index` that precede the recovered epoch. Ends early if the signal is aborted or the node
+   * closes.
+   */
   async *runsAfter(index: number, signal: Signal): AsyncGenerator<OrderedRun> {
     const isOver = (): boolean => signal.aborted || this.#node.state === 'closed';
     const { clock } = this.#node.ports;
@@ -94,8 +103,9 @@ export class Resumption implements EarlierMessages {
   }
 
   /**
-   * Members take any later state only from f+1 others. So a member keeps the one that the definition vouches for until 2f others
-   * have a state too: with itself that makes f+1 correct ones.
+   * True while fewer than 2f peers have a state. One member can pass on the state that the definition names, but a
+   * later state needs f+1 members to offer it. So this member stays at the named state until 2f others have a state
+   * too: together with this member, that includes f+1 correct ones.
    */
   #isAlone(): boolean {
     const { f } = this.#node.current.definition.committee;

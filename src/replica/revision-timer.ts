@@ -11,8 +11,9 @@ const EARLIER_WAIT_MS = 7 * 24 * HOUR_MS;
 const WARN_AFTER_MS = 600_000;
 
 /**
- * Decides when this member votes for the latest revision of a machine. A member that does not know the revision cannot follow the
- * others from then on, so the vote waits for all members, but for the last f only for a limited time.
+ * Decides when this member votes for the latest revision of a machine. Once the vote passes, a member whose release
+ * lacks that revision cannot follow the others. So the vote waits for all members, but waits for the last f only for a
+ * limited time.
  */
 export class RevisionTimer {
   readonly #node: Node;

@@ -9,7 +9,7 @@ export class RulesLog {
   readonly #node: Node;
   readonly #machine: string;
   readonly #budget = new TokenBucket(LINES_PER_SECOND);
-  /** Since the last line that was written. */
+  /** The number of lines dropped since the last one that was written. */
   #dropped = 0;
 
   constructor(node: Node, machine: string) {

@@ -1,4 +1,4 @@
-// What a replica stores beside the keys of its state: docs/formats.md.
+// The metadata that a replica stores with the keys of its state. See docs/formats.md.
 import type { Divergence } from '../api/index.ts';
 import { QuorumcastError, toHex } from '../base/index.ts';
 import type { EpochDefinition } from '../engine/index.ts';
@@ -8,14 +8,14 @@ import type { TallyMemory } from './beginning.ts';
 import type { ImportedState } from './machine/index.ts';
 import type { Began, SealOffer } from './peer-messages.ts';
 
-/** A divergence that is not over. The outcome logs differ at `size`. */
+/** An unresolved divergence. The outcome logs differ at `size`. */
 export interface Diverged extends Divergence {
   readonly size: number;
 }
 
-/** The note that is committed with a state. The store keeps a checksum of it. */
+/** The metadata of one commit. The store protects it with a checksum. */
 export interface Saved {
-  /** The state is that after this index. */
+  /** The index of the last message that the state includes. */
   readonly index: number;
   /** The outcome log at that point, without the entry of `seal`. Absent until its beginning is agreed. */
   readonly log?: Pick<SealOffer, 'base' | 'size' | 'edge'> | undefined;
@@ -24,11 +24,11 @@ export interface Saved {
   /** The state was fetched, and is older than this member's log: the messages up to this index come from the record. */
   readonly gapUntil?: number | undefined;
   readonly tally?: TallyMemory | undefined;
-  /** The state was fetched, so the tally may lack what this member has said before. It has yet to withdraw that. */
+  /** The state was fetched, so the tally may lack this member's earlier votes. The member must still withdraw them. */
   readonly mayHaveVoted?: true | undefined;
   /** There is no state yet: this member has voted to begin the machine, and `tally` is its count at `index`. */
   readonly isVoter?: true | undefined;
-  /** It has missed a part of the order while an earlier vote of its own counted. */
+  /** This member missed a part of the order while an earlier vote of its own counted. */
   readonly hasMissed?: true | undefined;
   /** Whether correct members have used this state: then it is never dropped for an empty one. */
   readonly isUsed: boolean;
@@ -38,7 +38,7 @@ export interface Saved {
   readonly rules?: string | undefined;
 }
 
-/** Names the order in which a state was saved. */
+/** Identifies the cluster and the epoch in which a state was saved. */
 interface Provenance {
   readonly epoch: number;
   readonly digest: string;
@@ -70,12 +70,12 @@ export function outcomesOf({ partial, meta }: { readonly partial: boolean; reado
   return saved.log?.size ?? 0;
 }
 
-/** The digest of the definition under which a state with this note was saved, in hexadecimal. */
+/** The digest of the definition under which a state with this metadata was saved, in hexadecimal. */
 export function savedUnder(meta: string): string {
   return JSON.parse(meta).cluster.digest;
 }
 
-/** Whether it was saved in this epoch, or in one that has led to it without a recovery. */
+/** Whether the state was saved in this epoch, or in the previous one with no recovery in between. */
 export function isRecent(meta: string, { digest, previous, recovered }: EpochDefinition): boolean {
   const under = savedUnder(meta);
   return (
@@ -84,14 +84,17 @@ export function isRecent(meta: string, { digest, previous, recovered }: EpochDef
   );
 }
 
-/** A member that has joined knows no early definitions, so without a record only the last two can be told apart. */
+/**
+ * Whether the state was saved in this cluster's order. A member that joined later lacks the early definitions, so
+ * without a record only states of the last two epochs can be checked.
+ */
 function isOfOrder(saved: Provenance, { epoch, digest, previous, record }: EpochDefinition): boolean {
   if (saved.origin !== undefined) return saved.origin === record?.origin;
   if (previous === undefined || saved.epoch >= epoch) return saved.digest === toHex(digest);
   return saved.epoch < epoch - 1 || saved.digest === toHex(previous);
 }
 
-/** The error for a state whose indexes mean nothing here. */
+/** The error for a state from another order, whose indexes do not refer to this cluster's messages. */
 export function foreign(what: string): QuorumcastError {
   return new QuorumcastError(
     'ERR_DATA_DIR',

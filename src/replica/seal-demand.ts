@@ -13,7 +13,10 @@ interface Waiter {
   readonly wake: () => void;
 }
 
-/** Decides when a client that waits for a seal makes this member ask for one. Every seal stays on all disks for ever. */
+/**
+ * Limits how often waiting clients can make this member ask for a seal, because every seal adds a permanent entry at
+ * every member.
+ */
 export class SealDemand {
   readonly #replica: Replica;
   readonly #waiters = new Set<Waiter>();
@@ -27,9 +30,10 @@ export class SealDemand {
   /** Resolves when a seal with at least this index may have come. @throws QuorumcastError ERR_ABORTED, ERR_TIMEOUT */
   async nextChange(index: number, signal: Signal | undefined): Promise<void> {
     const replica = this.#replica;
-    // `Replica.nextChange` would wake all waiting strangers whenever one of them leaves.
+    // `Replica.nextChange` would wake every waiting client whenever one of them aborts.
     const change = (): Promise<void> => withSignal(replica.changed.wait(), signal, 'the proof');
-    // The caller waits for a later time, which comes with a seal by itself.
+    // The index is already sealed, so the caller waits for a later agreed time. That seal will come without being
+    // requested.
     if ((replica.sources?.sealStore.offers[0]?.index ?? -1) >= index) return change();
     if (index > this.#sealableIndex()) return this.#whenSealable(index, signal);
     if (!this.#hasUnsealedCommands()) this.#idleSealMs = replica.node.ports.clock.nowMs();

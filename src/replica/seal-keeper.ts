@@ -21,22 +21,26 @@ export interface SealKeeperOptions {
   readonly log: OutcomeLog;
 }
 
-/** The seals that members have stated in the order of one epoch. */
+/** The seals that members have vouched for by notes in the order of one epoch. */
 interface Notes {
   readonly epoch: EpochMembers;
-  /** By sender: its last note. */
+  /** The last note of each sender. */
   readonly last: Map<string, { readonly index: number; readonly seals: readonly unknown[] }>;
 }
 
 /**
- * Keeps the last seal that this member can prove, with its state, so that others can fetch it from this member alone. The file
- * NAME.offer.json carries both across a restart.
+ * Keeps the last seal that this member can prove, with its state, so that others can fetch it from this member alone.
+ * The proof consists of f+1 cosignatures, which count only during their epoch, or of f+1 notes in the order, which
+ * outlast it.
+ *
+ * `Replica` calls `open` before an applier starts, `receive` for each note, `tick` regularly, `state` before an epoch
+ * ends, and `close` after the last commit. The file NAME.offer.json preserves the seal and its proof across a restart.
  */
 export class SealKeeper {
   readonly #options: SealKeeperOptions;
   #kept: ProvenOffer | undefined;
   #notes: Notes | undefined;
-  /** What the file was last written for. */
+  /** The seal and the root of the store at the last write of the file. */
   #saved: { readonly kept: ProvenOffer; readonly store: string } | undefined;
   #savedMs = Number.NEGATIVE_INFINITY;
   #saving: Promise<void> | undefined;
@@ -70,7 +74,7 @@ export class SealKeeper {
     return this.#kept?.offer.base === this.#options.log.base ? this.#kept : undefined;
   }
 
-  /** The seals whose states this member can give, the newest first. */
+  /** The seals whose states this member can serve, the newest first. */
   get #held(): readonly SealOffer[] {
     const { offers } = this.#options.sealStore;
     const kept = this.kept?.offer;
@@ -78,8 +82,9 @@ export class SealKeeper {
   }
 
   /**
-   * Whether other traffic has moved the last seal into the older half of a log that drops messages. A seal is of use only with all
-   * messages after it. The asks for a seal alone never make it stale.
+   * Whether other traffic has pushed the last seal into the older half of a log that drops messages. A new seal is then
+   * needed, because a seal is useful only together with all later messages. Requests for seals alone never make a seal
+   * stale.
    */
   get isStale(): boolean {
     const { node, order, log } = this.#options;
@@ -89,7 +94,10 @@ export class SealKeeper {
     return length - index > 4 * epoch.names.length && 2 * index < first + length;
   }
 
-  /** States this member's seals in the order. Call it before the epoch ends, with which its signatures stop counting. */
+  /**
+   * Broadcasts a note that vouches for this member's seals. Call it before the epoch ends, because cosignatures expire
+   * with the epoch.
+   */
   state(): void {
     const { node, order, messages } = this.#options;
     const seals = this.#held.map((offer) => offerDigest(node, offer));
@@ -98,7 +106,7 @@ export class SealKeeper {
     order.say(messages.noteMessage(JSON.stringify({ seals }))).catch(() => undefined);
   }
 
-  /** Takes a note from the order. */
+  /** Records a note from the order. */
   receive(note: string, from: string, index: number, epoch: EpochMembers): void {
     const seals = sealsIn(note);
     if (seals.length === 0 || epoch.record === undefined || !epoch.names.includes(from)) return;
@@ -183,7 +191,7 @@ export class SealKeeper {
     };
     this.#saving = write()
       .catch(() => {
-        // The commits of the state report a disk that fails. This file is tried again.
+        // A failing disk is already reported by the commits of the state. This write is retried later.
         this.#saved = undefined;
       })
       .then(() => {

@@ -1,46 +1,52 @@
-/** Work stays unsealed for so long before this member asks for a seal, unless somebody waits for one. */
+/** How long work stays unsealed before this member asks for a seal, unless somebody is waiting for one. */
 const UNSEALED_MS = 1_000;
-/** While work goes on, each so many bytes of it add a millisecond: the more writes a seal has, the less each of them costs. */
+/**
+ * While work continues, each this many bytes of it delay the seal by a millisecond, because larger seals cost less per
+ * write.
+ */
 const WORK_BYTES_PER_MS = 100;
 export const UNSEALED_MS_MAX = 20_000;
-/** Members find out that their plain objects differ only at a seal. */
+/** The limit is lower for plain objects, because a difference between them is detected only at a seal. */
 const PLAIN_UNSEALED_MS_MAX = 8_000;
 /**
- * Seals that line up stop all applying, so none is asked for while one is being committed. After this time the disk hangs, and
- * applying should stop.
+ * Queued seals block applying, so no seal is requested while one is being committed. A commit that takes longer than
+ * this means that the disk hangs, and then applying should stop.
  */
 const COMMIT_MS_MAX = 60_000;
 /** The least time between two asks. */
 const GAP_MS = 200;
-/** Each so many bytes that a seal has to look at add a millisecond to it. */
+/** Each this many bytes that a seal must process add a millisecond to `GAP_MS`. */
 const COST_BYTES_PER_MS = 2_000;
 /** The pause between the seals that one peer can demand doubles up to this, and is forgotten after twice as long. */
 const DEMAND_PAUSE_MS_MAX = 60_000;
 
-/** What the machine says about its next seal. */
+/** Describes the work that the next seal would cover. */
 export interface Unsealed {
   readonly workBytes: number;
   readonly costBytes: number;
   readonly isPlain: boolean;
   readonly isSealing: boolean;
-  /** Whether this member's ask is among those that count for it. */
+  /** Whether the machine has already counted this member's ask for the next seal. */
   readonly hasAsked: boolean;
 }
 
 /**
- * Decides when this member asks for a seal. Asks are no work, and a member asks once for each seal, so an idle cluster falls
- * silent. One member cannot make it ask often.
+ * Decides when this member broadcasts an ask, which is its request for a seal. `want`, `demand`, `peerAsked` and
+ * `sealed` report events, and `ControlScheduler` polls `isDue`.
+ *
+ * Asks do not count as work, and a member asks once for each seal, so an idle cluster sends none. No single peer can
+ * make this member ask often.
  */
 export class SealPacer {
   readonly #demands = new Map<string, { readonly atMs: number; readonly pauseMs: number }>();
-  /** Since when there is unsealed work, how much it was at the last look, and since when. */
+  /** The unsealed work: when it began, its size at the last check, and when that size last changed. */
   #work: { readonly sinceMs: number; readonly bytes: number; readonly grewMs: number } | undefined;
   #sealingSinceMs: number | undefined;
   #askedMs = Number.NEGATIVE_INFINITY;
   #isWanted = false;
   #isEchoDue = false;
 
-  /** Whether it will ask soon because somebody waits. */
+  /** True if an ask is due soon because a caller or a peer is waiting. */
   get isUrgent(): boolean {
     return this.#isWanted || this.#isEchoDue;
   }
@@ -60,7 +66,7 @@ export class SealPacer {
     this.#isWanted = true;
   }
 
-  /** Another member has asked. This one joins it if there is work to seal. */
+  /** Records that another member has asked for a seal. This member then asks too, if there is unsealed work. */
   peerAsked(): void {
     this.#isEchoDue = true;
   }
@@ -71,7 +77,7 @@ export class SealPacer {
     this.#isEchoDue = false;
   }
 
-  /** Returns whether to ask now, and then counts that as done. */
+  /** Returns whether to ask now. If it returns true, the caller must send the ask. */
   isDue({ workBytes, costBytes, isPlain, isSealing, hasAsked }: Unsealed, nowMs: number): boolean {
     this.#sealingSinceMs = isSealing ? (this.#sealingSinceMs ?? nowMs) : undefined;
     if (isSealing && nowMs - (this.#sealingSinceMs ?? nowMs) < COMMIT_MS_MAX) return false;

@@ -1,4 +1,4 @@
-// How one member shows that f+1 members have stated a seal: docs/protocols/state.md, "One holder is enough".
+// How a single member proves that f+1 members vouch for a seal. See docs/protocols/state.md, "One holder is enough".
 import { encodeUtf8, fromBase64, type Signal, toBase64 } from '../base/index.ts';
 import { encodeSealEntry, leafHash, TreeEdge, type TreeHead, verifyCosignature } from '../proof/index.ts';
 import type { Node } from '../runtime/index.ts';
@@ -16,12 +16,12 @@ export function offerText({ base, index, root, version, now, size, edge }: SealO
   return JSON.stringify({ base, index, root, version, now, size, edge });
 }
 
-/** Stands for an offer in a note. */
+/** The digest that identifies an offer in a note. */
 export function offerDigest(node: Node, offer: SealOffer): string {
   return toBase64(node.ports.platform.sha256(encodeUtf8(offerText(offer))));
 }
 
-/** The digests of the seals that a note states; none if it is another note. */
+/** The digests of the seals that a note vouches for; empty for any other kind of note. */
 export function sealsIn(note: string): readonly unknown[] {
   try {
     const { seals } = JSON.parse(note);
@@ -31,12 +31,15 @@ export function sealsIn(note: string): readonly unknown[] {
   }
 }
 
-/** The outcome log with the seal's entry, which members cosign. It binds every field but `base`; undefined if no seal has these. */
+/**
+ * Returns the head of the outcome log after the seal's entry, which is what members cosign. The head commits to every
+ * field of the offer except `base`. Returns undefined if the fields cannot belong to a seal.
+ */
 export function headOf(node: Node, offer: SealOffer): TreeHead | undefined {
   const { sha256 } = node.ports.platform;
   const bytes = fromBase64(offer.edge);
   const edge = bytes && TreeEdge.fromBytes(sha256, offer.size, bytes);
-  // The entry has four bytes for the version, so a larger one would pass for another.
+  // The entry has four bytes for the version, so a larger number would be encoded like a smaller one.
   if (edge === undefined || offer.version >= 2 ** 32) return undefined;
   edge.append(leafHash(sha256, encodeSealEntry({ ...offer, root: rootOf(offer) })));
   return edge.head();
@@ -50,8 +53,10 @@ export function isInPresentEpoch(node: Node, index: number): boolean {
 }
 
 /**
- * Checks an untrusted proof. False may also mean that this member cannot read that part of the record yet. Signatures count only
- * while their epoch lasts, since keys that are retired may be in anybody's hands. Nobody can add a note to an epoch that is over.
+ * Checks an untrusted proof. False may also mean that this member cannot read that part of the record yet.
+ *
+ * Signatures count only during their epoch, since retired keys may have leaked. Notes stay valid, because nobody can
+ * add one to an epoch that has ended.
  */
 export async function isProven(
   { node, machine, messages }: { node: Node; machine: string; messages: MachineMessages },
@@ -90,7 +95,7 @@ async function isNoted(
   { offer, epoch, notes }: Extract<ProvenOffer, { notes: unknown }>,
   signal: Signal,
 ): Promise<boolean> {
-  // After a recovery only the state that its definition names counts, and what has come of that.
+  // After a recovery, only the state that the recovered definition names and its successors are valid.
   if (node.chain().some(({ definition }) => definition.recovered && definition.epoch > epoch)) return false;
   const digest = offerDigest(node, offer);
   const senders = new Set<string>();

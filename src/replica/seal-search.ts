@@ -7,7 +7,7 @@ import type { Peers } from './peers.ts';
 import { isProven, offerText } from './seal-proof.ts';
 
 const ASK_MS = 250;
-/** After this time without a change a search asks less often. */
+/** A search that has lasted this long asks less often. */
 const EAGER_MS = 5_000;
 const SLOW_ASK_MS = 2_000;
 /** The offers of a peer that has not answered for this long are forgotten: it may be gone. */
@@ -34,17 +34,23 @@ export interface SealSearchOptions {
 interface Answers {
   heardMs: number;
   offers: readonly SealOffer[];
-  /** Its last proof, until that is checked. */
+  /** The peer's last proof, until it is checked. */
   unchecked: ProvenOffer | undefined;
-  /** The time of the question whose answer was last checked; infinite while a check runs. */
+  /** When the request was sent whose answer was last checked; infinite while a check runs. */
   checkedMs: number;
-  /** The last seal that it has proved. */
+  /** The last seal that the peer has proved. */
   proven: SealOffer | undefined;
-  /** When a fetch last turned to it for that. */
+  /** When a fetch last chose this peer. */
   triedMs: number;
 }
 
-/** Collects the seals that peers offer. A seal is true if f+1 members of one epoch state it: over their links, or in a proof. */
+/**
+ * Asks peers which seals they can serve, and decides which to trust. A seal is trusted if f+1 members of one epoch
+ * vouch for it, either directly over their links or in a proof that one peer presents.
+ *
+ * Call `ask` regularly, pass the answers to `receive`, and read the result from `trusted` or `best`. `end` stops the
+ * search.
+ */
 export class SealSearch {
   readonly #options: SealSearchOptions;
   readonly #answers = new Map<string, Answers>();
@@ -56,7 +62,10 @@ export class SealSearch {
     this.#options = options;
   }
 
-  /** The answers that count now. Each epoch has its own f, and its own liars. */
+  /**
+   * Returns the answers that are still valid. A new epoch discards all, because it has its own f and its own faulty
+   * members.
+   */
   #current(): Map<string, Answers> {
     const { order, node } = this.#options;
     const { number } = order.epoch;
@@ -68,7 +77,10 @@ export class SealSearch {
     return this.#answers;
   }
 
-  /** Asks for offers if that is due. Unless they are `satisfying`, it asks for a new seal from the second time on. */
+  /**
+   * Asks all peers for offers, if that is due. Unless the offers so far are `satisfying`, every request after the first
+   * also asks for a new seal.
+   */
   ask(nowMs: number, satisfying: boolean): void {
     this.#current();
     const isFirst = this.#sinceMs === undefined;
@@ -116,7 +128,10 @@ export class SealSearch {
     return [...groups.values()].sort((a, b) => b.offer.index - a.offer.index || b.offer.size - a.offer.size);
   }
 
-  /** The most peers that offer a seal at one index, at or after this one. */
+  /**
+   * The largest number of peers that offer a seal at the same index, at or after `indexMin`. Their seals need not be
+   * equal.
+   */
   showing(indexMin: number): number {
     const lists = [...this.#current().values()].map(({ offers }) => offers.map(({ index }) => index));
     const counts = lists
@@ -125,15 +140,15 @@ export class SealSearch {
     return Math.max(0, ...counts);
   }
 
-  /** The newest seal at or after this index that so many peers offer. */
+  /** The newest seal at or after `indexMin` that at least `peersMin` peers offer. */
   best(indexMin: number, peersMin: number): Vouched | undefined {
     return this.all.find(({ offer, peers }) => offer.index >= indexMin && peers.length >= peersMin);
   }
 
   /**
-   * A true seal at or after this index. If f+1 peers offer one after which this member's log has all messages, it is the newest of
-   * those. Otherwise it is a proven one, which may lie before the log. A liar can prove a seal that nobody gives, so the peers take
-   * turns with theirs: see `tried`.
+   * Returns a trusted seal at or after `indexMin`. The first choice is the newest seal that f+1 peers offer and after
+   * which this member's log has all messages. The second is a seal with a proof, which may be older than the log. A
+   * faulty peer can prove a seal and then not serve it, so the peers with proofs take turns: see `tried`.
    */
   trusted(indexMin: number): Vouched | undefined {
     const { order, node, peers } = this.#options;
@@ -143,7 +158,7 @@ export class SealSearch {
     const nowMs = node.ports.clock.nowMs();
     if (offered !== undefined || nowMs - (this.#sinceMs ?? nowMs) < PROOF_AFTER_MS) return offered;
     for (const answers of this.#answers.values()) this.#check(answers);
-    // A proof outlasts its outcome log, which a correct member may have left for a later one.
+    // A proof stays valid after its outcome log was replaced. Skip it if a correct member has moved to a later log.
     const isUsable = ({ base, index }: SealOffer): boolean =>
       index >= indexMin && peers.withLog((other) => other > base).length <= epoch.f;
     const [next] = [...this.#answers]
@@ -154,13 +169,16 @@ export class SealSearch {
     return next && { offer: next.offer, peers: [next.peer] };
   }
 
-  /** A fetch turns to these peers now. The proofs of the others come first next time. */
+  /** Records that a fetch now uses these peers, so that the proofs of the others are preferred next time. */
   tried({ peers }: Vouched): void {
     const nowMs = this.#options.node.ports.clock.nowMs();
     for (const [peer, answers] of this.#answers) if (peers.includes(peer)) answers.triedMs = nowMs;
   }
 
-  /** Checks at most one proof of a peer for each time that it has asked. A correct peer repeats one that cannot be checked yet. */
+  /**
+   * Checks at most one proof from each peer for each request sent. If a proof cannot be checked yet, a correct peer
+   * sends it again.
+   */
   #check(answers: Answers): void {
     const { unchecked, proven, checkedMs } = answers;
     if (unchecked === undefined || checkedMs >= this.#askedMs) return;

@@ -5,7 +5,13 @@ import { DamageReport } from './damage-report.ts';
 import { OFFERS_MAX, type SealOffer } from './peer-messages.ts';
 import { StateTransfer } from './transfer/index.ts';
 
-/** The store of one machine, and the seals of it that this member can show to others. */
+/**
+ * Owns the state store of one machine, the recent seals that this member offers to peers, and the `StateTransfer` that
+ * serves them.
+ *
+ * Call `open` first, `add` right after each commit that is a seal, and `withdraw` when the state or its outcome log is
+ * replaced. `offers` lists only seals whose states can still be read.
+ */
 export class SealStore {
   readonly store: StateStore;
   readonly transfer: StateTransfer;
@@ -32,7 +38,7 @@ export class SealStore {
     return new SealStore(node, machine, await node.ports.storage.openState(machine, { owner, discard }));
   }
 
-  /** Describes the last damage that a read of the store has met, whoever asked for it. */
+  /** Describes the last damage that any read of the store has found. */
   get damage(): string | undefined {
     return this.#damage.text;
   }
@@ -42,19 +48,22 @@ export class SealStore {
     return this.#offers.filter((offer) => this.stateAt(offer) !== undefined);
   }
 
-  /** The store's last commit is this seal. */
+  /** Starts offering a seal, which must be the store's last commit. */
   add(offer: SealOffer): void {
     this.transfer.offer(this.store.view());
     this.#offers = [offer, ...this.#offers.slice(0, OFFERS_MAX - 1)];
   }
 
-  /** Offers none of its seals any more. */
+  /** Stops offering all seals. */
   withdraw(): void {
     this.#offers = [];
     this.transfer.keep(undefined);
   }
 
-  /** It may be released as soon as the caller yields. */
+  /**
+   * Returns the state at a seal, if it is still held. Use it synchronously: it may be released as soon as the caller
+   * yields.
+   */
   stateAt(offer: SealOffer): StateReader | undefined {
     return this.transfer.offered(rootOf(offer));
   }
@@ -70,7 +79,10 @@ export function rootOf({ root }: SealOffer): Uint8Array {
   return fromBase64(root) ?? new Uint8Array(0);
 }
 
-/** Nothing but its name names a cluster through all its epochs. The note of each commit names the order. */
+/**
+ * The owner that is recorded in a store. Only the cluster's name is the same in all epochs; the metadata of each commit
+ * identifies the order.
+ */
 export function ownerOfStates(cluster: string): string {
   return `cluster ${cluster}`;
 }

@@ -14,19 +14,24 @@ import type {
 import type { OrderAccess, OrderedRun } from './order-access.ts';
 import { outcomeOrigin } from './outcome-log.ts';
 
-/** So many reads of the order, or reads with so many bytes, are verified ahead of the one that is applied. */
+/** Verification runs at most this many reads of the order, or `AHEAD_BYTES`, ahead of applying. */
 const AHEAD_READS = 64;
 const AHEAD_BYTES = 1_048_576;
-/** So many messages are verified at once, */
+/** The number of messages that are verified concurrently. */
 const LANES = 8;
-/** and so many signatures of each. The rest of a message is spared after a bad one. */
+/**
+ * The number of signatures of one message that are verified concurrently. After a bad one, the rest of the message is
+ * skipped.
+ */
 const SIGNATURES_AT_ONCE = 16;
-/** This member's own verdicts that wait for their commands to be ordered. Beyond that it verifies twice. */
+/**
+ * The most signatures that are remembered between relaying and ordering. Beyond that, signatures are verified twice.
+ */
 const RELAYED_MAX = 65_536;
 
 type Read = Delivery | DeliveryBatch;
 
-/** So many commands of the message at `index` are signed for this log. */
+/** The first `count` commands of the message at `index` have valid signatures for this log. */
 interface Verdict {
   readonly index: number;
   readonly log: string;
@@ -43,14 +48,17 @@ export interface SignatureChecksOptions {
 }
 
 /**
- * Verifies the signatures of clients in other threads, before the machine needs the verdicts. That is only a matter of speed: a
- * verdict depends on the message and the outcome log alone, and one that is not ready is computed on the spot.
+ * Verifies clients' signatures in other threads, ahead of the machine. The `Applier` reads the order through `read`,
+ * and the machine gets each verdict from `countSigned`.
+ *
+ * This affects only speed, never results: a verdict depends only on the message and the name of the outcome log, and
+ * one that is not ready is computed synchronously.
  */
 export class SignatureChecks {
   readonly #options: SignatureChecksOptions;
   /** By index. */
   readonly #verdicts = new Map<number, Verdict>();
-  /** The last verdict that was not ready. A message that is applied in parts asks for it again. */
+  /** The last verdict that was computed synchronously. A message that is applied in several parts needs it again. */
   #computed: Verdict | undefined;
   readonly #lanes = Array.from({ length: LANES }, () => Promise.resolve());
   #nextLane = 0;
@@ -87,7 +95,10 @@ export class SignatureChecks {
     return known?.log === log && known.index === message.index ? known.count : this.#countNow(log, message);
   };
 
-  /** Reads what comes after `index`, as `OrderAccess.read` does, and gives each part once its signatures are verified. */
+  /**
+   * Reads the messages after `index` like `OrderAccess.read`, but yields each item only once its signatures are
+   * verified.
+   */
   async *read(index: number, signal: Signal): AsyncGenerator<Read> {
     const { order } = this.#options;
     const reading = aborter(signal);
@@ -183,7 +194,7 @@ export class SignatureChecks {
     return count;
   }
 
-  /** Warns once of each member. */
+  /** Warns of a forged signature, once for each member. */
   #report(from: string, index: number): void {
     if (this.#forgers.has(from)) return;
     this.#forgers.add(from);

@@ -1,4 +1,4 @@
-// What a member gives to a backup of one machine: docs/backup.md.
+// Provides the state of one machine to a backup. See docs/backup.md.
 import { QuorumcastError, type Signal, toHex } from '../base/index.ts';
 import type { EpochDefinition } from '../engine/index.ts';
 import { fromByteString, makePiece, type Path, type StateReader } from '../state/index.ts';
@@ -8,7 +8,7 @@ import type { Replica } from './replica.ts';
 import { decodeSaved, encodeSaved, type Saved } from './saved.ts';
 import { rootOf } from './seal-store.ts';
 
-/** Stands for a backup among the peers that fetch a state. No member can have this name. */
+/** The peer name under which a backup leases a state. No member can have this name. */
 const BACKUP = '/';
 /** A machine without commands makes no seals. A backup asks for one if it would otherwise have to replay more messages. */
 const REPLAYED_MAX = 1_024;
@@ -22,7 +22,7 @@ export interface Snapshot {
   /** The outcome log at that point, without the entry of `seal`. */
   readonly log: NonNullable<Saved['log']>;
   readonly seal?: Saved['seal'];
-  /** Proves the entry of `seal`. Without it the state is one member's word. */
+  /** Proves the entry of `seal`. Without a receipt, only this member vouches for the state. */
   readonly receipt?: string | undefined;
 }
 
@@ -94,7 +94,10 @@ export async function snapshotOf(
   return { index, root: toHex(root), keys, log: { base, size, edge }, seal: { version, now }, receipt };
 }
 
-/** Describes what a store holds. @throws QuorumcastError ERR_NOT_READY if nobody should go on with that */
+/**
+ * Describes the last commit of a store.
+ * @throws QuorumcastError ERR_NOT_READY if that state is not fit to be restored
+ */
 export function lastCommit(state: StateReader, machine: string, definition: EpochDefinition): Snapshot {
   if (state.partial) throw unusable(machine, 'is being fetched');
   const saved = decodeSaved(state.meta, machine, definition);
@@ -111,7 +114,7 @@ export function snapshotPiece({ sources }: Replica, root: Uint8Array, path: Path
   return state && fromByteString(makePiece(state.trie, path).bytes);
 }
 
-/** The note with which a store goes on from a snapshot. */
+/** Returns the metadata to commit with a state that is restored from a snapshot. */
 export function noteOf({ index, log, seal }: Snapshot, definition: EpochDefinition): string {
   const began = log.base > 0 ? 'unknown' : undefined;
   return encodeSaved({ index, log, seal, isUsed: true, began, mayHaveVoted: true }, definition);

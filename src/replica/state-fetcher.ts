@@ -19,15 +19,18 @@ import { rootOf, type SealStore } from './seal-store.ts';
 import type { FetchTarget } from './transfer/index.ts';
 import { majorityOf } from './watch.ts';
 
-/** A newcomer looks back so many messages for a vote that runs. */
+/** How many past messages a newcomer reads to find a vote that is in progress. */
 const LOOK_BACK = 4_096;
-/** It waits so long for members that have the machine, before it proposes to begin it. */
+/** How long a newcomer waits to hear from members that have the machine, before it proposes to begin the machine. */
 const LISTEN_MS = 500;
-/** If a peer says that it has the machine, it waits this long instead: that peer may be able to prove its state. */
+/** Replaces `LISTEN_MS` if a peer claims to have the machine, because that peer may be able to prove its state. */
 const PROOF_WAIT_MS = 3_000;
-/** It keeps the order of at least this time for a seal that is yet to be offered. That is longer than its pauses between questions. */
+/**
+ * Keep at least this much recent log, in case a peer offers a seal from that period. This is longer than the interval
+ * between two requests for offers.
+ */
 const RECENT_MS = 3_000;
-/** The bytes that count as one piece in the report of progress. */
+/** Progress reports count this many bytes as one piece. */
 const PIECE_BYTES = 65_536;
 
 export interface StateFetcherOptions {
@@ -42,41 +45,56 @@ export interface StateFetcherOptions {
   readonly sender: ControlSender;
   /** Encodes and decodes notes; undefined if this member knows that the machine exists. */
   readonly newcomer: MachineMessages | undefined;
-  /** Whether it is no newcomer only because it had a state, which is gone. */
+  /** True if this member had a state and lost it, and only for that reason does not count as a newcomer. */
   readonly hadState?: boolean | undefined;
-  /** The outcome log that it had until now. */
+  /** The beginning of this member's previous outcome log, if it had one. */
   readonly former: Pick<Standing, 'base' | 'began'> | undefined;
-  /** What it has saved with its last vote, before a restart. */
+  /** The metadata that this member saved with its last vote, before a restart. */
   readonly vote: Saved | undefined;
   /** The seal must be at or after this index. */
   readonly indexMin: number;
-  /** Whether it takes only a state that a majority of the members offer. */
+  /** True after a divergence: only a state that a majority of the members offer is accepted. */
   readonly isRepair: boolean | undefined;
-  /** Present if it may take the state that a recovered definition names, from any one member. */
+  /** Present if the state that a recovered definition names is acceptable. Any single member can supply that state. */
   readonly resumption?: Resumption | undefined;
   readonly signal: Signal;
   readonly onProgress: (progress: FetchProgress) => void;
 }
 
-/** Gets a state for a member that has none to go on with: that of the others, or the empty one if they agree that it is new. */
+/**
+ * Obtains a state for a member that has no usable one. It downloads a sealed state from peers. If the member is a
+ * newcomer, which has never had the machine, it also takes part in the vote to begin the machine with its initial
+ * state.
+ *
+ * `Replica` creates one for each fetch, calls `run` once, and calls `tick` regularly until `run` has settled.
+ *
+ * A vote is saved before it is sent. No download starts while a vote of this member can still count: the vote is
+ * withdrawn first.
+ */
 export class StateFetcher {
   readonly #options: StateFetcherOptions;
   readonly #tally: BeginningTally;
   readonly #voter: BeginningVoter;
   readonly #sinceMs: number;
-  /** It has read the notes up to here. */
+  /** The index up to which the order has been searched for notes. */
   #read: number | undefined;
-  /** What was ordered at two moments, the earlier first, and the time of the later one. */
+  /** The length of the order at two recent moments, the earlier first, and the time of the later one. */
   #recent: { readonly ordered: readonly [number, number]; readonly atMs: number };
   #target: Vouched | undefined;
-  /** What the member had delivered when it chose its target. */
+  /** The member's count of delivered bytes at the moment when `#target` was chosen. */
   #chosenAtBytes = 0;
   #progress: FetchProgress | undefined;
-  /** While a vote of its own may count, it fetches nothing: the members that begin the machine rely on it to begin, too. */
+  /**
+   * Nothing is fetched unless this is 'none', because members that count this member's vote rely on it to begin the
+   * machine too.
+   */
   #ownVote: 'none' | 'open' | 'withdrawing';
-  /** It has missed a part of the order while its vote counted, so the machine may have begun. */
+  /**
+   * True if this member missed a part of the order while its vote counted, so that the machine may have begun
+   * unnoticed.
+   */
   #hasMissed: boolean;
-  /** It has read that the machine has begun. */
+  /** True once the tally has shown that the machine has begun. */
   #hasBegun = false;
   #isOver = false;
   #savingVote: Promise<void> | undefined;
@@ -96,8 +114,8 @@ export class StateFetcher {
   }
 
   /**
-   * The log must keep what comes after this index. A fetch that a flood outruns gives up its place rather than fill the disk: the
-   * next one takes only what has changed.
+   * The log must keep the messages after this index. If heavy traffic outruns a download, the pin is released so that
+   * the disk does not fill up. The next download then transfers only what has changed.
    */
   get pinned(): number {
     const { machines, ports } = this.#options.node;
@@ -113,7 +131,7 @@ export class StateFetcher {
     return resumption?.isInReach === true ? resumption : undefined;
   }
 
-  /** Whether one member with the state of a recovery would be enough. */
+  /** True if the state that a recovery names is acceptable, so that one peer with that state is enough. */
   get takesRecovered(): boolean {
     return this.#recovered !== undefined;
   }
@@ -123,12 +141,15 @@ export class StateFetcher {
     return this.#progress;
   }
 
-  /** The members that offer the seal that it fetches; undefined while there is none. */
+  /** The members that offer the seal being downloaded; undefined while no seal is chosen. */
   get providers(): readonly string[] | undefined {
     return this.#target?.peers;
   }
 
-  /** The consumer whose deletion would let it vote to begin the machine anew; undefined unless its state is gone. */
+  /**
+   * The consumer that an operator must delete before this member votes to begin the machine anew. Undefined unless the
+   * member has lost its state.
+   */
   get formerConsumer(): string | undefined {
     return this.#options.hadState === true ? this.#options.order.consumer : undefined;
   }
@@ -137,7 +158,10 @@ export class StateFetcher {
     return this.#options.newcomer !== undefined;
   }
 
-  /** The members for whose sake it does not vote again: one of them may hold a state that its own vote has begun. */
+  /**
+   * Peers that may hold a state which this member's earlier vote helped to begin. While there are any, it does not vote
+   * again.
+   */
   get possibleHolders(): readonly string[] {
     return this.#hasMissed ? this.#options.peers.mayHaveState : [];
   }
@@ -149,14 +173,16 @@ export class StateFetcher {
   }
 
   /**
-   * Resolves once the store holds the state of the others, or to the index after which the machine begins.
+   * Resolves to undefined once the store holds the peers' state. If the vote succeeds first, resolves to the index
+   * after which the machine begins.
    * @throws QuorumcastError ERR_ABORTED, and the errors of the store
    */
   async run(): Promise<number | undefined> {
     const { disk, newcomer, signal } = this.#options;
     const ending = aborter(signal);
     const counting = newcomer && this.#count(newcomer, ending.signal).finally(() => ending.abort());
-    // Whichever ends first ends the other. A failure of counting shows below.
+    // Whichever of download and count ends first aborts the other. An error of the count is thrown below, where it is
+    // awaited.
     counting?.catch(() => undefined);
     try {
       await disk.write(() => this.#download(ending.signal));
@@ -229,7 +255,10 @@ export class StateFetcher {
     return first === undefined ? undefined : search.best(Math.max(indexMin, first - 1), majorityOf(epoch));
   }
 
-  /** Reads notes, and resolves to the index after which the machine begins; to undefined if it is ended before. */
+  /**
+   * Counts the notes in the order. Resolves to the index after which the machine begins, or to undefined if aborted
+   * before.
+   */
   async #count(messages: MachineMessages, signal: Signal): Promise<number | undefined> {
     const { node, order } = this.#options;
     while (!signal.aborted && node.state !== 'closed') {
@@ -241,7 +270,8 @@ export class StateFetcher {
             const note = beginningNoteIn(messages.noteIn(payload) ?? '');
             const begins = note && this.#tally.take(note, from, firstIndex + i, epoch);
             if (begins !== 'anew') continue;
-            // Once a state of this beginning is on its way, that is the shorter road. An older one is given up.
+            // If a state of this beginning is already being downloaded, finishing that is faster. An older state is
+            // abandoned.
             if ((this.#target?.offer.base ?? -1) < firstIndex + i) return firstIndex + i;
             this.#hasBegun = true;
           }
@@ -251,7 +281,7 @@ export class StateFetcher {
         return undefined;
       } catch (error) {
         if (!isLostPlace(error)) throw error;
-        // Nothing may be counted across a gap. The timer lets the order's own state catch up with its log.
+        // Votes must not be counted across a gap. The pause gives the order's own state time to catch up with its log.
         this.#hasMissed ||= this.#ownVote !== 'none';
         this.#read = undefined;
         this.#tally.forget();
@@ -300,7 +330,10 @@ export class StateFetcher {
     this.#send({ withdraw: true });
   }
 
-  /** After a crash it must find out what came of its vote, or it could help to begin the machine twice. */
+  /**
+   * Saves the vote before sending it. After a crash this member must learn the result, or it could help to begin the
+   * machine twice.
+   */
   async #saveAndSend(note: BeginningNote, index: number): Promise<void> {
     const { node, order, sealStore, disk } = this.#options;
     const hasMissed = this.#hasMissed || undefined;
@@ -326,7 +359,7 @@ export class StateFetcher {
   }
 }
 
-/** The note of an empty state that begins after this index. */
+/** Returns the metadata of an empty state that begins after this index. */
 export function savedAnew(index: number): Saved {
   return {
     index,

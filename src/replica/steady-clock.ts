@@ -1,18 +1,19 @@
 import type { NodeClock } from '../runtime/index.ts';
 
-/** A step of the wall clock up to this size is taken at once. */
+/** A jump of the wall clock up to this size is accepted at once. */
 const STEP_MS_MAX = 5_000;
-/** A larger step counts once it has lasted this long. */
+/** A larger jump is accepted once it has lasted this long. */
 const PROBATION_MS = 60_000;
 
 /**
- * The time that a member tells the others. The agreed time never falls, so one tick from a clock that has jumped ahead could freeze
- * it. This follows the monotonic clock instead, until the jump has lasted. A process believes the clock that it starts with, so a
- * cluster that was off has the right time at once.
+ * The time that a member reports to the others. The agreed time never goes back, so one tick from a clock that has
+ * jumped ahead could freeze it. After a jump, this class therefore follows the monotonic clock until the jump has
+ * lasted for `PROBATION_MS`. The wall clock at startup is trusted, so a cluster that was shut down has the right time
+ * at once.
  */
 export class SteadyClock {
   readonly #clock: Pick<NodeClock, 'nowMs' | 'wallMs'>;
-  /** The wall clock minus the monotonic one, as last believed. */
+  /** The last accepted difference between the wall clock and the monotonic clock. */
   #offsetMs: number;
   #step: { readonly offsetMs: number; readonly sinceMs: number } | undefined;
 

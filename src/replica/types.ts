@@ -30,7 +30,10 @@ export interface Replicated<State, Command, Result> extends AsyncDisposable {
   readonly state: State;
   /** The index in the total order up to which commands are applied here. */
   readonly index: number;
-  /** Why calls are refused here; undefined while it works. ERR_DIVERGED goes away when the state is repaired. */
+  /**
+   * Why calls are refused at this member; undefined while the machine works. ERR_DIVERGED clears when the state is
+   * repaired.
+   */
   readonly failed: QuorumcastError | undefined;
   /**
    * Submits a command. Resolves to its result, which is the same at every member. Rejects with what the rules threw.
@@ -44,7 +47,7 @@ export interface Replicated<State, Command, Result> extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** What came of a command, and the proof of it. All of it is JSON. */
+/** The outcome of a command, and its proof. The whole object is JSON. */
 export interface OutcomeReceipt<Result = unknown> {
   /** The index of the command in the total order. */
   readonly index: number;
@@ -61,7 +64,10 @@ export interface OutcomeReceipt<Result = unknown> {
 export interface StateDifference {
   /** The index of the seal. */
   readonly index: number;
-  /** A key is JSON, a path in a plain object, or words for what the machine keeps for itself. A value is JSON. */
+  /**
+   * `key` is a key as JSON, a path in a plain object, or a description of one of the machine's internal keys. Values
+   * are JSON.
+   */
   readonly keys: readonly {
     readonly key: string;
     readonly ours: string | undefined;
@@ -71,7 +77,10 @@ export interface StateDifference {
   readonly complete: boolean;
 }
 
-/** What came of a client's command, for good, and the proof of it. All of it is JSON, and `verifyOutcome` takes it as it is. */
+/**
+ * The final outcome of a client's command, and its proof. The whole object is JSON, and can be passed to
+ * `verifyOutcome` unchanged.
+ */
 export interface SignedOutcome<Result = unknown> extends OutcomeReceipt<Result>, UnsignedCommand {
   /** Why it was refused, in words, if this member knows that. The receipt does not prove it. */
   readonly message?: string;
@@ -91,9 +100,9 @@ export interface ProvenSeal {
 
 /** How recent a seal must be. The call waits for such a one. */
 export interface SealOptions {
-  /** Its least index in the order, such as that of the client's last command. */
+  /** The lowest acceptable index in the order, such as that of the client's last command. */
   readonly index?: number;
-  /** Its least agreed time. */
+  /** The earliest acceptable agreed time. */
   readonly time?: number;
   readonly signal?: Signal;
 }
@@ -110,15 +119,15 @@ export interface RelayOptions {
   readonly reuseReceipt?: boolean;
 }
 
-/** What a member offers to clients that trust nobody. `servePublic` offers it over HTTP. */
+/** The calls for external clients, which trust no single member. `servePublic` offers them over HTTP. */
 export interface ClientAccess<Result = unknown> {
   /** Whether the rules in force have `clients: true`. */
   readonly accepted: boolean;
   /**
-   * Relays a client's command, and resolves once a quorum has signed what came of it, also if that is a refusal. A repetition
-   * gives the first outcome. A rejection says nothing about other copies of the command.
-   * @throws QuorumcastError ERR_USAGE for a false signature; ERR_CLUSTER_MISMATCH, ERR_IDEMPOTENCY_CONFLICT, ERR_RETENTION,
-   * ERR_BACKLOG_FULL, ERR_NOT_READY; as `submit`
+   * Relays a client's command, and resolves once a quorum has signed its outcome, even if that is a refusal. A
+   * repetition returns the first outcome. If the promise rejects, another copy of the command may still be applied.
+   * @throws QuorumcastError ERR_USAGE for a false signature; ERR_CLUSTER_MISMATCH, ERR_IDEMPOTENCY_CONFLICT,
+   * ERR_RETENTION, ERR_BACKLOG_FULL, ERR_NOT_READY; as `submit`
    */
   relay(signed: SignedCommand, options?: RelayOptions): Promise<SignedOutcome<Result>>;
   /** Resolves to the newest seal that a quorum has signed. @throws QuorumcastError ERR_NOT_READY; ERR_USAGE without a record */
@@ -140,7 +149,7 @@ export interface ReplicatedMachine<State = unknown, Command = unknown, Result = 
   readonly name: string;
   status(): MachineStatus;
   /**
-   * Submits a command, and resolves once a quorum has signed what came of it, also if the rules have refused it.
+   * Submits a command, and resolves once a quorum has signed its outcome, even if the rules have refused it.
    * `verifyOutcome` checks the answer.
    * @throws QuorumcastError as `submit`; ERR_USAGE if the cluster has no record; ERR_NOT_READY
    */
@@ -151,7 +160,8 @@ export interface ReplicatedMachine<State = unknown, Command = unknown, Result = 
    */
   receipt(index: number, options?: { readonly position?: number; readonly signal?: Signal }): Promise<string>;
   /**
-   * Compares the state with that of one other member at a seal that contains all that is applied here, and believes what it says. `limit`: 1 to 1,000, default 100.
+   * Compares the state with that of one other member, at a seal that includes everything applied here. The other
+   * member's answer is taken on trust. `limit` is the most keys to list: 1 to 1,000, default 100.
    * @throws QuorumcastError ERR_USAGE, ERR_NOT_READY, ERR_TIMEOUT
    */
   diff(

@@ -7,12 +7,15 @@ import type { EpochMembers } from './machine/index.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { Peers } from './peers.ts';
 
-/** A member that differs again after so many repairs has another program. */
+/**
+ * A member that diverges again after this many repairs is assumed to run a different program, and is not repaired
+ * again.
+ */
 const REPAIRS_MAX = 3;
 /** Repairs are forgotten after a day without one. */
 const REPAIRS_MS = 86_400_000;
 
-/** Counts the repairs of one replica. A restart begins anew, since the operator may have mended the program. */
+/** Counts the repairs of one replica. A restart resets the count, since the operator may have fixed the program. */
 export class RepairCounter {
   #count = 0;
   #lastMs = 0;
@@ -33,7 +36,7 @@ export interface WatchOptions extends Sources {
   readonly base: number;
   readonly peers: Peers;
   readonly repairs: RepairCounter;
-  /** It knows now where this member differs. */
+  /** Called once the investigation has found where this member differs. */
   readonly onLocated: (divergence: Divergence) => void;
 }
 
@@ -43,13 +46,17 @@ export function majorityOf({ names, f }: EpochMembers): number {
 }
 
 /**
- * Watches one outcome log for divergence, and decides what follows. A diverged member goes on applying and comparing, although it
- * answers no calls: so it can see that a majority has come over to its state, or has another that it can take.
+ * Watches one outcome log for divergence, and decides whether to repair the state. `Replica` creates one for each
+ * outcome log, and calls `tick` regularly. On a divergence the watch marks the applier as diverged, investigates where
+ * the states differ, and then waits for a majority with one state.
+ *
+ * A diverged member answers no calls, but keeps applying and comparing. That way it notices when a majority agrees with
+ * it after all, or offers another state that it can fetch.
  */
 export class DivergenceWatch {
   readonly comparison: LogComparison;
   readonly #options: WatchOptions;
-  /** Taken at its first look at a divergence. */
+  /** The current divergence, recorded by the first `tick` that handles it. */
   #case: { readonly sinceIndex: number; readonly isExhausted: boolean; hasMajority: boolean } | undefined;
   #isInvestigating = false;
   #canBeOutvoted = false;
@@ -68,7 +75,7 @@ export class DivergenceWatch {
     this.comparison = new LogComparison(compared, peers, clock);
   }
 
-  /** Whether the members that differ from it make no majority. New seals would not change that. */
+  /** True if the members that differ from this one form no majority. New seals would not change that. */
   get isStalemate(): boolean {
     return !this.#isInvestigating && !this.#canBeOutvoted;
   }
@@ -82,7 +89,7 @@ export class DivergenceWatch {
     return this.#case.isExhausted ? 'exhausted' : 'repairing';
   }
 
-  /** The index from which on it needs the seals of its peers; undefined if it needs none. */
+  /** The lowest index at which the peers' seals are needed; undefined if none are needed. */
   get wantsSealsFrom(): number | undefined {
     return this.remedy === 'exhausted' && !this.#isInvestigating ? undefined : this.#case?.sinceIndex;
   }
@@ -128,7 +135,7 @@ export class DivergenceWatch {
     }
     if (this.#canBeOutvoted && search.best(this.#case.sinceIndex, majority) !== undefined)
       this.#case.hasMajority = true;
-    // So many have shown their states at one seal, and they differ among themselves.
+    // Enough peers have offered a seal at one index, but they disagree with each other, so they form no majority.
     else if (search.showing(this.#case.sinceIndex) >= dissent.members.length) this.#canBeOutvoted = false;
     return this.remedy === 'repairing';
   }

@@ -5,7 +5,10 @@ import type { Gone, Part } from './messages.ts';
 import { Source } from './source.ts';
 import type { Difference, TrieWalk } from './walk.ts';
 
-/** How long a peer may keep the client waiting in its first turn. That doubles whenever it was too slow, up to the second value. */
+/**
+ * How long a peer may keep the client waiting in its first turn. This doubles after each turn that times out, up to
+ * `PATIENCE_MS_MAX`.
+ */
 const PATIENCE_MS = 3_000;
 const PATIENCE_MS_MAX = 30 * 60_000;
 
@@ -21,12 +24,15 @@ export interface TransferClientOptions {
 }
 
 /**
- * Asks the peers of one fetch or comparison in turn. None is ever left out, and patience with a slow one grows, so a correct peer
- * gets a turn that is long enough. A liar wastes only its own turns.
+ * Requests pieces from peers for one fetch or comparison, one peer at a time. Call `next` to choose a peer, then `turn`
+ * to read from it, and repeat until the walk is complete.
+ *
+ * No peer is ever excluded, and the timeout of a slow peer grows, so a correct peer eventually gets a turn that is long
+ * enough. A faulty peer wastes only its own turns.
  */
 export class TransferClient {
   readonly #options: TransferClientOptions;
-  /** By peer, the one whose turn began last at the end: the patience for its next turn. */
+  /** The time budget of each peer's next turn. The peer whose turn began most recently comes last. */
   readonly #patienceMs = new Map<string, number>();
   #source: Source | undefined;
   #stopped: QuorumcastError | undefined;
@@ -36,7 +42,7 @@ export class TransferClient {
     this.#options = options;
   }
 
-  /** The connected one of these peers whose last turn is longest ago. */
+  /** Returns the connected peer among `peers` that has gone longest without a turn. */
   next(peers: readonly string[]): string | undefined {
     const connected = this.#options.channel.peers();
     const asked = [...this.#patienceMs.keys()];

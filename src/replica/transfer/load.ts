@@ -11,8 +11,9 @@ export interface LoadOptions {
 }
 
 /**
- * Changes a store into the state with this root as a fetch does, with pieces that do not come from a peer. A store that it has
- * changed is left `partial`. Returns false if a piece was wrong. @throws the errors of the store
+ * Turns a store into the state with this root, like a fetch, but with pieces from another source than a peer. If the
+ * store was changed, it is left `partial`. Returns false if a piece was wrong.
+ * @throws the errors of the store
  */
 export async function loadState(store: StateStore, options: LoadOptions): Promise<boolean> {
   const writer = new PartialWriter(store);

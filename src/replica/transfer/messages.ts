@@ -1,4 +1,5 @@
-// What server and client send each other. The channel's frame has the checksum.
+// The messages between `TransferServer` and `TransferClient`. They have no checksum of their own, because the channel's
+// frame has one.
 import {
   type ByteString,
   fromByteString,
@@ -12,7 +13,7 @@ import {
   u32At,
 } from '../../state/index.ts';
 
-/** Most questions that a client has open, and that a server keeps for it. */
+/** The most requests that a client has open at once. A server queues up to twice as many for each peer. */
 export const QUESTIONS_MAX = 16;
 
 const VERSION = '\x01';
@@ -35,7 +36,7 @@ export interface Done {
   readonly root: ByteString;
 }
 
-/** Brings some bytes of a piece. */
+/** Carries a part of a piece. */
 export interface Part {
   readonly kind: 'part';
   readonly id: ByteString;
@@ -54,7 +55,10 @@ export interface Gone {
 /** A message of a transfer. */
 export type TransferMessage = Ask | Done | Part | Gone;
 
-/** Names a question by its content, so that a late answer, even to an earlier process, is never taken for that to another. */
+/**
+ * Derives a request's id from its content, so that a late answer, even one meant for an earlier process, never matches
+ * another request.
+ */
 export function questionId(hash: HashBytes, { root, path }: Ask): ByteString {
   return hash(root + path).slice(0, ID_BYTES);
 }

@@ -8,15 +8,15 @@ import {
   toByteString,
 } from '../../state/index.ts';
 
-/** A view stays this long after the next seal, so that a client can learn of it and ask. */
+/** A view is kept this long after the next seal, so that a client has time to learn of it and ask for it. */
 const RECENT_MS = 5_000;
 const RECENT_MAX = 16;
-/** The last few stay longer: they cost little, and a member that has diverged compares its keys with them. */
+/** The last few views are kept longer. They cost little, and a member that has diverged compares its keys with them. */
 const LAST_MS = 60_000;
 const LAST_MAX = 3;
-/** A view stays for an asker while its questions are at most this far apart, */
+/** A peer's lease on a view ends when the peer has sent no request for this long. */
 const LEASE_IDLE_MS = 30_000;
-/** but no longer than this after the next seal. */
+/** Even a leased view is released this long after the next seal. */
 const LEASE_MS_MAX = 30 * 60_000;
 const REVIEW_MS = 1_000;
 
@@ -34,7 +34,10 @@ export interface Restored {
   readonly pieces: ReadonlyMap<Path, Uint8Array | undefined>;
 }
 
-/** The views of seals that a member holds for others: some by their age, one for each asker, and the last that it can prove. */
+/**
+ * Holds read-only views of sealed states for peers to fetch, and releases them when they expire. It holds the recent
+ * seals, one leased seal for each peer that is fetching, and the last seal that this member can prove.
+ */
 export class OfferedViews {
   readonly #clock: NodeClock;
   /** Newest first. */
@@ -48,7 +51,7 @@ export class OfferedViews {
     this.#clock = clock;
   }
 
-  /** Takes over the view of the newest seal. */
+  /** Adds the view of the newest seal, and takes ownership of it. */
   add(view: StateView): void {
     const root = view.trie.head.hash;
     const [newest] = this.#offers;
@@ -65,7 +68,7 @@ export class OfferedViews {
     return this.#offers.find((offer) => offer.root === root)?.view;
   }
 
-  /** Holds the state with this root however old it gets, in place of the one before. */
+  /** Keeps the state with this root regardless of its age, in place of the one that was kept before. */
   keep(root: ByteString | undefined): void {
     this.#kept = root;
     if (this.#restored?.root !== root) {
@@ -75,7 +78,7 @@ export class OfferedViews {
     if (this.#offers.length > 1) this.#review();
   }
 
-  /** Takes over the view, and keeps that seal. */
+  /** Keeps a seal from before a restart, and takes ownership of its view. */
   restore(restored: Restored): void {
     this.keep(undefined);
     this.#restored = restored;
@@ -92,7 +95,7 @@ export class OfferedViews {
     return { bytes: toByteString(saved), readBytes: saved.length };
   }
 
-  /** Keeps the view with this root for the peer, in place of the one that it had. */
+  /** Leases the view with this root to the peer. This replaces the peer's previous lease. */
   lease(peer: string, root: ByteString): void {
     if (this.find(root) !== undefined) this.#leases.set(peer, { root, askedMs: this.#clock.nowMs() });
   }

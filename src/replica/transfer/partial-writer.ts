@@ -1,11 +1,14 @@
 import type { ByteString, StateStore } from '../../state/index.ts';
 import type { Difference } from './walk.ts';
 
-/** A commit begins when this much has gathered. Each write counts as its text and `WRITE_BYTES`. */
+/** A commit begins once this many bytes are buffered. Each write counts as its length plus `WRITE_BYTES`. */
 const BATCH_BYTES = 2 * 2 ** 20;
 const WRITE_BYTES = 64;
 
-/** Commits what a fetch brings, marked as partial. It gathers the next batch while one is being written. */
+/**
+ * Commits fetched keys in batches, and marks the store as partial. The next batch is collected while one is being
+ * written.
+ */
 export class PartialWriter {
   readonly #store: StateStore;
   #writes = new Map<ByteString, string | undefined>();

@@ -3,29 +3,29 @@ import type { HashBytes, Path } from '../../state/index.ts';
 import { type Ask, type Done, encodeMessage, partsOf, QUESTIONS_MAX, questionId } from './messages.ts';
 import type { OfferedViews } from './offered.ts';
 
-/** All askers together get at most this many bytes a millisecond. */
+/** The rate limit for all peers together, in bytes a millisecond. */
 const PEAK_BYTES_PER_MS = 4_096;
-/** An asker that has had the whole state several times over gets only this many. */
+/** The rate limit for a peer that has used up its allowance by downloading the state several times. */
 const SUSTAINED_BYTES_PER_MS = 256;
-/** Its allowance before that is this much, and twice the state. */
+/** A peer's allowance is this many bytes plus twice the size of the state. */
 const ALLOWANCE_BYTES_LEAST = 16 * 2 ** 20;
-/** A question costs as much as this many bytes, whatever its answer. */
+/** The fixed cost of a request in bytes, in addition to the cost of its answer. */
 const QUESTION_BYTES = 1_024;
 /** An answer costs at least this many bytes for each millisecond of work: answers then take at most a quarter of the time. */
 const WORK_BYTES_PER_MS = 4 * PEAK_BYTES_PER_MS;
-/** Timers are late, so the server may make up for this much time at once. */
+/** Timers fire late, so the server may use up to this much past time in one burst. */
 const CATCH_UP_MS = 20;
 /** Answers wait while the link holds more than this, so that votes do not wait behind them. */
 const QUEUED_BYTES_MAX = 256 * 1_024;
 const BUSY_LINK_MS = 10;
-/** So many subtrees are remembered as long for each asker. A client asks for them soon. */
+/** The most entries of `longPaths` for each peer. A client asks for those subtrees soon, so few are needed. */
 const LONG_PATHS_MAX = 256;
 
 interface Asker {
   readonly questions: Ask[];
-  /** The subtrees that it is to get as branches, the oldest first. */
+  /** Subtrees that are probably too long for one piece, and so are sent as branches. The oldest comes first. */
   readonly longPaths: Set<Path>;
-  /** When all that it has had is paid off at the sustained rate. */
+  /** The time at which everything sent to this peer would have been sent at the sustained rate. */
   paidMs: number;
 }
 
@@ -37,16 +37,21 @@ export interface TransferServerOptions {
   readonly views: OfferedViews;
   readonly channel: Channel;
   readonly clock: NodeClock;
-  /** Hears that a view could not be read. */
+  /** Called when a view could not be read. */
   readonly onError: (error: unknown) => void;
 }
 
-/** Answers questions for pieces of the offered views: the askers in turn, and within a budget. */
+/**
+ * Answers peers' requests for pieces of the offered states. `StateTransfer` passes it each request through `receive`.
+ *
+ * Peers are served in turn, within one rate limit for each peer and one for all, so that a faulty peer can starve
+ * neither the others nor the member's own work.
+ */
 export class TransferServer {
   readonly #options: TransferServerOptions;
-  /** The one that was served last comes last. */
+  /** The peers that have sent requests, the least recently served first. */
   readonly #askers = new Map<string, Asker>();
-  /** When all that was served is paid off at the peak rate. */
+  /** The time at which everything sent so far would have been sent at the peak rate. */
   #paidMs = -Infinity;
   #cancel: Cancel | undefined;
 
@@ -64,7 +69,7 @@ export class TransferServer {
       return;
     }
     this.#options.views.lease(from, message.root);
-    // A correct client has given up its oldest questions if it asks more.
+    // A correct client that sends this many requests has abandoned its oldest ones.
     if (questions.push(message) > 2 * QUESTIONS_MAX) questions.shift();
     if (questions.length === 1) this.#serve();
   }
@@ -89,7 +94,7 @@ export class TransferServer {
       }
       const [peer, asker] = next;
       const readBytes = this.#answer(peer, asker);
-      // A short piece can be dear: deep in the trie, or not in memory.
+      // Time is charged too, because a short piece can be expensive if it lies deep in the trie or is not in memory.
       const bytes = QUESTION_BYTES + Math.max(readBytes, (clock.nowMs() - nowMs) * WORK_BYTES_PER_MS);
       this.#paidMs = Math.max(this.#paidMs, nowMs - CATCH_UP_MS) + bytes / PEAK_BYTES_PER_MS;
       asker.paidMs = Math.max(asker.paidMs, nowMs) + bytes / SUSTAINED_BYTES_PER_MS;

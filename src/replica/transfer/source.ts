@@ -2,9 +2,12 @@ import type { Channel, NodeClock } from '../../runtime/index.ts';
 import type { ByteString, HashBytes, Path } from '../../state/index.ts';
 import { type Ask, encodeMessage, type Gone, type Part, QUESTIONS_MAX, questionId } from './messages.ts';
 
-/** A peer earns back a millisecond of the client's patience with this many bytes. */
+/** Each this many bytes received extend the peer's time budget by a millisecond. */
 const BYTES_PER_MS_LEAST = 256;
-/** In a deep trie few questions can be open, so that the round trip sets the pace. Each piece then earns this much. */
+/**
+ * In a deep trie few requests can be open at once, so the round trip limits the speed. Each piece then extends the
+ * budget by this much.
+ */
 const ROUND_TRIP_MS = 100;
 /** How often a client that waits checks that the peer is still connected. */
 const LINK_CHECK_MS = 3_000;
@@ -22,14 +25,17 @@ interface Question {
 export interface SourceOptions {
   readonly peer: string;
   readonly root: ByteString;
-  /** How long the peer may keep the client waiting. What it earns back never adds up to more. */
+  /** The peer's time budget. Waiting uses it up, and answers refill it, but never beyond this value. */
   readonly patienceMs: number;
   readonly channel: Channel;
   readonly clock: NodeClock;
   readonly hash: HashBytes;
 }
 
-/** One peer, asked for pieces of one state for as long as it answers fast enough. It does not check them. */
+/**
+ * Requests pieces of one state from one peer, for as long as that peer answers fast enough. Call `ask` for each piece,
+ * `next` for the answers in the same order, and finally `end`. The pieces are not verified here: `TrieWalk` does that.
+ */
 export class Source {
   readonly peer: string;
   readonly #options: SourceOptions;
@@ -52,7 +58,7 @@ export class Source {
     channel.send(this.peer, encodeMessage(ask));
   }
 
-  /** Asks again what a broken link may have lost. */
+  /** Resends the unanswered requests, which a broken link may have lost. */
   repeat(): void {
     for (const { ask, isAnswered } of this.#questions.values()) {
       if (!isAnswered) this.#options.channel.send(this.peer, encodeMessage(ask));
@@ -101,7 +107,7 @@ export class Source {
     return this.#end ?? question;
   }
 
-  /** Lets the peer drop its view. The first reason counts. */
+  /** Stops requesting, and tells the peer that it may release its view. Only the first reason is kept. */
   end(reason: SourceEnd): void {
     if (this.#end !== undefined) return;
     this.#end = reason;

@@ -17,7 +17,7 @@ import { type Difference, TrieWalk } from './walk.ts';
 
 /** The pause between two turns of a fetch. */
 const RETRY_MS = 250;
-/** Stands for the size of a key and its value where the store has no file to measure. */
+/** The assumed size of a key and its value, if the store has no file to measure. */
 const KEY_BYTES_GUESS = 1_024;
 
 /** Options of `StateTransfer`. */
@@ -27,7 +27,7 @@ export interface TransferOptions {
   readonly channels: Pick<Channels, 'open'>;
   readonly topic: string;
   readonly onFault: (peer: string, fault: TransferFault) => void;
-  /** Hears that this member's own state could not be read for a peer, which then asks another. */
+  /** Called when this member's own state could not be read for a peer. That peer then asks another member. */
   readonly onError?: (error: unknown) => void;
 }
 
@@ -40,7 +40,7 @@ export interface TransferTarget {
 
 /** A state to fetch. */
 export interface FetchTarget extends TransferTarget {
-  /** Goes into the last commit. */
+  /** The metadata for the commit that completes the fetch. */
   readonly meta: string;
 }
 
@@ -70,7 +70,13 @@ export interface DiffOptions extends TransferTarget {
   readonly signal?: Signal | undefined;
 }
 
-/** Gives the state of one machine to other members, and takes it from them. */
+/**
+ * Transfers the state of one machine between members, over one channel. `offer` makes a seal available to peers,
+ * `fetch` downloads a state into the store, and `diff` lists the keys in which two states differ.
+ *
+ * Only subtrees that differ are transferred. Every piece is verified against the requested root before it is used, so
+ * peers need not be trusted. Choosing a trustworthy root is the caller's job.
+ */
 export class StateTransfer {
   readonly #options: TransferOptions;
   readonly #channel: Channel;
@@ -100,7 +106,7 @@ export class StateTransfer {
     });
   }
 
-  /** Takes over the view of a seal, serves it to others for a while, and releases it. The newest stays. */
+  /** Serves the view of a seal to peers, and releases it once it has expired. The newest view never expires. */
   offer(view: StateView): void {
     this.#offeredKeys = view.size;
     if (this.#isClosed) view.release();
@@ -112,7 +118,7 @@ export class StateTransfer {
     this.#views.keep(root && toByteString(root));
   }
 
-  /** Takes over a view, and keeps the seal with this root, which differs from it in these pieces. */
+  /** Keeps the seal with this root, which equals `view` except for `pieces`. Takes ownership of the view. */
   restore(root: Uint8Array, view: StateView, pieces: Restored['pieces']): void {
     this.#offeredKeys = view.size;
     this.#views.restore({ root: toByteString(root), view, pieces });
@@ -128,16 +134,17 @@ export class StateTransfer {
     return this.#views.find(toByteString(root));
   }
 
-  /** The same, and keeps it as for a peer of this name that fetches it. */
+  /** Like `offered`, but also leases the state under `name`, as if a peer of that name were fetching it. */
   lend(name: string, root: Uint8Array): StateReader | undefined {
     this.#views.lease(name, toByteString(root));
     return this.offered(root);
   }
 
   /**
-   * Changes the store into a certified state, and resolves to the target that it has reached. The store is `partial` from the
-   * first change until then, and nobody else may commit.
-   * @throws QuorumcastError ERR_ABORTED, ERR_CLOSED, and the errors of the store. Another call goes on where this one has ended.
+   * Turns the store into a certified state, and resolves to the target that was reached. From the first change until
+   * then the store is `partial`, and nobody else may commit.
+   * @throws QuorumcastError ERR_ABORTED, ERR_CLOSED, and the errors of the store. A later call resumes where this one
+   * stopped.
    */
   fetch<Target extends FetchTarget>(options: FetchOptions<Target>): Promise<Target> {
     const writer = new PartialWriter(this.#options.store);
@@ -147,8 +154,9 @@ export class StateTransfer {
   }
 
   /**
-   * Lists up to `limit` keys in which `base` differs from another state, and writes nothing. A liar may have chosen the root. The
-   * list is not `complete` if there are more, or if no peer has given that state in one turn.
+   * Lists up to `limit` keys in which `base` differs from another state, and writes nothing. The root may come from a
+   * faulty member. The list is not `complete` if more keys differ, or if the state is still incomplete after one turn
+   * of each peer.
    * @throws QuorumcastError ERR_ABORTED, ERR_CLOSED, ERR_STORAGE_CORRUPT
    */
   diff({

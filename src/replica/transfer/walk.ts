@@ -11,31 +11,36 @@ import {
 import { QUESTIONS_MAX } from './messages.ts';
 import type { SourceEnd } from './source.ts';
 
-/** Local keys that a piece rules out are read in batches of at most this many, or bytes of their values. */
+/**
+ * Local keys that differ from a piece are read in batches of at most this many keys, or `SURPLUS_BYTES_MAX` of values.
+ */
 const SURPLUS_KEYS_MAX = 2_048;
 const SURPLUS_BYTES_MAX = 2 ** 20;
 
-/** A key that has another value here than in the certified state. Undefined stands for none. */
+/** A key whose value here differs from that in the certified state. Undefined means that the key has no value. */
 export interface Difference {
   readonly key: ByteString;
   readonly ours: string | undefined;
   readonly theirs: string | undefined;
 }
 
-/** Answers questions in their order: a peer, or a backup. */
+/** A source of pieces, such as a peer or a backup. `next` returns the answers in the order of the calls of `ask`. */
 export interface Pieces {
   ask(path: Path, hash: ByteString): void;
   next(): Promise<{ readonly bytes: ByteString } | SourceEnd>;
 }
 
-/** Compares a local state with another from the root down, and skips the subtrees that are equal. */
+/**
+ * Compares a local state with another one from the root down, and skips equal subtrees. Each piece is verified against
+ * the hash that its parent gave for it. Call `differences` with one source after another until `isComplete`.
+ */
 export class TrieWalk {
   readonly root: ByteString;
-  /** The keys of the certified state that have been compared. */
+  /** The number of keys of the certified state that have been compared. */
   keys = 0;
-  /** All its keys; undefined until the first piece has come. */
+  /** The number of keys in the certified state; undefined until the first piece has arrived. */
   keysTotal: number | undefined;
-  /** The bytes of the pieces that were right. */
+  /** The total size of the valid pieces received. */
   bytes = 0;
   readonly #local: StateReader;
   /** The subtrees that are left; the next one is last. */
@@ -53,8 +58,8 @@ export class TrieWalk {
   }
 
   /**
-   * Yields the differences that each piece shows, and returns why the source has failed, if it has. The walk can then go on with
-   * another.
+   * Yields the differences that each piece reveals. If the source fails, it returns the reason, and the walk can
+   * continue with another source.
    */
   async *differences(source: Pieces): AsyncGenerator<Difference[], SourceEnd | undefined> {
     const asked: Located[] = [];
