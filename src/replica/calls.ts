@@ -363,11 +363,15 @@ function withoutConfirmation(answer: Answer): Answer {
 }
 
 function mayBeApplied(): QuorumcastError {
-  return new QuorumcastError('ERR_TIMEOUT', 'no quorum has confirmed that the command was put off', {
-    hint: 'the other members may have applied it: repeat it with its idempotency key',
-    definite: false,
-    retryable: true,
-  });
+  return new QuorumcastError(
+    'ERR_TIMEOUT',
+    'this member postponed the command, but no quorum has confirmed that',
+    {
+      hint: 'the other members may have applied it: repeat it with its idempotency key',
+      definite: false,
+      retryable: true,
+    },
+  );
 }
 
 /** Returns the error with `definite` set to say whether the call is known to have had no effect. */

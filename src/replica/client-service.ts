@@ -318,8 +318,8 @@ function partOf(signed: SignedCommand): { readonly part: SignedPart; readonly js
     const signature = hexField('signature', signed.signature, SIGNATURE_BYTES);
     return { part: { bytes: signedFields(signed, json), signature }, json };
   } catch (cause) {
-    throw new QuorumcastError('ERR_USAGE', `this is no signed command: ${reasonOf(cause)}`, {
-      hint: 'it has "log", "client", "id", "expires", "version", "command" and "signature"',
+    throw new QuorumcastError('ERR_USAGE', `this is not a signed command: ${reasonOf(cause)}`, {
+      hint: 'a signed command has "log", "client", "id", "expires", "version", "command" and "signature"',
       cause,
     });
   }

@@ -108,7 +108,7 @@ export class ClockWatch {
       trustsOwnClock && aheadMs > TOLERANCE_MS
         ? `the agreed time is ${durationText(aheadMs)} ahead of this member's clock, and stands until the clocks have caught up`
         : stoodMs > 2 * tickMs + STANDSTILL_MS
-          ? `the agreed time has stood for ${durationText(stoodMs)}: too few members tell a later one`
+          ? `the agreed time has stood for ${durationText(stoodMs)}: too few members report a later time`
           : undefined;
     return text === undefined ? [] : [{ code: 'standstill', members: [], text }];
   }

@@ -147,5 +147,5 @@ const HINTS = {
   repairing:
     'this member takes the state of the majority now; compare its program with theirs, or it will differ again',
   exhausted:
-    'it has differed again after each repair: give this member the program and the version of Node.js that the majority runs, and restart it; it then takes their state',
+    'this member has diverged again after each repair: give it the program and the version of Node.js that the majority runs, and restart it; it then fetches their state',
 } as const;

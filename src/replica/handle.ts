@@ -95,7 +95,10 @@ export class MachineHandle
       checkCall(call, options, ['idempotencyKey', 'signal']);
       const { idempotencyKey: key, signal } = options;
       if (key !== undefined && (typeof key !== 'string' || key === ''))
-        throw usage('an idempotency key is a text', 'use the same one when you repeat the command');
+        throw usage(
+          'an idempotency key must be a non-empty string',
+          'use the same one when you repeat the command',
+        );
       const prepared = this.#served.machine.prepare(command, key);
       this.#requireWorking();
       return this.#replica.calls.add(prepared, signal);
@@ -231,7 +234,7 @@ export class MachineHandle
       throw usage(`\`limit\` is 1 to ${DIFF_KEYS_MAX}`, `the default is ${DIFF_KEYS}`);
     const others = node.peers().map(({ name }) => name);
     if (!others.includes(member))
-      throw usage(`"${member}" is no other member`, `there are ${others.join(', ')}`);
+      throw usage(`"${member}" is not another member`, `the other members are ${others.join(', ')}`);
     if (replica.signal.aborted) this.#requireWorking();
     if (sources === undefined || !replica.isCurrent || this.#served.base === undefined)
       throw this.#notReady('has no seals at present');
@@ -247,8 +250,8 @@ export class MachineHandle
       if (!ending.signal.aborted) throw error;
       if (signal?.aborted === true) throw abortError(signal, 'the comparison');
       if (replica.signal.aborted) this.#requireWorking();
-      throw new QuorumcastError('ERR_TIMEOUT', `${member} has shown no seal that this member has, too`, {
-        hint: 'it must be connected and run this machine, and so must f+1 members in all',
+      throw new QuorumcastError('ERR_TIMEOUT', `found no seal in common with ${member}`, {
+        hint: 'that member must be connected and run this machine, and at least f+1 members must run it',
         retryable: true,
       });
     } finally {
@@ -279,7 +282,7 @@ export class MachineHandle
         const machine = this.#readable();
         const served = this.#served;
         const { index, committed } = served;
-        if (machine.condition.kind === 'migrating') throw this.#notReady('migrates to another version');
+        if (machine.condition.kind === 'migrating') throw this.#notReady('is migrating to another version');
         if (machine.isPlain) {
           const isKnown = committed <= Number(cursor) && Number(cursor) <= index;
           if (patience.aborted || !isKnown) return { index, object: machine.state };
@@ -308,7 +311,7 @@ export class MachineHandle
 
   #readable(): Machine {
     this.#requireWorking();
-    if (!this.#replica.isCurrent) throw this.#notReady('takes its state from the others');
+    if (!this.#replica.isCurrent) throw this.#notReady('is fetching its state from the other members');
     return this.#served.machine;
   }
 

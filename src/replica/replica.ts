@@ -846,7 +846,7 @@ export class Replica implements HostedMachine {
 
 function closed(name: string): QuorumcastError {
   return new QuorumcastError('ERR_CLOSED', `the state machine "${name}" was closed here`, {
-    hint: 'a command that was accepted is carried out all the same: repeat it with its key to learn its result',
+    hint: 'a command that was accepted is still carried out: repeat it with its idempotency key to learn its result',
     retryable: true,
   });
 }
@@ -854,9 +854,9 @@ function closed(name: string): QuorumcastError {
 function passedOver(name: string): QuorumcastError {
   return new QuorumcastError(
     'ERR_RETENTION',
-    `the state "${name}" that this member has fetched contains the command`,
+    `this member skipped the command when it fetched the state "${name}"`,
     {
-      hint: 'its result is not known here: repeat it with its idempotency key to learn that',
+      hint: 'the command may have been applied: repeat it with its idempotency key to learn its result',
       definite: false,
       retryable: true,
     },

@@ -14,7 +14,7 @@ const LAGGING_MS = 5_000;
 /** The text of an exception can quote a command, so reports cut it to this length. */
 const EXCEPTION_LENGTH = 200;
 const REORDERING =
-  'it needs a quorum to order a command that it may have confirmed before its end: start the other members';
+  'it needs a quorum to order a command that it may have confirmed before it stopped: start the other members';
 
 /** The parts of a replica from which its report is computed. */
 export interface Observed {
@@ -115,7 +115,7 @@ function fetcherWait(fetcher: StateFetcher, { name, peers, epoch }: Observed): M
     return wait(
       'state',
       possibleHolders,
-      `it has missed whether its vote has begun the machine, and needs ${epoch.f + 1} members that offer one state, or word from ${possibleHolders.join(', ')} that they have none. If the machine was never used, remove its NAME.state here`,
+      `it does not know whether its vote has begun the machine, and needs ${epoch.f + 1} members that offer one state, or word from ${possibleHolders.join(', ')} that they have none. If the machine was never used, remove its NAME.state here`,
     );
   const holders = peers.withLog(() => true);
   if (takesRecovered)
@@ -178,7 +178,7 @@ function applierWaits(applier: Applier, observed: Observed): MachineWait[] {
       wait(
         'backlog',
         [],
-        'its commands did much work for their length: the next wait behind those of the others',
+        "this member's commands were expensive for their size, so its next ones wait behind those of the others",
       ),
     );
   if (base === undefined)

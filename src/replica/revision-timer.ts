@@ -49,7 +49,7 @@ export class RevisionTimer {
     const hours = Math.max(0, Math.ceil(leftMs / HOUR_MS));
     this.#node.reporter.warn({
       code: 'machine-revision',
-      message: `the state machine "${this.#machine}" waits with its limits on reads for an upgrade of quorumcast at ${earlier.join(', ')}`,
+      message: `the state machine "${this.#machine}" cannot enable its limits on reads until quorumcast is upgraded at ${earlier.join(', ')}`,
       hint: `upgrade within ${hours} hours: then the others go ahead, and the machine stops wherever an earlier release runs`,
     });
   }
