@@ -74,7 +74,7 @@ export class Resumption implements EarlierMessages {
     return this.#node.readers.order?.store.log.first === this.ordered + 1;
   }
 
-  /** What holds up the messages before the recovered epoch; undefined if nothing does. */
+  /** Why the messages before the recovered epoch cannot be applied yet; undefined if nothing blocks them. */
   get wait(): MachineWait | undefined {
     return this.#wait ?? this.#gap.wait;
   }
