@@ -32,7 +32,8 @@ function cluster(program: Command, lazily: LoadCommand): void {
     .command('cluster')
     .summary('make the cluster definition, and change it by votes')
     .description('Makes and checks the cluster definition, which all members sign.');
-  clusterCard(group, lazily);
+
+  group.commandsGroup('Make a cluster:');
   clusterInit(group, lazily);
   group
     .command('join')
@@ -42,19 +43,8 @@ function cluster(program: Command, lazily: LoadCommand): void {
     .option('--cluster <file>', 'the cluster definition', 'cluster.json')
     .addHelpText('after', jsonHelp(`{"event":"joined","members","file",… as \`cluster show\`}`))
     .action(lazily(() => import('../commands/cluster-join.ts')));
-  voteCommands(group, lazily);
-  clusterNext(group, lazily);
   clusterDeal(group, lazily);
-  group
-    .command('show')
-    .summary('print members, thresholds, digest, signatures')
-    .description('Prints members, thresholds, digest and signatures.')
-    .argument('[file]', 'the cluster definition', 'cluster.json')
-    .addHelpText('after', jsonHelp(CLUSTER_SHAPE))
-    .action(lazily(() => import('../commands/cluster-show.ts')));
   clusterSign(group, lazily);
-  clusterSwitch(group, lazily);
-  clusterRecover(group, lazily);
   group
     .command('merge')
     .summary('join signatures made on copies of one file')
@@ -66,6 +56,24 @@ function cluster(program: Command, lazily: LoadCommand): void {
       jsonHelp(`with --out {"event":"merged","file",… as \`cluster show\`}; else the definition`),
     )
     .action(lazily(() => import('../commands/cluster-merge.ts')));
+  clusterCard(group, lazily);
+
+  group.commandsGroup('Change it by votes:');
+  voteCommands(group, lazily);
+
+  group.commandsGroup('Change it with files:');
+  clusterNext(group, lazily);
+  clusterSwitch(group, lazily);
+  clusterRecover(group, lazily);
+
+  group.commandsGroup('Examine a definition:');
+  group
+    .command('show')
+    .summary('print members, thresholds, digest, signatures')
+    .description('Prints members, thresholds, digest and signatures.')
+    .argument('[file]', 'the cluster definition', 'cluster.json')
+    .addHelpText('after', jsonHelp(CLUSTER_SHAPE))
+    .action(lazily(() => import('../commands/cluster-show.ts')));
   group
     .command('verify')
     .summary('judge form, digest and signatures')
