@@ -191,7 +191,7 @@ export class Cosigning {
   }
 
   /** Counts the members of another epoch from now on, and states the last root again with its key. */
-  turn(epoch: CosigningEpoch): void {
+  beginEpoch(epoch: CosigningEpoch): void {
     const last = this.#pace.newest ?? this.#own.newest;
     this.#epoch = epoch;
     this.#forget();

@@ -53,7 +53,7 @@ export class Cosignings {
   }
 
   /** An epoch has begun. `sign` uses this member's record key. */
-  turn(
+  beginEpoch(
     cluster: EpochDefinition,
     self: NodeId,
     sign: Sign | undefined,
@@ -70,7 +70,7 @@ export class Cosignings {
       quorum: committee.quorums.approve,
       keys: record && sign && { all: record.keys, sign },
     };
-    for (const cosigning of this.#open.values()) cosigning.turn(this.#epoch);
+    for (const cosigning of this.#open.values()) cosigning.beginEpoch(this.#epoch);
   }
 
   get isAboutToSign(): boolean {

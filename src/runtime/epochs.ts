@@ -30,7 +30,7 @@ export interface Epochs<Definition extends EpochDefinition> {
   /** Returns the logs of all epochs as one store. The node calls it once, with the log of the first epoch that it runs. */
   reading(store: Store, cluster: Definition, notices: StorageNotices): Store;
   /** Makes this the present epoch of that store. */
-  turn(store: Store, cluster: Definition): void;
+  beginEpoch(store: Store, cluster: Definition): void;
   /** Starts the change to a definition that an operator has handed to the node. */
   accept(next: Definition): Promise<void>;
   view(): EpochsView;

@@ -213,8 +213,8 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     this.#readers = readers;
     this.#current = epoch;
     this.#record = record;
-    if (before !== undefined) this.#epochs?.turn(store, cluster);
-    this.cosignings.turn(cluster, self, start.cosign, start.hooks?.cosigning);
+    if (before !== undefined) this.#epochs?.beginEpoch(store, cluster);
+    this.cosignings.beginEpoch(cluster, self, start.cosign, start.hooks?.cosigning);
     record?.begin(start);
     if (before === undefined) {
       for (const consumer of readers.order?.store.recoverConsumers() ?? [])

@@ -110,10 +110,10 @@ test('a start knows of a recovery many epochs ago without reading them, also aft
       nowMs: () => 0,
       onDamage: (name) => expect.unreachable(name),
     });
-    store.turn(definition(20));
+    store.beginEpoch(definition(20));
     expect(store.recoveries).toEqual([{ epoch: 2, index: 7, id: '02020202' }]);
     return store;
   };
-  await start().shelve();
+  await start().unloadOld();
   expect(start().isCut).toBe(true);
 });

@@ -14,8 +14,8 @@ import {
   answerIn,
   type HistoryAnswer,
 } from '../../src/node/reconfiguration/history/messages.ts';
+import { HOST } from '../../src/node/reconfiguration/internals.ts';
 import type { ClosedEpoch } from '../../src/node/reconfiguration/multi-epoch-store.ts';
-import { HOST } from '../../src/node/reconfiguration/surroundings.ts';
 import { type Disk, openMemoryStore } from '../../src/node/storage/index.ts';
 import type { Store } from '../../src/store/index.ts';
 import { temporaryDirectory } from '../store/kit.ts';

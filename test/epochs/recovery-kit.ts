@@ -4,7 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { makeBackup } from '../../src/cli/backup/make.ts';
 import { listState, pieceIn, walkState } from '../../src/node/backup/index.ts';
 import { openStoppedMember, recoverCluster, replicate, signCluster } from '../../src/node/index.ts';
-import { HOST } from '../../src/node/reconfiguration/surroundings.ts';
+import { HOST } from '../../src/node/reconfiguration/internals.ts';
 import { snapshotPiece, takeSnapshot } from '../../src/replica/index.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { bank } from '../replica/scene.ts';

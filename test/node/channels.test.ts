@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { channelFrame, channelMessageIn, FRAME_HEADER_BYTES } from '../../src/codec/index.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/surroundings.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { Channels } from '../../src/runtime/index.ts';
 import { TestCluster, until } from './kit.ts';
 

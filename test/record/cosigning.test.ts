@@ -164,7 +164,7 @@ test.each([true, false])('only statements of the present epoch count (keys: %s)'
   state(1);
   for (const id of [1, 2]) say(id, 1);
   expect(cosigning.checkpointOf(cosigning.certified()) !== undefined).toBe(hasKeys);
-  cosigning.turn({ ...epoch, epoch: 2 });
+  cosigning.beginEpoch({ ...epoch, epoch: 2 });
   for (const id of [1, 2]) say(id, 1);
   expect(cosigning.certified()).toBeUndefined();
   for (const id of [2, 3]) say(id, 1, { inEpoch: 2 });
@@ -263,7 +263,7 @@ describe('a root that is only offered', () => {
   test('is signed with the key of a new epoch, and before the member closes', () => {
     const { cosigning, epoch, told, offer } = member();
     offer(1);
-    cosigning.turn({ ...epoch, epoch: 2 });
+    cosigning.beginEpoch({ ...epoch, epoch: 2 });
     offer(2);
     cosigning.close();
     expect(told).toEqual(['?', 1, 2]);

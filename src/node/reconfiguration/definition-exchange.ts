@@ -29,7 +29,7 @@ export function fileFrame(next: ClusterDefinition, limits: Limits): Uint8Array |
 export class DefinitionExchange {
   readonly #options: DefinitionExchangeOptions;
   /** By peer: its last checked file, and the number of checked files. */
-  readonly #judged = new Map<NodeId, { readonly body: Uint8Array; readonly count: number }>();
+  readonly #checked = new Map<NodeId, { readonly body: Uint8Array; readonly count: number }>();
   /** By peer: a file that arrived before this node could check it. */
   readonly #early = new Map<NodeId, Uint8Array>();
   #ready = false;
@@ -48,7 +48,7 @@ export class DefinitionExchange {
 
   /** Another epoch has begun: forgets everything. */
   clear(): void {
-    this.#judged.clear();
+    this.#checked.clear();
   }
 
   take(peer: NodeId, body: Uint8Array): void {
@@ -57,7 +57,7 @@ export class DefinitionExchange {
       return;
     }
     const { cluster, accepted, accept, logger } = this.#options;
-    const { body: last, count } = this.#judged.get(peer) ?? { body: undefined, count: 0 };
+    const { body: last, count } = this.#checked.get(peer) ?? { body: undefined, count: 0 };
     const own = accepted();
     if (last !== undefined && bytesEqual(body, last)) return;
     if (own !== undefined && bytesEqual(body, new TextEncoder().encode(serializeClusterDefinition(own))))
@@ -65,7 +65,7 @@ export class DefinitionExchange {
     const { committee } = cluster();
     // At most f+1 definitions give up ever more members, and a correct peer sends each once.
     if (count > committee.f) return;
-    this.#judged.set(peer, { body: new Uint8Array(body), count: count + 1 });
+    this.#checked.set(peer, { body: new Uint8Array(body), count: count + 1 });
     const { name } = cluster().member(peer);
     const refuse = (error: unknown): void => {
       if (!(error instanceof QuorumcastError)) throw error;

@@ -22,7 +22,7 @@ import {
   readIfThere,
   readNowIfThere,
 } from '../storage/index.ts';
-import { HOST, type Host } from './surroundings.ts';
+import { HOST, type Host } from './internals.ts';
 
 /** One epoch in a data directory. */
 export interface EpochRecord {

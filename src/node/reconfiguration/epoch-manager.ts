@@ -39,31 +39,31 @@ import type { EpochDirectory, EpochRecord } from './epoch-directory.ts';
 import type { EpochKeys } from './epoch-keys.ts';
 import { dueOf, EpochTransition } from './epoch-transition.ts';
 import { HistoryServer } from './history/index.ts';
+import { type ClusterNode, HOST, type NodeInternals } from './internals.ts';
 import type { JoiningNode } from './joining-node.ts';
 import { MultiEpochStore } from './multi-epoch-store.ts';
-import { type PastShelf, SHORT_LOG_BYTES } from './past-shelf.ts';
+import { type PastLogStore, SHORT_LOG_BYTES } from './past-log-store.ts';
 import { Archive } from './record/archive.ts';
-import { chainIn, RecordKeeper } from './record/record-keeper.ts';
 import { RecordKeyExchange } from './record/record-keys.ts';
 import { RecordServer } from './record/record-server.ts';
-import { givenUpError, goingElsewhere, notUpgraded } from './refusals.ts';
-import { type ClusterNode, HOST, type NodeInternals } from './surroundings.ts';
+import { chainIn, RecordSync } from './record/record-sync.ts';
+import { alreadySwitchingError, givenUpError, notUpgraded } from './refusals.ts';
 import { Governance } from './votes/index.ts';
 
 /** Interval of checks during a change. */
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** How long a node that has delivered everything waits for the others on its old links; also the delay after an error. */
-const TURN_MS = 2_000;
+const WAIT_MS = 2_000;
 /** How long it then waits on the links of the next epoch: as long as others may pause between two attempts to connect. */
 const BOOTSTRAP_MS = 6_000;
 /** How long it stays on the old links if it has delivered everything by a definition that another one has replaced. */
-const OLD_MS = 10_000;
+const SUPERSEDED_WAIT_MS = 10_000;
 
 /** Entries of evidence from past epochs that stay in memory. */
 const PAST_EVIDENCE_MAX = 1_024;
 
 /** Refusals by members that have already switched. */
-const GONE_OVER: ReadonlySet<string | undefined> = new Set(['wrong-epoch', 'not-a-member']);
+const SWITCHED_REASONS: ReadonlySet<string | undefined> = new Set(['wrong-epoch', 'not-a-member']);
 
 /** Options of `EpochManager`. */
 export interface EpochManagerOptions {
@@ -73,7 +73,7 @@ export interface EpochManagerOptions {
   /** The recorded epochs; undefined without a data directory. */
   readonly directory: EpochDirectory | undefined;
   /** The logs of its past epochs; undefined without one, too. */
-  readonly shelf: PastShelf | undefined;
+  readonly pastLogs: PastLogStore | undefined;
   /** Called with the epoch that is about to begin here, or continues after a failed change. */
   readonly onEpoch?: ((cluster: ClusterDefinition) => void) | undefined;
 }
@@ -83,8 +83,8 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   /** Represents the node while it waits for its first epoch to begin. */
   joining: JoiningNode | undefined;
   /** Undefined until the cluster has an order. */
-  keeper: RecordKeeper | undefined;
-  readonly #makeKeeper: () => RecordKeeper;
+  recordSync: RecordSync | undefined;
+  readonly #makeRecordSync: () => RecordSync;
   /** The members whose last link showed a release that refuses a change of limits. */
   readonly #outdated = new Set<string>();
   readonly votes: Governance;
@@ -107,15 +107,15 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   #bootstrap:
     | { readonly links: BootstrapSession; readonly transition: EpochTransition; untilMs: number }
     | undefined;
-  #knocks = 0;
-  #turnedMs = 0;
+  #bootstrapAttempts = 0;
+  #waitingSinceMs = 0;
   readonly #drained = new Set<EpochTransition>();
   /** Whether this process has said that this member left. */
   #hasLeft = false;
   /** Whether a switch is in progress: then no other one can begin. */
-  #turning = false;
-  #looking: Promise<void> | undefined;
-  #stopLooking: Cancel | undefined;
+  #isSwitching = false;
+  #runningStep: Promise<void> | undefined;
+  #stopPolling: Cancel | undefined;
   #trouble: string | undefined;
   #closing = false;
 
@@ -150,58 +150,58 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     const { disk = HOST.disk } = options.internals;
     const folder = archive === undefined ? undefined : new Archive(pathOf(archive), disk, this.#logger);
     const record = new RecordServer(node, chain, mayRead, folder);
-    const { shelf } = options;
-    const rowOf = (digest: string) => shelf?.rows.find((row) => row.digest === digest);
+    const { pastLogs } = options;
+    const rowOf = (digest: string) => pastLogs?.rows.find((row) => row.digest === digest);
     this.#history = new HistoryServer({
       clock: node.ports.clock,
       mayRead,
       record: (asker, question) => record.answer(asker, question),
       epoch: (digest) => {
         const row = rowOf(digest);
-        if (shelf === undefined || row === undefined) return undefined;
+        if (pastLogs === undefined || row === undefined) return undefined;
         return {
-          unreadBytes: shelf.peek(row) ? 0 : Math.min(row.bytes, SHORT_LOG_BYTES),
-          open: () => shelf.open(row),
+          unreadBytes: pastLogs.peek(row) ? 0 : Math.min(row.bytes, SHORT_LOG_BYTES),
+          open: () => pastLogs.open(row),
         };
       },
       definition: (digest) => {
         const row = rowOf(digest);
-        return row === undefined ? options.directory?.definition(digest) : shelf?.definitionOf(row);
+        return row === undefined ? options.directory?.definition(digest) : pastLogs?.definitionOf(row);
       },
       placeOf: (number) => node.readers.order?.store.log.indexOf(number),
       onError: (cause) => this.#logger?.warn('history.unreadable', { cause }),
     });
-    this.#makeKeeper = () =>
-      new RecordKeeper({
+    this.#makeRecordSync = () =>
+      new RecordSync({
         node,
         chain,
         server: this.#history,
         archive: folder,
         logger: this.#logger,
       });
-    if (cluster.ordered) this.keeper = this.#makeKeeper();
+    if (cluster.ordered) this.recordSync = this.#makeRecordSync();
   }
 
   reading(store: Store, cluster: ClusterDefinition, notices: StorageNotices): Store {
-    const { options, internals, shelf } = this.#options;
+    const { options, internals, pastLogs } = this.#options;
     const dropping = {
       retention: internals.sizes?.retention ?? storeRetention(retentionOf(options.retention)).retention,
       nowMs: this.#node.ports.clock.wallMs,
       onNotice: (notice: StoreNotice) => passNotice(notice, notices, this.#logger),
     };
-    this.#epochStore = new MultiEpochStore(shelf, { store, cluster }, () =>
+    this.#epochStore = new MultiEpochStore(pastLogs, { store, cluster }, () =>
       this.dropsPast ? dropping : undefined,
     );
     return this.#epochStore;
   }
 
   get dropsPast(): boolean | undefined {
-    const { options, shelf } = this.#options;
-    return options.pastEpochs === undefined ? shelf?.drops || undefined : options.pastEpochs === 'drop';
+    const { options, pastLogs } = this.#options;
+    return options.pastEpochs === undefined ? pastLogs?.drops || undefined : options.pastEpochs === 'drop';
   }
 
-  turn(store: Store, cluster: ClusterDefinition): void {
-    this.#epochStore?.turn(store, cluster);
+  beginEpoch(store: Store, cluster: ClusterDefinition): void {
+    this.#epochStore?.beginEpoch(store, cluster);
     this.#cluster = cluster;
   }
 
@@ -265,9 +265,9 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   /** Reads the proofs of an epoch that ended before this start. */
-  async recallEvidence(cluster: ClusterDefinition): Promise<void> {
-    const book = await this.#evidenceOf(cluster, new PayloadHasher(nativeSha256, cluster.digest));
-    this.#keepEvidence(book.list());
+  async loadPastEvidence(cluster: ClusterDefinition): Promise<void> {
+    const evidence = await this.#evidenceOf(cluster, new PayloadHasher(nativeSha256, cluster.digest));
+    this.#keepEvidence(evidence.list());
   }
 
   /** A faulty member can add to the list in every epoch, so the oldest entries go. */
@@ -291,7 +291,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   explain(given: readonly string[]): readonly string[] {
-    const reasons = [...given, ...(this.keeper?.reasons ?? [])];
+    const reasons = [...given, ...(this.recordSync?.reasons ?? [])];
     const { next } = this.view();
     if (next === undefined) return this.#trouble === undefined ? reasons : [this.#trouble, ...reasons];
     if (this.left?.over === true)
@@ -310,7 +310,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     const next = transition?.next.cluster;
     if (transition === undefined || next === undefined || next.memberNamed(this.#current.name) !== undefined)
       return undefined;
-    const ahead = this.#current.peers().filter(({ reasonCode }) => GONE_OVER.has(reasonCode)).length;
+    const ahead = this.#current.peers().filter(({ reasonCode }) => SWITCHED_REASONS.has(reasonCode)).length;
     const over =
       this.#options.directory?.hasLeft(next) === true ||
       transition.over(this.#current) ||
@@ -346,16 +346,16 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   chain(): readonly EpochLink<ClusterDefinition>[] {
-    const links = this.keeper?.links ?? [];
+    const links = this.recordSync?.links ?? [];
     return links.length > 0 ? links : [{ definition: this.#cluster, handover: undefined }];
   }
 
   recoveries(): readonly RecoveryMark[] {
-    return this.keeper?.recoveries ?? [];
+    return this.recordSync?.recoveries ?? [];
   }
 
   recorded(index: number, limit: number): Promise<readonly RecordedMessage[]> {
-    return this.keeper?.recorded(index, limit) ?? Promise.reject(noRecord());
+    return this.recordSync?.recorded(index, limit) ?? Promise.reject(noRecord());
   }
 
   /** Begins an epoch, or continues it after a restart. `next` is the definition that the node is switching to already. */
@@ -382,11 +382,11 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       const coinFile = isFirst && options.coin !== undefined ? pathOf(options.coin) : undefined;
       const coin = await openCoin(cluster, self, coinFile);
       const evidence = await this.#evidenceOf(cluster, hasher);
-      await this.#recordKeys.turn(cluster, identity);
-      this.keeper?.turn(cluster, identity);
+      await this.#recordKeys.beginEpoch(cluster, identity);
+      this.recordSync?.beginEpoch(cluster, identity);
       await this.#node.begin({
         ...start,
-        handover: this.keeper?.start,
+        handover: this.recordSync?.start,
         cluster,
         self,
         coin,
@@ -436,8 +436,8 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     if (isSameDefinition(next, this.#cluster) || known.some((cluster) => isSameDefinition(next, cluster)))
       return;
     const isEarlier = before !== undefined && supersedes(before, next);
-    if (before !== undefined && (this.#turning || !(isEarlier || supersedes(next, before))))
-      throw goingElsewhere(before, next);
+    if (before !== undefined && (this.#isSwitching || !(isEarlier || supersedes(next, before))))
+      throw alreadySwitchingError(before, next);
     requireSuccessor(this.#cluster, next);
     const { name } = this.#current;
     if (next.givenUp.includes(name)) throw givenUpError(next, name, directory.dir);
@@ -463,7 +463,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   /** The present epoch is recorded: from here on the node can change to another one. */
   async ready(): Promise<void> {
     this.#exchange.ready();
-    await this.votes.turn();
+    await this.votes.beginEpoch();
   }
 
   /**
@@ -473,13 +473,14 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   startTransition(record: EpochRecord, last = true): void {
     const { cluster } = record;
     // While it was recorded, the node may have switched, or accepted a definition that gives up more members.
-    const overtaken = this.#turning || (this.#accepted !== undefined && supersedes(this.#accepted, cluster));
+    const overtaken =
+      this.#isSwitching || (this.#accepted !== undefined && supersedes(this.#accepted, cluster));
     if (this.#closing || overtaken || !follows(this.#cluster, cluster)) return;
     this.#accepted = cluster;
     const transition = new EpochTransition(this.#cluster, record);
     this.#transitions.push(transition);
     this.#node.releaseHeld();
-    this.#turnedMs = this.#nowMs();
+    this.#waitingSinceMs = this.#nowMs();
     // Uses the old links to send the definition to the others.
     if (this.#bootstrap !== undefined) this.#bootstrap.untilMs = 0;
     if (!last) return;
@@ -487,7 +488,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     this.#logger?.info('epoch.ending', { next, digest, ...(givenUp.length === 0 ? {} : { givenUp }) });
     this.#current.end(cluster.digest, transition.givenUp);
     for (const { id } of this.#cluster.members) this.#sendDefinition(id);
-    this.#stopLooking ??= this.#node.ports.clock.every(LOOK_MS, () => this.#checkProgress());
+    this.#stopPolling ??= this.#node.ports.clock.every(POLL_MS, () => this.#checkProgress());
   }
 
   /**
@@ -496,7 +497,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
    */
   #addReplaced(record: EpochRecord): void {
     const at = this.#transitions.findIndex(({ next }) => supersedes(next.cluster, record.cluster));
-    if (this.#closing || this.#turning || at < 0) return;
+    if (this.#closing || this.#isSwitching || at < 0) return;
     this.#transitions.splice(at, 0, new EpochTransition(this.#cluster, record));
     const { epoch: next, shortDigest: digest } = record.cluster;
     this.#logger?.info('epoch.earlier-definition', { next, digest });
@@ -504,19 +505,19 @@ export class EpochManager implements Epochs<ClusterDefinition> {
 
   stop(): Promise<void> | undefined {
     this.#closing = true;
-    this.#stopLooking?.();
-    this.keeper?.stop();
+    this.#stopPolling?.();
+    this.recordSync?.stop();
     void this.votes.stop();
-    return this.#looking;
+    return this.#runningStep;
   }
 
   async close(): Promise<void> {
     await this.#bootstrap?.links.close();
     await this.votes.stop();
     await this.#recordKeys.close();
-    await this.keeper?.close();
+    await this.recordSync?.close();
     await this.#evidence?.written;
-    await this.#options.shelf?.close();
+    await this.#options.pastLogs?.close();
   }
 
   /** Sends a peer the definition that this node switches to. */
@@ -527,23 +528,23 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   #checkProgress(): void {
-    this.#looking ??= this.#step()
+    this.#runningStep ??= this.#step()
       .catch((error: unknown) => {
         const message = isError(error) ? error.message : String(error);
         if (message !== this.#trouble) this.#logger?.error('epoch.trouble', { message, cause: error });
         this.#trouble = message;
-        this.#turnedMs = this.#nowMs();
+        this.#waitingSinceMs = this.#nowMs();
       })
       .finally(() => {
-        this.#looking = undefined;
+        this.#runningStep = undefined;
       });
   }
 
   async #step(): Promise<void> {
     const node = this.#current;
     if (this.#transition === undefined || this.#closing) return;
-    const waited = this.#nowMs() - this.#turnedMs;
-    if (this.#trouble !== undefined && waited < TURN_MS) return;
+    const waited = this.#nowMs() - this.#waitingSinceMs;
+    if (this.#trouble !== undefined && waited < WAIT_MS) return;
     if (this.left?.over === true) await this.#leave(this.#transition.next.cluster);
     const bootstrap = this.#bootstrap;
     bootstrap?.transition.note(bootstrap.links.present, bootstrap.links.begun);
@@ -555,7 +556,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       if (this.#drained.has(transition) || !transition.drained(node)) continue;
       // Informs the others. The time that they get starts here.
       this.#drained.add(transition);
-      this.#turnedMs = this.#nowMs();
+      this.#waitingSinceMs = this.#nowMs();
       this.#logger?.info('epoch.drained', { next: transition.next.cluster.epoch });
       return;
     }
@@ -584,23 +585,23 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     const last = this.#transition;
     const bootstrap = this.#bootstrap;
     const ready = this.#transitions.filter((transition) => this.#drained.has(transition));
-    const going = last !== undefined && ready.includes(last) ? TURN_MS : OLD_MS;
+    const going = last !== undefined && ready.includes(last) ? WAIT_MS : SUPERSEDED_WAIT_MS;
     if (ready.length === 0 || waited < (bootstrap === undefined ? going : bootstrap.untilMs)) return;
-    this.#turnedMs = this.#nowMs();
+    this.#waitingSinceMs = this.#nowMs();
     if (bootstrap !== undefined) {
       await bootstrap.links.close();
       this.#bootstrap = undefined;
       await this.#current.relink();
       return;
     }
-    const transition = ready.at(-1 - (this.#knocks % ready.length));
+    const transition = ready.at(-1 - (this.#bootstrapAttempts % ready.length));
     if (transition === undefined) return;
     const { keys } = this.#options;
     const { cluster } = transition.next;
     // A member that leaves keeps running for peers that need it, until it is stopped.
     if (cluster.memberNamed(this.#current.name) === undefined) return;
     await keys.require(cluster);
-    this.#knocks += 1;
+    this.#bootstrapAttempts += 1;
     await this.#current.unlink();
     const links = await this.openBootstrap(transition.next);
     this.#bootstrap = { links, transition, untilMs: BOOTSTRAP_MS };
@@ -629,36 +630,36 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     // A member that leaves keeps running for peers that need it, until it is stopped.
     if (self === undefined) return;
     // Accepts no other definition from here on: a member that has switched must not count for two.
-    this.#turning = true;
+    this.#isSwitching = true;
     const key = await this.#options.keys.of(cluster);
     if (key === undefined) {
-      this.#turning = false;
+      this.#isSwitching = false;
       throw this.#options.keys.missing(cluster);
     }
     await this.#bootstrap?.links.close();
     this.#bootstrap = undefined;
     await node.retire();
-    if (cluster.ordered && !this.#closing) this.keeper ??= this.#makeKeeper();
-    await this.keeper?.signEnd(cluster, key);
+    if (cluster.ordered && !this.#closing) this.recordSync ??= this.#makeRecordSync();
+    await this.recordSync?.signEnd(cluster, key);
     if (this.#closing) return;
     const atMs = this.#node.ports.clock.wallMs();
     await this.begin(cluster, { log: nextLogStart(node, cluster, self, atMs) });
     this.#keepEvidence(node.evidence());
     this.#transitions = [];
     this.#drained.clear();
-    this.#turning = false;
+    this.#isSwitching = false;
     this.#accepted = undefined;
     this.#exchange.clear();
     this.#trouble = undefined;
-    this.#stopLooking?.();
-    this.#stopLooking = undefined;
+    this.#stopPolling?.();
+    this.#stopPolling = undefined;
     this.#logger?.info('epoch.begun', {
       epoch: cluster.epoch,
       digest: cluster.shortDigest,
       log: toHex(identity.logId),
     });
     this.#node.releaseHeld();
-    await this.votes.turn();
+    await this.votes.beginEpoch();
   }
 }
 

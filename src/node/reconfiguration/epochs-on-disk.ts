@@ -6,10 +6,10 @@ import { checkLog, filesIn, type LogProgress, refuseForeignLog } from '../storag
 import { EpochDirectory, SEGMENT } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
 import { historyFolder } from './history/index.ts';
-import { checkPast, pastLogs } from './past-epochs.ts';
+import { HOST } from './internals.ts';
+import { checkPast, findPastLogs } from './past-epochs.ts';
 import { readPastIndex } from './past-index.ts';
 import { startPointOf } from './start.ts';
-import { HOST } from './surroundings.ts';
 
 /** The epochs in a data directory whose node is not running. */
 export interface EpochsOnDisk {
@@ -122,7 +122,7 @@ export async function checkLogs(
   const index = await readPastIndex(filesIn(dataDir, HOST.disk));
   // A crash may have left a part of these logs, which the next start deletes.
   const deleting = typeof index === 'object' ? index.deleting : [];
-  for (const log of await pastLogs(dataDir, place, name))
+  for (const log of await findPastLogs(dataDir, place, name))
     if (!deleting.includes(log.cluster.epoch)) await checkPast(log, onProgress);
   return checkLog(dir, { cluster: cluster.digest, committee: cluster.committee, self }, onProgress);
 }

@@ -7,8 +7,8 @@ import { loggerOf, pathOf } from '../client/options.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { EpochDirectory } from './epoch-directory.ts';
+import type { Host } from './internals.ts';
 import { takeSource } from './recovered-source.ts';
-import type { Host } from './surroundings.ts';
 
 const REPORT_MS = 5_000;
 

@@ -18,12 +18,12 @@ export {
   type StartingMember,
   startingMember,
 } from './epochs-on-disk.ts';
+export type { ClusterNode, NodeInternals } from './internals.ts';
 export { JOIN_HINT } from './joining-node.ts';
 export { readRecordKeys } from './record/record-keys.ts';
 export { refuseJoiningInMemory } from './refusals.ts';
 export { createNode, startNode } from './start.ts';
 export { openStoppedMember } from './stopped-member.ts';
-export type { ClusterNode, NodeInternals } from './surroundings.ts';
 export {
   type AdmissionOptions,
   admit,

@@ -6,7 +6,7 @@ import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { identityOfLog, lastOrderedEpoch } from '../storage/index.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
-import type { Host } from './surroundings.ts';
+import type { Host } from './internals.ts';
 
 const LOG_FOLDER = /^epoch-(\d+)(-\d+)?$/;
 
@@ -14,7 +14,7 @@ const LOG_FOLDER = /^epoch-(\d+)(-\d+)?$/;
  * Opens the data directory of a member that starts. If the log of the given definition is there and its file is not, it writes
  * that file again. @throws QuorumcastError ERR_DATA_DIR, ERR_STORAGE_FAILED
  */
-export async function openAndMend(
+export async function openAndRepair(
   dir: string,
   host: Host,
   member: string,

@@ -6,7 +6,7 @@ import { retentionError, type Store, type StoreRecord } from '../../store/index.
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import type { Retention, StoreNotice } from '../storage/index.ts';
 import { lastSeqIn, type PastRow, planPastDrop } from './past-index.ts';
-import type { PastShelf } from './past-shelf.ts';
+import type { PastLogStore } from './past-log-store.ts';
 
 /** An epoch that has ended: its log is read-only. */
 export interface ClosedEpoch {
@@ -30,7 +30,7 @@ export class MultiEpochStore implements Store {
   #store: Store;
   #cluster: ClusterDefinition;
   /** Undefined without a data directory. */
-  readonly #shelf: PastShelf | undefined;
+  readonly #pastLogs: PastLogStore | undefined;
   /** Undefined if past epochs are kept. */
   readonly #dropping: () => PastRetention | undefined;
   #pinned = (): number => Number.POSITIVE_INFINITY;
@@ -38,31 +38,31 @@ export class MultiEpochStore implements Store {
   #holding: ReadonlySet<string> = new Set();
 
   constructor(
-    shelf: PastShelf | undefined,
+    pastLogs: PastLogStore | undefined,
     { store, cluster }: ClosedEpoch,
     dropping: () => PastRetention | undefined,
   ) {
-    this.#shelf = shelf;
+    this.#pastLogs = pastLogs;
     this.#store = store;
     this.#cluster = cluster;
     this.#dropping = dropping;
-    const before = this.#previous && shelf?.peek(this.#previous);
+    const before = this.#previous && pastLogs?.peek(this.#previous);
     // Copied cursors are the first records of a log, so only a log without records can lack them.
     if (before !== undefined && store.position === 0) this.#copyCursors(before.store);
   }
 
   /** Makes this the present epoch. */
-  turn(store: Store, cluster: ClusterDefinition): void {
+  beginEpoch(store: Store, cluster: ClusterDefinition): void {
     const before = { store: this.#store, cluster: this.#cluster };
     this.#store = store;
     this.#cluster = cluster;
     this.#copyCursors(before.store);
-    this.#shelf?.add(before);
+    this.#pastLogs?.add(before);
   }
 
   /** The past epochs with logs, oldest first. */
   get #rows(): readonly PastRow[] {
-    return this.#shelf?.rows ?? [];
+    return this.#pastLogs?.rows ?? [];
   }
 
   /** The epoch just before the present one, if its log is here. */
@@ -100,11 +100,11 @@ export class MultiEpochStore implements Store {
   get firstNumber(): number {
     const first = this.#store.firstNumber;
     const joins = (this.#rows.at(-1)?.last ?? -1) >= first - 1;
-    return joins ? (this.#shelf?.firstNumber ?? first) : first;
+    return joins ? (this.#pastLogs?.firstNumber ?? first) : first;
   }
 
   get bytesOnDisk(): number {
-    return this.#store.bytesOnDisk + (this.#shelf?.bytes ?? 0);
+    return this.#store.bytesOnDisk + (this.#pastLogs?.bytes ?? 0);
   }
 
   get stats(): Store['stats'] {
@@ -112,7 +112,7 @@ export class MultiEpochStore implements Store {
   }
 
   get gaps(): readonly Gap[] {
-    const { gaps = [], lastGapId = 0 } = this.#shelf ?? {};
+    const { gaps = [], lastGapId = 0 } = this.#pastLogs ?? {};
     if (lastGapId === 0) return this.#store.gaps;
     // Members may have had other numbers.
     const past = gaps.map(({ senderName, ...gap }) => {
@@ -177,7 +177,7 @@ export class MultiEpochStore implements Store {
   async #read(number: number, read: (store: Store) => Promise<StoredDelivery[]>): Promise<StoredDelivery[]> {
     const row = this.#rowOf(number);
     const epoch =
-      row === undefined ? { store: this.#store, cluster: this.#cluster } : await this.#shelf?.open(row);
+      row === undefined ? { store: this.#store, cluster: this.#cluster } : await this.#pastLogs?.open(row);
     try {
       if (epoch !== undefined)
         return (await read(epoch.store)).map((found) => this.#asNow(found, epoch.cluster));
@@ -189,7 +189,7 @@ export class MultiEpochStore implements Store {
 
   clusterOf(number: number): ClusterDefinition {
     const row = this.#rowOf(number);
-    return (row && this.#shelf?.definitionOf(row)) ?? this.#cluster;
+    return (row && this.#pastLogs?.definitionOf(row)) ?? this.#cluster;
   }
 
   /** The past epoch that delivered this number; undefined for the present one. */
@@ -211,7 +211,7 @@ export class MultiEpochStore implements Store {
     if (found === undefined || found.number > 0) return found;
     const { name } = this.#cluster.member(sender);
     const row = this.#rowWith(name, seq);
-    const past = row && this.#shelf?.peek(row);
+    const past = row && this.#pastLogs?.peek(row);
     const member = past?.cluster.memberNamed(name);
     const number = (member && past?.store.find(member.id, seq)?.number) ?? 0;
     // Instances are numbered anew in every epoch: the delivery number gives the position.
@@ -219,11 +219,11 @@ export class MultiEpochStore implements Store {
   }
 
   recall(sender: NodeId, seq: number): (() => Promise<unknown>) | undefined {
-    const shelf = this.#shelf;
+    const pastLogs = this.#pastLogs;
     const row = this.#rowWith(this.#cluster.member(sender).name, seq);
-    return shelf === undefined || row === undefined || shelf.peek(row) !== undefined
+    return pastLogs === undefined || row === undefined || pastLogs.peek(row) !== undefined
       ? undefined
-      : () => shelf.open(row);
+      : () => pastLogs.open(row);
   }
 
   /** The only past epoch whose log can have this message. A name that has left and returned is another sender. */
@@ -257,11 +257,11 @@ export class MultiEpochStore implements Store {
 
   deliveredAtMs(number: number): number | undefined {
     const row = this.#rowOf(number);
-    return (row === undefined ? this.#store : this.#shelf?.peek(row)?.store)?.deliveredAtMs(number);
+    return (row === undefined ? this.#store : this.#pastLogs?.peek(row)?.store)?.deliveredAtMs(number);
   }
 
   keyOf(key: string): ReturnType<Store['keyOf']> {
-    return this.#store.keyOf(key) ?? this.#shelf?.keyOf(key);
+    return this.#store.keyOf(key) ?? this.#pastLogs?.keyOf(key);
   }
 
   peers(): ReturnType<Store['peers']> {
@@ -284,11 +284,11 @@ export class MultiEpochStore implements Store {
     await this.#store.trim();
     const dropping = this.#dropping();
     if (dropping !== undefined && this.#rows.length > 0)
-      await this.#shelf?.drop(
+      await this.#pastLogs?.drop(
         () => this.#due(dropping),
-        (gone) => this.#tellDropped(gone, dropping),
+        (gone) => this.#reportDropped(gone, dropping),
       );
-    await this.#shelf?.tidy();
+    await this.#pastLogs?.tidy();
   }
 
   /** How many of the oldest logs go now. Reports the consumers that hold back more. */
@@ -322,12 +322,12 @@ export class MultiEpochStore implements Store {
       const isNew = lastSeqIn(previous, name) === undefined || givenUp.includes(name);
       const hasSpoken = store.firstInstance(id) > 1 || store.entry(id, 1) !== undefined;
       return (
-        isNew && name !== this.#shelf?.member && !hasSpoken && (store.peers().get(id)?.position ?? 0) === 0
+        isNew && name !== this.#pastLogs?.member && !hasSpoken && (store.peers().get(id)?.position ?? 0) === 0
       );
     });
   }
 
-  #tellDropped(gone: readonly PastRow[], { onNotice }: PastRetention): void {
+  #reportDropped(gone: readonly PastRow[], { onNotice }: PastRetention): void {
     for (const [consumer, number] of this.consumers()) {
       const lost = gone.reduce(
         (sum, { first, last }) => sum + Math.max(0, last - Math.max(number, first - 1)),
@@ -341,6 +341,6 @@ export class MultiEpochStore implements Store {
 
   /** Releases what the past epochs hold. The present log is closed by its member. */
   async close(): Promise<void> {
-    await this.#shelf?.close();
+    await this.#pastLogs?.close();
   }
 }

@@ -4,8 +4,8 @@ import { QuorumcastError } from '../platform/errors.ts';
 import { checkLog, deliveredBefore, FileStore, type LogProgress } from '../storage/index.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import { historyFolder, ownerOf } from './history/index.ts';
+import { HOST, type Host } from './internals.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
-import { HOST, type Host } from './surroundings.ts';
 
 /** The log of an epoch that is over: only readers need it. */
 interface PastLog {
@@ -20,7 +20,7 @@ interface PastLog {
  * The logs of past epochs in a data directory, oldest first: those that were downloaded, then those of epochs in which this
  * member took part. Skips removed ones.
  */
-export async function pastLogs(
+export async function findPastLogs(
   dataDir: string,
   {
     past,
@@ -74,10 +74,10 @@ export async function openPast(log: PastLog, { disk, clock }: Host, isLocked = f
     isOver: true,
     isLocked,
   });
-  const store = await opening.catch((error: unknown) => dispensable(error, dir, cluster));
+  const store = await opening.catch((error: unknown) => throwWithRemovalHint(error, dir, cluster));
   if (store.deliveredCount >= (log.lastNumber ?? 0)) return { store, cluster };
   await store.close();
-  return dispensable(endsEarly(log, store.deliveredCount), dir, cluster);
+  return throwWithRemovalHint(endsEarly(log, store.deliveredCount), dir, cluster);
 }
 
 /** Reads a log as `openPast` does, and changes nothing in it. @throws QuorumcastError */
@@ -85,9 +85,9 @@ export async function checkPast(log: PastLog, onProgress: LogProgress): Promise<
   const { dir, cluster, self } = log;
   const { digest, committee } = cluster;
   const reading = checkLog(dir, { cluster: digest, committee, self }, onProgress);
-  const delivered = await reading.catch((error: unknown) => dispensable(error, dir, cluster));
+  const delivered = await reading.catch((error: unknown) => throwWithRemovalHint(error, dir, cluster));
   if (delivered !== undefined && delivered < (log.lastNumber ?? 0))
-    dispensable(endsEarly(log, delivered), dir, cluster);
+    throwWithRemovalHint(endsEarly(log, delivered), dir, cluster);
 }
 
 /** A log that has lost its end looks like one whose process was killed, and no peer checks those of past epochs. */
@@ -99,7 +99,7 @@ function endsEarly({ dir, lastNumber }: PastLog, delivered: number): QuorumcastE
 }
 
 /** A damaged log of the present epoch ends a member, but it can do without those before. */
-function dispensable(error: unknown, dir: string, { epoch }: ClusterDefinition): never {
+function throwWithRemovalHint(error: unknown, dir: string, { epoch }: ClusterDefinition): never {
   if (!(error instanceof QuorumcastError) || error.code !== 'ERR_STORAGE_CORRUPT') throw error;
   throw new QuorumcastError(error.code, error.message, {
     hint: `epoch ${epoch} is over, and the member runs without the messages up to its end: move the files log-*.qcl out of ${dir}`,

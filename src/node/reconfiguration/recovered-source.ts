@@ -20,7 +20,7 @@ import { parseClusterDefinition } from '../membership/cluster/index.ts';
 import { verifyBytes } from '../membership/identity/index.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import type { EpochDirectory } from './epoch-directory.ts';
-import { chainIn } from './record/record-keeper.ts';
+import { chainIn } from './record/record-sync.ts';
 
 /**
  * Takes what the definition names and this member lacks, and returns the machines that got their state. It may follow a start without

@@ -2,7 +2,7 @@ import type { ClusterDefinition } from '../membership/cluster/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 
 /** The error for a second definition that may not replace the first. */
-export function goingElsewhere(before: ClusterDefinition, next: ClusterDefinition): QuorumcastError {
+export function alreadySwitchingError(before: ClusterDefinition, next: ClusterDefinition): QuorumcastError {
   return new QuorumcastError(
     'ERR_CLUSTER_MISMATCH',
     `this node is already switching to ${before.shortDigest}, not to ${next.shortDigest}: a member ends an epoch once`,

@@ -26,13 +26,13 @@ import { EpochKeys } from './epoch-keys.ts';
 import { EpochManager, type EpochManagerOptions, firstLogStart, isSameDefinition } from './epoch-manager.ts';
 import { startFromBackup } from './from-backup.ts';
 import { HistoryDownload, hasHistory, logStartBehind, readStarts, saveStarts } from './history/index.ts';
+import { type ClusterNode, HOST, type Host, type NodeInternals } from './internals.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
-import { openAndMend, refuseMissingFiles } from './missing-files.ts';
+import { openAndRepair, refuseMissingFiles } from './missing-files.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
-import { PastShelf } from './past-shelf.ts';
-import type { RecordKeeper } from './record/record-keeper.ts';
+import { PastLogStore } from './past-log-store.ts';
+import type { RecordSync } from './record/record-sync.ts';
 import { alreadyJoined, givenUpError, refuseJoiningInMemory, usedBeforeRecovery } from './refusals.ts';
-import { type ClusterNode, HOST, type Host, type NodeInternals } from './surroundings.ts';
 import type { Governance } from './votes/index.ts';
 
 /** Interval of requests while a member joins. */
@@ -40,7 +40,7 @@ const ASK_MS = 500;
 /** Requests without enough answers before a warning: one minute. */
 const ASKS_TO_WARN = 120;
 /** Interval of looks at whether the handover has arrived. */
-const HANDOVER_LOOK_MS = 50;
+const HANDOVER_POLL_MS = 50;
 /** How long a member waits for a handover that some of its peers cannot sign. */
 const HANDOVER_PATIENCE_MS = 5_000;
 
@@ -88,7 +88,7 @@ export async function startNode(
   const { clock = HOST.clock, disk = HOST.disk, random = HOST.random } = internals;
   const host = { clock, disk, random };
   const directory =
-    dataDir === false ? undefined : await openAndMend(dataDir, host, keys.present.name, given);
+    dataDir === false ? undefined : await openAndRepair(dataDir, host, keys.present.name, given);
   if (directory !== undefined) await refuseOtherMember(directory);
   await directory?.correctSignatures(given);
   const place = directory && (await startPointOf(directory, given, directory.dir));
@@ -98,10 +98,10 @@ export async function startNode(
     throw givenUpError(given, name, directory.dir);
   await directory?.renew();
 
-  const shelf = directory && new PastShelf(directory, name, logger);
+  const pastLogs = directory && new PastLogStore(directory, name, logger);
   let manager: EpochManager | undefined;
   const node: ClusterNode = new Node({
-    ports: portsOf(options, internals, { host, keys, directory, shelf }, (key, question) =>
+    ports: portsOf(options, internals, { host, keys, directory, pastLogs }, (key, question) =>
       manager?.votes.visit(key, question),
     ),
     limits,
@@ -111,7 +111,7 @@ export async function startNode(
     epochs: (self) => {
       manager = new EpochManager(
         self,
-        { options, internals, keys, directory, shelf, onEpoch: hooks.onEpoch },
+        { options, internals, keys, directory, pastLogs, onEpoch: hooks.onEpoch },
         now,
       );
       return manager;
@@ -125,18 +125,19 @@ export async function startNode(
   try {
     const isEmpty = place === undefined || place.joins || directory?.records.length === 0;
     await startFromBackup(options, { definition: now, name, directory, isEmpty }, node.ports.storage, host);
-    if (directory === undefined || place === undefined || shelf === undefined) await manager.begin(given, {});
+    if (directory === undefined || place === undefined || pastLogs === undefined)
+      await manager.begin(given, {});
     else {
       const isNew = !(await directory.hasBegun(place.now));
-      if (!place.joins || given.recovered !== undefined) await shelf.load(place.now);
-      for (const cluster of shelf.withProofs) await manager.recallEvidence(cluster);
+      if (!place.joins || given.recovered !== undefined) await pastLogs.load(place.now);
+      for (const cluster of pastLogs.withProofs) await manager.loadPastEvidence(cluster);
       if (place.joins && given.recovered !== undefined)
         await beginRecovered({ manager, directory, cluster: given, keys });
       else if (place.joins)
-        await join({ manager, node, directory, shelf, cluster: given, keys, options, hooks });
+        await join({ manager, node, directory, pastLogs, cluster: given, keys, options, hooks });
       else await manager.begin(now, { next: place.next.at(-1)?.cluster });
       if (directory.records.length === 0) await directory.add(given);
-      await shelf.begin(isNew);
+      await pastLogs.begin(isNew);
       for (const record of place.next) manager.startTransition(record, record === place.next.at(-1));
     }
     if (follows(now, given)) await manager.accept(given);
@@ -152,7 +153,7 @@ export async function startNode(
     await node.close();
     // The node may have been closed while its epoch was still opening.
     if (node.hasBegun) await node.current.close(0);
-    await shelf?.close();
+    await pastLogs?.close();
     throw error;
   }
 }
@@ -165,8 +166,8 @@ function portsOf(
     host: { clock, random },
     keys,
     directory,
-    shelf,
-  }: Pick<EpochManagerOptions, 'keys' | 'directory' | 'shelf'> & { readonly host: Host },
+    pastLogs,
+  }: Pick<EpochManagerOptions, 'keys' | 'directory' | 'pastLogs'> & { readonly host: Host },
   onVisit: Governance['visit'],
 ): Ports<ClusterDefinition> {
   const limits = limitsOf(options.limits);
@@ -178,7 +179,7 @@ function portsOf(
       listen: options.listen,
       onVisit,
       earlierAddresses: (before) => [
-        ...(shelf?.addresses ?? []),
+        ...(pastLogs?.addresses ?? []),
         ...(directory?.records ?? []).flatMap(({ cluster }) =>
           cluster.epoch < before ? (cluster.memberNamed(keys.present.name)?.addresses ?? []) : [],
         ),
@@ -276,7 +277,7 @@ interface Joining {
   readonly node: ClusterNode;
   readonly directory: EpochDirectory;
   /** Receives the downloaded epochs. */
-  readonly shelf: PastShelf;
+  readonly pastLogs: PastLogStore;
   readonly cluster: ClusterDefinition;
   readonly keys: EpochKeys;
   readonly options: NodeOptions;
@@ -285,7 +286,7 @@ interface Joining {
 
 /** Learns where the streams, the order and the record begin, downloads earlier epochs if requested, then begins the epoch. */
 async function join(parts: Joining): Promise<void> {
-  const { manager, node, directory, shelf, cluster, keys, options, hooks } = parts;
+  const { manager, node, directory, pastLogs, cluster, keys, options, hooks } = parts;
   const { host, dir } = directory;
   const identity = await keys.require(cluster);
   const self = requireMember(cluster, identity).id;
@@ -297,8 +298,8 @@ async function join(parts: Joining): Promise<void> {
     need: cluster.committee.quorums.adopt,
     hint: 'waiting for members of this epoch to report where its streams begin',
   });
-  const { keeper } = manager;
-  keeper?.turn(cluster, identity);
+  const { recordSync } = manager;
+  recordSync?.beginEpoch(cluster, identity);
   const bootstrap = await manager.openBootstrap(record);
   const check = (): void => {
     refuseAborted(options.signal);
@@ -326,22 +327,22 @@ async function join(parts: Joining): Promise<void> {
       await pause(host.clock, ASK_MS);
     }
     if (wantsHistory) await saveStarts(dir, cluster, starts, host.disk);
-    for (let waitedMs = 0; keeper !== undefined; waitedMs += HANDOVER_LOOK_MS) {
-      const lacks = await keeper.prepareToJoin();
+    for (let waitedMs = 0; recordSync !== undefined; waitedMs += HANDOVER_POLL_MS) {
+      const lacks = await recordSync.prepareToJoin();
       check();
-      if (lacks === undefined || mayLearnLater(cluster, bootstrap, keeper, waitedMs)) break;
+      if (lacks === undefined || mayLearnLater(cluster, bootstrap, recordSync, waitedMs)) break;
       lacking = [LACKING[lacks](cluster)];
       if (waitedMs > 0 && waitedMs % (ASKS_TO_WARN * ASK_MS) === 0)
         logger?.warn('epoch.not-joined', { reasons: lacking, hint: 'start the members that are away' });
-      await pause(host.clock, HANDOVER_LOOK_MS);
+      await pause(host.clock, HANDOVER_POLL_MS);
     }
     // Cursors name the last recovery. The wait has a limit, since nobody may have the old definitions.
     for (
       let waitedMs = 0;
-      keeper?.mayLackRecovery && waitedMs < HANDOVER_PATIENCE_MS;
-      waitedMs += HANDOVER_LOOK_MS
+      recordSync?.mayLackRecovery && waitedMs < HANDOVER_PATIENCE_MS;
+      waitedMs += HANDOVER_POLL_MS
     ) {
-      await pause(host.clock, HANDOVER_LOOK_MS);
+      await pause(host.clock, HANDOVER_POLL_MS);
       check();
     }
     if (wantsHistory) {
@@ -362,7 +363,7 @@ async function join(parts: Joining): Promise<void> {
   } finally {
     await bootstrap.close();
   }
-  await shelf.load(record, past);
+  await pastLogs.load(record, past);
   const log = logStartBehind(past.at(-1), cluster, starts, self, host.clock.wallMs());
   await manager.begin(cluster, { log, joined: true });
 }
@@ -396,7 +397,7 @@ const LACKING = {
 function mayLearnLater(
   cluster: ClusterDefinition,
   { answered, earlier }: BootstrapSession,
-  { unaware }: RecordKeeper,
+  { unaware }: RecordSync,
   waitedMs: number,
 ): boolean {
   if (cluster.record !== undefined) return false;

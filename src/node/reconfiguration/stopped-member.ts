@@ -29,12 +29,12 @@ import { nativeSha256, nativeTextHash } from '../platform/sha256.ts';
 import { readState, storedMachines } from '../state/check.ts';
 import { DiskFolder, FileStore, filesIn, readOrderLog } from '../storage/index.ts';
 import { EpochDirectory } from './epoch-directory.ts';
+import { HOST, type Host } from './internals.ts';
 import { MultiEpochStore } from './multi-epoch-store.ts';
-import { PastShelf } from './past-shelf.ts';
+import { PastLogStore } from './past-log-store.ts';
 import { isLack } from './record/record-download.ts';
-import { chainIn, linksIn } from './record/record-keeper.ts';
+import { chainIn, linksIn } from './record/record-sync.ts';
 import { startPointOf } from './start.ts';
-import { HOST, type Host } from './surroundings.ts';
 
 const PAGE_MESSAGES = 4_096;
 const PAGE_BYTES = 4_194_304;
@@ -87,13 +87,13 @@ async function openOrder(
     isOver: true,
   });
   closers.push(() => store.close());
-  const shelf = new PastShelf(directory, member.name, undefined);
-  closers.push(() => shelf.close());
-  await shelf.load(present);
+  const pastLogs = new PastLogStore(directory, member.name, undefined);
+  closers.push(() => pastLogs.close());
+  await pastLogs.load(present);
   const owner = { cluster, member: member.name, logId: store.logId };
   const inEpoch = (epoch: number) => directory.inEpoch(epoch).map((record) => record.cluster);
   const log = await readOrderLog(dir, owner, { inEpoch, disk });
-  const all = new MultiEpochStore(shelf, { store, cluster }, () => undefined);
+  const all = new MultiEpochStore(pastLogs, { store, cluster }, () => undefined);
   return { cluster, order: new OrderedStore(log, all, () => true) };
 }
 
@@ -142,7 +142,7 @@ async function openRecordFiles(
 
 function epochFiles(directory: EpochDirectory, cluster: ClusterDefinition): Map<string, string> {
   const chain = chainIn(directory, undefined);
-  chain.turn(cluster);
+  chain.beginEpoch(cluster);
   const links = linksIn(chain, cluster.epoch);
   const texts = new Map([[CONTENTS_PATH, formatContents(links[0]?.definition.epoch ?? cluster.epoch)]]);
   for (const { definition, handover } of links) {

@@ -9,9 +9,9 @@ import { QuorumcastError } from '../../platform/errors.ts';
 import { nativeProduct } from '../../platform/galois.ts';
 import { nativeSha256, nativeSha256Begin } from '../../platform/sha256.ts';
 import type { Disk } from '../../storage/index.ts';
-import type { Host } from '../surroundings.ts';
+import type { Host } from '../internals.ts';
+import type { EpochHolders } from './epoch-holders.ts';
 import type { HistoryClient } from './history-client.ts';
-import type { Holders } from './holders.ts';
 import {
   ENTRY_BYTES,
   entriesOfFile,
@@ -26,7 +26,7 @@ const PIECE_BYTES = 524_288;
 /** Most requests in progress, over all members. */
 const PIECES_MAX = 8;
 /** Interval of checks for an available member. */
-const LOOK_MS = 50;
+const POLL_MS = 50;
 const MANIFEST_ENTRIES = Math.floor(ANSWER_BYTES_MAX / ENTRY_BYTES);
 
 /** Shared by all epochs of a download. */
@@ -42,7 +42,7 @@ export interface DownloadContext extends Pick<Host, 'clock' | 'disk'> {
 /** An epoch to be downloaded. */
 export interface WantedEpoch {
   readonly cluster: ClusterDefinition;
-  readonly holders: Holders;
+  readonly holders: EpochHolders;
   /** The summary that f+1 members report. */
   readonly summary: ManifestSummary;
   /** The digest of its total order, if there is one. */
@@ -228,7 +228,7 @@ async function* piecesOf(
 }
 
 /** The connected member that holds the epoch and has the fewest open requests. */
-async function freeHolder(holders: Holders, { client, check, clock }: DownloadContext): Promise<NodeId> {
+async function freeHolder(holders: EpochHolders, { client, check, clock }: DownloadContext): Promise<NodeId> {
   for (;;) {
     check();
     const [free] = holders
@@ -237,7 +237,7 @@ async function freeHolder(holders: Holders, { client, check, clock }: DownloadCo
       .sort((a, b) => client.load(a) - client.load(b));
     if (free !== undefined) return free;
     holders.ask();
-    await pause(clock, LOOK_MS);
+    await pause(clock, POLL_MS);
   }
 }
 

@@ -18,23 +18,23 @@ import {
 } from '../../storage/index.ts';
 import { EpochDirectory } from '../epoch-directory.ts';
 import { firstLogStart } from '../epoch-manager.ts';
+import type { Host } from '../internals.ts';
 import type { ClosedEpoch } from '../multi-epoch-store.ts';
 import { refusedError } from '../refusals.ts';
-import type { Host } from '../surroundings.ts';
 import {
   type DownloadContext,
   downloadManifest,
   downloadPayloads,
   type WantedEpoch,
 } from './epoch-download.ts';
+import { EpochHolders } from './epoch-holders.ts';
 import type { HistoryClient } from './history-client.ts';
-import { Holders } from './holders.ts';
 import { entriesOfFile } from './manifest.ts';
 
-const LOOK_MS = 50;
+const POLL_MS = 50;
 const REPORT_MS = 10_000;
 /** Attempts without enough holders before a warning: one minute. */
-const LOOKS_TO_WARN = 1_200;
+const POLLS_TO_WARN = 1_200;
 const DEFINITION_BYTES_MAX = 16_777_216;
 /** Number of instances that are placed in the order at a time: each place is searched among these. */
 const PLACED_AT_ONCE = 64;
@@ -65,7 +65,7 @@ export class HistoryDownload {
   readonly #folder: string;
   readonly #context: DownloadContext;
   readonly #liars = new Set<NodeId>();
-  #waitsFor: { readonly holders: Holders; readonly epoch: string } | undefined;
+  #waitsFor: { readonly holders: EpochHolders; readonly epoch: string } | undefined;
   #progress = '';
   #wanted: WantedEpoch | undefined;
   #reportedMs = 0;
@@ -100,7 +100,7 @@ export class HistoryDownload {
   }
 
   /** The hint if too few members hold an epoch. */
-  #hint({ isLost }: Holders): string {
+  #hint({ isLost }: EpochHolders): string {
     const first = isLost
       ? 'too few members still have it: restore an old log at one of them, or set `history` to `available` to do without it'
       : 'start members that hold it';
@@ -169,7 +169,7 @@ export class HistoryDownload {
       next.previous !== undefined && next.recovered === undefined;
     ) {
       const { previous, epoch: after } = next;
-      const holders = new Holders(cluster, this.#options.client, this.#liars, previous);
+      const holders = new EpochHolders(cluster, this.#options.client, this.#liars, previous);
       const name = `epoch ${after - 1}`;
       const isHere = begun.includes(after - 1);
       // An earlier start has skipped it.
@@ -213,30 +213,30 @@ export class HistoryDownload {
     return usable;
   }
 
-  #lacks(missing: string, holders: Holders, epoch: string): void {
+  #lacks(missing: string, holders: EpochHolders, epoch: string): void {
     this.#missing.unshift(missing);
     this.#options.logger?.warn('history.partial', { missing, reasons: holders.reasons(epoch) });
   }
 
-  async #until(holders: Holders, epoch: string, isKnown: () => boolean): Promise<void> {
+  async #until(holders: EpochHolders, epoch: string, isKnown: () => boolean): Promise<void> {
     const { check, cluster, logger } = this.#options;
     this.#waitsFor = { holders, epoch };
     let isLost = false;
-    for (let looks = 1; !isKnown(); looks += 1) {
+    for (let polls = 1; !isKnown(); polls += 1) {
       check();
       if (holders.refusers.length > 0) throw refusedError(cluster, holders.refusers, this.#folder);
       holders.ask();
       // Warns immediately if waiting cannot help.
-      if (looks % LOOKS_TO_WARN === 0 || (holders.isLost && !isLost))
+      if (polls % POLLS_TO_WARN === 0 || (holders.isLost && !isLost))
         logger?.warn('history.missing', { reasons: holders.reasons(epoch), hint: this.#hint(holders) });
       isLost = holders.isLost;
-      await pause(this.#context.clock, LOOK_MS);
+      await pause(this.#context.clock, POLL_MS);
     }
     this.#waitsFor = undefined;
   }
 
   /** Undefined if the epoch is lost and no member knows its definition. */
-  async #definition(holders: Holders, digest: Uint8Array): Promise<ClusterDefinition | undefined> {
+  async #definition(holders: EpochHolders, digest: Uint8Array): Promise<ClusterDefinition | undefined> {
     const { client, check } = this.#options;
     for (;;) {
       for (const peer of holders.knowing.filter((id) => client.isFree(id))) {
@@ -251,7 +251,7 @@ export class HistoryDownload {
       check();
       if (holders.isLost && holders.allAnswered && holders.knowing.length === 0) return undefined;
       holders.ask();
-      await pause(this.#context.clock, LOOK_MS);
+      await pause(this.#context.clock, POLL_MS);
     }
   }
 

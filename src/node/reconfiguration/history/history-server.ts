@@ -58,12 +58,12 @@ export interface Asker {
   queuedBytes(): number;
 }
 
-interface Asked {
+interface QueuedRequest {
   readonly question: HistoryQuestion;
   readonly asker: Asker;
 }
 
-interface Listed {
+interface CachedManifest {
   readonly manifest: Promise<Manifest | Lacking>;
   cancel: Cancel | undefined;
 }
@@ -71,10 +71,10 @@ interface Listed {
 /** Serves past epochs and the record to members that lack them: one request of each peer at a time, at the pace of its link. */
 export class HistoryServer {
   readonly #options: HistoryServerOptions;
-  readonly #queues = new Map<string, Asked[]>();
+  readonly #queues = new Map<string, QueuedRequest[]>();
   readonly #sent = new Map<string, TokenBucket>();
   /** By the digest of the definition. A member requests one epoch after another. */
-  readonly #listed = new Map<string, Listed>();
+  readonly #listed = new Map<string, CachedManifest>();
   readonly #summaries = new Map<string, EpochSummary>();
 
   constructor(options: HistoryServerOptions) {
@@ -103,7 +103,7 @@ export class HistoryServer {
     } else queue.push(asked);
   }
 
-  async #work(queue: Asked[]): Promise<void> {
+  async #work(queue: QueuedRequest[]): Promise<void> {
     for (let next = queue[0]; next !== undefined; next = queue[0]) {
       try {
         await this.#answer(next);
@@ -115,7 +115,7 @@ export class HistoryServer {
     }
   }
 
-  async #answer(asked: Asked): Promise<void> {
+  async #answer(asked: QueuedRequest): Promise<void> {
     const { asker, question } = asked;
     const { epoch, request } = question;
     if (request.ask !== 'summary' && request.ask !== 'manifest' && request.ask !== 'payloads') {
@@ -144,7 +144,7 @@ export class HistoryServer {
     else await this.#send(asked, parts);
   }
 
-  #pastDefinition({ asker, question: { epoch, request } }: Asked): Uint8Array | undefined {
+  #pastDefinition({ asker, question: { epoch, request } }: QueuedRequest): Uint8Array | undefined {
     if (request.ask !== 'definition' || !this.#options.mayRead(asker.name)) return undefined;
     const definition = this.#options.definition(epoch);
     return definition && utf8(serializeClusterDefinition(definition));
@@ -198,7 +198,7 @@ export class HistoryServer {
     return listed.manifest;
   }
 
-  async #send(asked: Asked, parts: Parts): Promise<void> {
+  async #send(asked: QueuedRequest, parts: Parts): Promise<void> {
     const total = parts.reduce((sum, { length }) => sum + length, 0);
     const frame = Buffer.allocUnsafeSlow(Math.min(total, PART_BYTES));
     let [at, filled] = [0, 0];
@@ -222,7 +222,7 @@ export class HistoryServer {
 
   /** False if the link is gone. */
   async #sendPart(
-    { asker, question: { id } }: Asked,
+    { asker, question: { id } }: QueuedRequest,
     total: number,
     at: number,
     bytes: Uint8Array,
@@ -251,7 +251,7 @@ const WITHHELD: EpochSummary = { lacking: 'unknown', withheld: true };
 type Part = Uint8Array | { readonly length: number; readonly read: () => Loaded };
 type Parts = readonly Part[];
 
-function refuse({ asker, question: { id } }: Asked): void {
+function refuse({ asker, question: { id } }: QueuedRequest): void {
   asker.send(answerFrame({ id, total: REFUSED, at: 0, bytes: new Uint8Array(0) }));
 }
 

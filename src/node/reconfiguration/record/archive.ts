@@ -14,7 +14,7 @@ import type { Logger } from '../../client/api.ts';
 import { nativeSha256 } from '../../platform/sha256.ts';
 import type { Disk } from '../../storage/index.ts';
 import { ANSWER_BYTES_MAX } from '../history/index.ts';
-import { encodeMessages, type Holding, makePiece } from './pieces.ts';
+import { encodeMessages, makePiece, type RecordCopy } from './pieces.ts';
 
 /**
  * A folder that `quorumcast record export` or `backup` has written, as one more holder of the record. It answers as a peer does, and is
@@ -36,7 +36,7 @@ export class Archive {
 
   /** As `makePiece`. Never rejects. */
   piece(range: LeafRange, size: number): Promise<Uint8Array | undefined> {
-    return this.#reading((reader, held) => makePiece(holdingOf(reader, held), range, size));
+    return this.#reading((reader, held) => makePiece(recordCopyOf(reader, held), range, size));
   }
 
   /**
@@ -111,7 +111,7 @@ export class Archive {
   }
 }
 
-function holdingOf(reader: RecordReader, size: number): Holding {
+function recordCopyOf(reader: RecordReader, size: number): RecordCopy {
   return {
     size,
     first: 0,

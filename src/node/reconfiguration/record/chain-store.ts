@@ -62,11 +62,11 @@ export interface ChainStoreOptions {
 
 /**
  * Keeps the definitions that lead to the present epoch, and the handovers between them. Its callers verify what they add. Old epochs
- * of which nothing lacks are in memory only after `recall`.
+ * of which nothing lacks are in memory only after `loadAll`.
  */
 export class ChainStore {
   /** Called when old epochs were read: a file of them may have turned out to be damaged. */
-  onRecalled = (): void => undefined;
+  onLoaded = (): void => undefined;
   readonly #options: ChainStoreOptions;
   /** Both by the digest of a definition, in hexadecimal. A handover is under the definition that it leads to. */
   readonly #definitions = new Map<string, ClusterDefinition>();
@@ -78,14 +78,14 @@ export class ChainStore {
   #complete = 0;
   #recoveries: readonly RecoveryMark[] = [];
   #isCut = false;
-  #recalledMs = Number.NEGATIVE_INFINITY;
+  #loadedAllMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ChainStoreOptions) {
     this.#options = options;
   }
 
   /** Makes this the present epoch, and reads the files of what leads to it. */
-  turn(cluster: ClusterDefinition): void {
+  beginEpoch(cluster: ClusterDefinition): void {
     const complete = this.#read(
       COMPLETE_FILE,
       (text) => v.parse(completeJson, text),
@@ -163,25 +163,25 @@ export class ChainStore {
   }
 
   /** Brings all epochs into memory, for a while. */
-  recall(): void {
-    this.#recalledMs = this.#options.nowMs();
+  loadAll(): void {
+    this.#loadedAllMs = this.#options.nowMs();
     if (!this.#isCut || this.#present === undefined) return;
     this.#load(this.#present, 0);
-    this.onRecalled();
+    this.onLoaded();
   }
 
-  /** Whether `shelve` has something to do. */
+  /** Whether `unloadOld` has something to do. */
   get hasOld(): boolean {
     if (this.#definitions.size <= RECENT_EPOCHS || !this.isSaved) return false;
     return this.#complete < (this.#present?.epoch ?? 0) - RECENT_EPOCHS || this.#isIdle;
   }
 
   get #isIdle(): boolean {
-    return this.#options.nowMs() - this.#recalledMs > IDLE_MS;
+    return this.#options.nowMs() - this.#loadedAllMs > IDLE_MS;
   }
 
   /** Notes that nothing lacks, which the caller has checked, and lets old epochs leave memory. @throws QuorumcastError ERR_STORAGE_FAILED */
-  async shelve(): Promise<void> {
+  async unloadOld(): Promise<void> {
     const present = this.#present;
     if (present === undefined) return;
     const epoch = present.epoch - RECENT_EPOCHS;

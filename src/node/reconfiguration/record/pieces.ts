@@ -28,7 +28,7 @@ export const PIECE_BYTES_MAX = 16 + 2 * HASHES_BYTES_MAX + 76 * PIECE_ENTRIES;
 const VERSION = 1;
 
 /** A copy of the record, or of parts of it: a member's own, or an exported one. */
-export interface Holding {
+export interface RecordCopy {
   readonly size: number;
   /** It has no entries before this one, and none of the sorted ranges. */
   readonly first: number;
@@ -48,23 +48,23 @@ export interface Piece {
  * with them. Returns undefined if it has none. @throws what the holding throws for a part that it lacks
  */
 export async function makePiece(
-  holding: Holding,
+  copy: RecordCopy,
   range: LeafRange,
   size: number,
 ): Promise<Uint8Array | undefined> {
-  let from = Math.max(range.from, holding.first);
-  for (const gap of holding.missing) if (gap.from <= from && from < gap.until) from = gap.until;
-  const nextGap = holding.missing.find((gap) => gap.from > from)?.from ?? size;
+  let from = Math.max(range.from, copy.first);
+  for (const gap of copy.missing) if (gap.from <= from && from < gap.until) from = gap.until;
+  const nextGap = copy.missing.find((gap) => gap.from > from)?.from ?? size;
   const until = Math.min(range.until, size, nextGap, pieceEnd(from));
-  if (from >= until || size > holding.size) return undefined;
+  if (from >= until || size > copy.size) return undefined;
   const writer = new ByteWriter()
     .u8(VERSION)
     .u64(from)
     .u16(until - from);
-  for (const hash of await holding.hashes(edgeSubtrees(from))) writer.raw(hash);
-  for (const entry of await holding.entries(from, until - from)) writer.u16(entry.length).raw(entry);
+  for (const hash of await copy.hashes(edgeSubtrees(from))) writer.raw(hash);
+  for (const entry of await copy.entries(from, until - from)) writer.u16(entry.length).raw(entry);
   for (const subtrees of consistencyPlan(until, size))
-    writer.raw(foldSubtrees(nativeSha256, await holding.hashes(subtrees)));
+    writer.raw(foldSubtrees(nativeSha256, await copy.hashes(subtrees)));
   return writer.take();
 }
 

@@ -56,7 +56,7 @@ export class RecordKeyExchange {
   }
 
   /** This epoch is about to begin. Never rejects: peers repeat what the file has lost. */
-  async turn(cluster: ClusterDefinition, identity: Identity): Promise<void> {
+  async beginEpoch(cluster: ClusterDefinition, identity: Identity): Promise<void> {
     const { channels, files } = this.#options;
     await this.close();
     this.#keys = new Map();

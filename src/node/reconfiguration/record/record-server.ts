@@ -3,7 +3,7 @@ import { deliveredMessages } from '../../../codec/index.ts';
 import { formatHandover } from '../../../proof/index.ts';
 import { serializeClusterDefinition } from '../../membership/cluster/index.ts';
 import { ANSWER_BYTES_MAX, type HistoryQuestion, PAYLOADS_MAX } from '../history/index.ts';
-import type { ClusterNode } from '../surroundings.ts';
+import type { ClusterNode } from '../internals.ts';
 import type { Archive } from './archive.ts';
 import type { ChainStore } from './chain-store.ts';
 import { checkMessages, encodeEdge, encodeMessages, makePiece } from './pieces.ts';
@@ -33,7 +33,7 @@ export class RecordServer {
   async answer(asker: string, { epoch, request }: HistoryQuestion): Promise<Uint8Array | undefined> {
     const { record } = this.#node;
     const isAboutChain = request.ask === 'handover' || request.ask === 'definition';
-    if (isAboutChain && this.#chain.definition(epoch) === undefined) this.#chain.recall();
+    if (isAboutChain && this.#chain.definition(epoch) === undefined) this.#chain.loadAll();
     if (request.ask === 'handover') {
       const handover = this.#chain.handoverTo(epoch);
       return handover && encodeUtf8(formatHandover(handover));
@@ -85,7 +85,7 @@ export class RecordServer {
   /** The first leaf that a member may read. Everybody may read the epochs since it joined. */
   #firstReadable(name: string): number {
     if (this.#mayRead(name)) return 0;
-    this.#chain.recall();
+    this.#chain.loadAll();
     const { definitions } = this.#chain;
     let first = Number.POSITIVE_INFINITY;
     for (const definition of definitions) {

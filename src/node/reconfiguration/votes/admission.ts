@@ -69,12 +69,12 @@ export async function awaitAdmission(options: AdmissionOptions): Promise<Cluster
 export async function admit(options: AdmissionOptions, ports: AdmissionPorts): Promise<ClusterDefinition> {
   const { signal, onWaiting } = options;
   const { clock } = ports;
-  const applicant = new Applicant(options);
+  const client = new AdmissionClient(options);
   let told = '';
   let answeredMs = clock.nowMs();
   let wasAnswered = false;
   for (;;) {
-    const answer = await ask(options.member, ports, applicant.question());
+    const answer = await ask(options.member, ports, client.question());
     if (signal?.aborted === true) throw abortError(signal, 'waiting for the votes');
     let reasons: readonly string[];
     if (answer instanceof QuorumcastError) {
@@ -84,7 +84,7 @@ export async function admit(options: AdmissionOptions, ports: AdmissionPorts): P
       reasons = wasAnswered ? [answer.message] : [];
     } else {
       [wasAnswered, answeredMs] = [true, clock.nowMs()];
-      const news = applicant.take(answer);
+      const news = client.take(answer);
       if (typeof news === 'object') return news;
       reasons = news === 'signed' ? [] : (answer.reasons ?? []).map((reason) => visible(reason));
     }
@@ -116,7 +116,7 @@ async function ask(
 }
 
 /** Checks what the member says against the digest, and signs nothing else. */
-class Applicant {
+class AdmissionClient {
   readonly #options: AdmissionOptions;
   readonly #digest: string;
   readonly #isLost: boolean;

@@ -1,14 +1,14 @@
 import { allowReserved, decisionIn, decisionMessage } from '../../../api/index.ts';
 import { QuorumcastError, toHex } from '../../../base/index.ts';
 import type { ClusterDefinition } from '../../membership/cluster/index.ts';
-import type { ClusterNode } from '../surroundings.ts';
+import type { ClusterNode } from '../internals.ts';
 
 /** Options of `Decisions`. */
 export interface DecisionsOptions {
   readonly node: ClusterNode;
   /** Whether this member may call the proposal with this digest. */
   readonly mayCall: (sender: string, digest: string) => boolean;
-  readonly onNews: () => void;
+  readonly onChange: () => void;
 }
 
 /** Puts calls for proposals into the order of one epoch, and finds the first one there. */
@@ -36,7 +36,7 @@ export class Decisions {
 
   /** Broadcasts the call, unless this process has done so. */
   call({ digest }: ClusterDefinition): void {
-    const { node, onNews } = this.#options;
+    const { node, onChange } = this.#options;
     const hex = toHex(digest);
     if (this.#called.has(hex)) return;
     this.#called.add(hex);
@@ -45,7 +45,7 @@ export class Decisions {
       this.#called.delete(hex);
       if (code !== 'ERR_USAGE' && code !== 'ERR_PAYLOAD_TOO_LARGE') return;
       this.isRefused = true;
-      onNews();
+      onChange();
     });
   }
 
@@ -70,7 +70,7 @@ export class Decisions {
   }
 
   async #read({ index, hasGap }: NonNullable<Decisions['position']>): Promise<void> {
-    const { node, mayCall, onNews } = this.#options;
+    const { node, mayCall, onChange } = this.#options;
     const from = node.readers.ordered.cursorAt(index);
     const batches = node.orderedBatches({ from, signal: this.#stopping.signal });
     for await (const { senderName, payloads, cursor } of batches) {
@@ -78,7 +78,7 @@ export class Decisions {
         const digest = decisionIn(payload);
         if (digest === undefined || !mayCall(senderName, digest)) continue;
         this.first = digest;
-        return onNews();
+        return onChange();
       }
       this.position = { index: Number.parseInt(cursor.slice(1), 10), hasGap };
     }

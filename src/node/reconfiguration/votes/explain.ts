@@ -2,11 +2,11 @@ import type { ProposalView } from '../../../api/index.ts';
 import { bytesEqual, toHex } from '../../../base/index.ts';
 import { type ClusterDefinition, describeChanges } from '../../membership/cluster/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import type { ClusterNode } from '../surroundings.ts';
-import { BOOK_FILE } from './book.ts';
+import type { ClusterNode } from '../internals.ts';
+import { VOTES_FILE } from './saved-votes.ts';
 import type { Tally } from './tally.ts';
 
-interface Circumstances {
+interface ProposalContext {
   readonly present: ClusterDefinition;
   readonly state: ProposalView['state'];
   /** Why this node cannot take its next step. */
@@ -21,13 +21,13 @@ interface Circumstances {
 }
 
 /** Describes a proposal for operators. It has no free text: every word is made here, from a definition that was checked. */
-export function proposalView(tally: Tally, circumstances: Circumstances): ProposalView {
+export function proposalView(tally: Tally, context: ProposalContext): ProposalView {
   const { definition, digest, proposers, asked, votes } = tally;
-  const { present, state, trouble, isClaimed, node } = circumstances;
+  const { present, state, trouble, isClaimed, node } = context;
   const isKeptHere = isClaimed && asked.length === 0 && proposers.length === 0;
   const isNew = ({ name, publicKey }: ClusterDefinition['members'][number]): boolean =>
     !bytesEqual(publicKey, present.memberNamed(name)?.publicKey ?? new Uint8Array(0));
-  const reasons = state === 'switching' ? switching(definition, node) : reasonsOf(tally, circumstances);
+  const reasons = state === 'switching' ? switching(definition, node) : reasonsOf(tally, context);
   return {
     digest,
     shortDigest: definition.shortDigest,
@@ -60,7 +60,7 @@ function switching({ epoch }: ClusterDefinition, node: ClusterNode): readonly st
 
 function reasonsOf(
   tally: Tally,
-  { present, state, isOverdue, heard, isClaimed, node }: Circumstances,
+  { present, state, isOverdue, heard, isClaimed, node }: ProposalContext,
 ): readonly string[] {
   const { definition, remaining, votes } = tally;
   const need = present.committee.quorums.approve;
@@ -107,7 +107,7 @@ export function unknownProposal(digest: string, epoch: number): QuorumcastError 
   });
 }
 
-export function beaten(definition: ClusterDefinition, winner: ClusterDefinition): QuorumcastError {
+export function rivalWonError(definition: ClusterDefinition, winner: ClusterDefinition): QuorumcastError {
   const more =
     winner.givenUp.length === 0 ? 'gives up a member' : `gives up ${winner.givenUp.join(', ')} and one more`;
   return new QuorumcastError(
@@ -117,10 +117,10 @@ export function beaten(definition: ClusterDefinition, winner: ClusterDefinition)
   );
 }
 
-export function spoilt({ epoch }: ClusterDefinition): QuorumcastError {
+export function votesLostError({ epoch }: ClusterDefinition): QuorumcastError {
   return new QuorumcastError(
     'ERR_STORAGE_CORRUPT',
-    `${BOOK_FILE} was damaged or deleted, so this member does not know what it has approved, and has no vote in epoch ${epoch}`,
+    `${VOTES_FILE} was damaged or deleted, so this member does not know what it has approved, and has no vote in epoch ${epoch}`,
     { hint: 'the other members can still make a change, and after it this one votes again; check the disk' },
   );
 }

@@ -13,17 +13,17 @@ import {
 } from '../../membership/cluster/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import type { EpochKeys } from '../epoch-keys.ts';
-import type { ClusterNode } from '../surroundings.ts';
-import { Door } from './door.ts';
-import { beaten, unknownProposal } from './explain.ts';
+import type { ClusterNode } from '../internals.ts';
+import { rivalWonError, unknownProposal } from './explain.ts';
+import { JoinRequests } from './join-requests.ts';
 import { knownMachines, machinesToName } from './machine-list.ts';
 import { proposalNamed } from './short-digests.ts';
 import { parseProposal, proposalText } from './stance.ts';
 import { Voting } from './voting.ts';
 
 /** How long a vote waits for a proposal that may still be on its way to this member. */
-const ARRIVAL_MS = 2_000;
-const ARRIVAL_LOOK_MS = 50;
+const PROPOSAL_WAIT_MS = 2_000;
+const PROPOSAL_POLL_MS = 50;
 
 /** Options of `Governance`. */
 export interface GovernanceOptions {
@@ -43,32 +43,32 @@ export class Governance {
   readonly #channel: Channel;
   readonly #inbox = new Map<string, Uint8Array>();
   #voting: Voting | undefined;
-  #door: Door;
-  #turning: Promise<void> = Promise.resolve();
+  #joinRequests: JoinRequests;
+  #opening: Promise<void> = Promise.resolve();
   #isStopped = false;
 
   constructor(options: GovernanceOptions) {
     this.#options = options;
-    this.#door = new Door({ ...options, voting: () => undefined });
+    this.#joinRequests = new JoinRequests({ ...options, voting: () => undefined });
     this.#channel = options.node.channels.open('votes', {
       linked: (peer) => this.#voting?.linked(peer),
       receive: (from, body) => {
         const isWaiting = this.#inbox.has(from);
         this.#inbox.set(from, body.slice());
-        if (!isWaiting) this.#voting?.look();
+        if (!isWaiting) this.#voting?.scheduleStep();
       },
     });
   }
 
   /** The epoch of the node has begun, and is recorded. */
-  turn(): Promise<void> {
+  beginEpoch(): Promise<void> {
     const { node, keys, accepted: pending } = this.#options;
     const cluster = this.#options.cluster();
     const { files } = node.ports.storage;
     // The closures below live as long as the new voting. If they could reach the old one, no epoch would ever leave memory.
     const stopped = this.#voting?.stop();
     this.#voting = undefined;
-    this.#turning = (async () => {
+    this.#opening = (async () => {
       await stopped;
       if (!cluster.ordered || files === undefined || this.#isStopped) return;
       const identity = await keys.require(cluster);
@@ -76,35 +76,35 @@ export class Governance {
         const next = pending();
         return next?.epoch === cluster.epoch + 1 ? next : undefined;
       };
-      const door = new Door({ node, accepted, voting: () => this.#voting });
+      const joinRequests = new JoinRequests({ node, accepted, voting: () => this.#voting });
       const parts = { cluster, identity, files, accepted, channel: this.#channel, inbox: this.#inbox };
-      this.#door = door;
+      this.#joinRequests = joinRequests;
       this.#voting = await Voting.open({
         ...this.#options,
         ...parts,
-        visits: () => door.visits,
-        claims: () => door.claims,
+        visits: () => joinRequests.visits,
+        claims: () => joinRequests.claims,
       });
       if (this.#isStopped) await this.#voting.stop();
-      else this.#voting.look();
+      else this.#voting.scheduleStep();
     })();
-    const turned = this.#turning;
-    this.#turning = turned.catch(() => undefined);
-    return turned;
+    const opened = this.#opening;
+    this.#opening = opened.catch(() => undefined);
+    return opened;
   }
 
   /** Resolves when nothing more is written. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     void this.#voting?.stop();
-    await this.#turning;
+    await this.#opening;
     await this.#voting?.stop();
   }
 
   /** Answers somebody who is no member, and has proved this key. */
   visit(key: Uint8Array, question: Uint8Array): Uint8Array | undefined {
     try {
-      return this.#door.answer(key, question);
+      return this.#joinRequests.answer(key, question);
     } catch (cause) {
       // Nothing that a stranger sends may stop the node.
       this.#options.logger?.error('proposal.trouble', { cause });
@@ -148,7 +148,7 @@ export class Governance {
     checkCall('vote', options, ['withdraw']);
     const { clock } = this.#options.node.ports;
     const action = options.withdraw === true ? 'withdraw' : 'vote';
-    for (let waitedMs = 0; ; waitedMs += ARRIVAL_LOOK_MS) {
+    for (let waitedMs = 0; ; waitedMs += PROPOSAL_POLL_MS) {
       const voting = await this.#present();
       if (action === 'vote' && namesDigest(digest, voting.cluster.digest)) return;
       const open = proposalNamed(digest, voting.view().proposals, action);
@@ -157,8 +157,8 @@ export class Governance {
         namesDigest(open?.digest ?? digest, definition.digest),
       );
       if (tally !== undefined) return this.#castOwn(voting, action, tally.definition);
-      if (waitedMs >= ARRIVAL_MS) throw unknownProposal(digest, voting.cluster.epoch);
-      await pause(clock, ARRIVAL_LOOK_MS);
+      if (waitedMs >= PROPOSAL_WAIT_MS) throw unknownProposal(digest, voting.cluster.epoch);
+      await pause(clock, PROPOSAL_POLL_MS);
     }
   }
 
@@ -166,7 +166,7 @@ export class Governance {
     const { keys } = this.#options;
     const { cluster } = voting;
     const rival = action === 'withdraw' ? undefined : voting.rivalOf(next);
-    if (rival !== undefined) throw beaten(next, rival);
+    if (rival !== undefined) throw rivalWonError(next, rival);
     if (keys.path !== undefined && action !== 'withdraw') await noteVote(keys.path, cluster, next, false);
     const identity = await keys.require(cluster);
     const ballot = { action, digest: toHex(next.digest), serial: voting.view().serial };
@@ -175,7 +175,7 @@ export class Governance {
 
   /** @throws QuorumcastError ERR_USAGE if this node cannot vote, ERR_CLOSED */
   async #present(): Promise<Voting> {
-    await this.#turning;
+    await this.#opening;
     const { node } = this.#options;
     if (this.#isStopped) throw new QuorumcastError('ERR_CLOSED', 'this node is closed');
     if (this.#voting !== undefined) return this.#voting;

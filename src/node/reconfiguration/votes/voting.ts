@@ -14,12 +14,19 @@ import {
 import { type Identity, verifyBytes } from '../../membership/identity/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import type { EpochKeys } from '../epoch-keys.ts';
-import type { ClusterNode } from '../surroundings.ts';
-import { BOOK_FILE, type Book, EMPTY_BOOK, markBook, readBook, writeBook } from './book.ts';
+import type { ClusterNode } from '../internals.ts';
 import type { Support } from './claims.ts';
 import { Decisions } from './decisions.ts';
-import { beaten, proposalView, spoilt, unknownProposal } from './explain.ts';
+import { proposalView, rivalWonError, unknownProposal, votesLostError } from './explain.ts';
 import { requireAllMachines } from './machine-list.ts';
+import {
+  markVotesSaved,
+  NO_VOTES,
+  readSavedVotes,
+  type SavedVotes,
+  VOTES_FILE,
+  writeSavedVotes,
+} from './saved-votes.ts';
 import { ShownDigests } from './short-digests.ts';
 import {
   decodeStance,
@@ -33,7 +40,7 @@ import {
 import { Tally } from './tally.ts';
 
 /** Interval of looks at what had to wait. */
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** A peer's stances are read at this rate, after a burst of four seconds' worth. Only the newest one waits. */
 const STANCES_PER_SECOND = 2;
 /** Most lines that one peer can cause in the log in one epoch. */
@@ -44,7 +51,7 @@ const OVERDUE_MS = 3_000;
 const SAVE_MS = 60_000;
 
 /** What visitors have left with this member. They repeat it, so it need not be durable. */
-export interface Visits {
+export interface VisitorInput {
   readonly request: ClusterDefinition | undefined;
   readonly signatures: readonly Signed[];
 }
@@ -59,8 +66,8 @@ export interface VotingOptions {
   readonly channel: Channel;
   /** By peer: the newest stance that is not read yet. It may arrive before its epoch begins here. */
   readonly inbox: Map<string, Uint8Array>;
-  readonly visits: () => Visits;
-  /** Returns all that visitors ask for in the name of a lost member. Peers know only of `Visits.request`. */
+  readonly visits: () => VisitorInput;
+  /** Returns all that visitors ask for in the name of a lost member. Peers know only of `VisitorInput.request`. */
   readonly claims: () => readonly ClusterDefinition[];
   /** Returns the definition that the node is switching to. */
   readonly accepted: () => ClusterDefinition | undefined;
@@ -79,69 +86,69 @@ export class Voting {
   readonly #stances = new Map<string, Stance>();
   readonly #peers = new Map<string, { readonly rate: TokenBucket; lines: number }>();
   readonly #shown = new ShownDigests();
-  readonly #stopLooking: Cancel;
-  #book: Book;
+  readonly #stopPolling: Cancel;
+  #saved: SavedVotes;
   #savedMs = 0;
   /** The stance that the peers have; undefined while there was nothing to say. */
-  #told: Uint8Array | undefined;
+  #sentStance: Uint8Array | undefined;
   /** By digest: why this node cannot do its next step. */
   #troubles = new Map<string, string>();
   /** By digest: since when it has had its votes. */
   #carriedMs = new Map<string, number>();
   #last: Promise<unknown> = Promise.resolve();
-  #isLookDue = false;
+  #isStepScheduled = false;
   #isStopped = false;
 
-  private constructor(options: VotingOptions, book: Book) {
+  private constructor(options: VotingOptions, saved: SavedVotes) {
     const { node, cluster, identity } = options;
     this.cluster = cluster;
     this.#options = options;
     this.#epoch = toHex(cluster.digest);
     this.#name = identity.name;
-    this.#book = book;
+    this.#saved = saved;
     this.#decisions = new Decisions({
       node,
-      mayCall: (sender, digest) => this.#book.ready.includes(digest) && this.find(digest)?.caller === sender,
-      onNews: () => this.look(),
+      mayCall: (sender, digest) => this.#saved.ready.includes(digest) && this.find(digest)?.caller === sender,
+      onChange: () => this.scheduleStep(),
     });
-    this.#stopLooking = node.ports.clock.every(LOOK_MS, () => {
-      if (this.#told !== undefined || options.inbox.size > 0) this.look();
+    this.#stopPolling = node.ports.clock.every(POLL_MS, () => {
+      if (this.#sentStance !== undefined || options.inbox.size > 0) this.scheduleStep();
     });
-    this.#tell();
+    this.#sendStance();
   }
 
   /** Never rejects: a member that cannot read its file runs on, without a vote. */
   static async open(options: VotingOptions): Promise<Voting> {
     const { files, cluster, logger } = options;
     const epoch = toHex(cluster.digest);
-    const book = await readBook(files, epoch).catch(() => undefined);
+    const saved = await readSavedVotes(files, epoch).catch(() => undefined);
     // A book of an earlier release has no mark. If this fails, the next save tries again.
-    if (book !== undefined && book !== EMPTY_BOOK) await markBook(files, epoch).catch(() => undefined);
-    if (book !== undefined) return new Voting(options, book);
-    const { message, hint } = spoilt(cluster);
-    logger?.warn('proposal.trouble', { file: BOOK_FILE, message, hint });
-    const empty = { ...EMPTY_BOOK, isSpoilt: true };
-    return new Voting(options, await writeBook(files, epoch, empty).catch(() => empty));
+    if (saved !== undefined && saved !== NO_VOTES) await markVotesSaved(files, epoch).catch(() => undefined);
+    if (saved !== undefined) return new Voting(options, saved);
+    const { message, hint } = votesLostError(cluster);
+    logger?.warn('proposal.trouble', { file: VOTES_FILE, message, hint });
+    const empty = { ...NO_VOTES, isSpoilt: true };
+    return new Voting(options, await writeSavedVotes(files, epoch, empty).catch(() => empty));
   }
 
   /** Resolves when nothing more is written. */
   stop(): Promise<unknown> {
     this.#isStopped = true;
-    this.#stopLooking();
+    this.#stopPolling();
     this.#decisions.stop();
     return this.#last;
   }
 
   linked(peer: string): void {
-    if (this.#told !== undefined) this.#options.channel.send(peer, this.#told);
+    if (this.#sentStance !== undefined) this.#options.channel.send(peer, this.#sentStance);
   }
 
   /** Something has changed: takes the steps that are possible now. */
-  look(): void {
-    if (this.#isLookDue) return;
-    this.#isLookDue = true;
-    this.#inTurn(async () => {
-      this.#isLookDue = false;
+  scheduleStep(): void {
+    if (this.#isStepScheduled) return;
+    this.#isStepScheduled = true;
+    this.#enqueue(async () => {
+      this.#isStepScheduled = false;
       if (!this.#isStopped) await this.#step();
     }).catch((cause: unknown) => this.#options.logger?.error('proposal.trouble', { cause }));
   }
@@ -149,7 +156,7 @@ export class Voting {
   /** All proposals that members have made or pass on, and those that this member has voted for or signed. */
   get sharedDefinitions(): readonly ClusterDefinition[] {
     const told = [...this.#stances.values()].flatMap(({ proposal, request }) => [proposal, request]);
-    return [this.#options.accepted()?.unsigned(), ...this.#book.definitions, ...told].flatMap(
+    return [this.#options.accepted()?.unsigned(), ...this.#saved.definitions, ...told].flatMap(
       (one) => one ?? [],
     );
   }
@@ -168,12 +175,12 @@ export class Voting {
   supportOf(definition: ClusterDefinition): Support {
     const { digest, votes } = new Tally(this.cluster, definition, this.#stances);
     const isBeaten = this.rivalOf(definition) !== undefined;
-    return { isOwn: this.#book.votes.includes(digest), votes: votes.length, isBeaten };
+    return { isOwn: this.#saved.votes.includes(digest), votes: votes.length, isBeaten };
   }
 
   /** Whether this member's operator has voted for a proposal that contains this key. */
   hasVotedForKey(key: Uint8Array): boolean {
-    const { definitions, votes } = this.#book;
+    const { definitions, votes } = this.#saved;
     return definitions.some(
       (one) => one.memberWithKey(key) !== undefined && votes.includes(toHex(one.digest)),
     );
@@ -181,7 +188,7 @@ export class Voting {
 
   /** The definitions that have won here, by votes or as a file. */
   get #winners(): readonly ClusterDefinition[] {
-    const { winner, definitions } = this.#book;
+    const { winner, definitions } = this.#saved;
     const own = definitions.filter(({ digest }) => toHex(digest) === winner);
     return [...own, ...[this.#options.accepted() ?? []].flat()];
   }
@@ -214,7 +221,7 @@ export class Voting {
     const proposals = views.map((one) =>
       this.#shown.isUnique(one) ? one : { ...one, isShortDigestAmbiguous: true },
     );
-    const { serial } = this.#book;
+    const { serial } = this.#saved;
     return { epoch, digest: this.#epoch, votesNeeded: committee.quorums.approve, serial, proposals };
   }
 
@@ -235,7 +242,7 @@ export class Voting {
 
   /** Carries out a ballot of this member's operator, durably. @throws QuorumcastError */
   cast(ballot: Ballot): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       if (this.#isStopped)
         throw new QuorumcastError('ERR_CLOSED', `epoch ${this.cluster.epoch} has ended here`, {
           retryable: true,
@@ -260,42 +267,42 @@ export class Voting {
         hint: 'each member votes at its own node, with the key that the epoch in force names',
       });
     }
-    if (ballot.serial === this.#book.serial) return;
+    if (ballot.serial === this.#saved.serial) return;
     throw new QuorumcastError('ERR_FORBIDDEN', 'the ballot is older than a vote that was taken back', {
       hint: 'make a new one',
     });
   }
 
-  #voted(definition: ClusterDefinition, action: Ballot['action']): Book {
+  #voted(definition: ClusterDefinition, action: Ballot['action']): SavedVotes {
     const digest = toHex(definition.digest);
     const rival = this.rivalOf(definition);
-    if (rival !== undefined) throw beaten(definition, rival);
-    if (this.#book.isSpoilt) throw spoilt(this.cluster);
+    if (rival !== undefined) throw rivalWonError(definition, rival);
+    if (this.#saved.isSpoilt) throw votesLostError(this.cluster);
     if (definition.givenUp.includes(this.#name)) {
       throw new QuorumcastError('ERR_USAGE', `${this.#name} cannot vote for being given up`, {
         hint: 'the others decide that; a member that runs leaves with --without',
       });
     }
-    const { proposal, winner } = this.#book;
+    const { proposal, winner } = this.#saved;
     if (digest !== winner) requireAllMachines(this.#options.node, definition);
     const replaces =
       action === 'propose' && proposal !== undefined && proposal !== digest && proposal !== winner;
-    const book = replaces ? this.#without(proposal) : this.#book;
+    const saved = replaces ? this.#without(proposal) : this.#saved;
     const isOpen = (one: string): boolean => {
       const held = this.find(one)?.definition;
       return one === winner || (held !== undefined && this.rivalOf(held) === undefined);
     };
-    const votes = [...book.votes.filter((one) => one !== digest && isOpen(one)), digest];
+    const votes = [...saved.votes.filter((one) => one !== digest && isOpen(one)), digest];
     if (votes.length > VOTES_MAX) {
       throw new QuorumcastError('ERR_USAGE', `a member votes for at most ${VOTES_MAX} proposals at a time`, {
         hint: 'take one back with `quorumcast cluster vote DIGEST --withdraw`',
       });
     }
-    const definitions = [...book.definitions, definition];
-    return { ...book, votes, definitions, proposal: action === 'propose' ? digest : book.proposal };
+    const definitions = [...saved.definitions, definition];
+    return { ...saved, votes, definitions, proposal: action === 'propose' ? digest : saved.proposal };
   }
 
-  #withdrawn(definition: ClusterDefinition): Book {
+  #withdrawn(definition: ClusterDefinition): SavedVotes {
     if (!this.#winners.some(({ digest }) => bytesEqual(digest, definition.digest)))
       return this.#without(toHex(definition.digest));
     throw new QuorumcastError('ERR_CLUSTER_MISMATCH', `${definition.shortDigest} has won: its votes stand`, {
@@ -303,10 +310,10 @@ export class Voting {
     });
   }
 
-  #without(digest: string): Book {
-    const { serial, votes, proposal } = this.#book;
+  #without(digest: string): SavedVotes {
+    const { serial, votes, proposal } = this.#saved;
     return {
-      ...this.#book,
+      ...this.#saved,
       serial: serial + 1,
       votes: votes.filter((one) => one !== digest),
       proposal: proposal === digest ? undefined : proposal,
@@ -314,7 +321,7 @@ export class Voting {
   }
 
   /** Runs one step at a time, since each builds on the book that the one before has saved. */
-  #inTurn(step: () => Promise<void>): Promise<void> {
+  #enqueue(step: () => Promise<void>): Promise<void> {
     const done = this.#last.then(step);
     this.#last = done.catch(() => undefined);
     return done;
@@ -322,7 +329,7 @@ export class Voting {
 
   async #step(): Promise<void> {
     this.#readInbox();
-    this.#tell();
+    this.#sendStance();
     const nowMs = this.#options.node.ports.clock.nowMs();
     const carried = this.tallies.filter(({ isCarried }) => isCarried);
     this.#carriedMs = new Map(carried.map(({ digest }) => [digest, this.#carriedMs.get(digest) ?? nowMs]));
@@ -347,11 +354,11 @@ export class Voting {
     const { definition, digest } = tally;
     const { accepted, accept, logger } = this.#options;
     if (this.rivalOf(definition) !== undefined) return;
-    if (!this.#hasWon(tally) && !this.#book.ready.includes(digest) && tally.isCarried)
+    if (!this.#hasWon(tally) && !this.#saved.ready.includes(digest) && tally.isCarried)
       await this.#sign(tally);
-    if (!this.#hasWon(tally) && this.#book.ready.includes(digest) && this.#isDecided(tally)) {
+    if (!this.#hasWon(tally) && this.#saved.ready.includes(digest) && this.#isDecided(tally)) {
       const isOrdered = this.#decisions.first === digest;
-      await this.#save({ ...this.#book, winner: digest, isOrdered });
+      await this.#save({ ...this.#saved, winner: digest, isOrdered });
       logger?.info('proposal.won', { digest: definition.shortDigest, votes: tally.votes });
     }
     const pending = accepted();
@@ -366,22 +373,22 @@ export class Voting {
     requireAllMachines(this.#options.node, definition);
     const key = definition.memberNamed(name) && (await this.#options.keys.require(definition));
     const own = key && signCluster(definition, key).signatures.get(name);
-    const book = this.#book;
+    const saved = this.#saved;
     // No decision can be ordered before this member is ready, so it need not read what came before.
-    const index = book.ready.length > 0 || this.#winners.length > 0 ? book.index : this.#decisions.length;
+    const index = saved.ready.length > 0 || this.#winners.length > 0 ? saved.index : this.#decisions.length;
     if (index === undefined) return;
     const newcomers = definition.members.filter((member) => !tally.remaining.includes(member.name));
     await this.#save({
-      ...book,
+      ...saved,
       index,
-      ready: [digest, ...book.ready]
-        .sort((a, b) => Number(b === book.winner) - Number(a === book.winner))
+      ready: [digest, ...saved.ready]
+        .sort((a, b) => Number(b === saved.winner) - Number(a === saved.winner))
         .slice(0, READY_MAX),
-      definitions: [...book.definitions, definition],
+      definitions: [...saved.definitions, definition],
       signatures: [
         ...(own === undefined ? [] : [{ digest, name, signature: toHex(own) }]),
         ...newcomers.flatMap((member) => tally.signatureOf(member.name) ?? []),
-        ...book.signatures,
+        ...saved.signatures,
       ],
     });
   }
@@ -413,22 +420,22 @@ export class Voting {
 
   async #watchOrder(): Promise<void> {
     const decisions = this.#decisions;
-    const book = this.#book;
+    const saved = this.#saved;
     if (this.#winners.length > 0) return decisions.stop();
-    if (book.ready.length === 0) return;
-    decisions.read(book);
-    const { position = book } = decisions;
+    if (saved.ready.length === 0) return;
+    decisions.read(saved);
+    const { position = saved } = decisions;
     const isDue = this.#options.node.ports.clock.nowMs() - this.#savedMs >= SAVE_MS;
     // If this fails, a restart only reads more.
-    if (isDue && position.index > book.index)
-      await this.#save({ ...book, ...position }).catch(() => undefined);
+    if (isDue && position.index > saved.index)
+      await this.#save({ ...saved, ...position }).catch(() => undefined);
   }
 
-  async #save(book: Book): Promise<void> {
+  async #save(saved: SavedVotes): Promise<void> {
     const { files, node } = this.#options;
     this.#savedMs = node.ports.clock.nowMs();
-    this.#book = await writeBook(files, this.#epoch, book);
-    this.#tell();
+    this.#saved = await writeSavedVotes(files, this.#epoch, saved);
+    this.#sendStance();
   }
 
   #readInbox(): void {
@@ -463,9 +470,9 @@ export class Voting {
   }
 
   /** Sends this member's stance if it has changed. A cluster without proposals sends nothing. */
-  #tell(): void {
+  #sendStance(): void {
     const { channel, identity, visits } = this.#options;
-    const { proposal, votes, ready, signatures, winner, isOrdered, definitions, serial } = this.#book;
+    const { proposal, votes, ready, signatures, winner, isOrdered, definitions, serial } = this.#saved;
     const held = (hex: string | undefined) => definitions.find(({ digest }) => toHex(digest) === hex);
     const won = held(winner);
     const approves = winner !== undefined && won !== undefined && votes.includes(winner);
@@ -489,9 +496,9 @@ export class Voting {
       serial === 0 && definitions.length === 0 && request === undefined && this.#stances.size === 0;
     if (isQuiet) return;
     const body = encodeStance(stance, this.#epoch);
-    if (this.#told !== undefined && bytesEqual(body, this.#told)) return;
+    if (this.#sentStance !== undefined && bytesEqual(body, this.#sentStance)) return;
     this.#stances.set(this.#name, stance);
-    this.#told = body;
+    this.#sentStance = body;
     for (const peer of channel.peers()) channel.send(peer, body);
   }
 }

@@ -11,7 +11,7 @@ import { nativeSha256 } from '../../platform/sha256.ts';
 import { filesIn, readNowIfThere } from '../../storage/index.ts';
 import type { EpochDirectory } from '../epoch-directory.ts';
 import { ANSWER_BYTES_MAX, HistoryPeers, type HistoryServer, PAYLOADS_MAX } from '../history/index.ts';
-import { type ClusterNode, HOST } from '../surroundings.ts';
+import { type ClusterNode, HOST } from '../internals.ts';
 import type { Archive } from './archive.ts';
 import { ChainDownload, isComplete } from './chain-download.ts';
 import { ChainStore } from './chain-store.ts';
@@ -19,14 +19,14 @@ import { isLack, RecordDownload } from './record-download.ts';
 import { keptPayloads } from './record-server.ts';
 
 /** Interval of looks at what is lacking. */
-const LOOK_MS = 100;
+const POLL_MS = 100;
 /** After a failure of the disk its work waits this long. */
 const RETRY_MS = 5_000;
 /** A handover without a quorum is reported after this time. */
 const INCOMPLETE_MS = 10_000;
 
-/** Options of `RecordKeeper`. */
-export interface RecordKeeperOptions {
+/** Options of `RecordSync`. */
+export interface RecordSyncOptions {
   readonly node: ClusterNode;
   readonly chain: ChainStore;
   readonly server: HistoryServer;
@@ -55,7 +55,7 @@ export function chainIn(directory: EpochDirectory | undefined, logger: Logger | 
 
 /** The definitions up to this epoch, the oldest first, each with the complete handover that ends its epoch. */
 export function linksIn(chain: ChainStore, last: number): readonly EpochLink<ClusterDefinition>[] {
-  chain.recall();
+  chain.loadAll();
   const definitions = chain.definitions.filter(({ epoch }) => epoch <= last).toReversed();
   return definitions.map((definition, at) => {
     const next = definitions[at + 1];
@@ -71,8 +71,8 @@ export function linksIn(chain: ChainStore, last: number): readonly EpochLink<Clu
  * Carries the order and the record of a member across epochs and gaps: signs where each epoch ends, and gets from peers the
  * handovers, edges and entries that it lacks. Nothing of that holds up a running node.
  */
-export class RecordKeeper {
-  readonly #options: RecordKeeperOptions;
+export class RecordSync {
+  readonly #options: RecordSyncOptions;
   readonly #peers: HistoryPeers;
   readonly #chainDownload: ChainDownload;
   readonly #download: RecordDownload;
@@ -85,11 +85,11 @@ export class RecordKeeper {
   readonly #busyUntilMs = new Map<string, number>();
   #isChainLacking = true;
   /** The last epoch whose beginning this member has looked for in its own record. */
-  #recalled = 0;
-  #stopLooking: Cancel | undefined;
+  #checkedEpoch = 0;
+  #stopPolling: Cancel | undefined;
   #isStopped = false;
 
-  constructor(options: RecordKeeperOptions) {
+  constructor(options: RecordSyncOptions) {
     const { node, chain, server, archive, logger } = options;
     const { clock } = node.ports;
     this.#options = options;
@@ -102,11 +102,11 @@ export class RecordKeeper {
         this.#chainDownload.renew(peer);
         this.#download.renew(peer);
         // The next epoch may follow at once, and this peer may leave with it.
-        clock.soon(() => this.#look());
+        clock.soon(() => this.#poll());
       },
     });
     this.#peers = peers;
-    chain.onRecalled = () => this.#onProgress();
+    chain.onLoaded = () => this.#onProgress();
     this.#chainDownload = new ChainDownload({
       store: chain,
       peers,
@@ -127,14 +127,14 @@ export class RecordKeeper {
     readonly identity: Identity;
     readonly sinceMs: number;
   } {
-    assert(this.#present !== undefined, 'the keeper is told of an epoch before it works');
+    assert(this.#present !== undefined, 'beginEpoch is called before any other method');
     return this.#present;
   }
 
   /** This member is about to begin this epoch, or to join it. */
-  turn(cluster: ClusterDefinition, identity: Identity): void {
+  beginEpoch(cluster: ClusterDefinition, identity: Identity): void {
     const { chain, node } = this.#options;
-    chain.turn(cluster);
+    chain.beginEpoch(cluster);
     this.#present = { cluster, identity, sinceMs: node.ports.clock.nowMs() };
     const { recovered, digest } = cluster;
     if (recovered !== undefined) {
@@ -144,7 +144,7 @@ export class RecordKeeper {
     }
     this.#chainDownload.renew();
     this.#onProgress();
-    if (!this.#isStopped) this.#stopLooking ??= node.ports.clock.every(LOOK_MS, () => this.#look());
+    if (!this.#isStopped) this.#stopPolling ??= node.ports.clock.every(POLL_MS, () => this.#poll());
   }
 
   /** Where the present epoch begins; undefined while this member does not know it. */
@@ -264,7 +264,7 @@ export class RecordKeeper {
   /** Asks no more. */
   stop(): void {
     this.#isStopped = true;
-    this.#stopLooking?.();
+    this.#stopPolling?.();
     this.#peers.close();
   }
 
@@ -282,16 +282,16 @@ export class RecordKeeper {
     this.#isChainLacking = this.#chainDownload.isLacking;
   }
 
-  #look(): void {
+  #poll(): void {
     const { chain, node } = this.#options;
     if (this.#isStopped || this.#present === undefined) return;
     const { record } = node;
     if (this.#isChainLacking)
       this.#chainDownload.poll().catch((cause: unknown) => this.#failed('chain', cause));
-    if (record !== undefined && this.#recalled < node.cluster.epoch)
-      this.#work('end', () => this.#recallEnd(record));
+    if (record !== undefined && this.#checkedEpoch < node.cluster.epoch)
+      this.#work('end', () => this.#signEndAgain(record));
     if (!chain.isSaved) this.#work('handover', () => chain.save());
-    if (!this.#isChainLacking && chain.hasOld) this.#work('old epochs', () => chain.shelve());
+    if (!this.#isChainLacking && chain.hasOld) this.#work('old epochs', () => chain.unloadOld());
     if (record?.wantedEdge !== undefined) this.#work('edge', () => this.#fetchEdge(record));
     if (record !== undefined && record.log.missing.length > 0)
       this.#work('entries', () => this.#download.fill(record.log));
@@ -316,11 +316,11 @@ export class RecordKeeper {
   }
 
   /** Signs again where the last epoch ended, if the file was lost: the peers alone may be too few to vouch for it. */
-  async #recallEnd(record: Recorder): Promise<void> {
+  async #signEndAgain(record: Recorder): Promise<void> {
     const { cluster, identity } = this.#epoch;
     const isLost = cluster.previous !== undefined && this.start === undefined;
     const end = isLost ? await record.endOf(cluster.epoch - 1) : undefined;
-    this.#recalled = cluster.epoch;
+    this.#checkedEpoch = cluster.epoch;
     if (end === undefined) return;
     this.#options.chain.sign(cluster, { ...end, next: cluster.digest }, identity);
     this.#onProgress();

@@ -5,12 +5,12 @@ import { type ClusterDefinition, parseClusterDefinition } from '../../membership
 import { checksummedJson, matchesChecksum } from '../../storage/index.ts';
 import { proposalText, type Signed } from './stance.ts';
 
-export const BOOK_FILE = 'votes.json';
+export const VOTES_FILE = 'votes.json';
 /** Names the last epoch for which a book was written, so that a missing book differs from one that never was. */
 const MARK_FILE = 'voted.json';
 
 /** What a member has bound itself to in one epoch. It is durable before any peer hears of it. Digests are lower-case hex. */
-export interface Book {
+export interface SavedVotes {
   readonly serial: number;
   readonly proposal?: string | undefined;
   readonly votes: readonly string[];
@@ -28,7 +28,7 @@ export interface Book {
   readonly definitions: readonly ClusterDefinition[];
 }
 
-export const EMPTY_BOOK: Book = {
+export const NO_VOTES: SavedVotes = {
   serial: 0,
   votes: [],
   ready: [],
@@ -69,37 +69,37 @@ function markOf(epoch: string): string {
 }
 
 /** Notes that this epoch has a book. @throws QuorumcastError ERR_STORAGE_FAILED */
-export async function markBook(files: Files, epoch: string): Promise<void> {
+export async function markVotesSaved(files: Files, epoch: string): Promise<void> {
   const mark = markOf(epoch);
   if ((await files.read(MARK_FILE).catch(() => undefined)) !== mark) await files.write(MARK_FILE, mark);
 }
 
 /**
- * Returns the book of the epoch with this digest, or `EMPTY_BOOK` if none was written. Returns undefined if the file is damaged,
+ * Returns the book of the epoch with this digest, or `NO_VOTES` if none was written. Returns undefined if the file is damaged,
  * deleted or replaced by an older one.
  * @throws errors of the file system
  */
-export async function readBook(files: Files, epoch: string): Promise<Book | undefined> {
-  const absent = async (): Promise<Book | undefined> =>
-    (await files.read(MARK_FILE)) === markOf(epoch) ? undefined : EMPTY_BOOK;
-  const text = await files.read(BOOK_FILE);
+export async function readSavedVotes(files: Files, epoch: string): Promise<SavedVotes | undefined> {
+  const absent = async (): Promise<SavedVotes | undefined> =>
+    (await files.read(MARK_FILE)) === markOf(epoch) ? undefined : NO_VOTES;
+  const text = await files.read(VOTES_FILE);
   if (text === undefined) return absent();
   const read = v.safeParse(fileJson, text);
   if (!read.success) return undefined;
-  const { quorumcast: _kind, version: _version, checksum: _checksum, epoch: written, ...book } = read.output;
+  const { quorumcast: _kind, version: _version, checksum: _checksum, epoch: written, ...saved } = read.output;
   if (written !== epoch) return absent();
   return {
-    ...book,
-    signatures: book.signatures.map((line) => {
+    ...saved,
+    signatures: saved.signatures.map((line) => {
       const [digest = '', name = '', signature = ''] = line.split(' ');
       return { digest, name, signature };
     }),
-    definitions: book.definitions.map((definition) => parseClusterDefinition(definition, BOOK_FILE)),
+    definitions: saved.definitions.map((definition) => parseClusterDefinition(definition, VOTES_FILE)),
   };
 }
 
 /** Drops the definitions and signatures that the book no longer names, and saves it. @throws QuorumcastError ERR_STORAGE_FAILED */
-export async function writeBook(files: Files, epoch: string, given: Book): Promise<Book> {
+export async function writeSavedVotes(files: Files, epoch: string, given: SavedVotes): Promise<SavedVotes> {
   const named = new Set([given.winner, ...given.votes, ...given.ready]);
   const definitions = given.definitions.filter(({ digest }) => named.delete(toHex(digest)));
   const signatures = given.signatures.filter(({ digest }) => given.ready.includes(digest));
@@ -111,8 +111,8 @@ export async function writeBook(files: Files, epoch: string, given: Book): Promi
     signatures: signatures.map(({ digest, name, signature }) => `${digest} ${name} ${signature}`),
     definitions: definitions.map(proposalText),
   });
-  await files.write(BOOK_FILE, text);
+  await files.write(VOTES_FILE, text);
   // In the other sequence a crash between the two would look like a loss.
-  await markBook(files, epoch);
+  await markVotesSaved(files, epoch);
   return { ...given, signatures, definitions };
 }

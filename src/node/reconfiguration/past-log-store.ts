@@ -41,7 +41,7 @@ type PastGap = Gap & { readonly senderName: string };
  * The logs of the past epochs of a data directory. All but the newest are known only by their rows in `past.json`, and are read when
  * somebody asks for their messages. None holds a file open.
  */
-export class PastShelf {
+export class PastLogStore {
   /** The name of this member. */
   readonly member: string;
   readonly #directory: EpochDirectory;
@@ -53,7 +53,7 @@ export class PastShelf {
   #isSaved = true;
   /** By epoch: the logs that are in memory. Those that may leave it have the time of their last use, the oldest first. */
   readonly #resident = new Map<number, ClosedEpoch>();
-  readonly #recalled = new Map<number, ClosedEpoch & { readonly usedMs: number }>();
+  readonly #cached = new Map<number, ClosedEpoch & { readonly usedMs: number }>();
   #keys = new Map<string, readonly [string, number, string]>();
   #lastDefinition: ClusterDefinition | undefined;
   /** The log of the first epoch locks the data directory while it is written. Afterwards this does. */
@@ -131,7 +131,7 @@ export class PastShelf {
       const closed = row?.keys === undefined ? (given ?? (await this.#read(epoch))) : undefined;
       if (closed !== undefined) this.#add(closed);
       else if (row?.keys !== undefined) this.#push(row);
-      if (closed !== undefined) await this.#shelve();
+      if (closed !== undefined) await this.#unloadOld();
     }
     this.#derive();
   }
@@ -205,17 +205,17 @@ export class PastShelf {
   }
 
   /** Takes all logs but the newest out of memory. */
-  async #shelve(): Promise<void> {
+  async #unloadOld(): Promise<void> {
     const older = this.rows.slice(0, -RECENT_LOGS);
     for (const row of older.filter(({ epoch }) => this.#resident.has(epoch))) {
       if (row.keys === undefined && row.epoch <= this.#index.through) continue;
-      await this.#account(row);
+      await this.#addToIndex(row);
       if (row.keys !== undefined) this.#resident.delete(row.epoch);
     }
   }
 
   /** Notes what a start needs to know about an epoch, so that it need not look at it again. */
-  async #account({ epoch }: PastRow): Promise<void> {
+  async #addToIndex({ epoch }: PastRow): Promise<void> {
     const proofs = new Set(this.#index.proofs);
     const addresses = new Set(this.addresses);
     for (const { dir, cluster } of this.#directory.inEpoch(epoch)) {
@@ -233,12 +233,12 @@ export class PastShelf {
   /** Lets idle logs leave memory, saves the index, and finishes deletions. Never rejects: the next call tries again. */
   tidy(): Promise<void> {
     const { dir, host } = this.#directory;
-    for (const [epoch, { usedMs }] of this.#recalled)
-      if (host.clock.nowMs() - usedMs > IDLE_MS) this.#recalled.delete(epoch);
+    for (const [epoch, { usedMs }] of this.#cached)
+      if (host.clock.nowMs() - usedMs > IDLE_MS) this.#cached.delete(epoch);
     return this.#attempt(async () => {
       if (this.#isClosed) return;
       if (this.#wantsLock) this.#lock ??= await lockDirectory(dir, host.disk);
-      await this.#shelve();
+      await this.#unloadOld();
       await this.#save();
       if (this.#index.deleting.length === 0) return;
       for (const epoch of this.#index.deleting)
@@ -265,7 +265,7 @@ export class PastShelf {
   drop(count: () => number, onDropped: (rows: readonly PastRow[]) => void): Promise<void> {
     return this.#attempt(async () => {
       const due = this.rows.slice(0, count());
-      for (const row of due) if (row.epoch > this.#index.through) await this.#account(row);
+      for (const row of due) if (row.epoch > this.#index.through) await this.#addToIndex(row);
       // A consumer or a machine may have come meanwhile.
       const gone = due.slice(0, count());
       if (gone.length === 0) return;
@@ -282,21 +282,21 @@ export class PastShelf {
   }
 
   #forget(gone: readonly PastRow[], changed: Partial<PastIndex> = {}): void {
-    for (const { epoch } of gone) for (const logs of [this.#resident, this.#recalled]) logs.delete(epoch);
+    for (const { epoch } of gone) for (const logs of [this.#resident, this.#cached]) logs.delete(epoch);
     this.#change({ ...changed, rows: this.rows.filter((row) => !gone.includes(row)) });
     this.#derive();
   }
 
   /** The log of this epoch, if it is in memory. */
   peek({ epoch }: PastRow): ClosedEpoch | undefined {
-    return this.#resident.get(epoch) ?? this.#recalled.get(epoch);
+    return this.#resident.get(epoch) ?? this.#cached.get(epoch);
   }
 
   /** Returns the log of this epoch, after reading it if need be; undefined if it is gone. @throws QuorumcastError ERR_STORAGE_CORRUPT */
   async open(row: PastRow): Promise<ClosedEpoch | undefined> {
     const known = this.peek(row);
     if (known !== undefined) return this.#use(known);
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       if (this.#isClosed) throw new QuorumcastError('ERR_CLOSED', 'this node is closed and cannot be read');
       if (!this.rows.includes(row)) return undefined;
       const closed = this.peek(row) ?? (await this.#read(row.epoch));
@@ -308,10 +308,10 @@ export class PastShelf {
   #use(closed: ClosedEpoch): ClosedEpoch {
     const { epoch } = closed.cluster;
     if (this.#resident.has(epoch)) return closed;
-    this.#recalled.delete(epoch);
-    this.#recalled.set(epoch, { ...closed, usedMs: this.#directory.host.clock.nowMs() });
-    const short = [...this.#recalled].filter(([, { store }]) => store.bytesOnDisk <= SHORT_LOG_BYTES);
-    for (const [oldest] of short.slice(0, -SHORT_LOGS_MAX)) this.#recalled.delete(oldest);
+    this.#cached.delete(epoch);
+    this.#cached.set(epoch, { ...closed, usedMs: this.#directory.host.clock.nowMs() });
+    const short = [...this.#cached].filter(([, { store }]) => store.bytesOnDisk <= SHORT_LOG_BYTES);
+    for (const [oldest] of short.slice(0, -SHORT_LOGS_MAX)) this.#cached.delete(oldest);
     return closed;
   }
 
@@ -366,14 +366,14 @@ export class PastShelf {
     return found;
   }
 
-  #inTurn<Value>(work: () => Promise<Value>): Promise<Value> {
+  #enqueue<Value>(work: () => Promise<Value>): Promise<Value> {
     const done = this.#queue.then(work);
     this.#queue = done.catch(() => undefined);
     return done;
   }
 
   #attempt(work: () => Promise<void>): Promise<void> {
-    return this.#inTurn(work).catch((cause: unknown) =>
+    return this.#enqueue(work).catch((cause: unknown) =>
       this.#logger?.warn('storage.not-removed', { reason: reasonOf(cause) }),
     );
   }
@@ -381,7 +381,7 @@ export class PastShelf {
   /** Waits for the work under way, and releases the data directory. */
   close(): Promise<void> {
     this.#isClosed = true;
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const lock = this.#lock;
       this.#lock = undefined;
       await lock?.release();

@@ -4,33 +4,33 @@ import { signedBytes } from '../../../proof/index.ts';
 import { type ClusterDefinition, follows, namesDigest, nextCluster } from '../../membership/cluster/index.ts';
 import { parseCard, verifyBytes } from '../../membership/identity/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import type { ClusterNode } from '../surroundings.ts';
+import type { ClusterNode } from '../internals.ts';
 import { Claims } from './claims.ts';
-import { beaten, unknownProposal } from './explain.ts';
+import { rivalWonError, unknownProposal } from './explain.ts';
 import { parseProposal, proposalText, type Signed } from './stance.ts';
 import { type Answer, decodeQuestion, encodeVisit, type Question } from './visit.ts';
-import type { Visits, Voting } from './voting.ts';
+import type { VisitorInput, Voting } from './voting.ts';
 
 /** Visitors that know a digest are answered at this rate, all together. Those that the operator has voted for have the same again. */
 const VISITS_PER_SECOND = 20;
 const SIGNATURES_MAX = 32;
 
-/** Options of `Door`. */
-export interface DoorOptions {
+/** Options of `JoinRequests`. */
+export interface JoinRequestsOptions {
   readonly node: ClusterNode;
   readonly voting: () => Voting | undefined;
   readonly accepted: () => ClusterDefinition | undefined;
 }
 
 /** Answers future members in one epoch. They prove a key, and learn nothing unless they know a digest. */
-export class Door {
-  readonly #options: DoorOptions;
+export class JoinRequests {
+  readonly #options: JoinRequestsOptions;
   readonly #rate = new TokenBucket(VISITS_PER_SECOND);
   readonly #expectedRate = new TokenBucket(VISITS_PER_SECOND);
   readonly #claims = new Claims();
   #signatures: readonly Signed[] = [];
 
-  constructor(options: DoorOptions) {
+  constructor(options: JoinRequestsOptions) {
     this.#options = options;
   }
 
@@ -42,7 +42,7 @@ export class Door {
     return this.#claims.all;
   }
 
-  get visits(): Visits {
+  get visits(): VisitorInput {
     const voting = this.#options.voting();
     if (voting !== undefined) this.#claims.review(this.#nowMs, (definition) => voting.supportOf(definition));
     return { request: this.#claims.passedOn, signatures: this.#signatures };
@@ -94,11 +94,11 @@ export class Door {
       named ?? (question.card === undefined ? undefined : this.#requested(voting, key, question.card));
     if (next === undefined) return { before };
     const rival = voting.rivalOf(next);
-    if (rival !== undefined) throw beaten(next, rival);
+    if (rival !== undefined) throw rivalWonError(next, rival);
     // A flood of claims must not push out the signatures of proposals that peers know. Visitors repeat theirs.
     const isShared = voting.sharedDefinitions.some(({ digest }) => bytesEqual(digest, next.digest));
     this.#keepSignature(next, key, isShared ? question.signature : undefined);
-    voting.look();
+    voting.scheduleStep();
     const tally = voting.find(toHex(next.digest));
     const reasons = tally === undefined ? [] : voting.viewOf(tally).reasons;
     return {

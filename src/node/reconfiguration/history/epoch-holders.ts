@@ -12,19 +12,19 @@ const SUMMARY_PATIENCE_MS = 60_000;
 /** A member that lacked data is asked again after this time, because its operator may have restored the log. */
 const AGAIN_MS = 30_000;
 
-interface Said {
+interface ReceivedSummary {
   readonly summary: EpochSummary;
   readonly atMs: number;
 }
 
 /** The members that hold a past epoch, and the summary on which f+1 of them agree, one of which is correct. */
-export class Holders {
+export class EpochHolders {
   /** The digest of its definition, hexadecimal. */
   readonly epoch: string;
   readonly #cluster: ClusterDefinition;
   readonly #client: HistoryClient;
   readonly #liars: Set<NodeId>;
-  readonly #said = new Map<NodeId, Said>();
+  readonly #said = new Map<NodeId, ReceivedSummary>();
   readonly #asked = new Set<NodeId>();
 
   /** `cluster`: the present epoch. `liars`: members that sent wrong data, shared by all epochs. */
