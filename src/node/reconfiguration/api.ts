@@ -40,9 +40,10 @@ export interface ChangingNode {
   propose(changes: NextClusterOptions): Promise<ProposalView>;
   proposals(): ProposalsView;
   /**
-   * Votes for the proposal with this digest. The short one is refused for a proposal with a new key, and if two proposals had it.
-   * A member may vote for several, and its node approves only the winner.
-   * A program that passes its key as an `Identity` must not also approve another successor with `approveCluster`.
+   * Votes for the proposal with this digest. A short digest is refused if the proposal brings a new key, or if two
+   * proposals have had the same short digest. A member may vote for several proposals; its node approves only the
+   * winner. A program that passes its key as an `Identity` must not also approve another successor with
+   * `approveCluster`.
    * @throws QuorumcastError ERR_NOT_FOUND for an unknown proposal, ERR_CLUSTER_MISMATCH as `propose`
    */
   vote(digest: string, options?: VoteOptions): Promise<void>;
@@ -57,9 +58,11 @@ export interface ChangingNode {
    */
   chain(): readonly EpochLink<ClusterDefinition>[];
   /**
-   * Returns messages of the record from this index on: at least one, and about a mebibyte at most. Those that this member's log lacks
-   * come from its `archive` or from a peer, are checked against the record, and are not stored.
-   * @throws QuorumcastError ERR_NOT_FOUND for an index outside the record, ERR_RETENTION if nobody gives the message now
+   * Returns messages of the record from this index on: at least one, and about a mebibyte at most. Messages that this
+   * member's log lacks are fetched from its `archive` or from a peer. They are checked against the record, and are not
+   * stored.
+   * @throws QuorumcastError ERR_NOT_FOUND for an index outside the record, ERR_RETENTION if nobody gives the message
+   * now
    */
   recorded(index: number, options?: RecordedOptions): Promise<readonly RecordedMessage[]>;
 }

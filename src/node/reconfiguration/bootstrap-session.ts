@@ -16,9 +16,12 @@ export interface BootstrapSessionOptions {
 }
 
 /**
- * Links of an epoch that has not begun here. This member does not vote in it yet. A peer that is connected has delivered all
- * of the previous epoch, or was not part of it. A peer that sends messages has begun the new epoch, and knows where its
- * streams begin.
+ * Connects to the members of an epoch that has not begun at this node, without taking part in its protocol.
+ *
+ * A switching member uses it to learn how far its peers are. A connected peer has delivered all of the previous epoch,
+ * or was not part of it. A peer that sends protocol messages has begun the new epoch, and knows where its streams
+ * begin. A joining member calls `ask` until `starts` has a result, which f+1 members must agree on. Close the session
+ * before the epoch begins.
  */
 export class BootstrapSession {
   readonly #options: BootstrapSessionOptions;
@@ -29,7 +32,10 @@ export class BootstrapSession {
   readonly begun = new Set<string>();
   /** By sender and reporting member: the number of messages before its first instance. */
   readonly #counts: Map<NodeId, number>[];
-  /** Names of members that know another log of this member, which took part in the epoch. */
+  /**
+   * The members that refused the link because they know another log of this member, so it has already taken part in
+   * this epoch.
+   */
   readonly refusedBy = new Set<string>();
   /** Names of members whose release has no channels. */
   readonly earlier = new Set<string>();
@@ -135,7 +141,7 @@ export class BootstrapSession {
         this.#dropped.add(peer);
       }
       if (message.body.kind !== 'count' || message.instance !== 1) continue;
-      // The first answer of a member counts.
+      // Only the first answer of each member counts.
       if (counts !== undefined && !counts.has(peer)) counts.set(peer, message.body.messages);
     }
   }

@@ -25,7 +25,11 @@ export function fileFrame(next: ClusterDefinition, limits: Limits): Uint8Array |
   return textFrame(FRAME_KIND.epoch, serializeClusterDefinition(next), limits);
 }
 
-/** Handles definitions from peers. Checking one takes two signatures per member, so only a few are checked for each peer. */
+/**
+ * Receives the definitions that peers send for the next epoch, and passes them to `accept`. Until `ready` is called,
+ * the latest one of each peer is held back. Checking a definition takes two signature verifications per member, so at
+ * most f+1 are checked for each peer in an epoch.
+ */
 export class DefinitionExchange {
   readonly #options: DefinitionExchangeOptions;
   /** By peer: its last checked file, and the number of checked files. */
@@ -38,7 +42,7 @@ export class DefinitionExchange {
     this.#options = options;
   }
 
-  /** Files are checked from here on. */
+  /** Starts to check definitions, beginning with those that were held back. */
   ready(): void {
     this.#ready = true;
     const early = [...this.#early];
@@ -46,7 +50,7 @@ export class DefinitionExchange {
     for (const [peer, body] of early) this.take(peer, body);
   }
 
-  /** Another epoch has begun: forgets everything. */
+  /** Resets the limit for each peer. Call it when a new epoch has begun. */
   clear(): void {
     this.#checked.clear();
   }
@@ -63,7 +67,8 @@ export class DefinitionExchange {
     if (own !== undefined && bytesEqual(body, new TextEncoder().encode(serializeClusterDefinition(own))))
       return;
     const { committee } = cluster();
-    // At most f+1 definitions give up ever more members, and a correct peer sends each once.
+    // Each replacement gives up more members, so an epoch has at most f+1 successive candidates. A correct peer sends
+    // each once.
     if (count > committee.f) return;
     this.#checked.set(peer, { body: new Uint8Array(body), count: count + 1 });
     const { name } = cluster().member(peer);

@@ -27,11 +27,13 @@ import { HOST, type Host } from './internals.ts';
 /** One epoch in a data directory. */
 export interface EpochRecord {
   readonly cluster: ClusterDefinition;
-  /** The file that it was read from at the start. */
+  /** The file from which this record was read; undefined if this process has just written it. */
   readonly path?: string;
   /** The folder of its log, which may not exist yet. */
   readonly dir: string;
-  /** The identity of its log. It is chosen before the log exists, since peers may have seen it. */
+  /**
+   * The identity of the epoch's log. It is chosen before the log exists, because peers may see it during the change.
+   */
   readonly identity: { readonly logId: Uint8Array; readonly sentinel: number };
   /** The name of the member that recorded it. Downloaded epochs and files of earlier releases have none. */
   readonly member?: string | undefined;
@@ -51,20 +53,27 @@ const schema = v.object({
 });
 
 const NAME = /^epoch-([1-9][0-9]{0,9})(-[1-9][0-9]{0,2})?\.json$/;
-/** Names the definition without this member, once no other member needs it any more. */
+/**
+ * The file that marks this member as having left. It holds the digest of the definition without this member, and is
+ * written once no other member needs this one any more.
+ */
 const LEFT = 'left';
 const PUT_BACK =
   "put this member's own file back. If there is no copy, remove it and start with the definition in force, which `quorumcast cluster fetch` gets from another member";
-/** A node keeps the records of so many epochs in memory. */
+/** The number of most recent epochs whose records a node keeps in memory. */
 export const RECENT_EPOCHS = 8;
 /** File names of log segments. */
 export const SEGMENT = /^log-[0-9a-f]{16}\.qcl$/;
 
 /**
- * The epochs in a data directory. Each has a file, such as `epoch-2.json`, which is durable before any message depends on it.
- * The log of the first epoch is in the directory itself, others are in `epoch-2` and so on. An epoch has begun here once its
- * log exists. There may be several definitions for the next one, such as `epoch-2-1.json`, each of which gives up more
+ * Stores the definition of each epoch in the data directory, and knows where each epoch's log is.
+ *
+ * Each epoch has a file such as `epoch-2.json`, which is durable before any message depends on it. The log of the
+ * member's first epoch is in the directory itself; later logs are in `epoch-2` and so on. An epoch has begun here once
+ * its log exists. The next epoch may have several candidates, such as `epoch-2-1.json`, each of which gives up more
  * members than the one before.
+ *
+ * `open` only reads. A starting node then calls `renew`, and `add` for each definition that it accepts.
  */
 export class EpochDirectory {
   readonly dir: string;
@@ -75,7 +84,7 @@ export class EpochDirectory {
   #records: EpochRecord[];
   /** Epochs below this one are not in `records`. Undefined if all stay there. */
   #floor: number | undefined;
-  /** By digest: the epochs below the floor, once somebody has looked for one. */
+  /** The numbers of the epochs below the floor, by digest. `definition` fills this on demand. */
   readonly #older = new Map<string, number>();
   #searched = 0;
   /** Files that existed at the start. */
@@ -136,8 +145,8 @@ export class EpochDirectory {
   }
 
   /**
-   * Writes the records again. After a crash or a failed sync they may exist only in the kernel's memory, where syncing the
-   * same file would have no effect.
+   * Rewrites the files that `open` found, to make sure that they are durable. After a crash or a failed sync they may
+   * exist only in the page cache, and syncing the same file again would have no effect.
    * @throws QuorumcastError ERR_STORAGE_FAILED
    */
   async renew(): Promise<void> {
@@ -225,7 +234,10 @@ export class EpochDirectory {
     return record;
   }
 
-  /** Writes the file `NAME.json` for the log in `folder`. Only a directory that is opened afterwards has it among its records. */
+  /**
+   * Writes the file `NAME.json` for the log in `folder`. This does not update `records`: open the directory again to
+   * see it.
+   */
   async write(
     name: string,
     folder: string,
@@ -257,12 +269,15 @@ export class EpochDirectory {
     return this.#records.filter(({ cluster }) => follows(now.cluster, cluster));
   }
 
-  /** Whether the others have gone over to this definition without this member, and do not need it any more. */
+  /** Whether the other members have switched to this definition without this member, and no longer need it. */
   hasLeft({ digest }: ClusterDefinition): boolean {
     return this.#left === toHex(digest);
   }
 
-  /** Notes that durably: after a restart nobody tells this member. @throws QuorumcastError ERR_STORAGE_FAILED */
+  /**
+   * Records durably that this member has left, because no peer would tell it again after a restart.
+   * @throws QuorumcastError ERR_STORAGE_FAILED
+   */
   async leave({ digest }: ClusterDefinition): Promise<void> {
     this.#left = toHex(digest);
     await this.#write(LEFT, this.#left);
@@ -299,7 +314,10 @@ function epochOf(name: string): number {
   return Number(NAME.exec(name)?.[1]);
 }
 
-/** The name of the file and folder of a definition, after so many others for the same epoch. */
+/**
+ * The name of the file and folder for a definition. `earlier` is the number of definitions already stored for the same
+ * epoch.
+ */
 function nameOf(epoch: number, earlier: number): string {
   return `epoch-${epoch}${earlier === 0 ? '' : `-${earlier}`}`;
 }

@@ -6,7 +6,7 @@ import { type ClusterDefinition, notAMember } from '../membership/cluster/index.
 import { aboutKey, Identity, loadIdentity } from '../membership/identity/index.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 
-/** Suffix of the key file for the next epoch, which is next to the present one. */
+/** Appended to the path of the present key file to get that of the next epoch's key. */
 const NEXT = '.next';
 
 /** The keys that a node may use: the present one, and that for the next epoch. */

@@ -50,19 +50,22 @@ import { chainIn, RecordSync } from './record/record-sync.ts';
 import { alreadySwitchingError, givenUpError, notUpgraded } from './refusals.ts';
 import { Governance } from './votes/index.ts';
 
-/** Interval of checks during a change. */
+/** How often the progress of a change is checked. */
 const POLL_MS = 50;
 /** How long a node that has delivered everything waits for the others on its old links; also the delay after an error. */
 const WAIT_MS = 2_000;
-/** How long it then waits on the links of the next epoch: as long as others may pause between two attempts to connect. */
+/**
+ * How long the node then stays on the links of the next epoch. This covers the longest pause between a peer's attempts
+ * to connect.
+ */
 const BOOTSTRAP_MS = 6_000;
-/** How long it stays on the old links if it has delivered everything by a definition that another one has replaced. */
+/** Replaces `WAIT_MS` if the node has delivered everything only for a definition that a later one has superseded. */
 const SUPERSEDED_WAIT_MS = 10_000;
 
-/** Entries of evidence from past epochs that stay in memory. */
+/** The most entries of evidence from past epochs that are kept in memory. */
 const PAST_EVIDENCE_MAX = 1_024;
 
-/** Refusals by members that have already switched. */
+/** The reasons with which a peer that has already switched refuses a link. */
 const SWITCHED_REASONS: ReadonlySet<string | undefined> = new Set(['wrong-epoch', 'not-a-member']);
 
 /** Options of `EpochManager`. */
@@ -70,22 +73,33 @@ export interface EpochManagerOptions {
   readonly options: NodeOptions;
   readonly internals: NodeInternals;
   readonly keys: EpochKeys;
-  /** The recorded epochs; undefined without a data directory. */
+  /** The epochs stored in the data directory; undefined without one. */
   readonly directory: EpochDirectory | undefined;
-  /** The logs of its past epochs; undefined without one, too. */
+  /** The logs of past epochs; undefined without a data directory. */
   readonly pastLogs: PastLogStore | undefined;
   /** Called with the epoch that is about to begin here, or continues after a failed change. */
   readonly onEpoch?: ((cluster: ClusterDefinition) => void) | undefined;
 }
 
-/** Takes a node from epoch to epoch. */
+/**
+ * Moves a node from one epoch (one cluster definition) to the next. It also owns the parts that outlive an epoch: the
+ * votes, the history server and the synchronisation of the record.
+ *
+ * At startup, `startNode` calls `begin` for the present epoch, `startTransition` for each change that a restart
+ * interrupted, and then `ready`. A change starts with `accept`, which stores the next definition and ends this member's
+ * stream. A timer then runs `#step` until all correct members have delivered the whole epoch, and `#switch` begins the
+ * next one. Shutdown is `stop`, then `close`.
+ *
+ * A definition is durable before this member ends its stream for it. A pending definition is replaced only by one that
+ * gives up more members, and by none once the switch has started. New broadcasts wait during a change (see `barred`).
+ */
 export class EpochManager implements Epochs<ClusterDefinition> {
   /** Represents the node while it waits for its first epoch to begin. */
   joining: JoiningNode | undefined;
   /** Undefined until the cluster has an order. */
   recordSync: RecordSync | undefined;
   readonly #makeRecordSync: () => RecordSync;
-  /** The members whose last link showed a release that refuses a change of limits. */
+  /** The members that, judging by their last link, run a release that refuses a change of limits. */
   readonly #outdated = new Set<string>();
   readonly votes: Governance;
   readonly #node: ClusterNode;
@@ -110,7 +124,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   #bootstrapAttempts = 0;
   #waitingSinceMs = 0;
   readonly #drained = new Set<EpochTransition>();
-  /** Whether this process has said that this member left. */
+  /** Whether this process has already logged that this member left the cluster. */
   #hasLeft = false;
   /** Whether a switch is in progress: then no other one can begin. */
   #isSwitching = false;
@@ -264,13 +278,13 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     return { list, total: list.reduce((sum, { count }) => sum + count, this.#forgottenEvidence) };
   }
 
-  /** Reads the proofs of an epoch that ended before this start. */
+  /** Loads the stored evidence of an epoch that ended before this process started. */
   async loadPastEvidence(cluster: ClusterDefinition): Promise<void> {
     const evidence = await this.#evidenceOf(cluster, new PayloadHasher(nativeSha256, cluster.digest));
     this.#keepEvidence(evidence.list());
   }
 
-  /** A faulty member can add to the list in every epoch, so the oldest entries go. */
+  /** Drops the oldest entries beyond the limit, because a faulty member can cause new ones in every epoch. */
   #keepEvidence(entries: readonly Evidence[]): void {
     this.#pastEvidence.push(...entries);
     for (const { count } of this.#pastEvidence.splice(0, this.#pastEvidence.length - PAST_EVIDENCE_MAX))
@@ -302,8 +316,8 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   /**
-   * The epoch from which this member is absent; undefined if it stays. `over`: no peer needs this member any more, because
-   * the others have delivered everything, or f+1 of them have switched.
+   * The first epoch without this member; undefined if the member stays. `over` is true when no peer needs this member
+   * any more: the others have delivered everything, or f+1 of them have switched.
    */
   get left(): { readonly epoch: number; readonly over: boolean } | undefined {
     const transition = this.#transition;
@@ -333,7 +347,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     };
   }
 
-  /** Names the members that the change needs, and whose release refuses it. */
+  /** Returns an error if the change needs members whose release would refuse it. */
   #refusalOf(next: ClusterDefinition): QuorumcastError | undefined {
     const names = this.#cluster.members
       .map(({ name }) => name)
@@ -415,7 +429,8 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   /**
-   * Starts the change to `next`. `handed`: whether an operator gave it to this node, and not a peer.
+   * Starts the change to `next`. `handed` is true if the definition comes from this node's operator, and false if it
+   * comes from a peer or a vote.
    * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CLUSTER_UNSIGNED, ERR_NOT_A_MEMBER, ERR_USAGE
    */
   async accept(next: ClusterDefinition, handed = true): Promise<void> {
@@ -460,19 +475,19 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     }
   }
 
-  /** The present epoch is recorded: from here on the node can change to another one. */
+  /** Enables changes by peers and by votes. Call it once the present epoch is stored. */
   async ready(): Promise<void> {
     this.#exchange.ready();
     await this.votes.beginEpoch();
   }
 
   /**
-   * Starts the change to a recorded epoch, also after a restart. `last`: whether it gives up the most members of all that
-   * were accepted.
+   * Starts the change to a stored definition, or resumes it after a restart. `last` is true for the accepted definition
+   * that gives up the most members: only for that one does this member end its stream.
    */
   startTransition(record: EpochRecord, last = true): void {
     const { cluster } = record;
-    // While it was recorded, the node may have switched, or accepted a definition that gives up more members.
+    // While the definition was being stored, the node may have switched, or accepted one that gives up more members.
     const overtaken =
       this.#isSwitching || (this.#accepted !== undefined && supersedes(this.#accepted, cluster));
     if (this.#closing || overtaken || !follows(this.#cluster, cluster)) return;
@@ -481,7 +496,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     this.#transitions.push(transition);
     this.#node.releaseHeld();
     this.#waitingSinceMs = this.#nowMs();
-    // Uses the old links to send the definition to the others.
+    // Return to the old links at the next step, so that the other members receive this definition.
     if (this.#bootstrap !== undefined) this.#bootstrap.untilMs = 0;
     if (!last) return;
     const { epoch: next, shortDigest: digest, givenUp } = cluster;
@@ -492,8 +507,9 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   /**
-   * Adds a definition that was already replaced by a later one. This node never ends its stream for it. But others may have
-   * switched by it before they learned of the later one: if this node meets them there, it follows.
+   * Tracks a definition that a later one has already superseded. This node never ends its stream for it. But other
+   * members may have switched by it before they learned of the later one, and this node follows them if it meets them
+   * in that epoch.
    */
   #addReplaced(record: EpochRecord): void {
     const at = this.#transitions.findIndex(({ next }) => supersedes(next.cluster, record.cluster));
@@ -554,7 +570,8 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       for (const [sender, boundary] of boundaries ?? [])
         node.driver.call(() => (transition === this.#transition ? node.member.settle(sender, boundary) : []));
       if (this.#drained.has(transition) || !transition.drained(node)) continue;
-      // Informs the others. The time that they get starts here.
+      // Restart the wait, so that the peers have time to learn over the old links that this node has delivered
+      // everything.
       this.#drained.add(transition);
       this.#waitingSinceMs = this.#nowMs();
       this.#logger?.info('epoch.drained', { next: transition.next.cluster.epoch });
@@ -565,7 +582,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     else await this.#alternateLinks(waited);
   }
 
-  /** This member runs on only for readers of what it delivered. */
+  /** Records that this member has left the cluster. The node keeps running only so that its deliveries can be read. */
   async #leave(next: ClusterDefinition): Promise<void> {
     if (this.#hasLeft) return;
     this.#hasLeft = true;
@@ -578,8 +595,8 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   /**
-   * Members that have switched can only be reached on links of the next epoch, and the others only on the old ones:
-   * alternates between both.
+   * Alternates between the old links and those of the next epoch. Members that have switched are reachable only on the
+   * new links, and the others only on the old ones.
    */
   async #alternateLinks(waited: number): Promise<void> {
     const last = this.#transition;
@@ -622,14 +639,14 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     });
   }
 
-  /** Every correct member has delivered the whole epoch: begins the next one. */
+  /** Begins the next epoch. Called once every correct member has delivered the whole present one. */
   async #switch({ next }: EpochTransition): Promise<void> {
     const { cluster, identity } = next;
     const node = this.#current;
     const self = cluster.memberNamed(node.name)?.id;
     // A member that leaves keeps running for peers that need it, until it is stopped.
     if (self === undefined) return;
-    // Accepts no other definition from here on: a member that has switched must not count for two.
+    // Accept no other definition from here on: a member that has switched must not be counted for two successors.
     this.#isSwitching = true;
     const key = await this.#options.keys.of(cluster);
     if (key === undefined) {
@@ -663,7 +680,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 }
 
-/** The beginning of a log for an epoch whose streams begin with these message numbers. */
+/** Returns the initial state of the log for an epoch whose streams begin with these message numbers. */
 export function firstLogStart(starts: readonly number[], self: NodeId, atMs: number): LogSummary {
   return {
     atMs,
@@ -680,7 +697,8 @@ export function firstLogStart(starts: readonly number[], self: NodeId, atMs: num
 }
 
 /**
- * The same for a node that took part in the previous epoch: delivery and message numbers continue, by the name of the sender.
+ * Like `firstLogStart`, for a node that took part in the previous epoch. Delivery numbers continue, and so do the
+ * message numbers of each sender, matched by name.
  */
 function nextLogStart(
   { member, store, definition: before }: RunningEpoch,

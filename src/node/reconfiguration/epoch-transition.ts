@@ -16,9 +16,9 @@ export interface TransitionView extends Pick<RunningEpoch, 'id' | 'peers'> {
 }
 
 /**
- * Finds the transition that this node has completed; undefined if none. Each transition gives up more members than the one
- * before. The last one is in force; a node that ended its stream for it completes an earlier one only if a correct member
- * did so before.
+ * Returns the transition by which this node can switch now; undefined if there is none. Each transition gives up more
+ * members than the one before it, and normally the last one counts. An earlier one is returned only if a correct member
+ * has already switched by it.
  */
 export function dueOf(
   transitions: readonly EpochTransition[],
@@ -26,22 +26,29 @@ export function dueOf(
 ): EpochTransition | undefined {
   const last = transitions.at(-1);
   if (last === undefined) return undefined;
-  // A member that switched before the last definition was accepted never ends its stream for that one. So it has no effect,
-  // and all follow the earlier one.
+  // A member that switched before the last definition was accepted never ends its stream for that definition. The last
+  // one then cannot complete, so all members follow the earlier one.
   const earlier = transitions.find(
     (transition) => transition !== last && transition.drained(node) && transition.hasBegunFor(last),
   );
   return earlier ?? (last.over(node) ? last : undefined);
 }
 
-/** One possible transition to the next epoch, and its progress at this node. */
+/**
+ * Tracks this node's progress towards one candidate definition of the next epoch. It only observes; `EpochManager`
+ * acts.
+ *
+ * Every remaining member ends its stream with an END message. From these ENDs, `boundaries` computes where the streams
+ * of given-up members are cut. `drained` becomes true when this node has delivered all streams to their ends, and
+ * `over` when no correct member needs it in the old epoch any more. A node switches only after `drained`.
+ */
 export class EpochTransition {
   readonly cluster: ClusterDefinition;
   readonly next: EpochRecord;
   readonly since: string;
-  /** Members that are given up. */
+  /** The members that the next definition gives up: the change does not wait for them. */
   readonly givenUp: readonly NodeId[];
-  /** All others. */
+  /** The members of the present epoch that are not given up. */
   readonly remaining: readonly NodeId[];
   /** Names of members that were met on links of the next epoch: they have delivered all of this one. */
   readonly met = new Set<string>();
@@ -59,8 +66,8 @@ export class EpochTransition {
   }
 
   /**
-   * A peer was connected on links of the next epoch, or sent messages there. A given-up member may join it under the same
-   * name.
+   * Records the peers that were connected on links of the next epoch (`present`), and those that sent messages there
+   * (`begun`). A given-up member may rejoin under the same name, so its name does not count for `begun`.
    */
   note(present: Iterable<string>, begun: Iterable<string>): void {
     for (const name of present) this.met.add(name);
@@ -72,7 +79,10 @@ export class EpochTransition {
     return id !== undefined && this.remaining.includes(id);
   }
 
-  /** Computes the boundaries once the ENDs of all remaining members are delivered here. Returns them once. */
+  /**
+   * Computes the boundaries when the ENDs of all remaining members have been delivered here. Only the call that
+   * computes them returns them.
+   */
   async boundaries(node: TransitionView): Promise<ReadonlyMap<NodeId, Boundary> | undefined> {
     if (this.#boundaries !== undefined || this.givenUp.length === 0) return undefined;
     const streams = node.member.streams();
@@ -82,7 +92,7 @@ export class EpochTransition {
       const at = this.#endOf(streams[id]);
       if (at === undefined) return undefined;
       const digest = node.store.entry(id, at)?.digest;
-      // Deliveries of the current turn reach the store later.
+      // The payload may be missing for now: deliveries of the engine's current step reach the store later.
       const end = digest && (await node.store.payload(digest));
       if (end === undefined) return undefined;
       ends.push(end);
@@ -127,8 +137,9 @@ export class EpochTransition {
   }
 
   /**
-   * Whether no correct member needs this node in the epoch any more, because all have delivered everything. A member begins
-   * the next epoch only when it knows that. So f+1 such members prove it, or fewer if some faulty ones are given up.
+   * Whether all correct members have delivered the whole epoch, so that none needs this node in it any more. A correct
+   * member begins the next epoch only when it knows this. So f+1 members that have begun also prove it, or fewer if
+   * faulty members are given up.
    */
   over(node: TransitionView): boolean {
     if (!this.drained(node)) return false;
@@ -137,8 +148,8 @@ export class EpochTransition {
   }
 
   /**
-   * Whether a correct member has begun the next epoch by this transition. `later`: the members that it gives up may be
-   * faulty.
+   * Whether a correct member has begun the next epoch by this transition. The members that `later` gives up are counted
+   * as faulty, so fewer witnesses are needed.
    */
   hasBegunFor(later: EpochTransition): boolean {
     const begun = later.remaining.filter((id) => this.begun.has(this.cluster.member(id).name));
@@ -174,7 +185,8 @@ export class EpochTransition {
     return this.cluster.members.map(({ id, name }) => {
       const bases = node.member.basesOf(id);
       const told = goals?.every((goal, sender) => (bases[sender] ?? 0) >= goal) === true;
-      // ENDs wait until all members have closed, so only a member that has not closed is to blame until then.
+      // Members send their ENDs only after all have closed their streams. Until then, only a member that has not closed
+      // is reported as missing.
       const isClosed = streams[id]?.ends.length === 0 && streams[id].holdsUpEnd === false;
       const ended = isClosed || this.#endOf(streams[id]) !== undefined;
       const drained =
@@ -234,7 +246,10 @@ export function reasonsOf(
   return reasons;
 }
 
-/** In every change ENDs are missing and links break for a moment. Only a member that was away before is named within this time. */
+/**
+ * Missing ENDs and broken links are normal for a moment in every change. Within this time they are reported only if a
+ * member was already away before the change.
+ */
 const USUAL_MS = 5_000;
 
 /** A connected member normally ends its stream immediately. After this time it is reported. */
@@ -262,6 +277,6 @@ function muteReason(
     givenUp.length + names.length <= f
       ? howToGiveUp(cluster, names, givenUp)
       : `no more than f = ${f} can be given up, so change with a pause, or recover a cluster that has a record: docs/operations.md`;
-  // Restarted with an empty directory it would be refused, since the others know its earlier log.
+  // A restart with an empty directory would be refused, because the other members know the member's earlier log.
   return `${names.join(', ')} did not follow the change: a node without a data directory cannot, and a restart does not help. Instead ${way}`;
 }

@@ -21,7 +21,7 @@ export interface EpochsOnDisk {
   readonly left: boolean;
   /** Size of the logs of earlier epochs, bytes. */
   readonly earlierBytes: number;
-  /** Whether those logs fall under retention if no setting says otherwise. */
+  /** Whether retention applies to those logs when the option `pastEpochs` is not set. */
   readonly dropsEarlier: boolean;
 }
 
@@ -55,18 +55,19 @@ export async function readEpochsOnDisk(dataDir: string): Promise<EpochsOnDisk> {
   return { present, next, left, earlierBytes, dropsEarlier: typeof index === 'object' && index.drops };
 }
 
-/** What a start begins with. */
+/** The definition and the key with which a member would start. */
 export interface StartingMember {
   /** The definition of the epoch in the data directory; the given one if there is none. */
   readonly cluster: ClusterDefinition;
   /** This member's key in that epoch. */
   readonly identity: Identity;
-  /** Whether it is new in a later epoch, which has perhaps not begun yet. */
+  /** Whether the member is new and has to join a later epoch, which may not have begun yet. */
   readonly joins: boolean;
 }
 
 /**
- * Determines what a start with this definition and this key file begins with, without changing anything.
+ * Determines the epoch and the key with which a member would start, given this definition and key file. Changes
+ * nothing.
  * @throws QuorumcastError ERR_IDENTITY, ERR_NOT_A_MEMBER
  */
 export async function startingMember(

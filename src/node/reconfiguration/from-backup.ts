@@ -17,13 +17,14 @@ interface Starting {
   readonly definition: ClusterDefinition;
   readonly name: string;
   readonly directory: EpochDirectory | undefined;
-  /** Whether it has no log yet. */
+  /** Whether the member has no log yet. */
   readonly isEmpty: boolean;
 }
 
 /**
- * Gives a member the states of its `fromBackup` before its first start, and in a recovered epoch also at a later one. The record is
- * read from there while it runs. @throws QuorumcastError ERR_CONFIG if the backup is damaged or of another cluster
+ * Loads the states of machines from the backup in the option `fromBackup`. This happens before a member's first start,
+ * and in a recovered epoch also at later starts. The running member reads the record from the same backup.
+ * @throws QuorumcastError ERR_CONFIG if the backup is damaged or of another cluster
  */
 export async function startFromBackup(
   options: NodeOptions,
@@ -59,7 +60,7 @@ export async function startFromBackup(
     if (machines.length > 0) logger?.info('backup.loaded', { dir, index: backup.end.index, machines });
   } catch (cause) {
     if (!(cause instanceof ProofError)) throw cause;
-    // A member that has begun needs its backup no more than any archive.
+    // For a member that already has a log the backup is only an archive, so a bad one does not prevent the start.
     if (!isEmpty) return logger?.warn('record.archive-unusable', { dir, message: cause.message });
     throw new QuorumcastError('ERR_CONFIG', `this member cannot start from ${dir}: ${cause.message}`, {
       hint:
@@ -71,7 +72,10 @@ export async function startFromBackup(
   }
 }
 
-/** With an empty log such a member would say other things than before, and a quorum of them would fork the record. */
+/**
+ * Refuses an empty member if the backup shows that it has already run in this epoch, or that the epoch is over. It
+ * could contradict its earlier messages, and a quorum of such members would fork the record.
+ */
 function refuseReturn(backup: Backup, { epoch }: ClusterDefinition, name: string): void {
   const last = backup.definition.epoch;
   if (last < epoch || (last === epoch && !backup.signers.some((signer) => signer.name === name))) return;

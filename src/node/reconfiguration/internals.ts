@@ -9,14 +9,14 @@ import type { LinkTimes } from '../transport/index.ts';
 /** A node of a cluster with a signed definition. */
 export type ClusterNode = Node<ClusterDefinition>;
 
-/** The time, the disk and the chance that the files of epochs are made with. */
+/** The clock, disk and random source. Simulations replace them. */
 export interface Host {
   readonly clock: NodeClock;
   readonly disk: Disk;
   readonly random: NodePlatform['random'];
 }
 
-/** This machine. */
+/** The real clock, disk and random source. */
 export const HOST: Host = { clock: CLOCK, disk: DISK, random: NODE_PLATFORM.random };
 
 /** Ports and hooks for the laboratory and the tests. They are not part of the public interface. */
@@ -28,7 +28,7 @@ export interface NodeInternals extends Omit<EpochHooks, 'recorder'>, Partial<Hos
   readonly linkTimes?: Partial<LinkTimes>;
   /** By member name: addresses to dial instead of the definition's. */
   readonly addressOverrides?: ReadonlyMap<string, readonly string[]>;
-  /** Replaces what follows from the option `retention`. */
+  /** Overrides the sizes that are derived from the option `retention`. */
   readonly sizes?: Pick<FileStoreOptions, 'retention' | 'segmentBytes'>;
   /** See `MemberOptions`. Default: whether the node has a data directory. */
   readonly defersEnds?: boolean;

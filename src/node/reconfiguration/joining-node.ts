@@ -15,8 +15,8 @@ export const JOIN_HINT =
   'this is normal until the others switch to this epoch; after that start members that are away, and if too few keep the beginning of the epoch, give this member up, and let it join the next one: docs/operations.md';
 
 /**
- * A member that does not know yet where the streams of its first epoch begin. It has no log, and does not take part in the
- * protocol.
+ * Stands in for the node while a new member joins, and answers status requests. Such a member has no log yet and takes
+ * no part in the protocol. All other calls fail with `refusal`.
  */
 export class JoiningNode implements StatusSource {
   readonly id: NodeId;
@@ -28,7 +28,10 @@ export class JoiningNode implements StatusSource {
   readonly #bounds: Pick<NodeStatus, 'storage' | 'memoryBoundBytes'>;
   readonly #download: () => readonly string[] | undefined;
 
-  /** `download` says what the member fetches once it knows where the streams begin. */
+  /**
+   * `download` describes what the member is still fetching; it returns undefined until the starts of the streams are
+   * known.
+   */
   constructor(
     definition: ClusterDefinition,
     id: NodeId,
@@ -65,7 +68,7 @@ export class JoiningNode implements StatusSource {
     return undefined;
   }
 
-  /** What it waits for, one sentence each. */
+  /** Describes what the member is waiting for, one sentence for each reason. */
   reasons(): readonly string[] {
     const download = this.#download();
     if (download !== undefined) return download;
@@ -80,7 +83,7 @@ export class JoiningNode implements StatusSource {
     if (dropped.length > 0) {
       reasons.push(`${dropped.join(', ')} dropped the beginning of epoch ${epoch} and cannot answer`);
     }
-    // Members that may still answer, or have.
+    // The number of members that have answered or still can.
     const left = committee.n - 1 - dropped.length;
     if (left < need) {
       reasons.push(
@@ -88,7 +91,7 @@ export class JoiningNode implements StatusSource {
       );
     }
     const away = this.peers().filter(({ connected }) => !connected);
-    // It dialled a member that knows its key only from the next epoch on.
+    // `not-a-member` means that the peer is still in the previous epoch, whose definition lacks this member's key.
     const why = ({ reason, reasonCode }: PeerView): string =>
       reasonCode === 'not-a-member' ? `has not begun epoch ${epoch} yet` : `is away: ${reason}`;
     return [...reasons, ...away.map((peer) => `${peer.name} ${why(peer)}`)];

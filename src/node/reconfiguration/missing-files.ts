@@ -1,5 +1,5 @@
-// An epoch that has begun has two parts in a data directory: its file `epoch-N.json`, and its log. These functions deal with the
-// loss of either, which a start would otherwise take for an epoch that has yet to begin.
+// An epoch that has begun has two parts in a data directory: its file `epoch-N.json`, and its log. These functions
+// detect the loss of either. Without them, a start would mistake such an epoch for one that has not begun.
 import { join } from 'node:path';
 import { bytesEqual } from '../../base/index.ts';
 import type { ClusterDefinition } from '../membership/cluster/index.ts';
@@ -25,7 +25,8 @@ export async function openAndRepair(
   const places = (await foldersWithoutFile(directory))
     .filter(({ epoch }) => epoch === given.epoch)
     .map(({ name }) => ({ name, folder: name }));
-  // The log of a member's first epoch lies in the directory itself. A founder writes that file after its log anyway.
+  // The log of a member's first epoch is in the directory itself. A founding member needs no repair: it writes that
+  // file after its log in any case.
   if (given.epoch < directory.oldest && (directory.records.length > 0 || given.previous !== undefined))
     places.push({ name: `epoch-${given.epoch}`, folder: '.' });
   for (const { name, folder } of places) {

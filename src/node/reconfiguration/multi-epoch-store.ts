@@ -23,8 +23,11 @@ export interface PastRetention {
 }
 
 /**
- * The logs of all epochs of a node as one store. Delivery numbers continue across epochs, messages are numbered by the name
- * of their sender, and records are written to the current epoch.
+ * Presents the logs of all epochs of a node as one `Store`, so that readers do not notice a change of epoch.
+ *
+ * The constructor takes the first log that the node runs, and `beginEpoch` each later one. Writes always go to the
+ * present epoch; reads of earlier deliveries go to `PastLogStore`. Delivery numbers and the positions of consumers
+ * continue across epochs. So do the message numbers of a sender, which is identified by name because its id may change.
  */
 export class MultiEpochStore implements Store {
   #store: Store;
@@ -71,7 +74,10 @@ export class MultiEpochStore implements Store {
     return previous !== undefined && row?.digest === toHex(previous) ? row : undefined;
   }
 
-  /** Consumers may have acknowledged messages, or been deleted, after the log of the present epoch was made. */
+  /**
+   * Copies the positions of consumers from the previous log. Consumers may have acknowledged messages, or been deleted,
+   * after the present log was created.
+   */
   #copyCursors(before: Store): void {
     const [wanted, present] = [before.consumers(), this.#store.consumers()];
     for (const consumer of new Set([...wanted.keys(), ...present.keys()])) {
@@ -96,7 +102,10 @@ export class MultiEpochStore implements Store {
     return this.#store.deliveredCount;
   }
 
-  /** From here on everything is kept: a later epoch can lack its beginning while earlier ones are whole. */
+  /**
+   * The first delivery from which all later ones are kept. A later epoch may have lost its beginning while earlier ones
+   * are complete.
+   */
   get firstNumber(): number {
     const first = this.#store.firstNumber;
     const joins = (this.#rows.at(-1)?.last ?? -1) >= first - 1;
@@ -114,7 +123,7 @@ export class MultiEpochStore implements Store {
   get gaps(): readonly Gap[] {
     const { gaps = [], lastGapId = 0 } = this.#pastLogs ?? {};
     if (lastGapId === 0) return this.#store.gaps;
-    // Members may have had other numbers.
+    // A sender may have had another id in a past epoch.
     const past = gaps.map(({ senderName, ...gap }) => {
       const sender = this.#cluster.memberNamed(senderName)?.id;
       return sender === undefined ? { ...gap, senderName } : { ...gap, sender };
@@ -173,7 +182,7 @@ export class MultiEpochStore implements Store {
     return (await this.#read(number, (store) => store.deliveries(number, 1)))[0];
   }
 
-  /** Reads from the log that has this delivery. That of a past epoch may be dropped meanwhile. */
+  /** Reads from the log that has this delivery. The log of a past epoch may be dropped during the read. */
   async #read(number: number, read: (store: Store) => Promise<StoredDelivery[]>): Promise<StoredDelivery[]> {
     const row = this.#rowOf(number);
     const epoch =
@@ -198,7 +207,10 @@ export class MultiEpochStore implements Store {
     return number > (rows.at(-1)?.last ?? 0) ? undefined : rows.find(({ last }) => number <= last);
   }
 
-  /** A delivery with the name of its sender, and the number that it has now. A member that left keeps its number. */
+  /**
+   * Adds the sender's name to a delivery, and translates its id to the present epoch. A member that has left keeps its
+   * old id.
+   */
   #asNow(delivery: StoredDelivery, cluster: ClusterDefinition): StoredDelivery {
     const { firstNumber, sender, instance, firstSeq, count, payload } = delivery;
     const senderName = cluster.member(sender).name;
@@ -226,7 +238,10 @@ export class MultiEpochStore implements Store {
       : () => pastLogs.open(row);
   }
 
-  /** The only past epoch whose log can have this message. A name that has left and returned is another sender. */
+  /**
+   * Returns the only past epoch whose log can have this message. A member that left and returned under the same name
+   * counts as a new sender.
+   */
   #rowWith(name: string, seq: number): PastRow | undefined {
     const rows = this.#rows;
     return rows[rows.findLastIndex((row) => (lastSeqIn(row, name) ?? 0) < seq) + 1];
@@ -291,7 +306,7 @@ export class MultiEpochStore implements Store {
     await this.#pastLogs?.tidy();
   }
 
-  /** How many of the oldest logs go now. Reports the consumers that hold back more. */
+  /** Returns how many of the oldest logs can be dropped now, and reports the consumers that prevent dropping more. */
   #due({ retention, nowMs, onNotice }: PastRetention): number {
     if (this.#awaitsNewMember) return 0;
     const { bytesOnDisk: bytes, deliveredCount } = this.#store;
@@ -314,7 +329,10 @@ export class MultiEpochStore implements Store {
     return drop;
   }
 
-  /** A member that joins asks where the previous epoch ended, and may download all earlier ones, before it begins its own log. */
+  /**
+   * Whether a new member may still be joining. Past logs are kept meanwhile: before it begins its own log, that member
+   * asks where the previous epoch ended, and may download all earlier ones.
+   */
   get #awaitsNewMember(): boolean {
     const [previous, store, { members, givenUp }] = [this.#previous, this.#store, this.#cluster];
     if (previous === undefined) return false;
@@ -339,7 +357,7 @@ export class MultiEpochStore implements Store {
     onNotice({ kind: 'epochs-dropped', upTo: gone.at(-1)?.last ?? 0, epoch: gone.at(-1)?.epoch ?? 0, bytes });
   }
 
-  /** Releases what the past epochs hold. The present log is closed by its member. */
+  /** Closes the logs of past epochs. The present log is closed by the running epoch. */
   async close(): Promise<void> {
     await this.#pastLogs?.close();
   }

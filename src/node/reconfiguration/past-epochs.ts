@@ -12,7 +12,10 @@ interface PastLog {
   readonly dir: string;
   readonly cluster: ClusterDefinition;
   readonly self: NodeId;
-  /** The number of its last delivery, according to the log of the next epoch; undefined if that no longer says it. */
+  /**
+   * The number of the last delivery, according to the log of the next epoch; undefined if that log no longer has this
+   * information.
+   */
   readonly lastNumber: number | undefined;
 }
 
@@ -60,7 +63,10 @@ export async function pastLogOf(
   return { dir, cluster, self, lastNumber: next && owner && (await deliveredBefore(next.dir, owner, disk)) };
 }
 
-/** Opens a log for reading. `isLocked`: the caller holds the data directory. @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED */
+/**
+ * Opens a log for reading. `isLocked` is true if the caller holds the lock of the data directory.
+ * @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED
+ */
 export async function openPast(log: PastLog, { disk, clock }: Host, isLocked = false): Promise<ClosedEpoch> {
   const { dir, cluster, self } = log;
   const { digest, committee } = cluster;
@@ -90,7 +96,10 @@ export async function checkPast(log: PastLog, onProgress: LogProgress): Promise<
     throwWithRemovalHint(endsEarly(log, delivered), dir, cluster);
 }
 
-/** A log that has lost its end looks like one whose process was killed, and no peer checks those of past epochs. */
+/**
+ * The error for a truncated log. Only the next epoch's log reveals this: by itself a truncated log resembles one whose
+ * process was killed, and peers do not check the logs of past epochs.
+ */
 function endsEarly({ dir, lastNumber }: PastLog, delivered: number): QuorumcastError {
   return new QuorumcastError(
     'ERR_STORAGE_CORRUPT',
@@ -98,7 +107,10 @@ function endsEarly({ dir, lastNumber }: PastLog, delivered: number): QuorumcastE
   );
 }
 
-/** A damaged log of the present epoch ends a member, but it can do without those before. */
+/**
+ * Rethrows the error. For a damaged log it adds a hint to remove the files: unlike the present log, a member can run
+ * without those of past epochs.
+ */
 function throwWithRemovalHint(error: unknown, dir: string, { epoch }: ClusterDefinition): never {
   if (!(error instanceof QuorumcastError) || error.code !== 'ERR_STORAGE_CORRUPT') throw error;
   throw new QuorumcastError(error.code, error.message, {

@@ -9,40 +9,42 @@ export const PAST_INDEX_FILE = 'past.json';
 const ROW_KEYS_MAX = 1_024;
 /** Keys of deleted logs are remembered up to this many bytes, as the log of one epoch does by default. */
 const LOOSE_KEYS_BYTES_MAX = 4_194_304;
-/** What a key takes besides its text. */
+/** The size of a key's entry in bytes, not counting the key itself. */
 const KEY_BYTES = 42;
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/));
-/** An idempotency key, the number of its message, and the digest of that. */
+/** Each entry holds an idempotency key, the number of its message, and the digest of that message. */
 const keys = v.array(v.tuple([v.string(), count, digest]));
 
 const row = v.strictObject({
   epoch: count,
   digest,
-  /** The first delivery that its log keeps, and the last one of the epoch. */
+  /** `first` is the first delivery that the log still has, `last` the last delivery of the epoch. */
   first: count,
   last: count,
   bytes: count,
   endedMs: v.number(),
-  /** By sender: its name, and the number of its last message by then. */
+  /** For each sender: its name, and the number of its last message at the end of the epoch. */
   senders: v.array(v.tuple([v.string(), count])),
   gaps: v.array(v.strictObject({ id: count, sender: count, fromSeq: count, toSeq: count, before: count })),
-  /** Absent if they are too many. */
+  /** Absent if the epoch has more than `ROW_KEYS_MAX` keys. */
   keys: v.optional(keys),
 });
 
 const index = v.strictObject({
-  /** Whether the logs of past epochs fall under retention if no setting says so. Earlier releases kept them. */
+  /**
+   * Whether retention applies to past logs when the option `pastEpochs` is not set. Earlier releases kept these logs.
+   */
   drops: v.boolean(),
-  /** The file accounts for all epochs up to this one. */
+  /** The index covers all epochs up to this one. */
   through: count,
   rows: v.array(row),
-  /** The epochs whose logs are given up, and may not be deleted yet. */
+  /** The epochs whose logs have been dropped, but whose files may still exist. */
   deleting: v.array(count),
   /** The newest keys of deleted logs, oldest first. */
   keys,
-  /** The newest epochs with proofs against members. */
+  /** The newest epochs that have stored evidence against a member. */
   proofs: v.array(count),
   /** The addresses that this member has had. */
   addresses: v.array(v.string()),
@@ -93,7 +95,7 @@ export function writePastIndex(files: Files, contents: PastIndex): Promise<void>
   return files.write(PAST_INDEX_FILE, checksummedJson({ quorumcast: 'past', version: 1, text }));
 }
 
-/** Describes a log. `nowMs` stands for its end if it does not tell when that was. */
+/** Builds the index row of a log. `nowMs` is used as the end time if the log does not record one. */
 export function rowOf(closed: ClosedEpoch, nowMs: number): PastRow {
   const { store, cluster } = closed;
   const isFew = (store.keys?.().size ?? 0) <= ROW_KEYS_MAX;
@@ -121,7 +123,7 @@ export function keysOf({ store }: ClosedEpoch): PastIndex['keys'] {
   return Array.from(store.keys?.() ?? [], ([key, used]) => [key, used.seq, toHex(used.digest)]);
 }
 
-/** The newest of these keys, as many as are remembered without their messages. */
+/** Returns the newest of these keys, up to `LOOSE_KEYS_BYTES_MAX`. */
 export function newestKeys(all: PastIndex['keys']): PastIndex['keys'] {
   let bytes = 0;
   const tooOld = all.findLastIndex(([key]) => {
@@ -136,11 +138,11 @@ export function lastSeqIn({ senders }: PastRow, name: string): number | undefine
   return senders.find(([sender]) => sender === name)?.[1];
 }
 
-/** The log of the present epoch, and who needs earlier deliveries. */
+/** The size of the present epoch's log, and the positions of the readers that still need earlier deliveries. */
 export interface PresentLog {
   readonly bytes: number;
   readonly deliveredCount: number;
-  /** Reading across epochs begins here. */
+  /** The first delivery from which all later ones can be read, across epochs. */
   readonly firstNumber: number;
   /** The lowest position of a named consumer. */
   readonly acknowledged: number;
@@ -149,8 +151,9 @@ export interface PresentLog {
 }
 
 /**
- * How many of the oldest logs go, and how many more would if no consumer held them back. A log goes as a whole, so only once all of
- * it is beyond retention: the later logs alone are large enough, or one of them has lost its beginning.
+ * Returns how many of the oldest logs can be dropped, and how many more could be if no consumer needed them. A log is
+ * dropped as a whole, so all of it must be beyond retention: by size, count or age, or because a later log has already
+ * lost its beginning.
  */
 export function planPastDrop(
   rows: readonly PastRow[],

@@ -23,23 +23,32 @@ import {
   writePastIndex,
 } from './past-index.ts';
 
-/** The logs of so many epochs before the present one are always in memory, and are checked at each start. */
+/** The number of most recent past logs that always stay in memory and are checked at each start. */
 const RECENT_LOGS = 2;
-/** An older log leaves memory when nobody has read it for this long. */
+/** An older log is evicted from memory after this long without a read. */
 const IDLE_MS = 120_000;
-/** Short logs are quickly read again, so only a few stay. Long ones do stay, or two readers would make the node read them in turn. */
+/**
+ * The most short logs that are cached; they are quick to reload. Long logs have no such limit, or two readers could
+ * make the node reload them alternately.
+ */
 const SHORT_LOGS_MAX = 4;
 export const SHORT_LOG_BYTES = 8_388_608;
-/** The node shows the proofs of so many older epochs. The files of the others stay. */
+/** The number of older epochs whose evidence the node shows. The evidence of the others stays on disk. */
 const PROOF_EPOCHS_MAX = 16;
 const ADDRESSES_MAX = 64;
 
-/** A gap in a past epoch, where its sender had this name. */
+/** A gap in a past epoch, with the name that its sender had in that epoch. */
 type PastGap = Gap & { readonly senderName: string };
 
 /**
- * The logs of the past epochs of a data directory. All but the newest are known only by their rows in `past.json`, and are read when
- * somebody asks for their messages. None holds a file open.
+ * Gives read access to the logs of past epochs, and deletes them under retention. The newest logs stay in memory. Older
+ * ones are described by a row in the index file `past.json`, and are loaded on demand.
+ *
+ * Call `load` first, and `begin` once the node has begun its epoch. After that, `add` takes the log of each epoch that
+ * ends, `open` reads a log, `drop` and `tidy` delete logs, and `close` releases the data directory.
+ *
+ * Loading a log and deleting one never overlap. The files of a log are deleted only after the index that lists the
+ * deletion is durable. A past log keeps a file open only during a read.
  */
 export class PastLogStore {
   /** The name of this member. */
@@ -48,25 +57,31 @@ export class PastLogStore {
   readonly #logger: Logger | undefined;
   readonly #files: Files;
   #history: EpochDirectory | undefined;
-  /** Its rows are those of all logs, oldest first. The file lacks those after `through`. */
+  /** The index with rows for all logs, oldest first. Rows after `through` are not written to the file. */
   #index: PastIndex = { ...NO_PAST_INDEX, rows: [] };
   #isSaved = true;
-  /** By epoch: the logs that are in memory. Those that may leave it have the time of their last use, the oldest first. */
+  /**
+   * The logs in memory, by epoch. Resident logs are not evicted when idle. Cached ones are, and are ordered by last
+   * use, oldest first.
+   */
   readonly #resident = new Map<number, ClosedEpoch>();
   readonly #cached = new Map<number, ClosedEpoch & { readonly usedMs: number }>();
   #keys = new Map<string, readonly [string, number, string]>();
   #lastDefinition: ClusterDefinition | undefined;
-  /** The log of the first epoch locks the data directory while it is written. Afterwards this does. */
+  /**
+   * The lock on the data directory. The log of the first epoch holds that lock while it is written; after that this
+   * class does.
+   */
   #lock: HeldDirectory | undefined;
   /** Reading a log and deleting one never overlap. */
   #queue: Promise<unknown> = Promise.resolve();
   #isClosed = false;
   #wantsLock = false;
-  /** The gaps of all these logs, and the highest number that one has had. */
+  /** The gaps of all past logs. `lastGapId` is the highest id that any of them has had. */
   gaps: readonly PastGap[] = [];
   lastGapId = 0;
   bytes = 0;
-  /** From this delivery on the logs have everything up to the end of the last one. */
+  /** The first delivery from which the past logs are complete up to the end of the newest one. */
   firstNumber = 1;
 
   constructor(directory: EpochDirectory, member: string, logger: Logger | undefined) {
@@ -80,7 +95,7 @@ export class PastLogStore {
     return this.#index.rows;
   }
 
-  /** Whether this data directory was begun by a release that drops past epochs. */
+  /** Whether retention applies to past logs by default. False for a data directory that an earlier release created. */
   get drops(): boolean {
     return this.#index.drops;
   }
@@ -90,7 +105,7 @@ export class PastLogStore {
     return this.#index.addresses;
   }
 
-  /** The past epochs whose proofs the node shows. */
+  /** The past epochs whose evidence the node shows. */
   get withProofs(): readonly ClusterDefinition[] {
     const { proofs, through, rows } = this.#index;
     const epochs = [...proofs, ...rows.flatMap(({ epoch }) => (epoch > through ? epoch : []))];
@@ -98,7 +113,8 @@ export class PastLogStore {
   }
 
   /**
-   * Finds the logs before the epoch `now`, and reads those that the index does not describe. `downloaded` are read already.
+   * Finds the logs of the epochs before `now`, and reads those that the index does not describe. The logs in
+   * `downloaded` are already in memory.
    * @throws QuorumcastError ERR_STORAGE_CORRUPT, ERR_DATA_DIR, ERR_DATA_DIR_LOCKED
    */
   async load(
@@ -154,14 +170,17 @@ export class PastLogStore {
     return found;
   }
 
-  /** The node has begun its epoch, and holds the data directory: the index may be written. `isNew`: it had no log before. */
+  /**
+   * Starts to maintain the index. Call it once the node has begun its epoch and holds the lock of the data directory.
+   * `isNew` is true if the node had no log before.
+   */
   begin(isNew: boolean): Promise<void> {
-    // Whoever downloads the history wants to keep it.
+    // A new member that has downloaded the history presumably wants to keep it.
     if (isNew && this.rows.length === 0) this.#change({ drops: true });
     return this.tidy();
   }
 
-  /** An epoch has ended here. */
+  /** Takes over the log of an epoch that has just ended at this node. */
   add(closed: ClosedEpoch): void {
     this.#add(closed);
     this.#derive();
@@ -171,7 +190,7 @@ export class PastLogStore {
   }
 
   #add(closed: ClosedEpoch): void {
-    // The store would keep the member of its epoch in memory.
+    // Replace the callback: it refers to the ended epoch's `Member`, which could otherwise not be garbage-collected.
     closed.store.holdBack(() => 0);
     this.#resident.set(closed.cluster.epoch, closed);
     this.#push(rowOf(closed, this.#directory.host.clock.wallMs()));
@@ -193,7 +212,7 @@ export class PastLogStore {
     this.#isSaved = false;
   }
 
-  /** Computes what follows from the rows. */
+  /** Recomputes the fields that are derived from the rows. */
   #derive(): void {
     const { rows, keys } = this.#index;
     this.bytes = rows.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -204,7 +223,7 @@ export class PastLogStore {
     this.#keys = new Map(all.map((used) => [used[0], used]));
   }
 
-  /** Takes all logs but the newest out of memory. */
+  /** Indexes the logs older than `RECENT_LOGS` and unloads them, except those with too many keys for the index. */
   async #unloadOld(): Promise<void> {
     const older = this.rows.slice(0, -RECENT_LOGS);
     for (const row of older.filter(({ epoch }) => this.#resident.has(epoch))) {
@@ -214,7 +233,7 @@ export class PastLogStore {
     }
   }
 
-  /** Notes what a start needs to know about an epoch, so that it need not look at it again. */
+  /** Adds to the index what a start needs to know about an epoch, so that later starts need not read its files. */
   async #addToIndex({ epoch }: PastRow): Promise<void> {
     const proofs = new Set(this.#index.proofs);
     const addresses = new Set(this.addresses);
@@ -230,7 +249,10 @@ export class PastLogStore {
     });
   }
 
-  /** Lets idle logs leave memory, saves the index, and finishes deletions. Never rejects: the next call tries again. */
+  /**
+   * Evicts idle logs from memory, saves the index, and finishes deletions. Never rejects: the next call retries what
+   * has failed.
+   */
   tidy(): Promise<void> {
     const { dir, host } = this.#directory;
     for (const [epoch, { usedMs }] of this.#cached)
@@ -259,14 +281,14 @@ export class PastLogStore {
   }
 
   /**
-   * Gives up the oldest logs, as many as `count` returns at that moment. `tidy` deletes their files, once the index is durable that
-   * has their keys and names them: after a crash the next start finishes that.
+   * Drops the oldest `count()` logs from the index. `tidy` deletes their files later, after it has saved the index with
+   * their idempotency keys and the list of pending deletions. After a crash the next start finishes these deletions.
    */
   drop(count: () => number, onDropped: (rows: readonly PastRow[]) => void): Promise<void> {
     return this.#attempt(async () => {
       const due = this.rows.slice(0, count());
       for (const row of due) if (row.epoch > this.#index.through) await this.#addToIndex(row);
-      // A consumer or a machine may have come meanwhile.
+      // Count again: a consumer or a state machine that needs these logs may have started in the meantime.
       const gone = due.slice(0, count());
       if (gone.length === 0) return;
       const keys = gone.flatMap((row) => {
@@ -315,7 +337,7 @@ export class PastLogStore {
     return closed;
   }
 
-  /** A closed store opens a file only while it reads from it. */
+  /** Loads a log and closes its store. A closed store can still be read, and opens a file only for each read. */
   async #read(epoch: number): Promise<ClosedEpoch | undefined> {
     const record = await this.#recordOf(epoch);
     if (record === undefined) return undefined;
@@ -357,7 +379,7 @@ export class PastLogStore {
     return this.#lastDefinition;
   }
 
-  /** This member's message under an idempotency key. */
+  /** Finds the message that this member sent with this idempotency key in a past epoch. */
   keyOf(key: string): ReturnType<Store['keyOf']> {
     const used = this.#keys.get(key);
     const digest = used && asDigest(fromHex(used[2]) ?? new Uint8Array(0));

@@ -1,4 +1,5 @@
-// What a member of a recovered epoch takes from the source of the recovery: docs/protocols/epochs.md, "Recovery".
+// Restores a member of a recovered epoch from the backup that the recovery was made from (its source):
+// docs/protocols/epochs.md, "Recovery".
 import { bytesEqual, fromHex, toBase64 } from '../../base/index.ts';
 import {
   canonicalDocument,
@@ -23,8 +24,9 @@ import type { EpochDirectory } from './epoch-directory.ts';
 import { chainIn } from './record/record-sync.ts';
 
 /**
- * Takes what the definition names and this member lacks, and returns the machines that got their state. It may follow a start without
- * the source, and can be repeated after a crash. @throws ProofError if this is not the source; QuorumcastError
+ * Restores whatever the recovered definition names and this member lacks, and returns the names of the machines whose
+ * state was restored. It is safe to call after a start without the source, and to repeat after a crash.
+ * @throws ProofError if this is not the source; QuorumcastError
  */
 export async function takeSource(
   backup: Backup,
@@ -63,13 +65,19 @@ export async function takeSource(
   return taken;
 }
 
-/** The note of a state is stored with it, so all of it must be what the members have signed. */
+/**
+ * Whether the recovery names exactly this state. The state's metadata is stored with it, so every field must match what
+ * the members have signed.
+ */
 function isNamed({ machine, index, root, log, seal }: BackupState, { machines }: Recovery): boolean {
   const found = { name: machine, index, root: toBase64(fromHex(root) as Uint8Array), log, seal };
   return machines.some((named) => canonicalDocument(named) === canonicalDocument(found));
 }
 
-/** Peers blame a member that passes on a wrong signature, so only right ones are kept. As from peers, an end takes f+1 of them. */
+/**
+ * Stores the definitions and handovers of the backup. Only valid signatures are kept, because peers blame a member that
+ * passes on an invalid one. A handover needs f+1 of them, as it does when it comes from peers.
+ */
 async function takeChain(links: Backup['links'], directory: EpochDirectory): Promise<void> {
   const chain = chainIn(directory, undefined);
   for (const [at, link] of links.entries()) {

@@ -42,7 +42,8 @@ export function alreadyJoined(
 }
 
 /**
- * Only a member with a data directory learns where the streams of a later epoch begin. Any other would number messages from 1.
+ * Refuses to start in a later epoch without a data directory. Only a member with one learns where the streams begin;
+ * any other would number messages from 1.
  * @throws QuorumcastError ERR_DATA_DIR
  */
 export function refuseJoiningInMemory({ epoch, previous }: ClusterDefinition, dataDir: string | false): void {
@@ -56,7 +57,7 @@ export function refuseJoiningInMemory({ epoch, previous }: ClusterDefinition, da
   );
 }
 
-/** The error for a recovered definition and the data directory of another one. */
+/** The error for starting a recovered definition with the data directory of another definition. */
 export function usedBeforeRecovery(
   dir: string,
   found: ClusterDefinition,
@@ -71,7 +72,7 @@ export function usedBeforeRecovery(
   );
 }
 
-/** The error for a member that may not read earlier epochs. `folder`: of its download. */
+/** The error for a member that may not read earlier epochs. `folder` holds its download. */
 export function refusedError(
   { committee }: ClusterDefinition,
   names: readonly string[],

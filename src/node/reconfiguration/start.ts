@@ -37,9 +37,9 @@ import type { Governance } from './votes/index.ts';
 
 /** Interval of requests while a member joins. */
 const ASK_MS = 500;
-/** Requests without enough answers before a warning: one minute. */
+/** The number of unsuccessful requests before a warning is logged; they take one minute. */
 const ASKS_TO_WARN = 120;
-/** Interval of looks at whether the handover has arrived. */
+/** How often a joining member checks whether the handover has arrived. */
 const HANDOVER_POLL_MS = 50;
 /** How long a member waits for a handover that some of its peers cannot sign. */
 const HANDOVER_PATIENCE_MS = 5_000;
@@ -158,7 +158,7 @@ export async function startNode(
   }
 }
 
-/** The ports of this machine, except those that `internals` replaces. */
+/** Builds the real ports (clock, links, storage), except those that `internals` replaces. */
 function portsOf(
   options: NodeOptions,
   internals: NodeInternals,
@@ -211,7 +211,11 @@ function portsOf(
   };
 }
 
-/** @throws QuorumcastError ERR_DATA_DIR, or ERR_DATA_DIR_LOCKED if that member is running, which says more */
+/**
+ * Refuses the data directory of another member. If that member is running, the lock error is thrown because it is more
+ * informative.
+ * @throws QuorumcastError ERR_DATA_DIR, or ERR_DATA_DIR_LOCKED if that member is running, which says more
+ */
 async function refuseOtherMember(directory: EpochDirectory): Promise<void> {
   const error = await directory.otherMember();
   if (error === undefined) return;
@@ -227,9 +231,9 @@ function refuseAborted(signal: AbortSignal | undefined): void {
 interface StartPoint {
   readonly past: readonly EpochRecord[];
   readonly now: Pick<EpochRecord, 'cluster' | 'dir'>;
-  /** Each gives up more members than the one before. The last one counts. */
+  /** The candidates for the next epoch. Each gives up more members than the one before it, and the last one counts. */
   readonly next: readonly EpochRecord[];
-  /** Whether it must join: it has no log, and the epoch is not the first. */
+  /** Whether the member must join: it has no log, and the epoch is not the first. */
   readonly joins: boolean;
 }
 
@@ -336,7 +340,8 @@ async function join(parts: Joining): Promise<void> {
         logger?.warn('epoch.not-joined', { reasons: lacking, hint: 'start the members that are away' });
       await pause(host.clock, HANDOVER_POLL_MS);
     }
-    // Cursors name the last recovery. The wait has a limit, since nobody may have the old definitions.
+    // Cursors contain the id of the last recovery, so wait for the definitions that may show one. The wait is limited,
+    // because no peer may have them any more.
     for (
       let waitedMs = 0;
       recordSync?.mayLackRecovery && waitedMs < HANDOVER_PATIENCE_MS;
@@ -368,7 +373,10 @@ async function join(parts: Joining): Promise<void> {
   await manager.begin(cluster, { log, joined: true });
 }
 
-/** A recovered definition says where streams, order and record begin, so its members need nobody to begin. */
+/**
+ * Begins a recovered epoch without asking peers: its definition states where the streams, the order and the record
+ * begin.
+ */
 async function beginRecovered(
   parts: Pick<Joining, 'manager' | 'directory' | 'cluster' | 'keys'>,
 ): Promise<void> {
@@ -391,8 +399,9 @@ const LACKING = {
 };
 
 /**
- * Members that switched under an earlier release have signed no handover, and have no record. If they leave too few that can tell,
- * the member begins, and learns its place in the order from the marks and checkpoints of its peers.
+ * Whether a joining member may begin without the handover. Members that switched under an earlier release have signed
+ * none, and have no record. If too few others can supply it, the member begins anyway, and learns its position in the
+ * order from the marks and checkpoints of its peers.
  */
 function mayLearnLater(
   cluster: ClusterDefinition,

@@ -1,4 +1,4 @@
-// Reads the data directory of a member that does not run, for a backup. It needs no key, and says nothing to anybody.
+// Reads the data directory of a stopped member as the source of a backup. This needs no key and no network.
 import { encodeUtf8 } from '../../base/index.ts';
 import { deliveredMessages } from '../../codec/index.ts';
 import { OrderedStore } from '../../engine/index.ts';
@@ -41,7 +41,10 @@ const PAGE_BYTES = 4_194_304;
 
 type Closer = () => Promise<void>;
 
-/** Holds the directory until it is closed. @throws QuorumcastError ERR_DATA_DIR, ERR_DATA_DIR_LOCKED, ERR_STORAGE_CORRUPT */
+/**
+ * Opens the data directory, and keeps it locked until the returned source is closed.
+ * @throws QuorumcastError ERR_DATA_DIR, ERR_DATA_DIR_LOCKED, ERR_STORAGE_CORRUPT
+ */
 export async function openStoppedMember(dir: string, host: Host = HOST): Promise<BackupSource> {
   const closers: Closer[] = [];
   const close = async (): Promise<void> => {
@@ -108,7 +111,7 @@ async function openRecordFiles(
   if (diverged !== undefined) throw unusable(directory.dir, 'is of a member whose record has diverged');
   if (certified === undefined || before === undefined)
     throw unusable(directory.dir, 'has no checkpoint: a member saves the first one within ten seconds');
-  // The record is saved less often than the states.
+  // The record is saved less often than the states, so add its missing entries from the order.
   while (before + log.size + 1 >= first && before + log.size < order.deliveredCount) {
     const next = before + log.size + 1;
     const page = await order.deliveries(next, PAGE_MESSAGES, PAGE_BYTES);
@@ -152,7 +155,7 @@ function epochFiles(directory: EpochDirectory, cluster: ClusterDefinition): Map<
   return texts;
 }
 
-/** The index from which retention has kept all messages. The order's file may still name earlier ones. */
+/** Returns the index from which retention has kept all messages. The order's file may still list earlier ones. */
 async function firstKept(order: OrderedStore): Promise<number> {
   const isKept = async (index: number): Promise<boolean> =>
     (await order.deliveryAt(index).catch(ifLacking)) !== undefined;
@@ -221,7 +224,7 @@ function machineIn(
   };
 }
 
-/** A Merkle log repairs and extends its files. Here those changes stay in memory. */
+/** Opens a Merkle log without changing its files: its repairs and appends go to copies in memory. */
 async function openLog({ dir, host }: EpochDirectory, name: string): Promise<MerkleLog> {
   const stored = new DiskFolder(dir, name, host.disk);
   const copies = new MemoryFolder(stored.path);

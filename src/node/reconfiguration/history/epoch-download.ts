@@ -142,7 +142,7 @@ export async function downloadPayloads(
   });
   for await (const piece of pieces) {
     const coming = fetchPiece(piece, epoch, check, context);
-    // It is awaited later. If an earlier request fails, its rejection is ignored.
+    // The promise is awaited later. This handler avoids an unhandled rejection if an earlier request fails first.
     coming.catch(() => undefined);
     underWay.push({ piece, coming });
     if (underWay.length >= PIECES_MAX) await writeFirst();
@@ -151,7 +151,7 @@ export async function downloadPayloads(
 }
 
 interface Fetched {
-  /** Of instances with messages. */
+  /** The payloads of the instances that have application messages. */
   readonly payloads: readonly Uint8Array[];
   /** Undefined if nothing had to be requested. */
   readonly from: NodeId | undefined;
@@ -195,7 +195,10 @@ function writePiece(store: Store, { wanted }: Piece, payloads: readonly Uint8Arr
 
 const NOTHING = new Uint8Array(0);
 
-/** The part of the manifest that the log lacks. `onKept`: called with the bytes of existing payloads. */
+/**
+ * Splits the part of the manifest that the log lacks into requests. `onKept` is called with the size of each payload
+ * that the log already has.
+ */
 async function* piecesOf(
   path: string,
   disk: Disk,

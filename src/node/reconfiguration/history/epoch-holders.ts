@@ -17,7 +17,11 @@ interface ReceivedSummary {
   readonly atMs: number;
 }
 
-/** The members that hold a past epoch, and the summary on which f+1 of them agree, one of which is correct. */
+/**
+ * Finds out which members hold the log of one past epoch. Call `ask` repeatedly until `summary` is defined, then
+ * download from the members in `list`. A summary is trusted only if f+1 members report it, because one of them is then
+ * correct.
+ */
 export class EpochHolders {
   /** The digest of its definition, hexadecimal. */
   readonly epoch: string;
@@ -62,7 +66,9 @@ export class EpochHolders {
     return !this.#cluster.committee.ids.some((id) => this.#asked.has(id) || this.#isDue(id));
   }
 
-  /** Whether too few members are left that can hold it: the others lack a part of it, or sent wrong data. */
+  /**
+   * Whether fewer than f+1 members can still hold the epoch, because the others lack a part of it or sent wrong data.
+   */
   get isLost(): boolean {
     const { n, quorums } = this.#cluster.committee;
     const lacking = [...this.#said].filter(
@@ -71,21 +77,21 @@ export class EpochHolders {
     return n - 1 - lacking.length - this.#liars.size < quorums.adopt;
   }
 
-  /** Members that refuse access to earlier epochs, if the others are too few. */
+  /** The members that refuse access to earlier epochs; empty as long as f+1 others remain. */
   get refusers(): readonly string[] {
     const { n, quorums } = this.#cluster.committee;
     const refusers = this.#lacking('withheld');
     return n - 1 - refusers.length < quorums.adopt ? refusers.map((id) => this.#cluster.member(id).name) : [];
   }
 
-  /** Members that know its definition, but not necessarily its messages. */
+  /** The members that know the epoch's definition, though not necessarily its messages. */
   get knowing(): readonly NodeId[] {
     return [...this.#said].flatMap(([id, { summary }]) =>
       ('lacking' in summary && summary.lacking === 'unknown') || this.#liars.has(id) ? [] : id,
     );
   }
 
-  /** Members that may hold it. If there is a total order: those that can list it in that order. */
+  /** The members to download from. Those that can list the epoch in the agreed total order are preferred. */
   list(): readonly NodeId[] {
     const { summary, order } = this;
     if (summary === undefined) return [];
@@ -94,7 +100,7 @@ export class EpochHolders {
     return (inOrder.length > 0 ? inOrder : holders).map(([id]) => id);
   }
 
-  /** What is missing, one sentence each. `epoch`: its name. */
+  /** Describes what is missing, one sentence for each reason. `epoch` is the name to use for the epoch. */
   reasons(epoch: string): readonly string[] {
     const { committee } = this.#cluster;
     const names = (ids: readonly NodeId[]): string =>
@@ -146,7 +152,9 @@ export class EpochHolders {
     );
   }
 
-  /** The summary of one of f+1 members that agree in this property. Summaries without it do not count. */
+  /**
+   * Returns a summary for which f+1 members agree on the value of `what`. Summaries without that value do not count.
+   */
   #alike(what: (summary: WholeSummary) => string | undefined): WholeSummary | undefined {
     const said = this.#whole().flatMap(([, summary]) => (what(summary) === undefined ? [] : summary));
     const { adopt } = this.#cluster.committee.quorums;
@@ -154,7 +162,7 @@ export class EpochHolders {
   }
 }
 
-/** Everything except the order. */
+/** A key for comparing summaries without regard to their order. */
 function contentsOf({ entries, messages, bytes, contents }: ManifestSummary): string {
   return [entries, messages, bytes, contents].join();
 }

@@ -12,7 +12,7 @@ import {
   REFUSED,
 } from './messages.ts';
 
-/** A peer that is silent for this long has failed to answer, and gets no requests for as long. */
+/** The timeout of a request. After a timeout the peer gets no requests for the same time again. */
 export const PATIENCE_MS = 10_000;
 
 /** The result of a request. `wrong`: the peer sent invalid data. */
@@ -28,7 +28,11 @@ interface Open<Peer> {
   filled: number;
 }
 
-/** Sends requests about past epochs and the record, and puts the answers together. */
+/**
+ * Sends requests about past epochs and the record, and reassembles the answers from their parts. Its owner reports
+ * links with `linkUp` and `linkDown`, and passes received frames to `take`. Only the framing is checked here: callers
+ * verify the contents.
+ */
 export class HistoryClient<Peer = NodeId> {
   readonly #send: (peer: Peer, frame: Uint8Array) => void;
   readonly #clock: NodeClock;
@@ -57,7 +61,7 @@ export class HistoryClient<Peer = NodeId> {
     return this.#up.has(peer) && !this.answers(peer);
   }
 
-  /** Whether it can get another request now. */
+  /** Whether this peer can be sent another request now. */
   isFree(peer: Peer): boolean {
     return (
       this.answers(peer) &&
@@ -84,7 +88,10 @@ export class HistoryClient<Peer = NodeId> {
     for (const [id, open] of [...this.#open]) if (open.peer === peer) this.#end(id, 'silent');
   }
 
-  /** Sends a request. Never rejects. `bytesMax`: of the answer. `patienceMs`: until its first part, or the next one. */
+  /**
+   * Sends a request. Never rejects. `bytesMax` limits the size of the answer, and `patienceMs` the wait for each of its
+   * parts.
+   */
   ask(
     peer: Peer,
     epoch: string,
@@ -124,7 +131,7 @@ export class HistoryClient<Peer = NodeId> {
       open.bytes = whole;
       open.filled += bytes.length;
       if (open.filled === total) this.#end(id, whole);
-      // Parts are full but for the last, so a peer gains no time by sending a byte now and then.
+      // Only a full part restarts the timeout, so a peer cannot keep a request open by sending single bytes.
       else if (bytes.length >= PART_BYTES) this.#wait(id, open);
       return true;
     }

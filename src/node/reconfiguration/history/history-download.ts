@@ -33,19 +33,22 @@ import { entriesOfFile } from './manifest.ts';
 
 const POLL_MS = 50;
 const REPORT_MS = 10_000;
-/** Attempts without enough holders before a warning: one minute. */
+/** The number of polls without enough holders before a warning is logged; they take one minute. */
 const POLLS_TO_WARN = 1_200;
 const DEFINITION_BYTES_MAX = 16_777_216;
-/** Number of instances that are placed in the order at a time: each place is searched among these. */
+/**
+ * The number of instances that are added to the order in one batch. Each position is looked up by a search within its
+ * batch.
+ */
 const PLACED_AT_ONCE = 64;
 
 /** Options for the download of the epochs before the one that a member joins. */
 export interface HistoryDownloadOptions {
   /** The epoch that this member joins. */
   readonly cluster: ClusterDefinition;
-  /** Its data directory. */
+  /** This member's data directory. */
   readonly dir: string;
-  /** The member, as the file of its order names it. */
+  /** Identifies this member in the file of its order. */
   readonly owner: OrderOwner;
   readonly client: HistoryClient;
   readonly logger: Logger | undefined;
@@ -57,8 +60,12 @@ export interface HistoryDownloadOptions {
 }
 
 /**
- * Downloads all epochs before the one that this member joins, oldest first. Continues after a restart. An epoch that was
- * skipped as lost stays missing, since later numbers depend on it.
+ * Downloads the logs of all epochs before the one that this member joins.
+ *
+ * `run` first follows the definitions backwards, and gets a summary of each epoch on which f+1 members agree. Then,
+ * oldest epoch first, it downloads the manifest (the list of deliveries), checks it against the summary, and checks
+ * each payload against the manifest. A download resumes after a restart. An epoch that was skipped as lost stays
+ * missing, because later delivery numbers depend on that.
  */
 export class HistoryDownload {
   readonly #options: HistoryDownloadOptions;
@@ -159,7 +166,10 @@ export class HistoryDownload {
     return past;
   }
 
-  /** The epochs before this one, oldest first. Each definition contains the digest of the one before. A recovery keeps no logs. */
+  /**
+   * Returns the epochs to download, oldest first. Each definition contains the digest of the one before. The list ends
+   * at a recovery, since no logs survive one.
+   */
   async #chain(directory: EpochDirectory): Promise<readonly WantedEpoch[]> {
     const { cluster, lossy = false } = this.#options;
     const begun = await epochsBegun(directory);
@@ -172,7 +182,7 @@ export class HistoryDownload {
       const holders = new EpochHolders(cluster, this.#options.client, this.#liars, previous);
       const name = `epoch ${after - 1}`;
       const isHere = begun.includes(after - 1);
-      // An earlier start has skipped it.
+      // An earlier start has skipped this epoch as lost.
       const isGivenUp = !isHere && begun.some((epoch) => epoch >= after);
       const mayLack = lossy && !isHere;
       if (!isGivenUp)
@@ -287,7 +297,7 @@ async function epochsBegun(directory: EpochDirectory): Promise<readonly number[]
   return begun;
 }
 
-/** Where the log of an epoch begins: message numbers continue by the names of their senders. */
+/** Returns the initial state of a downloaded epoch's log. Message numbers continue for each sender, matched by name. */
 function seedBehind(
   past: ClosedEpoch | undefined,
   { cluster, holders, isAfterGap }: WantedEpoch,
@@ -298,7 +308,10 @@ function seedBehind(
   return logStartBehind(past, cluster, starts, ownerOf(cluster), atMs);
 }
 
-/** Where a log after an earlier one begins, if there is one. Messages between the two are reported to readers as missing. */
+/**
+ * Returns the initial state of a log that follows `past`, if there is one. Messages between the two logs are reported
+ * to readers as gaps.
+ */
 export function logStartBehind(
   past: ClosedEpoch | undefined,
   cluster: ClusterDefinition,
@@ -417,7 +430,10 @@ export function saveStarts(
   return filesIn(historyFolder(dir), disk).write(STARTS, text);
 }
 
-/** Reads the stored beginnings of this epoch; undefined if there are none, or the file is damaged: others may still know them. */
+/**
+ * Reads what `saveStarts` stored for this epoch. Returns undefined if the file is missing or damaged, so that the peers
+ * are asked again.
+ */
 export async function readStarts(
   dir: string,
   cluster: ClusterDefinition,

@@ -14,11 +14,14 @@ export interface HistoryPeersOptions {
   readonly clock: NodeClock;
   readonly server: HistoryServer;
   readonly logger: Logger | undefined;
-  /** The link to this peer is new, so it may have what it lacked. */
+  /** Called when a link to this peer comes up. The peer may now have data that it lacked before. */
   readonly onLinked: (peer: string) => void;
 }
 
-/** Carries the questions and answers of history over a channel, so that a running member can ask too. */
+/**
+ * Carries history requests and answers over a channel, so that a running member can send requests too. Callers choose a
+ * peer from `free`, `ask` it, verify the answer, and `blame` the peer if it is wrong.
+ */
 export class HistoryPeers {
   readonly #options: HistoryPeersOptions;
   readonly #channel: Channel;
@@ -49,7 +52,9 @@ export class HistoryPeers {
     });
   }
 
-  /** The peers that can be asked now, the quickest first: a slow one then delays one answer, not all. */
+  /**
+   * The peers that can be asked now. The fastest come first, so that a slow peer delays one answer and not all of them.
+   */
   get free(): readonly string[] {
     const nowMs = this.#options.clock.nowMs();
     return this.#channel
@@ -77,7 +82,7 @@ export class HistoryPeers {
     return 'silent';
   }
 
-  /** Names a peer that has sent wrong data, and avoids it. */
+  /** Logs that a peer has sent wrong data, and stops asking it for `DISTRUST_MS`. */
   blame(peer: string, sent: string): void {
     const { clock, logger } = this.#options;
     this.#distrustedUntilMs.set(peer, clock.nowMs() + DISTRUST_MS);

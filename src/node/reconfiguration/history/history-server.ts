@@ -25,7 +25,7 @@ const BYTES_PER_SECOND = 33_554_432;
 const LINK_BYTES_BUSY = 1_048_576;
 /** A question about the record counts as this many bytes: a short answer may take much reading and hashing. */
 const RECORD_QUESTION_BYTES = 1_048_576;
-/** Reading a log into memory counts as sending it so many times. */
+/** Loading a log into memory is charged to the rate limit as this multiple of its size. */
 const READING_FACTOR = 4;
 const WAIT_MS = 20;
 /** An unused manifest is closed after this time. */
@@ -46,7 +46,7 @@ export interface HistoryServerOptions {
   readonly placeOf: (number: number) => number | undefined;
   /** Answers questions about handovers and the record, and about definitions if it can; undefined refuses. */
   readonly record?: (asker: string, question: HistoryQuestion) => Promise<Uint8Array | undefined>;
-  /** An epoch cannot be read. */
+  /** Called when the data for an answer cannot be read. */
   readonly onError: (error: unknown) => void;
 }
 
@@ -68,7 +68,13 @@ interface CachedManifest {
   cancel: Cancel | undefined;
 }
 
-/** Serves past epochs and the record to members that lack them: one request of each peer at a time, at the pace of its link. */
+/**
+ * Serves past epochs and the record to members that lack them.
+ *
+ * Requests arrive through `take` (frames of a link) or `answer` (a channel). Each peer has a bounded queue, whose
+ * requests are answered one at a time, within the peer's rate limit and only while its link has room. Requests about
+ * the record and handovers are delegated to the option `record`.
+ */
 export class HistoryServer {
   readonly #options: HistoryServerOptions;
   readonly #queues = new Map<string, QueuedRequest[]>();
@@ -87,11 +93,11 @@ export class HistoryServer {
     this.answer({ name: links.nameOf(peer), send, queuedBytes: () => links.queuedBytes(peer) }, body);
   }
 
-  /** Handles the body of a request. Ignores requests above the rate limit, which the peer repeats. */
+  /** Queues a request. If the peer's queue is full the request is ignored, and the peer repeats it. */
   answer(asker: Asker, body: Uint8Array): void {
     const peer = asker.name;
     const queue = this.#queues.get(peer);
-    // A long question takes long to parse, so one that finds no room is not read at all.
+    // Check for room first, because parsing a long request is expensive.
     if (queue !== undefined && queue.length >= QUESTIONS_MAX) return;
     const question = questionIn(body);
     if (question === undefined) return;
@@ -204,7 +210,7 @@ export class HistoryServer {
     let [at, filled] = [0, 0];
     for (const part of parts) {
       const bytes = 'read' in part ? await part.read() : part;
-      // It was removed in the meantime.
+      // The payload was deleted in the meantime.
       if (bytes?.length !== part.length) return refuse(asked);
       for (let taken = 0; taken < bytes.length; ) {
         const some = bytes.subarray(taken, taken + frame.length - filled);
@@ -231,7 +237,7 @@ export class HistoryServer {
     return asker.send(answerFrame({ id, total, at, bytes }));
   }
 
-  /** Waits until the link has room and the peer is within its rate, and charges it these bytes. */
+  /** Waits until the link has room and the peer is within its rate limit, then charges these bytes to that limit. */
   async #pace(asker: Asker, bytes: number): Promise<void> {
     const { clock } = this.#options;
     const sent = this.#sent.get(asker.name) ?? new TokenBucket(BYTES_PER_SECOND);

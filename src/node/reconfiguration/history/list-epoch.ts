@@ -16,7 +16,7 @@ export interface Manifest {
 /** Why a member cannot provide an epoch: it has dropped a part of it, or skipped it. */
 export type Lacking = 'dropped' | 'skipped';
 
-/** The next message of a sender, and the number of messages before it in its stream. */
+/** The next message of one sender, while the streams are merged into a manifest. */
 interface Head {
   readonly sender: NodeId;
   /** The first instance that is not listed yet. */
@@ -28,7 +28,7 @@ interface Head {
   readonly isOrdered: boolean;
 }
 
-/** The number of messages placed before all of these; undefined if it is unknown. */
+/** The number of messages in the total order before the first of these heads; undefined if it is unknown. */
 function orderedBefore(heads: readonly Head[]): number | undefined {
   const isKnown = heads.length > 0 && heads.every(({ isOrdered }) => isOrdered);
   return isKnown ? Math.min(...heads.map(({ place }) => place)) - 1 : undefined;

@@ -7,15 +7,15 @@ const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/));
 
 /** Requests about a past epoch, and about the record. */
 const request = v.variant('ask', [
-  /** The summary of its manifest, or why this member cannot provide it. */
+  /** The summary of the epoch's manifest, or why this member cannot provide it. */
   v.object({ ask: v.literal('summary') }),
-  /** Its cluster definition, as JSON. */
+  /** The epoch's cluster definition, as JSON. */
   v.object({ ask: v.literal('definition') }),
-  /** Entries of its manifest. */
+  /** Entries of the epoch's manifest. */
   v.object({ ask: v.literal('manifest'), from: count, entries: count }),
   /** Several payloads, each identified by sender and instance. */
   v.object({ ask: v.literal('payloads'), of: v.array(v.tuple([count, count])) }),
-  /** The signatures for the end of the epoch before it. */
+  /** The signed end of the previous epoch. */
   v.object({ ask: v.literal('handover') }),
   /** The right edge of the record at this size. This and the next two are about the record of all epochs. */
   v.object({ ask: v.literal('edge'), size: count }),
@@ -128,7 +128,7 @@ export const REFUSED = 0xffff_ffff;
 export const ANSWER_BYTES_MAX = 1_048_576;
 /** Most payloads in one request. */
 export const PAYLOADS_MAX = 1_024;
-/** Longest request: of so many payloads, each identified by numbers of up to 16 digits. */
+/** The size of the longest request: `PAYLOADS_MAX` payloads, each identified by numbers of up to 16 digits. */
 const QUESTION_BYTES_MAX = 40 * PAYLOADS_MAX;
 /** Bytes of an answer per frame. With its header a part fits the body of a channel. */
 export const PART_BYTES = CHANNEL_BODY_BYTES_MAX - ANSWER_HEADER_BYTES;

@@ -17,12 +17,12 @@ import { ANSWER_BYTES_MAX } from '../history/index.ts';
 import { encodeMessages, makePiece, type RecordCopy } from './pieces.ts';
 
 /**
- * A folder that `quorumcast record export` or `backup` has written, as one more holder of the record. It answers as a peer does, and is
- * believed no more than one.
+ * Reads the record from a folder that `quorumcast record export` or `backup` has written. Its answers have the same
+ * format as a peer's, and callers must verify them in the same way.
  */
 export class Archive {
   readonly dir: string;
-  /** The number of entries that it had when it was last read. */
+  /** The number of entries in the folder when it was last read. */
   size = 0;
   readonly #disk: Disk;
   readonly #logger: Logger | undefined;
@@ -40,8 +40,9 @@ export class Archive {
   }
 
   /**
-   * Encodes the payloads of the first of these entries, which begin with leaf `from`; undefined if it lacks the first. It stops where
-   * its own entries differ: the source of a recovery may end with void messages, whose indexes the cluster has used again. Never rejects.
+   * Encodes the payloads for a prefix of these entries, which begin with leaf `from`; undefined if the archive lacks
+   * the first. Stops at the first entry that differs in the archive: the source of a recovery may end with discarded
+   * messages, whose indexes the cluster has reused. Never rejects.
    */
   messages(from: number, entries: readonly Uint8Array[]): Promise<Uint8Array | undefined> {
     return this.#reading(async (reader, held) => {
@@ -77,14 +78,17 @@ export class Archive {
     });
   }
 
-  /** Says once what is wrong with the folder. */
+  /** Logs a problem with the folder, unless it is the same as the last one. */
   complain(message: string): void {
     if (message !== this.#complaint)
       this.#logger?.warn('record.archive-unusable', { dir: this.dir, message });
     this.#complaint = message;
   }
 
-  /** An export may have appended since the last call, so each reads the checkpoint again. */
+  /**
+   * Runs `read` on the folder. The checkpoint is read again each time, because an export may have appended to the
+   * folder.
+   */
   async #reading(
     read: (reader: RecordReader, size: number) => Promise<Uint8Array | undefined>,
   ): Promise<Uint8Array | undefined> {

@@ -2,7 +2,7 @@ const FIRST_MS = 100;
 const LONG_MS = 5_000;
 const LONGEST_MS = 60_000;
 
-/** Spaces the questions to sources that had nothing to give: each pause is twice the one before, up to a minute. */
+/** Exponential backoff for sources that had no useful answer: each pause is twice the previous one, up to a minute. */
 export class Backoff {
   readonly #nowMs: () => number;
   readonly #pauses = new Map<string, { readonly ms: number; readonly untilMs: number }>();
@@ -15,7 +15,7 @@ export class Backoff {
     return this.#nowMs() >= (this.#pauses.get(source)?.untilMs ?? 0);
   }
 
-  /** Whether the source has had nothing for some seconds. */
+  /** Whether the pause of this source has grown to several seconds. */
   isLong(source: string): boolean {
     return (this.#pauses.get(source)?.ms ?? 0) >= LONG_MS;
   }

@@ -26,7 +26,7 @@ export interface ChainDownloadOptions {
   readonly store: ChainStore;
   readonly peers: HistoryPeers;
   readonly clock: NodeClock;
-  /** The store has something new. */
+  /** Called after something was added to the store. */
   readonly onProgress: () => void;
 }
 
@@ -36,14 +36,18 @@ export function isComplete(handover: Handover | undefined, next: ClusterDefiniti
 }
 
 /**
- * Asks peers for the signatures of handovers, and for the definitions that this member has not seen. It only takes answers to its
- * own questions, one at a time from each peer, so no peer can make it verify more than it chooses to.
+ * Completes the `ChainStore` by asking peers for missing definitions and signatures of handovers. Call `poll` while
+ * `isLacking` is true. Everything is verified before it is stored. Only answers to this member's own requests are read,
+ * one at a time from each peer, so a peer cannot force extra verification work on it.
  */
 export class ChainDownload {
   readonly #options: ChainDownloadOptions;
   readonly #backoff: Backoff;
   readonly #asked = new Set<string>();
-  /** By the digest of the next definition, and by peer: what it says about an end that this member does not know. */
+  /**
+   * The handovers that peers have sent for an end that is not yet trusted, by the digest of the next definition and by
+   * peer.
+   */
   readonly #offers = new Map<string, Map<string, Handover>>();
   /** Whether a definition has the approvals of a quorum. Its digest does not cover them. */
   readonly #isApproved = new WeakMap<ClusterDefinition, boolean>();
@@ -91,7 +95,10 @@ export class ChainDownload {
     }
   }
 
-  /** Without a record nobody needs a quorum: joiners only have to learn where the present epoch begins. */
+  /**
+   * Returns the definitions whose handovers are missing or incomplete. Without a record no quorum is needed: joining
+   * members only have to learn where the present epoch begins.
+   */
   #lackingHandovers(): readonly ClusterDefinition[] {
     const { store } = this.#options;
     return store.definitions.filter((next, age) => {
@@ -101,7 +108,10 @@ export class ChainDownload {
     });
   }
 
-  /** A verifier begins with the first definition, and needs the approvals of each later one. */
+  /**
+   * Returns the digests of definitions that are missing or lack approvals. A verifier starts at the first definition,
+   * and needs the approvals of each later one.
+   */
   #lackingDefinitions(): readonly Uint8Array[] {
     const { definitions, isCut, complete } = this.#options.store;
     if (definitions[0]?.record === undefined) return [];
@@ -112,7 +122,10 @@ export class ChainDownload {
     });
   }
 
-  /** True as long as the definition before it is unknown. A recovered one has none: a later digest has led here. */
+  /**
+   * Whether a definition has valid approvals of a quorum. Also true while its predecessor is unknown, and for a
+   * recovered definition: that has no approvals, and is trusted because a later definition names its digest.
+   */
   #hasApprovals(definition: ClusterDefinition): boolean {
     const before = definition.previous && this.#options.store.definition(toHex(definition.previous));
     if (before === undefined || definition.recovered !== undefined) return true;
@@ -126,7 +139,10 @@ export class ChainDownload {
     return this.#isApproved.get(definition) === true;
   }
 
-  /** The digest does not cover approvals, so a peer can add false ones. They can be told once the definition before is known. */
+  /**
+   * Removes invalid approvals, which a peer can add because the digest does not cover them. This is possible only once
+   * the previous definition is known.
+   */
   #withTrueApprovals(definition: ClusterDefinition): ClusterDefinition {
     const before = definition.previous && this.#options.store.definition(toHex(definition.previous));
     if (before === undefined) return definition;
@@ -174,7 +190,7 @@ export class ChainDownload {
     if (store.handoverTo(digest) !== known) onProgress();
   }
 
-  /** Believes an end once f+1 members have signed it, since one of them is correct. */
+  /** Accepts the end of an epoch once f+1 members have signed it, since one of them is correct. */
   #offer(peer: string, next: ClusterDefinition, handover: Handover): void {
     const { peers, store } = this.#options;
     const digest = toHex(next.digest);

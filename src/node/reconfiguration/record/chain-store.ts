@@ -32,8 +32,8 @@ const fileJson = v.pipe(
 );
 
 /**
- * Names the epoch up to which nothing lacks, and whether the chain had a record then: without one it needs less.
- * It lists the recoveries too, so that a start need not read the old epochs for them.
+ * Records the epoch up to which the chain is complete, and whether the cluster had a record then (without one, less is
+ * required). It also lists the recoveries, so that a start need not read the old epochs to find them.
  */
 const COMPLETE_FILE = 'complete.json';
 const whole = v.pipe(v.number(), v.safeInteger());
@@ -46,7 +46,7 @@ const completeJson = v.pipe(
     recoveries: v.optional(v.array(v.strictObject({ epoch: whole, index: whole, id: v.string() }))),
   }),
 );
-/** Old epochs leave memory when nobody has asked for them for this long. */
+/** Old epochs are unloaded after this long without a call of `loadAll`. */
 const IDLE_MS = 120_000;
 
 /** Options of `ChainStore`. */
@@ -56,16 +56,18 @@ export interface ChainStoreOptions {
   /** The definitions that the data directory has elsewhere for an epoch. */
   readonly recorded: (epoch: number) => readonly ClusterDefinition[];
   readonly nowMs: () => number;
-  /** A file cannot be used. Peers replace it. */
+  /** Called for a file that cannot be used. Its contents are fetched from peers again. */
   readonly onDamage: (name: string) => void;
 }
 
 /**
- * Keeps the definitions that lead to the present epoch, and the handovers between them. Its callers verify what they add. Old epochs
- * of which nothing lacks are in memory only after `loadAll`.
+ * Stores the chain: the definitions that lead to the present epoch, and the handovers between them.
+ *
+ * Call `beginEpoch` first. Additions are durable only after `save`. This class verifies no signatures: callers must
+ * verify what they add. `unloadOld` removes old, complete epochs from memory, and `loadAll` reads them again.
  */
 export class ChainStore {
-  /** Called when old epochs were read: a file of them may have turned out to be damaged. */
+  /** Called after old epochs were loaded, because one of their files may have turned out to be damaged. */
   onLoaded = (): void => undefined;
   readonly #options: ChainStoreOptions;
   /** Both by the digest of a definition, in hexadecimal. A handover is under the definition that it leads to. */
@@ -84,7 +86,7 @@ export class ChainStore {
     this.#options = options;
   }
 
-  /** Makes this the present epoch, and reads the files of what leads to it. */
+  /** Makes this the present epoch, and loads the definitions and handovers that lead to it. */
   beginEpoch(cluster: ClusterDefinition): void {
     const complete = this.#read(
       COMPLETE_FILE,
@@ -142,7 +144,10 @@ export class ChainStore {
     return this.#recoveries;
   }
 
-  /** The file of an old epoch is read only now. If it is damaged, peers replace the definition. */
+  /**
+   * Reads the definitions of an epoch from the data directory. Old files are first read here; a damaged one is
+   * reported, and its definition is fetched from peers.
+   */
   #recorded(epoch: number): readonly ClusterDefinition[] {
     try {
       return this.#options.recorded(epoch);
@@ -162,7 +167,7 @@ export class ChainStore {
     return this.#complete;
   }
 
-  /** Brings all epochs into memory, for a while. */
+  /** Loads all epochs into memory, where they stay for at least `IDLE_MS`. */
   loadAll(): void {
     this.#loadedAllMs = this.#options.nowMs();
     if (!this.#isCut || this.#present === undefined) return;
@@ -180,7 +185,10 @@ export class ChainStore {
     return this.#options.nowMs() - this.#loadedAllMs > IDLE_MS;
   }
 
-  /** Notes that nothing lacks, which the caller has checked, and lets old epochs leave memory. @throws QuorumcastError ERR_STORAGE_FAILED */
+  /**
+   * Records that the chain is complete, which the caller must have checked, and unloads old epochs if they are idle.
+   * @throws QuorumcastError ERR_STORAGE_FAILED
+   */
   async unloadOld(): Promise<void> {
     const present = this.#present;
     if (present === undefined) return;
@@ -233,7 +241,10 @@ export class ChainStore {
     return this.#definitions.get(digest);
   }
 
-  /** The handover that leads to the definition with this digest. Its end is right; its signatures may be too few. */
+  /**
+   * The handover that leads to the definition with this digest. The end that it states is verified, but it may have too
+   * few signatures.
+   */
   handoverTo(digest: string | Uint8Array): Handover | undefined {
     return this.#handovers.get(typeof digest === 'string' ? digest : toHex(digest));
   }
@@ -243,7 +254,7 @@ export class ChainStore {
     this.#unsaved.set(definitionFile(definition.epoch), serializeClusterDefinition(definition));
   }
 
-  /** Adds signatures to the handover that leads to `next`. The first end that it is given stays. */
+  /** Adds signatures to the handover that leads to `next`. `end` is used only if no handover is known yet. */
   addSignatures(next: ClusterDefinition, end: EpochEnd, added: Handover['signatures']): void {
     const known = this.handoverTo(next.digest);
     const handover = { ...(known ?? end), signatures: new Map([...(known?.signatures ?? []), ...added]) };

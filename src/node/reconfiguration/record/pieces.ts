@@ -30,7 +30,7 @@ const VERSION = 1;
 /** A copy of the record, or of parts of it: a member's own, or an exported one. */
 export interface RecordCopy {
   readonly size: number;
-  /** It has no entries before this one, and none of the sorted ranges. */
+  /** The copy has no entries before `first`, and none in the sorted ranges of `missing`. */
   readonly first: number;
   readonly missing: readonly LeafRange[];
   hashes(subtrees: readonly Subtree[]): Promise<Uint8Array[]>;

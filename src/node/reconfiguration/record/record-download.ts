@@ -16,9 +16,9 @@ import {
   pieceEnd,
 } from './pieces.ts';
 
-/** The archive among the holders. No member can have this name. */
+/** The name of the archive in the list of holders. No member can have this name. */
 const ARCHIVE = '/';
-/** With this many gaps, a piece that would split one is not taken. */
+/** Once the log has this many gaps, pieces that would split a gap are rejected. */
 const GAPS_MAX = 64;
 const REPORT_MS = 10_000;
 
@@ -32,7 +32,13 @@ export interface RecordDownloadOptions {
   readonly epoch: () => string;
 }
 
-/** Fetches edges, entries and payloads of the record from one holder at a time, and checks each against a root that is trusted. */
+/**
+ * Fetches missing parts of the record from holders, which are the peers and the archive, one holder at a time.
+ *
+ * `edge` fetches the right edge of the Merkle tree, from which a member can continue the record. `fill` fetches missing
+ * entries, and `messages` their payloads. No holder is trusted: each answer is verified against a root or an entry that
+ * the caller already trusts.
+ */
 export class RecordDownload {
   readonly #options: RecordDownloadOptions;
   readonly #backoff: Backoff;
@@ -78,7 +84,10 @@ export class RecordDownload {
     return undefined;
   }
 
-  /** Fills the gaps of the log, as long as a holder is due. @throws QuorumcastError of the log */
+  /**
+   * Fills the gaps of the log until none is left or all holders are in backoff.
+   * @throws QuorumcastError of the log
+   */
   async fill(log: MerkleLog): Promise<void> {
     const { logger } = this.#options;
     const lacked = countIn(log.missing);
@@ -105,12 +114,16 @@ export class RecordDownload {
     }
   }
 
-  /** Takes the first piece that a holder has. Returns whether that was a whole one: then it is asked again at once. */
+  /**
+   * Fetches the first piece that a holder has. Returns true if the piece had full length, so that the holder is asked
+   * again at once.
+   */
   async #fillFrom(holder: string, log: MerkleLog): Promise<boolean> {
     for (const gap of log.missing) {
       if (!this.#holders.includes(holder)) break;
       const trusted = await headBeyond(log, gap);
-      // An archive that ends inside the gap can be checked once a peer has given the edge there.
+      // If the archive ends inside the gap, first fetch the part after it from a peer. That gives the edge against
+      // which the archive can be verified.
       const end = this.#options.archive?.size ?? 0;
       const isSplit =
         holder !== ARCHIVE && gap.from < end && end < gap.until && log.missing.length < GAPS_MAX;
@@ -168,7 +181,10 @@ export class RecordDownload {
 const GAP_HINT =
   'no peer gives these entries, so this member has no receipts for them: start one that has them and whose `historyFor` allows it, or name an exported folder as `archive`';
 
-/** The smallest tree that contains a gap and whose root the log knows: an older copy may reach that far and no further. */
+/**
+ * Returns the smallest tree that contains the gap and whose root the log knows. A holder with an older copy may be
+ * unable to prove a larger one.
+ */
 async function headBeyond(log: MerkleLog, { until }: LeafRange): Promise<TreeHead> {
   try {
     return { size: until, root: await log.rootAt(until) };

@@ -36,8 +36,8 @@ export interface RecordKeyExchangeOptions {
 }
 
 /**
- * Collects the record keys of a cluster that has no record yet. Its definition lacks them, so each member tells its peers its
- * own, and `cluster next` finds them in the data directory.
+ * Collects the record keys of a cluster that has no record yet. The definition does not contain them, so each member
+ * sends its own key to its peers. The verified keys are saved in the data directory, where `cluster next` reads them.
  */
 export class RecordKeyExchange {
   readonly #options: RecordKeyExchangeOptions;
@@ -55,7 +55,10 @@ export class RecordKeyExchange {
     return [...this.#keys.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** This epoch is about to begin. Never rejects: peers repeat what the file has lost. */
+  /**
+   * Starts the exchange for an epoch that is about to begin. Never rejects: peers resend any keys that the file has
+   * lost.
+   */
   async beginEpoch(cluster: ClusterDefinition, identity: Identity): Promise<void> {
     const { channels, files } = this.#options;
     await this.close();
@@ -64,7 +67,7 @@ export class RecordKeyExchange {
     const stored = files === undefined ? [] : await keysIn(files, cluster);
     const own = signRecordKey(identity);
     this.#keys = new Map([...stored, own].map((key) => [key.name, key]));
-    // A check takes milliseconds, and the first key of a correct peer is right.
+    // Only the first key of each peer is verified: that takes milliseconds, and a correct peer's first key is valid.
     const heard = new Set<string>();
     const channel = channels.open('record-key', {
       linked: (peer) => channel.send(peer, encodeUtf8(lineOf(own))),

@@ -67,7 +67,7 @@ export class RecordServer {
     }
   }
 
-  /** The archive may be wrong, and the asker would blame this member for that. */
+  /** Reads payloads from the archive, and verifies them first: the peer would blame this member for a wrong one. */
   async #archived({
     from,
     count,
@@ -92,14 +92,17 @@ export class RecordServer {
       if (definition.memberNamed(name) === undefined) break;
       if (definition.record?.since === definition.epoch) return 0;
       first = this.#chain.handoverTo(definition.digest)?.size ?? first;
-      // It has returned under the same name, as a new member.
+      // The member rejoined in this epoch under its old name, and counts as new.
       if (definition.givenUp.includes(name)) break;
     }
     return first;
   }
 }
 
-/** Reads payloads from this member's log, from an index on: at most `count`, and beyond the first at most one answer's bytes. */
+/**
+ * Reads at most `count` payloads from this member's log, starting at `index`. The total is limited to
+ * `ANSWER_BYTES_MAX`, unless the first payload alone is longer.
+ */
 export async function keptPayloads(node: ClusterNode, index: number, count: number): Promise<Uint8Array[]> {
   const order = node.readers.order?.store;
   if (order === undefined || index < order.firstNumber) return [];

@@ -18,9 +18,9 @@ import { ChainStore } from './chain-store.ts';
 import { isLack, RecordDownload } from './record-download.ts';
 import { keptPayloads } from './record-server.ts';
 
-/** Interval of looks at what is lacking. */
+/** How often missing data is checked for. */
 const POLL_MS = 100;
-/** After a failure of the disk its work waits this long. */
+/** The delay before a task that has failed, for example on a disk error, is retried. */
 const RETRY_MS = 5_000;
 /** A handover without a quorum is reported after this time. */
 const INCOMPLETE_MS = 10_000;
@@ -34,7 +34,7 @@ export interface RecordSyncOptions {
   readonly logger: Logger | undefined;
 }
 
-/** Returns the chain of epochs that this data directory keeps. */
+/** Creates the `ChainStore` of this data directory. */
 export function chainIn(directory: EpochDirectory | undefined, logger: Logger | undefined): ChainStore {
   const dir = join(directory?.dir ?? '', 'chain');
   const { disk, clock } = directory?.host ?? HOST;
@@ -68,8 +68,13 @@ export function linksIn(chain: ChainStore, last: number): readonly EpochLink<Clu
 }
 
 /**
- * Carries the order and the record of a member across epochs and gaps: signs where each epoch ends, and gets from peers the
- * handovers, edges and entries that it lacks. Nothing of that holds up a running node.
+ * Keeps a member's order and record continuous across epochs and gaps. It signs the handover, which states where the
+ * order and the record stood when an epoch ended. It also fetches from peers the handovers, tree edges and entries that
+ * this member lacks.
+ *
+ * Call `beginEpoch` before each epoch begins or is joined. A joining member then repeats `prepareToJoin` until nothing
+ * is missing. A switching member calls `signEnd` between retiring the old epoch and beginning the next. Shutdown is
+ * `stop`, then `close`. Fetching runs on a timer in the background, and never blocks a running node.
  */
 export class RecordSync {
   readonly #options: RecordSyncOptions;
@@ -81,10 +86,10 @@ export class RecordSync {
     | undefined;
   /** The edge at the beginning of the epoch that this member joins. */
   #joinedAt: TreeEdge | undefined;
-  /** By kind of work that is under way or has failed: when it may begin again. */
+  /** For each task that is running or has failed: the earliest time at which it may start again. */
   readonly #busyUntilMs = new Map<string, number>();
   #isChainLacking = true;
-  /** The last epoch whose beginning this member has looked for in its own record. */
+  /** The last epoch for which `#signEndAgain` has run. */
   #checkedEpoch = 0;
   #stopPolling: Cancel | undefined;
   #isStopped = false;
@@ -101,7 +106,7 @@ export class RecordSync {
       onLinked: (peer) => {
         this.#chainDownload.renew(peer);
         this.#download.renew(peer);
-        // The next epoch may follow at once, and this peer may leave with it.
+        // Poll immediately: the next epoch may begin soon, and this peer may not be a member of it.
         clock.soon(() => this.#poll());
       },
     });
@@ -131,7 +136,7 @@ export class RecordSync {
     return this.#present;
   }
 
-  /** This member is about to begin this epoch, or to join it. */
+  /** Makes this the present epoch. Call it before the member begins or joins that epoch. */
   beginEpoch(cluster: ClusterDefinition, identity: Identity): void {
     const { chain, node } = this.#options;
     chain.beginEpoch(cluster);
@@ -155,7 +160,7 @@ export class RecordSync {
     );
   }
 
-  /** The peers that have said that they do not know that. */
+  /** The peers that have answered that they do not know where the present epoch begins. */
   get unaware(): ReadonlySet<string> {
     return this.#chainDownload.unaware;
   }
@@ -173,14 +178,16 @@ export class RecordSync {
   }
 
   /**
-   * Signs the end of the epoch that has just retired, durably: once the next one has begun, the order no longer tells it. A member
-   * that has skipped signs later, what f+1 others have signed. @throws QuorumcastError ERR_STORAGE_FAILED
+   * Signs and saves the end of the epoch that has just been retired. This must happen before the next epoch begins,
+   * after which the order no longer shows that end. A member that has skipped ahead does not know the end, and later
+   * signs the one that f+1 others have signed.
+   * @throws QuorumcastError ERR_STORAGE_FAILED
    */
   async signEnd(next: ClusterDefinition, identity: Identity): Promise<void> {
     const { chain, node } = this.#options;
     const order = node.readers.order?.store.log;
     if (order?.begun === false) return;
-    // A cluster that takes up the order has ordered nothing so far.
+    // A cluster that is only now turning ordering on has ordered nothing so far.
     const empty = { ...new TreeEdge(nativeSha256).head(), ordered: order?.length ?? 0 };
     const end = node.record === undefined ? empty : await node.record.endOf(next.epoch - 1);
     if (end === undefined) return;
@@ -205,7 +212,10 @@ export class RecordSync {
     return recoveries.length === 0 && !isCut && oldest?.record !== undefined && oldest.previous !== undefined;
   }
 
-  /** Says what the handover that leads to the present epoch lacks, if it has done so for a while. */
+  /**
+   * Reports the missing signatures of the handover to the present epoch, once they have been missing for
+   * `INCOMPLETE_MS`.
+   */
   get reasons(): readonly string[] {
     if (this.#present === undefined || !this.#isChainLacking) return [];
     const { chain, node } = this.#options;
@@ -248,7 +258,10 @@ export class RecordSync {
     });
   }
 
-  /** The longest answer with messages from this index on: a long one comes alone, and fits the limit of its own epoch. */
+  /**
+   * The size limit for an answer with messages from this index on. A long message is sent alone, and is bounded by the
+   * payload limit of its own epoch.
+   */
   #answerBytesMax(index: number): number {
     const { chain } = this.#options;
     const epoch = chain.definitions.find(
@@ -261,19 +274,22 @@ export class RecordSync {
     return 4 * PAYLOADS_MAX + 1 + Math.max(ANSWER_BYTES_MAX, ...longest);
   }
 
-  /** Asks no more. */
+  /** Stops all requests to peers. */
   stop(): void {
     this.#isStopped = true;
     this.#stopPolling?.();
     this.#peers.close();
   }
 
-  /** Saves what was gathered. After a failure peers give it again. */
+  /** Saves the fetched definitions and handovers. A failure is ignored, because they can be fetched again. */
   close(): Promise<void> {
     return this.#options.chain.save().catch(() => undefined);
   }
 
-  /** A member signs the end that it has learned, so that the new epoch alone can reach a quorum. */
+  /**
+   * Adds this member's signature to a handover that it has learned from peers, so that the members of the new epoch can
+   * reach a quorum by themselves.
+   */
   #onProgress(): void {
     const { chain } = this.#options;
     const { cluster, identity } = this.#epoch;
@@ -297,7 +313,7 @@ export class RecordSync {
       this.#work('entries', () => this.#download.fill(record.log));
   }
 
-  /** Does one kind of work, unless it is under way. */
+  /** Starts a task, unless one of this kind is running or is waiting for its retry. */
   #work(kind: string, work: () => Promise<void>): void {
     const { clock } = this.#options.node.ports;
     if (clock.nowMs() < (this.#busyUntilMs.get(kind) ?? 0)) return;
@@ -315,7 +331,10 @@ export class RecordSync {
     if (!this.#isStopped) this.#options.logger?.warn('record.trouble', { reason, cause });
   }
 
-  /** Signs again where the last epoch ended, if the file was lost: the peers alone may be too few to vouch for it. */
+  /**
+   * Signs the end of the previous epoch again, from this member's own record, if the handover file was lost. The peers
+   * alone may have too few signatures.
+   */
   async #signEndAgain(record: Recorder): Promise<void> {
     const { cluster, identity } = this.#epoch;
     const isLost = cluster.previous !== undefined && this.start === undefined;
@@ -326,7 +345,10 @@ export class RecordSync {
     this.#onProgress();
   }
 
-  /** The root is that of the handover, or one that f+1 members have cosigned since: a quorum may need this very member. */
+  /**
+   * Fetches an edge from which the record can continue. It is verified against the root of the handover, or a later
+   * root that f+1 members have cosigned. A quorum cannot be required, since it may need this member's own signature.
+   */
   async #fetchEdge(record: Recorder): Promise<void> {
     const { start } = this;
     const before =
@@ -344,7 +366,10 @@ export class RecordSync {
   }
 }
 
-/** The number of entries from this leaf up to the next gap; 1 inside a gap, so that the log says what it lacks. */
+/**
+ * The number of entries from this leaf up to the next gap. Inside a gap it is 1, so that reading fails with the log's
+ * own error.
+ */
 function untilGap({ log }: Recorder, leaf: number): number {
   return Math.max(1, (log.missing.find(({ until }) => until > leaf)?.from ?? log.size) - leaf);
 }

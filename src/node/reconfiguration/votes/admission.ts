@@ -34,12 +34,12 @@ export interface AdmissionOptions {
   readonly lost?: boolean | { readonly addresses: readonly string[] };
   /** Called before a proposal is signed. An exception refuses it. */
   readonly onProposal?: (next: ClusterDefinition, before: ClusterDefinition) => void;
-  /** Called when what the proposal waits for has changed. */
+  /** Called when the reasons for waiting have changed. */
   readonly onWaiting?: (reasons: readonly string[]) => void;
   readonly signal?: AbortSignal;
 }
 
-/** The clock and the way to the member. The laboratory replaces them. */
+/** The clock and the connection to the member. Simulations replace them. */
 export interface AdmissionPorts {
   readonly clock: NodeClock;
   readonly visit: (question: Uint8Array) => Promise<Uint8Array>;
@@ -78,7 +78,8 @@ export async function admit(options: AdmissionOptions, ports: AdmissionPorts): P
     if (signal?.aborted === true) throw abortError(signal, 'waiting for the votes');
     let reasons: readonly string[];
     if (answer instanceof QuorumcastError) {
-      // Once the member has answered, it may restart or change its links for as long as it likes.
+      // After its first answer the member may be unreachable for any length of time, for example to restart or to
+      // change epochs.
       if (wasAnswered && answer.retryable) answeredMs = clock.nowMs();
       if (clock.nowMs() - answeredMs >= PATIENCE_MS) throw answer;
       reasons = wasAnswered ? [answer.message] : [];
@@ -88,7 +89,7 @@ export async function admit(options: AdmissionOptions, ports: AdmissionPorts): P
       if (typeof news === 'object') return news;
       reasons = news === 'signed' ? [] : (answer.reasons ?? []).map((reason) => visible(reason));
     }
-    // A sentence may say for how long a member has been away.
+    // Ignore durations such as "away for 12 s" when checking whether the reasons have changed.
     const gist = reasons.join('\n').replaceAll(/\d+ s\b/g, '');
     if (reasons.length > 0 && gist !== told) onWaiting?.(reasons);
     if (reasons.length > 0) told = gist;
@@ -115,7 +116,10 @@ async function ask(
   return new QuorumcastError(code, `the member at ${member} refuses: ${visible(message)}`, details);
 }
 
-/** Checks what the member says against the digest, and signs nothing else. */
+/**
+ * The joining side of an admission: `question` builds each request, and `take` handles its answer. The member is not
+ * trusted, so every answer is checked against the digest that the operator gave before anything is signed.
+ */
 class AdmissionClient {
   readonly #options: AdmissionOptions;
   readonly #digest: string;
@@ -127,7 +131,8 @@ class AdmissionClient {
     this.#options = options;
     this.#digest = plainDigest(options.digest);
     this.#isLost = (options.lost ?? false) !== false;
-    // The proposer could have made a second definition with this short digest, whose other members are all its own.
+    // A short digest is unsafe here: the proposer could craft a second definition with the same one, in which it
+    // controls all other members.
     if (!this.#isLost && isShortDigest(options.digest))
       throw new QuorumcastError(
         'ERR_USAGE',
@@ -162,7 +167,7 @@ class AdmissionClient {
     if (next === undefined) return 'waiting';
     if (this.#card !== undefined) {
       const asked = { cards: [this.#card], givenUp: [...next.givenUp, identity.name] };
-      // A complete definition bears this key's own signature, so it may also be one that a member has proposed.
+      // A complete definition already carries this key's signature, so it is also accepted if a member proposed it.
       const isAsked =
         next.approvals.size > 0 ||
         bytesEqual(this.#checked(() => nextCluster(before, asked)).digest, next.digest);

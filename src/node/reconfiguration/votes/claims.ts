@@ -1,14 +1,17 @@
 import { toHex } from '../../../base/index.ts';
 import type { ClusterDefinition } from '../../membership/cluster/index.ts';
 
-/** At the door's rate a flood needs three seconds to push a claim out, and its sender repeats it twice a second. */
+/**
+ * The most claims that are kept. At the rate limit of `JoinRequests`, a flood needs three seconds to evict a claim, and
+ * a genuine sender repeats its claim twice a second.
+ */
 const CLAIMS_MAX = 64;
 /** A claim without votes lapses this long after its sender's last visit. */
 const LAPSE_MS = 10_000;
-/** More than the votes of all other members. */
+/** The weight of this member's own vote when claims are ranked. It exceeds the votes of all other members together. */
 const OWN_VOTE_RANK = 1_000;
 
-/** How the members stand to a claim. */
+/** The support that a claim has among the members. */
 export interface Support {
   /** Whether this member's operator has voted for it. */
   readonly isOwn: boolean;
@@ -23,8 +26,9 @@ interface Claim {
 }
 
 /**
- * The proposals that visitors ask for in the name of a lost member. Anybody can do that, so no claim excludes another: the operator
- * sees them all, and chooses by a vote the one that this member passes on to its peers.
+ * Holds the claims: proposals that visitors request in the name of a lost member. Anybody can make one, so no claim
+ * excludes another. The operator sees them all, but only one is passed on to the peers, and the operator's vote decides
+ * which.
  */
 export class Claims {
   /** By digest, the oldest first. */
@@ -40,7 +44,10 @@ export class Claims {
     return this.#claims.get(this.#passedOn ?? '')?.definition;
   }
 
-  /** Adds a claim or renews it. If there are too many, the one that was not repeated for longest goes. */
+  /**
+   * Adds or renews a claim. Beyond the limit it evicts the least recently renewed one, but never the one that is passed
+   * on.
+   */
   add(definition: ClusterDefinition, nowMs: number): void {
     this.#claims.set(toHex(definition.digest), { definition, seenMs: nowMs });
     if (this.#claims.size <= CLAIMS_MAX) return;
@@ -49,7 +56,10 @@ export class Claims {
     this.#claims.delete(stalest);
   }
 
-  /** Drops the claims that have lapsed or lost, and chooses the one to pass on. Among equals that is the oldest. */
+  /**
+   * Drops the claims that have lapsed or lost, and chooses the one to pass on: by this member's own vote, then by the
+   * number of votes, then the oldest.
+   */
   review(nowMs: number, supportOf: (definition: ClusterDefinition) => Support): void {
     let best: { readonly digest: string; readonly rank: number } | undefined;
     for (const [digest, { definition, seenMs }] of this.#claims) {

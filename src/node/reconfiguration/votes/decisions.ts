@@ -6,18 +6,22 @@ import type { ClusterNode } from '../internals.ts';
 /** Options of `Decisions`. */
 export interface DecisionsOptions {
   readonly node: ClusterNode;
-  /** Whether this member may call the proposal with this digest. */
+  /** Whether `sender` is entitled to call the proposal with this digest. */
   readonly mayCall: (sender: string, digest: string) => boolean;
   readonly onChange: () => void;
 }
 
-/** Puts calls for proposals into the order of one epoch, and finds the first one there. */
+/**
+ * Uses the total order to choose between proposals. A call is a broadcast that names a proposal, and the first valid
+ * call in the order of an epoch wins. The caller sends it with `call`. Every ready member uses `read` until `first` is
+ * set, which then never changes.
+ */
 export class Decisions {
   /** The digest of the proposal that was called first. */
   first: string | undefined;
   /** The order has been read up to here; undefined before `read`. */
   position: { readonly index: number; readonly hasGap: boolean } | undefined;
-  /** Whether this node cannot broadcast a call: its `validate` or the longest payload forbids it. */
+  /** True if this node cannot broadcast a call, because its `validate` function or the payload limit rejects it. */
   isRefused = false;
   readonly #options: DecisionsOptions;
   readonly #called = new Set<string>();
@@ -28,7 +32,7 @@ export class Decisions {
     this.#options = options;
   }
 
-  /** The number of ordered messages; undefined while a member that has skipped does not know it. */
+  /** The number of ordered messages; undefined while a member that has skipped ahead does not know it yet. */
   get length(): number | undefined {
     const log = this.#options.node.readers.order?.store.log;
     return log?.begun === true ? log.length : undefined;
@@ -49,7 +53,10 @@ export class Decisions {
     });
   }
 
-  /** Reads on, the first time from `start`. A reader that has failed begins again with the next call. */
+  /**
+   * Starts to read the order in the background, the first time from `start`. If reading has failed, calling this again
+   * resumes it.
+   */
   read(start: NonNullable<Decisions['position']>): void {
     const log = this.#options.node.readers.order?.store.log;
     if (this.#isReading || this.first !== undefined || log?.begun !== true) return;

@@ -11,16 +11,21 @@ interface ProposalContext {
   readonly state: ProposalView['state'];
   /** Why this node cannot take its next step. */
   readonly trouble: string | undefined;
-  /** Whether it has had its votes for longer than nodes need. Nobody is blamed before that. */
+  /**
+   * Whether the proposal has had enough votes for longer than signing normally takes. No member is blamed before that.
+   */
   readonly isOverdue: boolean;
   /** The members whose stance is known. */
   readonly heard: ReadonlySet<string>;
-  /** Whether a visitor asks this node for it in the name of a lost member. */
+  /** Whether a visitor requests the proposal at this node in the name of a lost member. */
   readonly isClaimed: boolean;
   readonly node: ClusterNode;
 }
 
-/** Describes a proposal for operators. It has no free text: every word is made here, from a definition that was checked. */
+/**
+ * Describes a proposal for operators. The proposer cannot inject text: all wording is generated here from a validated
+ * definition.
+ */
 export function proposalView(tally: Tally, context: ProposalContext): ProposalView {
   const { definition, digest, proposers, asked, votes } = tally;
   const { present, state, trouble, isClaimed, node } = context;

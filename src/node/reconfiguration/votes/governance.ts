@@ -37,7 +37,13 @@ export interface GovernanceOptions {
   readonly logger: Logger | undefined;
 }
 
-/** The proposals and votes of a node, through all its epochs. */
+/**
+ * The entry point for proposals and votes, for the whole life of a node.
+ *
+ * `beginEpoch` replaces the `Voting` and the `JoinRequests` of the previous epoch; the other methods delegate to the
+ * present ones. The old `Voting` has finished writing before the new one opens. Only a member of an ordered cluster
+ * that has a data directory can vote.
+ */
 export class Governance {
   readonly #options: GovernanceOptions;
   readonly #channel: Channel;
@@ -60,12 +66,13 @@ export class Governance {
     });
   }
 
-  /** The epoch of the node has begun, and is recorded. */
+  /** Opens the vote of the node's present epoch. Call it once that epoch has begun and is stored. */
   beginEpoch(): Promise<void> {
     const { node, keys, accepted: pending } = this.#options;
     const cluster = this.#options.cluster();
     const { files } = node.ports.storage;
-    // The closures below live as long as the new voting. If they could reach the old one, no epoch would ever leave memory.
+    // The closures below live as long as the new `Voting`. They must not refer to the old one, or no epoch could ever
+    // be garbage-collected.
     const stopped = this.#voting?.stop();
     this.#voting = undefined;
     this.#opening = (async () => {
@@ -93,7 +100,7 @@ export class Governance {
     return opened;
   }
 
-  /** Resolves when nothing more is written. */
+  /** Stops the vote. Resolves when the last write has finished. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     void this.#voting?.stop();
@@ -101,7 +108,7 @@ export class Governance {
     await this.#voting?.stop();
   }
 
-  /** Answers somebody who is no member, and has proved this key. */
+  /** Answers a visitor: a node that is not a member, and has proved that it owns this key. */
   visit(key: Uint8Array, question: Uint8Array): Uint8Array | undefined {
     try {
       return this.#joinRequests.answer(key, question);

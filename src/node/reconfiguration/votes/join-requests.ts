@@ -11,7 +11,10 @@ import { parseProposal, proposalText, type Signed } from './stance.ts';
 import { type Answer, decodeQuestion, encodeVisit, type Question } from './visit.ts';
 import type { VisitorInput, Voting } from './voting.ts';
 
-/** Visitors that know a digest are answered at this rate, all together. Those that the operator has voted for have the same again. */
+/**
+ * The rate limit shared by all visitors that know a digest. Expected visitors, such as keys that the operator has voted
+ * for, have a second limit of the same size.
+ */
 const VISITS_PER_SECOND = 20;
 const SIGNATURES_MAX = 32;
 
@@ -22,7 +25,13 @@ export interface JoinRequestsOptions {
   readonly accepted: () => ClusterDefinition | undefined;
 }
 
-/** Answers future members in one epoch. They prove a key, and learn nothing unless they know a digest. */
+/**
+ * Answers visitors during one epoch. A visitor is a node that wants to become a member (see `awaitAdmission`).
+ *
+ * `answer` gives it the proposal that contains its key, collects its signature, and finally gives it the complete
+ * definition. `Voting` reads the collected input through `visits` and `claims`. A visitor has proved that it owns its
+ * key, and learns nothing unless it knows a digest. Nothing here is durable, because visitors repeat their requests.
+ */
 export class JoinRequests {
   readonly #options: JoinRequestsOptions;
   readonly #rate = new TokenBucket(VISITS_PER_SECOND);

@@ -5,7 +5,9 @@ import { QuorumcastError } from '../../platform/errors.ts';
 
 /** What a member knows about the machines of its cluster. */
 export interface KnownMachines {
-  /** Those that the definition in force names, those in use at this member, and those that f+1 members run or keep. */
+  /**
+   * The machines that the definition in force names, that are in use at this member, or that f+1 members run or keep.
+   */
   readonly names: readonly string[];
   /** The members that may run a release that cannot read a definition with machines. */
   readonly unheard: readonly string[];
@@ -40,8 +42,9 @@ export function machinesToName(
 }
 
 /**
- * New members trust that a complete list lacks no machine, and that no name is dropped later. The present members check both
- * before they vote, sign, or put the change into effect.
+ * Refuses a definition that omits a machine of this member. New members rely on two things: a list that is marked as
+ * complete has every machine, and a name is never dropped by mistake later. The present members check both before they
+ * vote, sign, or put the change into effect.
  * @throws QuorumcastError ERR_CLUSTER_MISMATCH
  */
 export function requireAllMachines({ machines, current }: Node, next: ClusterDefinition): void {

@@ -6,23 +6,39 @@ import { checksummedJson, matchesChecksum } from '../../storage/index.ts';
 import { proposalText, type Signed } from './stance.ts';
 
 export const VOTES_FILE = 'votes.json';
-/** Names the last epoch for which a book was written, so that a missing book differs from one that never was. */
+/**
+ * Names the last epoch for which votes were saved. This distinguishes a lost `votes.json` from one that was never
+ * written.
+ */
 const MARK_FILE = 'voted.json';
 
-/** What a member has bound itself to in one epoch. It is durable before any peer hears of it. Digests are lower-case hex. */
+/**
+ * The commitments of a member in the vote of one epoch. They are durable before any peer hears of them. Digests are
+ * lower-case hex.
+ */
 export interface SavedVotes {
+  /**
+   * Increases with each withdrawn vote. A ballot must carry the present value, so that an old ballot cannot be
+   * replayed.
+   */
   readonly serial: number;
   readonly proposal?: string | undefined;
   readonly votes: readonly string[];
   readonly ready: readonly string[];
   readonly signatures: readonly Signed[];
-  /** Only a proposal that gives up more members can replace it. */
+  /** The proposal that has won. Only a proposal that gives up more members can replace it. */
   readonly winner?: string | undefined;
   readonly isOrdered: boolean;
-  /** The order has no decision up to this index, unless the member has missed it: then `hasGap` is true. */
+  /**
+   * The member has found no call in the order up to this index. `hasGap` is true if it could not read a part of that
+   * range.
+   */
   readonly index: number;
   readonly hasGap: boolean;
-  /** An earlier file was damaged or lost. The member may have approved something, so it votes no more in this epoch. */
+  /**
+   * True if an earlier file was damaged or lost. The member may already have approved a proposal, so it must not vote
+   * again in this epoch.
+   */
   readonly isSpoilt: boolean;
   /** The definitions of all digests above. */
   readonly definitions: readonly ClusterDefinition[];
@@ -68,15 +84,18 @@ function markOf(epoch: string): string {
   return checksummedJson({ quorumcast: 'voted', version: 1, epoch });
 }
 
-/** Notes that this epoch has a book. @throws QuorumcastError ERR_STORAGE_FAILED */
+/**
+ * Writes the marker that says that votes were saved in this epoch.
+ * @throws QuorumcastError ERR_STORAGE_FAILED
+ */
 export async function markVotesSaved(files: Files, epoch: string): Promise<void> {
   const mark = markOf(epoch);
   if ((await files.read(MARK_FILE).catch(() => undefined)) !== mark) await files.write(MARK_FILE, mark);
 }
 
 /**
- * Returns the book of the epoch with this digest, or `NO_VOTES` if none was written. Returns undefined if the file is damaged,
- * deleted or replaced by an older one.
+ * Returns the saved votes of the epoch with this digest, or `NO_VOTES` if none were saved. Returns undefined if the
+ * file was damaged, deleted or replaced by an older one.
  * @throws errors of the file system
  */
 export async function readSavedVotes(files: Files, epoch: string): Promise<SavedVotes | undefined> {
@@ -98,7 +117,10 @@ export async function readSavedVotes(files: Files, epoch: string): Promise<Saved
   };
 }
 
-/** Drops the definitions and signatures that the book no longer names, and saves it. @throws QuorumcastError ERR_STORAGE_FAILED */
+/**
+ * Saves the votes, without the definitions and signatures that they no longer refer to.
+ * @throws QuorumcastError ERR_STORAGE_FAILED
+ */
 export async function writeSavedVotes(files: Files, epoch: string, given: SavedVotes): Promise<SavedVotes> {
   const named = new Set([given.winner, ...given.votes, ...given.ready]);
   const definitions = given.definitions.filter(({ digest }) => named.delete(toHex(digest)));
@@ -112,7 +134,7 @@ export async function writeSavedVotes(files: Files, epoch: string, given: SavedV
     definitions: definitions.map(proposalText),
   });
   await files.write(VOTES_FILE, text);
-  // In the other sequence a crash between the two would look like a loss.
+  // Write the marker last. Otherwise a crash between the two writes would be mistaken for a lost file.
   await markVotesSaved(files, epoch);
   return { ...given, signatures, definitions };
 }

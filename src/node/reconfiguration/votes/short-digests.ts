@@ -1,15 +1,19 @@
-// The author of a proposal can make two definitions with one short digest in about 2³⁰ tries. This decides when that cannot mislead a voter.
+// A proposer can craft two definitions with the same short digest in about 2³⁰ tries. This file decides when a short
+// digest is nevertheless safe to vote with.
 import type { ProposalView } from '../../../api/index.ts';
 import { fromHex } from '../../../base/index.ts';
 import { isShortDigest, namesDigest } from '../../membership/cluster/index.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 
-/** A faulty member can have any number of proposals shown. Beyond these, only whole digests work in this epoch. */
+/**
+ * Limits memory, since a faulty member can make any number of proposals. Further proposals of the epoch must be named
+ * by their whole digests.
+ */
 const REMEMBERED_MAX = 4_096;
 
 /** The proposals that a node has shown to its operator in one epoch. */
 export class ShownDigests {
-  /** By short digest: the whole one, or null once there were two. */
+  /** Maps a short digest to the whole one, or to null once two proposals have shared it. */
   readonly #wholes = new Map<string, string | null>();
 
   add({ shortDigest, digest }: Pick<ProposalView, 'shortDigest' | 'digest'>): void {
@@ -18,14 +22,15 @@ export class ShownDigests {
     this.#wholes.set(shortDigest, known === undefined || known === digest ? digest : null);
   }
 
-  /** Whether its short digest is known to have stood for no other proposal. */
+  /** Whether this proposal is known to be the only one that was shown with its short digest. */
   isUnique({ shortDigest, digest }: Pick<ProposalView, 'shortDigest' | 'digest'>): boolean {
     return this.#wholes.get(shortDigest) === digest;
   }
 }
 
 /**
- * Finds the proposal that an operator means; undefined if there is none. Taking a vote back for the wrong one does no harm.
+ * Finds the proposal that an operator means; undefined if there is none. The check is less strict for a withdrawal,
+ * because withdrawing the wrong vote does no harm.
  * @throws QuorumcastError ERR_USAGE for a short digest that may stand for another proposal
  */
 export function proposalNamed(
@@ -37,7 +42,8 @@ export function proposalNamed(
     namesDigest(given, fromHex(digest) ?? new Uint8Array(0)),
   );
   if (named === undefined || !isShortDigest(given)) return named;
-  // The owner of a new key reads the digest out, and may have been shown a twin that this node never saw.
+  // The owner of a new key tells the voters the digest, and may have been shown a colliding proposal that this node
+  // never saw.
   const hasNewKeys = named.newKeys.length > 0;
   const isDoubtful = action === 'vote' && (hasNewKeys || named.isShortDigestAmbiguous === true);
   if (twin === undefined && !isDoubtful) return named;

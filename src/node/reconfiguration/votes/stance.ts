@@ -22,23 +22,26 @@ export interface Signed {
   readonly signature: string;
 }
 
-/** All that one member says about the next epoch. A new stance replaces the one before. Digests are lower-case hex. */
+/**
+ * A stance is the whole voting state of one member, as it is sent to peers. Each new stance replaces the previous one.
+ * Digests are lower-case hex.
+ */
 export interface Stance {
-  /** What its operator proposes. */
+  /** The proposal of the member's operator. */
   readonly proposal?: ClusterDefinition | undefined;
-  /** What a lost member has asked it for. */
+  /** The proposal that the member passes on for a lost member that wants to return. */
   readonly request?: ClusterDefinition | undefined;
   readonly votes: readonly string[];
-  /** The proposals that it has seen with enough votes. It looks for their decision in the order. */
+  /** The proposals that the member has seen with enough votes. It reads the order to find a call for one of them. */
   readonly ready: readonly string[];
-  /** Its own signatures, then those of new members. */
+  /** The member's own signatures, followed by those of new members. */
   readonly signatures: readonly Signed[];
   readonly winner?:
     | {
         readonly digest: string;
-        /** Whether it has read the decision in the order. */
+        /** Whether the member has read the call in the order itself. */
         readonly isOrdered: boolean;
-        /** Present if its operator has voted for the winner. */
+        /** The member's approval; present only if its operator has voted for the winner. */
         readonly approval?: string | undefined;
       }
     | undefined;

@@ -4,7 +4,10 @@ import type { ClusterDefinition } from '../../membership/cluster/index.ts';
 import { verifyBytes } from '../../membership/identity/index.ts';
 import type { Signed, Stance } from './stance.ts';
 
-/** The verdicts on signatures and approvals, so that each is verified once for the stance that brought it. */
+/**
+ * Caches the results of verification, so that each signature or approval is verified once for the stance that contains
+ * it.
+ */
 const VERDICTS = new WeakMap<object, boolean>();
 
 function isValid(about: object, key: Uint8Array | undefined, message: Uint8Array, hex: string): boolean {
@@ -15,7 +18,10 @@ function isValid(about: object, key: Uint8Array | undefined, message: Uint8Array
   return verdict;
 }
 
-/** Counts what the members of the present epoch say about one proposal. All lists hold names, in the order of the members. */
+/**
+ * Counts the votes, signatures and approvals for one proposal in the members' stances. Each getter computes its result
+ * anew. All lists hold names, in the order of the members.
+ */
 export class Tally {
   readonly definition: ClusterDefinition;
   readonly digest: string;
@@ -36,7 +42,7 @@ export class Tally {
     this.#stances = stances;
   }
 
-  /** The member that puts the decision into the order. */
+  /** The member that broadcasts the call for this proposal (see `Decisions`). */
   get caller(): string | undefined {
     return this.remaining[0];
   }
@@ -45,7 +51,7 @@ export class Tally {
     return this.#holding('proposal');
   }
 
-  /** The members that pass it on for a lost one. */
+  /** The members that pass this proposal on for a lost member. */
   get asked(): readonly string[] {
     return this.#holding('request');
   }
@@ -64,7 +70,9 @@ export class Tally {
     return names.filter((name) => !this.remaining.includes(name) && this.signatureOf(name) === undefined);
   }
 
-  /** Whether nodes sign it. */
+  /**
+   * Whether the proposal has a quorum of votes and the signatures of all new members. The present members then sign it.
+   */
   get isCarried(): boolean {
     return this.hasVotes && this.unsigned.length === 0;
   }
@@ -76,7 +84,7 @@ export class Tally {
     return this.remaining.filter((name) => !isReady(name));
   }
 
-  /** The members that take it for the winner. */
+  /** The members that report this proposal as the winner. */
   get followers(): readonly string[] {
     return this.remaining.filter((name) => this.#stances.get(name)?.winner?.digest === this.digest);
   }

@@ -6,7 +6,7 @@ const text = (length: number) => v.pipe(v.string(), v.maxLength(length));
 
 const questionSchema = v.object({
   version: v.literal(1),
-  /** Names a proposal; if the visitor is a lost member, the definition in force. */
+  /** The digest of a proposal or, if the visitor is a lost member, of the definition in force. */
   digest: text(80),
   isLost: v.boolean(),
   /** The card of a lost member, once it knows its addresses. */
@@ -32,7 +32,7 @@ const answerSchema = v.object({
   reasons: v.optional(v.pipe(v.array(text(500)), v.maxLength(16))),
 });
 
-/** What somebody who is no member yet asks a member. */
+/** The request of a visitor: a node that wants to become a member. */
 export type Question = Omit<v.InferOutput<typeof questionSchema>, 'version'>;
 export type Answer = Omit<v.InferOutput<typeof answerSchema>, 'version'>;
 

@@ -39,18 +39,21 @@ import {
 } from './stance.ts';
 import { Tally } from './tally.ts';
 
-/** Interval of looks at what had to wait. */
+/** How often postponed voting steps are retried. */
 const POLL_MS = 500;
-/** A peer's stances are read at this rate, after a burst of four seconds' worth. Only the newest one waits. */
+/**
+ * The rate limit for reading one peer's stances, with a burst of four seconds' worth. Only the newest unread stance is
+ * kept.
+ */
 const STANCES_PER_SECOND = 2;
-/** Most lines that one peer can cause in the log in one epoch. */
+/** The most log lines that one peer can cause in one epoch. */
 const LINES_MAX = 16;
-/** A proposal that has had its votes for so long is held up by somebody. */
+/** If a proposal has had enough votes for this long, its status names the members that delay it. */
 const OVERDUE_MS = 3_000;
-/** Interval at which a member that waits for a decision saves how far it has read the order. */
+/** How often a member that waits for a decision saves its read position in the order. */
 const SAVE_MS = 60_000;
 
-/** What visitors have left with this member. They repeat it, so it need not be durable. */
+/** What joining members have sent to this member. They repeat it, so it need not be durable. */
 export interface VisitorInput {
   readonly request: ClusterDefinition | undefined;
   readonly signatures: readonly Signed[];
@@ -64,10 +67,13 @@ export interface VotingOptions {
   readonly keys: EpochKeys;
   readonly files: Files;
   readonly channel: Channel;
-  /** By peer: the newest stance that is not read yet. It may arrive before its epoch begins here. */
+  /** The newest unread stance of each peer. A stance may arrive before its epoch begins here. */
   readonly inbox: Map<string, Uint8Array>;
   readonly visits: () => VisitorInput;
-  /** Returns all that visitors ask for in the name of a lost member. Peers know only of `VisitorInput.request`. */
+  /**
+   * Returns all proposals that visitors request in the name of a lost member. Peers are told only of
+   * `VisitorInput.request`.
+   */
   readonly claims: () => readonly ClusterDefinition[];
   /** Returns the definition that the node is switching to. */
   readonly accepted: () => ClusterDefinition | undefined;
@@ -75,25 +81,36 @@ export interface VotingOptions {
   readonly logger: Logger | undefined;
 }
 
-/** One member's part in choosing the successor of one epoch: `docs/protocols/epochs.md`. */
+/**
+ * Runs this member's part of the vote on the successor of one epoch (`docs/protocols/epochs.md`, "Votes").
+ *
+ * `open` loads the saved votes, `cast` applies a ballot of the operator, and `stop` ends the vote. Members send each
+ * other their whole voting state, called a stance. After each change, `#step` advances every proposal as far as it can.
+ * With a quorum of votes and the signatures of its new members, this member signs it and is ready. When all remaining
+ * members are ready, the first of them (the caller) broadcasts its digest, and the first such call in the total order
+ * wins. Members that voted for the winner then approve it, and with a quorum of approvals it goes to `accept`.
+ *
+ * Steps run one at a time. This member's votes, signatures and winner are durable before a peer hears of them. A winner
+ * is replaced only by a proposal that gives up more members.
+ */
 export class Voting {
   readonly cluster: ClusterDefinition;
   readonly #options: VotingOptions;
   readonly #epoch: string;
   readonly #name: string;
   readonly #decisions: Decisions;
-  /** By name, with this member's own. */
+  /** The latest stance of each member by name, including this member's own. */
   readonly #stances = new Map<string, Stance>();
   readonly #peers = new Map<string, { readonly rate: TokenBucket; lines: number }>();
   readonly #shown = new ShownDigests();
   readonly #stopPolling: Cancel;
   #saved: SavedVotes;
   #savedMs = 0;
-  /** The stance that the peers have; undefined while there was nothing to say. */
+  /** The encoded stance that was last sent to the peers; undefined until there is something to send. */
   #sentStance: Uint8Array | undefined;
   /** By digest: why this node cannot do its next step. */
   #troubles = new Map<string, string>();
-  /** By digest: since when it has had its votes. */
+  /** By digest: the time since which the proposal has been carried (see `Tally.isCarried`). */
   #carriedMs = new Map<string, number>();
   #last: Promise<unknown> = Promise.resolve();
   #isStepScheduled = false;
@@ -122,7 +139,7 @@ export class Voting {
     const { files, cluster, logger } = options;
     const epoch = toHex(cluster.digest);
     const saved = await readSavedVotes(files, epoch).catch(() => undefined);
-    // A book of an earlier release has no mark. If this fails, the next save tries again.
+    // Earlier releases wrote no marker file. If writing it fails here, the next save tries again.
     if (saved !== undefined && saved !== NO_VOTES) await markVotesSaved(files, epoch).catch(() => undefined);
     if (saved !== undefined) return new Voting(options, saved);
     const { message, hint } = votesLostError(cluster);
@@ -131,7 +148,7 @@ export class Voting {
     return new Voting(options, await writeSavedVotes(files, epoch, empty).catch(() => empty));
   }
 
-  /** Resolves when nothing more is written. */
+  /** Stops the vote. Resolves when the last write has finished. */
   stop(): Promise<unknown> {
     this.#isStopped = true;
     this.#stopPolling();
@@ -143,7 +160,7 @@ export class Voting {
     if (this.#sentStance !== undefined) this.#options.channel.send(peer, this.#sentStance);
   }
 
-  /** Something has changed: takes the steps that are possible now. */
+  /** Queues a step, unless one is already queued. Call it after any change that may let a proposal advance. */
   scheduleStep(): void {
     if (this.#isStepScheduled) return;
     this.#isStepScheduled = true;
@@ -161,7 +178,7 @@ export class Voting {
     );
   }
 
-  /** The same with the claims that only this member knows. */
+  /** The tallies of `sharedDefinitions`, and of the claims that only this member knows. */
   get tallies(): readonly Tally[] {
     const all = [...this.sharedDefinitions, ...this.#options.claims()];
     const byDigest = new Map(all.map((one) => [toHex(one.digest), one]));
@@ -193,7 +210,7 @@ export class Voting {
     return [...own, ...[this.#options.accepted() ?? []].flat()];
   }
 
-  /** The members that a proposal has to give up, and more, if it is to replace a winner. */
+  /** The members that the winners give up. To replace a winner, a proposal must give up these and at least one more. */
   get givenUp(): readonly string[] {
     return this.#winners.flatMap(({ givenUp }) => givenUp);
   }
@@ -320,7 +337,7 @@ export class Voting {
     };
   }
 
-  /** Runs one step at a time, since each builds on the book that the one before has saved. */
+  /** Runs steps one at a time, because each builds on the votes that the previous one saved. */
   #enqueue(step: () => Promise<void>): Promise<void> {
     const done = this.#last.then(step);
     this.#last = done.catch(() => undefined);
@@ -366,7 +383,9 @@ export class Voting {
     if (complete !== undefined) await accept(complete);
   }
 
-  /** Signs a proposal that has its votes. That excludes no other one. */
+  /**
+   * Signs a proposal that has enough votes, and marks this member as ready for it. A member may sign several proposals.
+   */
   async #sign(tally: Tally): Promise<void> {
     const { definition, digest } = tally;
     const name = this.#name;
@@ -393,13 +412,16 @@ export class Voting {
     });
   }
 
-  /** Whether this proposal has won. The caller of a proposal that all are ready for puts it into the order here. */
+  /**
+   * Whether this proposal has won. As a side effect, the caller broadcasts its call here once all remaining members are
+   * ready.
+   */
   #isDecided(tally: Tally): boolean {
     const decisions = this.#decisions;
     const { caller = '', followers } = tally;
     if (decisions.first === tally.digest || followers.length >= this.cluster.committee.quorums.adopt)
       return true;
-    // The order stops during a change, so the caller alone decides what replaces a winner.
+    // The order stops during a change, so the caller alone decides which proposal replaces a winner.
     const isAlone = this.#winners.length > 0;
     if (caller !== this.#name) {
       const isTold =
@@ -426,7 +448,7 @@ export class Voting {
     decisions.read(saved);
     const { position = saved } = decisions;
     const isDue = this.#options.node.ports.clock.nowMs() - this.#savedMs >= SAVE_MS;
-    // If this fails, a restart only reads more.
+    // If this save fails, the member only has to reread more of the order after a restart.
     if (isDue && position.index > saved.index)
       await this.#save({ ...saved, ...position }).catch(() => undefined);
   }
@@ -440,7 +462,7 @@ export class Voting {
 
   #readInbox(): void {
     const { inbox, node, logger } = this.#options;
-    // What arrives once the next epoch has begun is for that one.
+    // Once the next epoch has begun, the stances in the shared inbox belong to that epoch's `Voting`.
     if (node.cluster.epoch !== this.cluster.epoch) return;
     const nowMs = node.ports.clock.nowMs();
     for (const [name, body] of inbox) {
