@@ -65,8 +65,8 @@ export async function startFromBackup(
     throw new QuorumcastError('ERR_CONFIG', `this member cannot start from ${dir}: ${cause.message}`, {
       hint:
         recovered === undefined
-          ? 'name another backup of this cluster, or start without one: the peers then give all'
-          : 'name the source that `quorumcast cluster recover` has taken, or start without one if another member has it',
+          ? 'name another backup of this cluster, or start without one: the member then gets its state from its peers'
+          : 'name the source that `quorumcast cluster recover` used, or start without one if another member has it',
       cause,
     });
   }
@@ -82,7 +82,7 @@ function refuseReturn(backup: Backup, { epoch }: ClusterDefinition, name: string
   const shows = last > epoch ? `that epoch ${epoch} is over` : `that ${name} has run in epoch ${epoch}`;
   throw new QuorumcastError('ERR_STATE_LOST', `the backup shows ${shows}, and this data directory is empty`, {
     hint:
-      'a backup has no votes, so nobody goes on with it in the same epoch. One member returns in the next epoch ' +
+      'a backup lacks the votes that a member has sent, so no member can resume from it in the same epoch. One member returns in the next epoch ' +
       '(docs/operations.md, "A member lost its disk"); if too few are left for that, use `quorumcast cluster recover`',
   });
 }

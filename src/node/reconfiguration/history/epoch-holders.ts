@@ -118,7 +118,7 @@ export class EpochHolders {
     tell(this.#lacking('withheld'), 'refused: `historyFor` in their settings does not name this member');
     const earlier = committee.ids.filter((id) => this.#client.isEarlier(id));
     tell(earlier, 'cannot send history before an upgrade');
-    tell([...this.#liars], 'sent what is not so, and will not be asked again');
+    tell([...this.#liars], 'sent wrong data, and will not be asked again');
     return reasons;
   }
 

@@ -99,7 +99,7 @@ export class HistoryDownload {
       const { holders, epoch } = this.#waitsFor;
       return [...holders.reasons(epoch), this.#hint(holders)];
     }
-    if (this.#wanted === undefined) return ['history: reading what is here already'];
+    if (this.#wanted === undefined) return ['history: reading what was already downloaded'];
     const { holders, cluster } = this.#wanted;
     const line = `history: ${this.#progress}`;
     const isAlone = !holders.list().some((id) => this.#options.client.answers(id));

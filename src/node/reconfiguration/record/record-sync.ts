@@ -385,7 +385,7 @@ function notRecorded(index: number, { firstIndex, log }: Recorder): QuorumcastEr
 function notHeld(index: number): QuorumcastError {
   return new QuorumcastError(
     'ERR_RETENTION',
-    `neither this member nor a connected peer gives the message with index ${index}`,
+    `neither this member nor a connected peer can provide the message with index ${index}`,
     {
       hint: 'start a member that keeps it and whose `historyFor` allows it, or name an exported folder as `archive`',
       retryable: true,

@@ -171,7 +171,7 @@ class AdmissionClient {
       const isAsked =
         next.approvals.size > 0 ||
         bytesEqual(this.#checked(() => nextCluster(before, asked)).digest, next.digest);
-      if (!isAsked) throw lie(member, 'it has made another proposal than it was asked for');
+      if (!isAsked) throw lie(member, 'its proposal is not the one that was requested');
     }
     if (next.approvals.size > 0) this.#checked(() => requireSuccessor(before, next));
     const isNew = this.#signed === undefined || !bytesEqual(this.#signed.digest, next.digest);

@@ -76,7 +76,7 @@ function reasonsOf(
   if (state === 'won') {
     const missing = remaining.filter((name) => !tally.approvers.includes(name)).join(', ');
     return [
-      `it has ${tally.approvers.length} of ${need} approvals, and none of ${missing}: a node that runs approves it if its operator votes for it`,
+      `it has ${tally.approvers.length} of ${need} approvals, and lacks those of ${missing}: a running node approves it once its operator votes for it`,
     ];
   }
   const lacking = need - votes.length;

@@ -128,7 +128,8 @@ export class JoinRequests {
     const { node } = this.#options;
     const { cluster: present } = voting;
     const card = parseCard(text, 'the card');
-    if (card.publicKey !== toHex(key)) throw mismatch('the card is not that of its sender', '');
+    if (card.publicKey !== toHex(key))
+      throw mismatch('the card has another key than the node that sent it', '');
     if (
       card.name === node.name ||
       node.peers().some(({ name, connected }) => connected && name === card.name)

@@ -270,7 +270,7 @@ export class Voting {
         action === 'propose' ? parseProposal(text ?? '', this.cluster) : this.find(digest)?.definition;
       if (definition === undefined) throw unknownProposal(digest, this.cluster.epoch);
       if (toHex(definition.digest) !== digest)
-        throw new QuorumcastError('ERR_USAGE', 'the ballot names another digest than its definition has');
+        throw new QuorumcastError('ERR_USAGE', 'the digest in the ballot does not match its definition');
       await this.#save(action === 'withdraw' ? this.#withdrawn(definition) : this.#voted(definition, action));
       this.#options.logger?.info('proposal.voted', { action, digest: definition.shortDigest });
       await this.#step();
@@ -286,7 +286,7 @@ export class Voting {
     }
     if (ballot.serial === this.#saved.serial) return;
     throw new QuorumcastError('ERR_FORBIDDEN', 'the ballot is older than a vote that was taken back', {
-      hint: 'make a new one',
+      hint: 'sign a new ballot',
     });
   }
 
@@ -322,9 +322,13 @@ export class Voting {
   #withdrawn(definition: ClusterDefinition): SavedVotes {
     if (!this.#winners.some(({ digest }) => bytesEqual(digest, definition.digest)))
       return this.#without(toHex(definition.digest));
-    throw new QuorumcastError('ERR_CLUSTER_MISMATCH', `${definition.shortDigest} has won: its votes stand`, {
-      hint: 'propose the way back in the next epoch',
-    });
+    throw new QuorumcastError(
+      'ERR_CLUSTER_MISMATCH',
+      `${definition.shortDigest} has won: its votes can no longer be withdrawn`,
+      {
+        hint: 'to undo the change, propose the reverse in the next epoch',
+      },
+    );
   }
 
   #without(digest: string): SavedVotes {
