@@ -15,14 +15,14 @@ import type { EpochFiles } from './types.ts';
 
 /** A chain of epochs with the files that prove it. */
 export class Branch {
-  /** It grows in place. */
+  /** The verified epochs. `extend` adds to this object in place. */
   readonly chain: EpochChain;
   readonly #crypto: ProofCrypto;
   readonly #digest: string;
   readonly #definitions: Uint8Array[];
   readonly #handovers: Uint8Array[] = [];
 
-  /** `text`: the file of the first definition. @throws ProofError if a member has not signed it */
+  /** `text` is the file of the first definition. @throws ProofError if a member has not signed it */
   constructor(crypto: ProofCrypto, first: SignedDefinition, text: Uint8Array) {
     this.chain = new EpochChain(crypto, first);
     this.#crypto = crypto;
@@ -30,9 +30,12 @@ export class Branch {
     this.#definitions = [text];
   }
 
-  /** Begins at the definition with this digest. @throws ProofError if the member has none */
+  /**
+   * Fetches the definition with this digest from a member, and starts a branch there.
+   * @throws ProofError if the member lacks it
+   */
   static async at(crypto: ProofCrypto, source: Source, digest: string): Promise<Branch> {
-    // The search ends with the file that it was looking for.
+    // The last file that `trustedDefinition` fetches is the definition that it returns.
     let last: Uint8Array | undefined;
     const fetch = async (path: string): Promise<Uint8Array | undefined> => {
       last = await source.file(path);
@@ -46,7 +49,7 @@ export class Branch {
     return this.chain.newest.epoch;
   }
 
-  /** Of the newest definition. */
+  /** The digest of the newest definition. */
   get digest(): string {
     return toHex(this.chain.newest.digest);
   }
@@ -59,7 +62,10 @@ export class Branch {
     };
   }
 
-  /** Adds the next epoch as this member shows it. Returns false if another member was quicker. @throws ProofError */
+  /**
+   * Fetches the next epoch from a member and adds it. Returns false if a concurrent call added it first.
+   * @throws ProofError
+   */
   async extend(source: Source): Promise<boolean> {
     const { chain, epoch } = this;
     const text = await source.file(epochPath(epoch + 1, 'cluster.json'));

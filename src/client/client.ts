@@ -31,7 +31,7 @@ import type {
   ReadValue,
 } from './types.ts';
 
-/** Members send no longer message with a refusal. */
+/** The maximum length of the message that members send with a refusal. */
 const MESSAGE_LENGTH_MAX = 1_024;
 
 const UPDATE_HINT = 'this program is out of date: reload the page, or update the program';
@@ -44,14 +44,21 @@ interface ProvenOutcome {
 }
 
 /**
- * Makes a client that believes only what a quorum of the cluster has signed. It asks nobody before its first call. `Rules` is the
- * type of the machine's rules, and gives commands and results theirs.
+ * Creates a client that trusts only what a quorum of the cluster has signed. The client sends no request before its
+ * first call. `Rules` is the type of the machine's rules, from which the types of commands and results are inferred.
  * @throws QuorumcastError ERR_USAGE
  */
 export function createClient<Rules = unknown>(options: ClientOptions): Client<Rules> {
   return new VerifyingClient(options) as Client as Client<Rules>;
 }
 
+/**
+ * Implements `Client` with three parts: `Members` chooses which member to ask, `Trust` decides whose signatures count,
+ * and `Recency` rejects states that are too old.
+ *
+ * A read or a command first gets the current epochs from `Trust`, and then asks members until an answer verifies. One
+ * member's word is never enough: every returned outcome or value has a proof that a quorum has signed.
+ */
 class VerifyingClient implements Client {
   readonly #settings: Settings;
   readonly #key: ClientKey | undefined;
@@ -64,7 +71,8 @@ class VerifyingClient implements Client {
     const { digest, machine, clock } = this.#settings;
     const given =
       (options.memory ?? undefined) === undefined ? undefined : parseMemory(options.memory as string);
-    // After a recovery the user gives a new digest, and what was seen under the old one may be void.
+    // A memory of another digest is ignored: after a recovery the user gives a new digest, and what was seen before may
+    // be void.
     const memory = given?.digest === digest && given.machine === machine ? given : undefined;
     this.#key = options.key;
     this.#members = new Members(this.#settings);
@@ -88,9 +96,11 @@ class VerifyingClient implements Client {
     if (key === undefined) throw usage('a command needs a key', 'give `createClient` the option key');
     const command = argument('command', () => copyOf(given));
     const { seal, at } = await this.#recency.latest(options.signal, (kept) => kept.version >= (version ?? 0));
-    // For an earlier version it is signed all the same, so that the caller gets the refusal that a change at any other moment gives.
+    // A command for an earlier version is still signed, so that the caller gets the same refusal whenever the version
+    // changed.
     if (version !== undefined && version > seal.version) throw otherVersion(version, seal.version);
-    // Only the time since the seal is taken from this device's clock. The agreed time advances in steps, so it may lag that guess.
+    // This device's clock supplies only the time since the seal. The agreed time advances in steps, so it may lag this
+    // estimate.
     const aheadMs = Math.min(Math.max(0, clock() - at) + lifetimeMs, COMMAND_LIFE_MS_MAX);
     const unsigned = {
       log: seal.log,
@@ -111,7 +121,7 @@ class VerifyingClient implements Client {
     const { signal } = options;
     const signed = argument('signed command', () => this.#checked(given));
     const epochs = await this.#trust.current(signal).catch((error: unknown) => {
-      // The caller may have sent it before.
+      // The caller may have sent this command before, so its outcome is unknown.
       throw error instanceof ClientError ? afterSending(error, signed) : error;
     });
     return this.#send(signed, epochs, signal);
@@ -121,7 +131,7 @@ class VerifyingClient implements Client {
     const { machine, lifetimeMs } = this.#settings;
     const [trust, recency] = [this.#trust, this.#recency];
     const log = parseOutcomeOrigin(signed.log);
-    // As plain text a browser sends it without asking the member first.
+    // With text/plain a browser sends the request without a CORS preflight.
     const request = {
       method: 'POST',
       body: JSON.stringify(signed),
@@ -140,7 +150,8 @@ class VerifyingClient implements Client {
       return { proven, outcome, message: answer['message'] };
     };
     const isMachineKnown = log?.machine === machine;
-    // Members prove even that it has expired, so it pays to ask for as long as they remember it.
+    // Members can prove even that a command has expired, so the client keeps asking for as long as they remember the
+    // command.
     const timeoutMs = lifetimeMs + COMMAND_GRACE_MS;
     const question = { what: 'the outcome', attempt, signal, signed, timeoutMs, isMachineKnown };
     forCommand(signed, () => recency.requireSameMachine(isMachineKnown ? log.beginning : 0));
@@ -162,15 +173,16 @@ class VerifyingClient implements Client {
   }
 
   /**
-   * Rules may refuse with the machine's own codes, and a receipt does not say who did. A seal after the outcome does: if the command
-   * has not expired even there, or its version is still in force, then the code is the application's.
+   * Returns the hint for a refusal. Rules may refuse with the machine's own codes, and a receipt does not show which of
+   * the two refused. A seal after the outcome can tell: if the command has not expired even at that seal, or its
+   * version is still in force, then the code came from the rules.
    */
   async #adviceFor(
     { refused, index, expires, version }: Outcome,
     signal: Signal | undefined,
   ): Promise<Pick<ErrorDetails, 'hint' | 'retryable'>> {
     if (refused !== 'expired' && refused !== 'other-version') return {};
-    // The refusal is proven, whatever becomes of this request.
+    // The refusal is already proven, so a failure of this request only loses the hint.
     const seal = await this.#recency.including(index, signal).catch(() => undefined);
     if (seal === undefined || (refused === 'expired' ? seal.now <= expires : seal.version <= version))
       return {};
@@ -197,7 +209,7 @@ class VerifyingClient implements Client {
       const query = { key: JSON.stringify(key), index: least };
       const answer = await source.proven(`/v1/machines/${machine}/proof`, query);
       const [value, proof] = [claimed(answer['value']) as Value | undefined, answer['proof'] as string];
-      // The key is the one that was asked for, whatever the answer says.
+      // The proof is checked against the requested key, not against a key in the answer.
       const check = (): VerifiedSeal =>
         verifyValueWith(trust.crypto, { key, value, proof, receipt: answer.receipt }, { epochs, machine });
       const seal = await trust.verify(source, check, epochOf);
@@ -230,12 +242,12 @@ class VerifyingClient implements Client {
   memory(): string {
     const { digest, machine } = this.#settings;
     const { known, isForked } = this.#trust;
-    // After a fork the states that were seen may be those of the false side.
+    // After a fork, the states seen so far may belong to the forged branch.
     const { index, beginning } = isForked ? { index: 0, beginning: undefined } : this.#recency;
     return formatMemory({ digest, machine, epoch: known, index, beginning });
   }
 
-  /** A mistake of the caller must not count against the members. */
+  /** Validates and copies a signed command, so that a caller's mistake is not blamed on the members. */
   #checked({ log, client, id, expires, version, command, signature }: SignedCommand): SignedCommand {
     const signed = { log, client, id, expires, version, command: copyOf(command), signature };
     commandBytes(this.#trust.crypto.sha256, signed);
@@ -248,12 +260,15 @@ function epochOf({ epoch }: { readonly epoch: number }): number {
   return epoch;
 }
 
-/** Copies a value as members hash it. That also refuses `1e999`, which parses as Infinity and would pass for null. */
+/**
+ * Copies a value through the encoding that members hash. This also rejects `1e999`, which parses as Infinity and would
+ * pass for null.
+ */
 function copyOf(value: unknown): unknown {
   return JSON.parse(encodeValue(value));
 }
 
-/** Copies a result or a value from a member's answer. @throws Miss if no machine can have it */
+/** Copies a result or a value from a member's answer. @throws Miss if no machine could have produced it */
 function claimed(value: unknown): unknown {
   try {
     return value === undefined ? undefined : copyOf(value);
@@ -271,7 +286,7 @@ function claimOf({
   throw new Miss('lied', 'its answer is neither a result nor a refusal', true);
 }
 
-/** Runs a check whose failure leaves the outcome of a command open. */
+/** Runs a check, and marks its error as one that leaves the command's outcome unknown. */
 function forCommand(signed: SignedCommand, check: () => void): void {
   try {
     check();

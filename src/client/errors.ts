@@ -2,11 +2,13 @@ import { type ErrorDetails, QuorumcastError, type QuorumcastErrorCode } from '..
 import type { SignedCommand } from '../proof/index.ts';
 import type { EpochFiles, Fault, Outcome } from './types.ts';
 
-/** No member gave an answer that verifies, or the caller gave up. */
+/** No member gave an answer that verifies, or the caller aborted the call. */
 export class ClientError extends QuorumcastError {
-  /** What each member did last. */
+  /** The last failure of each member. */
   readonly faults: readonly Fault[];
-  /** The command whose outcome is unknown, if one was sent. `send` asks for it again, without the risk of a second effect. */
+  /**
+   * The command whose outcome is unknown, if one was sent. Pass it to `send` to ask again; it cannot take effect twice.
+   */
   readonly signed: SignedCommand | undefined;
   /** Present if the cluster has forked: two chains of epochs that both verify, and that contradict each other. */
   readonly evidence?: readonly [EpochFiles, EpochFiles];
@@ -27,14 +29,17 @@ export class ClientError extends QuorumcastError {
   }
 }
 
-/** A quorum has signed that a command had no effect, and it never will have one. Its code is ERR_REFUSED. */
+/** A quorum has signed that a command had no effect and never will have one. The error's code is ERR_REFUSED. */
 export class RefusedError extends QuorumcastError {
-  /** The code of the rules' `Refusal`, or one of the machine's own, such as `expired`. Rules may use those too, so go by `retryable`. */
+  /**
+   * The code of the rules' `Refusal`, or one of the machine's own, such as `expired`. Rules may use those codes too, so
+   * rely on `retryable` to decide whether to submit again.
+   */
   readonly refused: string;
   readonly outcome: Outcome<undefined>;
   /**
-   * The explanation that came with the code: the message of the `Refusal`, or what the schema says. No quorum has signed it, so the
-   * member that answered may have made it up. It is one line that is safe to print.
+   * The explanation that came with the code: the message of the `Refusal` or of the schema. No quorum has signed it, so
+   * the member that answered may have made it up. The text is one line and is safe to print.
    */
   readonly unsignedMessage: string | undefined;
 
@@ -52,7 +57,7 @@ export class RefusedError extends QuorumcastError {
   }
 }
 
-/** The same error for a command that may have been sent. */
+/** Copies an error and attaches a command that may have been sent, so that the error is no longer `definite`. */
 export function afterSending(error: ClientError, signed: SignedCommand): ClientError {
   const { code, message, faults, retryable, cause, evidence, hint } = error;
   return new ClientError(code, message, {
@@ -70,7 +75,7 @@ export function aborted(cause: unknown, signed?: SignedCommand): ClientError {
   return new ClientError('ERR_ABORTED', 'the call was aborted', { cause, signed, hint });
 }
 
-/** The advice for a command whose outcome is unknown, followed by that for the cause. */
+/** Returns the hint for a command whose outcome is unknown, followed by the hint for the cause. */
 export function undecided(hint?: string): string {
   const advice =
     'the command may have taken effect, so do not submit it anew: `client.send(error.signed)` tells until two minutes after it has expired, and later only the state does';

@@ -10,11 +10,11 @@ export interface Member {
   hasLied: boolean;
 }
 
-/** Something that one correct member can answer. */
+/** A request that any one correct member can answer. */
 export interface Question<Value> {
-  /** What is asked for, such as "the outcome". */
+  /** The subject of the request for error messages, such as "the outcome". */
   readonly what: string;
-  /** Asks one member and verifies its answer. `missOf` judges whatever this throws. */
+  /** Asks one member and verifies its answer. `missOf` classifies whatever this throws. */
   readonly attempt: (source: Source) => Promise<Value>;
   readonly signal?: Signal | undefined;
   readonly timeoutMs?: number;
@@ -22,24 +22,30 @@ export interface Question<Value> {
   readonly signed?: SignedCommand;
   /** True if the question is about a machine that is known to exist. */
   readonly isMachineKnown?: boolean;
-  /** True if members that stay silent mean that the agreed time stands still. */
+  /** True if a timeout means that the agreed time is not advancing. */
   readonly isAboutTime?: boolean;
 }
 
-/** The attempts at one question. */
+/**
+ * Tracks the attempts to get one question answered, with at most one pending attempt per member.
+ *
+ * `Members` calls `start` for members that `mayAsk` allows, until `isOver`. The first verified answer becomes `winner`.
+ * `stop`, the timeout and the caller's signal prevent new attempts. `end` must always come last, and aborts the pending
+ * ones.
+ */
 export class Inquiry<Value> {
   readonly question: Question<Value>;
-  /** The last miss of each member that has not answered since. */
+  /** The last failure of each member that has not answered since. */
   readonly misses = new Map<Member, Miss>();
   readonly answered = new Set<Member>();
-  /** The first answer, and the members that were asked earlier and had not answered when its member was asked. */
+  /** The first answer. `ahead` lists the members whose attempts were still pending when the winner was asked. */
   winner: { readonly value: Value; readonly member: Member; readonly ahead: readonly Member[] } | undefined;
   readonly #requestMs: number;
   readonly #onSettled: (member: Member, miss: Miss | undefined) => void;
   readonly #pending = new Map<Member, Promise<void>>();
-  /** Fires when nobody needs to be asked any more. */
+  /** Aborted when no more members need to be asked. */
   readonly #over = new AbortController();
-  /** Fires when the requests under way are dropped. */
+  /** Aborted to cancel the pending requests. */
   readonly #ended = new AbortController();
   readonly #forget: (() => void) | undefined;
 
@@ -62,18 +68,21 @@ export class Inquiry<Value> {
     return this.#over.signal.aborted;
   }
 
-  /** A member that has turned the question down is asked again, since it may only have been behind. A liar is not. */
+  /**
+   * A member that has declined the question may be asked again, since it may only have been behind. A member that has
+   * lied may not.
+   */
   mayAsk(member: Member): boolean {
     const isDone = this.answered.has(member) || this.misses.get(member)?.isLie === true;
     return !this.isOver && !this.#pending.has(member) && !isDone;
   }
 
-  /** Waits until the inquiry is over, and at most this long. */
+  /** Waits until the inquiry is over, but at most `ms`. */
   wait(ms = this.#timeoutMs): Promise<void> {
     return pause(ms, this.#over.signal);
   }
 
-  /** Resolves when this attempt has ended, in whatever way. */
+  /** Starts an attempt at a member. Resolves when the attempt has succeeded or failed. */
   start(member: Member): Promise<void> {
     const { attempt, isMachineKnown = false } = this.question;
     const ahead = [...this.#pending.keys()];
@@ -97,7 +106,10 @@ export class Inquiry<Value> {
     return settled;
   }
 
-  /** The members that have failed, or that were asked before the winner and have not answered this long after it. */
+  /**
+   * Returns the members that have failed, and those that were asked before the winner and still have not answered after
+   * `graceMs`.
+   */
   async losers(graceMs: number): Promise<[Member, Miss][]> {
     const ahead = this.winner?.ahead ?? [];
     const late = ahead.flatMap((member) => this.#pending.get(member) ?? []);
@@ -111,12 +123,12 @@ export class Inquiry<Value> {
     return [...this.misses, ...silent.map((member): [Member, Miss] => [member, miss()])];
   }
 
-  /** Asks nobody any more. */
+  /** Prevents new attempts. */
   stop(): void {
     this.#over.abort();
   }
 
-  /** Also drops the requests that are under way. */
+  /** Prevents new attempts, and aborts the pending ones. */
   end(): void {
     this.stop();
     this.#ended.abort();
@@ -127,7 +139,10 @@ export class Inquiry<Value> {
     return this.question.timeoutMs ?? this.#requestMs;
   }
 
-  /** A member that takes a command and stays silent may have dropped it, or may hide its outcome. */
+  /**
+   * The fault of a member that does not answer. One that received a command may have dropped it, or may be hiding its
+   * outcome.
+   */
   get #silence(): FaultKind {
     return this.question.signed === undefined ? 'silent' : 'withheld';
   }

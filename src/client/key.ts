@@ -2,14 +2,16 @@ import { fromHex, QuorumcastError, toHex } from '../base/index.ts';
 import { KEY_BYTES, portableCrypto } from '../crypto/index.ts';
 import { parseObject } from '../proof/index.ts';
 
-/** What signs a user's commands. It may be a key of WebCrypto or of a device, whose secret the program never sees. */
+/**
+ * Signs a user's commands. The key may belong to WebCrypto or to a device, so that the program never sees the secret.
+ */
 export interface ClientKey {
   /** The raw Ed25519 key as 64 hexadecimal digits in lower case. Rules see it as `context.client`. */
   readonly publicKey: string;
   sign(bytes: Uint8Array): Uint8Array | Promise<Uint8Array>;
 }
 
-/** A key whose secret is in memory. It shows in no log and no JSON. */
+/** A key whose secret is in memory. The secret does not appear when the key is logged or converted to JSON. */
 export interface LocalKey extends ClientKey {
   /** Returns the text that `loadKey` reads. Whoever has that text can sign as this user. */
   save(): string;

@@ -5,9 +5,15 @@ import { Inquiry, type Member, type Question } from './inquiry.ts';
 import type { Miss } from './source.ts';
 import type { Fault, FaultKind } from './types.ts';
 
-/** When the whole cluster was slow, members that were asked earlier answer at about the same time as the winner. */
+/**
+ * How long to wait after the first answer before blaming the members that were asked earlier. If the whole cluster was
+ * slow, they answer at about the same time.
+ */
 const STRAGGLER_MS = 250;
-/** Members close further connections of one address, and that would look like a fault of theirs. */
+/**
+ * The maximum number of concurrent calls of `ask`. Members close excess connections from one address, which would look
+ * like their fault.
+ */
 const QUESTIONS_MAX = 16;
 const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 2_000;
@@ -20,18 +26,24 @@ export interface MembersOptions {
   readonly onFault: ((fault: Fault) => void) | undefined;
 }
 
-/** Chooses whom to ask, fails over, and names those who did not answer as they should. */
+/**
+ * Chooses which member to ask, fails over to the others, and reports the members that fail to `onFault`.
+ *
+ * Use `ask` when one verified answer is enough, and `askAll` when a single member could hide something newer. Calls may
+ * overlap. A member that fails moves to the back of the list, and one that has lied always stays behind those that have
+ * not. After `stop` every call fails.
+ */
 export class Members {
-  /** How many members may lie. It is a guess from the number of URLs until a definition is known. */
+  /** The number of members that may be faulty. Until a definition is known, it is estimated from the number of URLs. */
   f: number;
   readonly #options: MembersOptions;
-  /** In the order in which they are asked. */
+  /** The members, in the order in which they are asked. */
   #members: readonly Member[];
   #turn = 0;
-  /** Why no question is answered any more. */
+  /** The error passed to `stop`, with which all questions fail from then on. */
   #stopped: ClientError | undefined;
   readonly #open = new Set<Inquiry<unknown>>();
-  /** The questions that are being asked, and those that wait for their turn, each with what lets it begin. */
+  /** The questions that are being asked, and the queued ones, each with the function that starts it. */
   readonly #running = new Set<Inquiry<unknown>>();
   readonly #queue = new Map<Inquiry<unknown>, () => void>();
 
@@ -51,8 +63,9 @@ export class Members {
   }
 
   /**
-   * Asks one member after the other until one answers. A slow member keeps its chance while the next is asked, so a cluster that is
-   * slow as a whole loses no time. With `isInTurn` each question begins at another member.
+   * Asks the members one after the other until one answers. The request to a slow member stays open while the next
+   * member is asked, so no time is lost if the whole cluster is slow. With `isInTurn`, the first member rotates from
+   * question to question.
    * @throws ClientError
    */
   async ask<Value>(question: Question<Value>, isInTurn = false): Promise<{ value: Value; member: string }> {
@@ -76,15 +89,15 @@ export class Members {
   }
 
   /**
-   * Asks all members at once for what one of them could hide, and resolves to the number that have answered. It waits for all but
-   * f, and for more than f, or until each has answered or failed. After `patienceMs` it is content with `wanted` answers.
-   * @throws ClientError if fewer than `needed` come, or if more than f say that the cluster was recovered
+   * Asks all members at once, and resolves to the number that have answered. The call waits for all but f members and
+   * for more than f, or until each has answered or failed. After `patienceMs`, `wanted` answers are enough.
+   * @throws ClientError if fewer than `needed` members answer, or if more than f say that the cluster was recovered
    */
   async askAll(question: Question<unknown>, wanted = (): number => 1, needed = 1): Promise<number> {
     let isPatient = true;
     const isEnough = (): boolean => {
       const { answered, misses } = inquiry;
-      // A member that is busy or behind is asked again while patience lasts.
+      // A member that is busy or behind does not count as failed, and is asked again until `patienceMs` has passed.
       const failed = [...misses.values()].filter(({ kind, isFinal }) => isFinal || kind === 'unreachable');
       if (answered.size + failed.length === this.count && answered.size >= needed) return true;
       return answered.size >= (isPatient ? this.#most : wanted());
@@ -112,7 +125,7 @@ export class Members {
     for (const inquiry of this.#open) inquiry.stop();
   }
 
-  /** All but f of the members, and more than f if there are that many. */
+  /** The number of answers to wait for: all but f of the members, and more than f if there are that many. */
   get #most(): number {
     return Math.min(this.count, Math.max(this.f + 1, this.count - this.f));
   }
@@ -120,7 +133,8 @@ export class Members {
   #begin<Value>(question: Question<Value>, isEnough: () => boolean): Inquiry<Value> {
     const inquiry: Inquiry<Value> = new Inquiry(question, this.#options.timeoutMs, (member, miss) => {
       if (miss !== undefined && isOwnFault(miss) && this.#stopped === undefined) this.#passOver(member, miss);
-      // Any one member may be the only correct one, so all must have turned the question down.
+      // Any one member may be the only correct one in the list, so the question fails early only if all have declined
+      // it.
       if (isEnough() || finalsOf(inquiry) === this.count || this.#isRecovered(inquiry)) inquiry.stop();
     });
     this.#open.add(inquiry);
@@ -161,7 +175,7 @@ export class Members {
 
   #isRecovered({ misses }: Inquiry<unknown>): boolean {
     const claims = [...misses.values()].filter(({ isRecovery }) => isRecovery).length;
-    // The definition at hand may be an old one, whose f is too small for the members of today.
+    // The known definition may be an old one, whose f is too small for the current members.
     return claims > Math.max(this.f, faultsAmong(this.count)) || claims === this.count;
   }
 
@@ -170,7 +184,8 @@ export class Members {
     this.#members = [...this.#members.filter((other) => other !== member), member].sort(
       (a, b) => Number(a.hasLied) - Number(b.hasLied),
     );
-    // An exception of the listener is reported as unhandled, and does not turn a payment that succeeded into an error.
+    // The listener runs in its own promise, so its exception is reported as unhandled and cannot fail a call that
+    // succeeded.
     void Promise.resolve({ member: member.name, kind, detail: message }).then(this.#options.onFault);
   }
 
@@ -184,7 +199,7 @@ export class Members {
     const count = (kind: FaultKind): number => faults.filter((fault) => fault.kind === kind).length;
     const cause = misses.find(([, miss]) => miss.isRecovery)?.[1].cause;
     const isRecovered = this.#isRecovered(inquiry);
-    // The f that remain may be the ones that never answer.
+    // The remaining f members may never answer, so they are not required here.
     const isTurnedDown = finalsOf(inquiry) >= this.#most;
     const isStale = isAboutTime === true || 2 * count('stale') > faults.length;
     const isUnreachable = faults.length > 0 && count('unreachable') === faults.length;
@@ -243,7 +258,10 @@ function diagnose({
   return ['ERR_TIMEOUT', 'the cluster may lack a quorum: try again later'];
 }
 
-/** The other kinds may be the whole cluster's trouble, or the client's, and count only once another member has done better. */
+/**
+ * Returns whether a failure is blamed on the member at once. Other failures may be caused by the whole cluster or by
+ * the client, so they count only after another member has answered.
+ */
 function isOwnFault({ kind, isLie }: Miss): boolean {
   return isLie || kind === 'unreachable';
 }

@@ -7,19 +7,19 @@ export interface KnownEpoch {
   readonly number: number;
   readonly digest: string;
   readonly firstIndex: number | undefined;
-  /** The digests of the epochs on the way there, the oldest first. Earlier versions did not note them. */
+  /** The digests of the epochs that led to this one, oldest first. Earlier releases did not store them. */
   readonly before?: readonly string[];
 }
 
-/** What a client must not forget, lest a member takes it back to old keys or an old state. */
+/** What a client keeps between runs, so that no member can take it back to old keys or an old state. */
 export interface Memory {
-  /** The options of the client that it belongs to. */
+  /** `digest` and `machine` are the options of the client that this memory belongs to. */
   readonly digest: string;
   readonly machine: string;
   readonly epoch: KnownEpoch | undefined;
   /** The highest index of a verified outcome or state. */
   readonly index: number;
-  /** The beginning of the machine that has this index. Earlier versions did not note it. */
+  /** The index after which the machine that `index` refers to began. Earlier releases did not store it. */
   readonly beginning?: number | undefined;
 }
 

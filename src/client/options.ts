@@ -26,7 +26,7 @@ const OPTIONS = [
   'fetch',
   ...Object.keys(DEFAULT_MS),
 ];
-/** Timers fire at once beyond this. */
+/** A timer with a longer delay than this fires immediately. */
 export const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** @throws QuorumcastError ERR_USAGE */

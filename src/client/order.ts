@@ -26,16 +26,22 @@ interface Head {
   readonly time: number;
 }
 
-/** What one member had from some leaf on, up to the end of that leaf's bundle. */
+/** One member's entries from a given leaf to the end of that leaf's bundle. */
 interface Page {
   readonly head: Head | undefined;
   readonly leaves: readonly (Entry & { readonly payload: BundledPayload | undefined })[];
 }
 
-/** A member whose newest checkpoint was signed this much earlier than another's is named. */
+/** A member is reported as stale if its newest checkpoint was signed this many seconds before another member's. */
 const BEHIND_S = 10;
 
-/** Follows the record through members that may lie or hide its end. */
+/**
+ * Reads the ordered messages from the record, through members that may lie or hide its end. Each reader serves one call
+ * of `messages`.
+ *
+ * For each page the reader fetches a member's checkpoint, verifies its signatures and that it extends the previous one,
+ * and then verifies the entries against it. Messages are yielded in order and without gaps.
+ */
 export class OrderReader {
   readonly #members: Members;
   readonly #trust: Trust;
@@ -80,7 +86,8 @@ export class OrderReader {
       const at = leaf;
       const what = `the messages from index ${firstIndex + at} on`;
       const attempt = (source: Source): Promise<Page | ForkError> => this.#page(source, chain, at);
-      // A member can hide the end of the record by saying that nothing is new, so its word is good for one turn.
+      // A member can hide the end of the record by claiming that nothing is new, so idle polls rotate among the
+      // members.
       const { value: page }: { value: Page | ForkError } = await this.#members.ask(
         { what, signal, attempt },
         isIdle,
@@ -99,7 +106,10 @@ export class OrderReader {
     }
   }
 
-  /** One member could pass off any old checkpoint as the present, so all are asked. */
+  /**
+   * Returns the current size of the record. All members are asked, because one could pass off an old checkpoint as
+   * current.
+   */
   async #end(): Promise<number> {
     const chain = await this.#trust.current(this.#signal);
     const attempt = async (source: Source): Promise<void> => {
@@ -125,7 +135,7 @@ export class OrderReader {
     try {
       if (last !== undefined) await requireExtends(crypto, reader, [last.checkpoint, head.checkpoint], chain);
     } catch (error) {
-      // A quorum has signed both, so no other member can settle it.
+      // A quorum has signed both checkpoints, so asking another member would not help.
       if (error instanceof ForkError) return error;
       throw error;
     }
@@ -138,7 +148,8 @@ export class OrderReader {
     const checkpoint = parseCheckpoint(text);
     const check = (): ReturnType<typeof verifyInEpochs> =>
       verifyInEpochs(this.#trust.crypto, checkpoint, chain);
-    // A handover fixes where an earlier epoch ended, and a new epoch signs nothing before its first message.
+    // The final checkpoint of an earlier epoch counts as current: a handover fixes it, and a new epoch signs nothing
+    // before its first message.
     const epochOf = ({ epoch }: ReturnType<typeof check>): number =>
       epoch.end?.size === checkpoint.size ? chain.newest.epoch : epoch.number;
     const { signers } = await this.#trust.verify(source, check, epochOf);

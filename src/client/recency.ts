@@ -8,10 +8,10 @@ import { Shared } from './shared.ts';
 import { Miss, type Source } from './source.ts';
 import type { Trust } from './trust.ts';
 
-/** For this long a seal serves further calls, so that most of them take one request. */
+/** How long a seal is reused for further calls, so that most calls need only one request. */
 const SEAL_KEPT_MS = 30_000;
 
-/** A verified seal, and the device's clock when it came. */
+/** A verified seal, and the time on the device's clock when it arrived. */
 export interface SeenSeal {
   readonly seal: VerifiedSeal;
   readonly at: number;
@@ -21,20 +21,27 @@ export interface SeenSeal {
 type Place = Pick<VerifiedSeal, 'beginning' | 'index'>;
 
 /**
- * Decides which states of the machine are recent enough, since every old state has true proofs for ever. It measures them against
- * what the client has returned before, against the latest seal that any member shows, and against the device's clock.
+ * Decides whether a proven state of the machine is recent enough. A proof alone cannot show that, because the proofs of
+ * old states stay valid for ever. A state is compared with what the client has returned before, with the latest seal
+ * that any member has shown, and with the device's clock.
+ *
+ * A read calls `latest` first, `requireRecent` on each member's answer, and `accept` before it returns. `index` never
+ * decreases, so a read includes everything that the client had returned when the read began.
  */
 export class Recency {
   /** The highest index of an outcome or a state that the client has returned. */
   index: number;
-  /** The beginning of the machine that these belong to. It is also undefined for the memory of a version that did not note it. */
+  /**
+   * The index after which the machine that `index` refers to began. Undefined before the first result, and with a
+   * memory from a release that did not store it.
+   */
   beginning: number | undefined;
   readonly #settings: Settings;
   readonly #members: Members;
   readonly #trust: Trust;
   readonly #fetch = new Shared((signal) => this.#askAll(signal));
   #latest: SeenSeal | undefined;
-  /** By how much the device's clock is known to be ahead of the agreed time. It is negative if the clock is behind. */
+  /** How far the device's clock is known to be ahead of the agreed time; negative if the clock is behind. */
   #aheadMs = 0;
 
   constructor(settings: Settings, members: Members, trust: Trust, memory: Memory | undefined) {
@@ -49,7 +56,10 @@ export class Recency {
     return this.index > 0 || this.#latest !== undefined;
   }
 
-  /** The latest seal. All members are asked again unless the one at hand is young and `fits`. @throws ClientError */
+  /**
+   * Returns the latest seal. All members are asked again unless the cached seal is recent and `fits`.
+   * @throws ClientError
+   */
   async latest(signal: Signal | undefined, fits = (_: VerifiedSeal): boolean => true): Promise<SeenSeal> {
     const kept = this.#latest;
     const isYoung = kept !== undefined && Math.abs(this.#settings.clock() - kept.at) < SEAL_KEPT_MS;
@@ -59,7 +69,10 @@ export class Recency {
     return latest;
   }
 
-  /** The latest seal, which includes an index that was passed to `accept`. @throws ClientError */
+  /**
+   * Returns the latest seal, which is at or after `index`. That index must have been passed to `accept`.
+   * @throws ClientError
+   */
   async including(index: number, signal: Signal | undefined): Promise<VerifiedSeal> {
     for (;;) {
       // A request that began before `accept` may bring an earlier seal.
@@ -68,7 +81,10 @@ export class Recency {
     }
   }
 
-  /** Checks a member's verified state. `least`: the value of `index` when the call began. @throws Miss */
+  /**
+   * Checks that a member's verified state is recent. `least` is the value that `index` had when the call began.
+   * @throws Miss
+   */
   requireRecent(seal: VerifiedSeal, least: number): void {
     this.requireNotBefore(seal, least);
     const latest = this.#note(seal, false);
@@ -77,7 +93,7 @@ export class Recency {
         'stale',
         `its state is of version ${seal.version}, and version ${latest.version} is in force`,
       );
-    // The latest seal stands in for a clock that was set back since it came.
+    // The latest seal's time is a lower bound, in case the device's clock was set back since that seal arrived.
     const ageMs = Math.max(this.#now(), latest.now) - seal.now;
     if (ageMs <= this.#settings.maxAgeMs) return;
     throw new Miss(
@@ -97,7 +113,7 @@ export class Recency {
 
   /** @throws ClientError if a machine with this beginning has replaced the one whose outcomes or values the client has returned */
   requireSameMachine(beginning: number): void {
-    // A memory without a beginning still shows that the machine had begun by its index.
+    // A memory without `beginning` still shows that the machine had begun by its `index`.
     const latest = this.beginning ?? (this.index === 0 ? beginning : this.index);
     if (beginning <= latest) return;
     throw new ClientError(
@@ -107,14 +123,14 @@ export class Recency {
     );
   }
 
-  /** Notes what the client is about to return. @throws ClientError */
+  /** Records the position of a result that the client is about to return. @throws ClientError */
   accept({ beginning, index }: Place): void {
     this.requireSameMachine(beginning);
     this.beginning ??= beginning;
     this.index = Math.max(this.index, index);
   }
 
-  /** One member could give any old seal, so all are asked. */
+  /** Fetches the latest seal. All members are asked, because one could answer with any old seal. */
   async #askAll(signal: Signal): Promise<SeenSeal> {
     const { clock, machine } = this.#settings;
     const [members, trust] = [this.#members, this.#trust];
@@ -132,8 +148,9 @@ export class Recency {
     await members.askAll({ what: 'the agreed time', attempt: sealOf, signal, isMachineKnown });
     const latest = (): SeenSeal => this.#latest as SeenSeal;
     if (!this.#isOld(latest().seal)) return latest();
-    // Either the clock is ahead, or the cluster stands still, or only liars have answered. A correct member that shows a seal
-    // and then a later one rules out the last two, and one of f+1 is correct.
+    // The seal looks old: either the device's clock is ahead, or the cluster is stalled, or only faulty members have
+    // answered. A correct member that shows a seal and then a later one rules out the last two, and one of f+1 members
+    // is correct.
     const attempt = async (source: Source): Promise<unknown> =>
       sealOf(source, (await sealOf(source)).now + 1);
     const question = {
@@ -148,7 +165,10 @@ export class Recency {
     return latest();
   }
 
-  /** Returns the latest seal after this one. Only `isOfAll`, an answer to a question to all members, restarts the time for which it is kept. */
+  /**
+   * Records a seal, and returns the latest known one. Within one beginning of the machine, only an answer to a question
+   * to all members (`isOfAll`) replaces the cached seal and renews its lifetime.
+   */
   #note(seal: VerifiedSeal, isOfAll: boolean): VerifiedSeal {
     const at = this.#settings.clock();
     const known = this.#latest?.seal ?? seal;

@@ -1,7 +1,10 @@
 import { onAbort, type Signal } from '../base/index.ts';
 import { aborted } from './errors.ts';
 
-/** Work that concurrent calls need only once. It goes on while at least one of them waits for it. */
+/**
+ * Runs one task on behalf of all concurrent callers of `join`. The task is aborted when no caller waits for it any
+ * more.
+ */
 export class Shared<Value> {
   readonly #work: (signal: Signal) => Promise<Value>;
   #run: { readonly result: Promise<Value>; readonly end: AbortController; waiting: number } | undefined;
@@ -23,7 +26,7 @@ export class Shared<Value> {
     try {
       return await new Promise((resolve, reject) => {
         forget = signal && onAbort(signal, () => reject(aborted(signal.reason)));
-        // Whoever joins after the end must get new work, and not the old result.
+        // A caller that joins after the task has ended must start a new one, and not get the old result.
         run.result.finally(leave).then(resolve, reject);
       });
     } finally {

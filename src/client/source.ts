@@ -6,15 +6,21 @@ import type { FaultKind } from './types.ts';
 const DETAIL_MAX = 300;
 /** A command and its result have 64 KiB each, and proofs are shorter. */
 const ANSWER_BYTES_MAX = 1_048_576;
-/** The longest that a member is asked to hold a request. Members allow a minute, but many proxies give up just then. */
+/**
+ * The longest time for which a member is asked to hold a request. Members allow a minute, but many proxies time out at
+ * exactly that.
+ */
 const HOLD_MS_MAX = 50_000;
-/** The time that the answer may take on its way after that. */
+/** The extra time allowed for the answer to arrive after the member has held the request. */
 const TRAVEL_MS = 10_000;
 
-/** Why one attempt at one member has failed. */
+/** The failure of one attempt at one member. */
 export class Miss extends Error {
   readonly kind: FaultKind;
-  /** True if the member will probably say the same again. A call gives up early only if this holds for all members. */
+  /**
+   * True if the member will probably give the same answer again. A call gives up early only if this holds for all
+   * members.
+   */
   readonly isFinal: boolean;
 
   constructor(kind: FaultKind, detail: string, isFinal = false, cause?: unknown) {
@@ -27,21 +33,24 @@ export class Miss extends Error {
     return this.kind === 'lied' || this.kind === 'flooded';
   }
 
-  /** The member says that the cluster was recovered. Anybody can say so, so one member's word stops nothing. */
+  /**
+   * Whether the member claims that the cluster was recovered. Anybody can claim that, so one claim alone does not stop
+   * the client.
+   */
   get isRecovery(): boolean {
     return this.cause instanceof ProofError && this.cause.reason === 'recovered';
   }
 }
 
-/** The requests of one attempt to one member. Nothing that they return is verified. */
+/** Sends the HTTP requests of one attempt to one member. None of the returned data is verified yet. */
 export class Source {
-  /** Fires when the attempt is dropped. */
+  /** Fires when the attempt is cancelled. */
   readonly signal: Signal;
   readonly #endpoint: Endpoint;
   readonly #request: HttpRequest;
   readonly #holdMs: number;
 
-  /** `deadlineMs` is for answers that a member has at hand, and `waitMs` for those that it must wait for. */
+  /** `deadlineMs` limits requests that a member can answer at once, and `waitMs` those for which it must wait. */
   constructor(endpoint: Endpoint, signal: Signal, deadlineMs: number, waitMs: number) {
     this.signal = signal;
     this.#endpoint = endpoint;
@@ -56,7 +65,7 @@ export class Source {
     throw foreign('it names no epoch');
   }
 
-  /** Asks a route of a machine, and lets the member wait until it has an answer with a receipt. */
+  /** Calls a route of a machine as a long poll: the member holds the request until it has an answer with a receipt. */
   async proven(
     path: string,
     query: Readonly<Record<string, string | number>>,
@@ -71,13 +80,16 @@ export class Source {
     throw foreign('it has no receipt');
   }
 
-  /** Gets a file of the record. It is undefined only if the member says that it has none, and not for the 404 of a proxy. */
+  /**
+   * Fetches a file of the record. The result is undefined only if the member itself reports the file missing, not for a
+   * proxy's 404.
+   */
   readonly file: FetchPath = async (path) => {
     try {
       const request = { ...this.#request, bytesMax: fileBytesMax(path) };
       const answer = await this.#endpoint.bytes(`/v1/record/${path}`, request);
       if (isPage(answer)) throw foreign('it is a web page');
-      // No file is empty, and a proxy's JSON in the place of a tile would pass for a damaged one.
+      // No file of the record is empty, and a proxy's JSON in place of a tile would be mistaken for a damaged tile.
       const isJson = /json/i.test(answer.headers.get('content-type') ?? '');
       if (answer.bytes.length === 0 || (isJson && /^(tile|payloads)\//.test(path)))
         throw foreign('it is no file of the record');
@@ -89,17 +101,17 @@ export class Source {
   };
 }
 
-/** What else is known of a question when an error is judged. */
+/** The facts about a question that `missOf` needs to classify an error. */
 export interface Circumstances {
-  /** The kind of a member that does not answer in time. */
+  /** The kind of fault for a member that does not answer in time. */
   readonly silence: FaultKind;
   /** True if the machine is known to exist, so that a member without it is probably starting. */
   readonly isMachineKnown: boolean;
 }
 
 /**
- * Judges what an attempt has thrown. Only a well-formed answer that does not verify is a lie: all else may be the work of a proxy,
- * a captive portal or the platform, and is tried again.
+ * Classifies the error of an attempt. Only a well-formed answer that does not verify counts as a lie. Anything else may
+ * be caused by a proxy, a captive portal or the platform, and is retried.
  */
 export function missOf(error: unknown, circumstances: Circumstances): Miss {
   if (error instanceof Miss) return error;
@@ -109,9 +121,9 @@ export function missOf(error: unknown, circumstances: Circumstances): Miss {
     return error instanceof QuorumcastError ? foreign(message) : new Miss('unreachable', message);
   const { reason } = error;
   if (reason === 'malformed') return foreign(message);
-  // Members sign a handover just after the switch, so what is missing may come.
+  // Members sign a handover just after the switch, so a missing file may appear soon.
   if (reason === 'missing') return new Miss('withheld', message);
-  // A wrong digest or URL is no lie of the member.
+  // These reasons do not show that the member lied: the user's digest or URL, for example, may be wrong.
   const isExcusable = reason === 'other-record' || reason === 'unknown-version' || reason === 'recovered';
   return new Miss(isExcusable ? 'withheld' : 'lied', message, true, error);
 }

@@ -19,14 +19,23 @@ import type { KnownEpoch } from './memory.ts';
 import { Shared } from './shared.ts';
 import { Miss, type Source } from './source.ts';
 
-/** How often all members are asked for later epochs. Signatures do not show a change in which a quorum of the keys stays. */
+/**
+ * How often all members are asked for later epochs. Signatures alone do not reveal a new epoch that keeps a quorum of
+ * the old keys.
+ */
 const SURVEY_MS = 60_000;
 const REMEMBERED_MAX = 64;
 
 /**
- * Whose signatures count: the chain of definitions from the user's digest to the newest that any member has shown. A quorum of
- * retired keys can sign a second successor of their epoch, and nothing tells which is the true one. So every member's chain is
- * compared with this one, and two that verify stop the client.
+ * Decides whose signatures count, by following the chain of definitions from the user's digest to the newest one that
+ * any member has shown.
+ *
+ * Call `current` before a request, and `verify` on each answer. `current` periodically *surveys* the members: it asks
+ * all of them for their epochs.
+ *
+ * A quorum of retired keys can sign a second successor of their epoch, and a client cannot tell which successor is
+ * genuine. Every member's chain is therefore compared with the known one, and two conflicting chains that both verify
+ * stop the client.
  */
 export class Trust {
   readonly crypto = rememberingCrypto();
@@ -35,17 +44,22 @@ export class Trust {
   readonly #remembered: KnownEpoch | undefined;
   readonly #clock: () => number;
   readonly #refresh = new Shared((signal) => this.#learn(signal));
-  /** The digests of the epochs that this client has followed, also before the one it remembers, by number and ascending. */
+  /** The digests of the epochs that this client has followed, including those in its memory, by ascending number. */
   readonly #digests = new Map<number, string>();
   #branch: Branch | undefined;
-  /** Set once two successors were seen: the last epoch that is not in dispute, if it is known. */
+  /** Set once two successors of one epoch were seen. `common` is the last undisputed epoch, if it is known. */
   #fork: { readonly common: KnownEpoch | undefined } | undefined;
   #surveyedAt = Number.NEGATIVE_INFINITY;
   /** The newest epoch about which all members were asked. */
   #surveyedEpoch = 0;
-  /** The largest f of the epochs that were followed. That of the newest may be the choice of a forger. */
+  /**
+   * The largest f of all followed epochs. The newest epoch's f alone is not safe, because a forger may have chosen it.
+   */
   #fMost = 0;
-  /** True while too few members answer. A liar's mere claim of a later epoch then holds up one call, and not each. */
+  /**
+   * True after a survey has waited for more than f answers without getting them, until one gets enough. A false claim
+   * of a later epoch then delays only one call, not every call.
+   */
   #hasWaitedInVain = false;
 
   constructor(members: Members, digest: string, remembered: KnownEpoch | undefined, clock: () => number) {
@@ -63,13 +77,16 @@ export class Trust {
     return this.#fork !== undefined;
   }
 
-  /** The epoch at which a later client may begin. */
+  /** The epoch from which a later client may start. */
   get known(): KnownEpoch | undefined {
     if (this.#fork !== undefined) return this.#fork.common;
     return this.#branch === undefined ? this.#remembered : this.#knownOf(this.#branch);
   }
 
-  /** The chain, which grows in place. @throws ClientError, ProofError if the cluster has no record */
+  /**
+   * Returns the chain, after a survey if one is due. Later epochs are added to the same object.
+   * @throws ClientError, ProofError if the cluster has no record
+   */
   async current(signal: Signal | undefined): Promise<EpochChain> {
     const isRecent = Math.abs(this.#clock() - this.#surveyedAt) < SURVEY_MS && !this.isForked;
     const { chain } = (isRecent ? this.#branch : undefined) ?? (await this.#refresh.join(signal));
@@ -78,8 +95,10 @@ export class Trust {
   }
 
   /**
-   * The index of the record's first message; undefined if the user's definition is the newest, and does not tell. A member may have
-   * withheld the handover that does, since an epoch without a record can end without one. @throws ClientError
+   * Returns the index of the record's first message; undefined if the user's definition is the newest and does not give
+   * it. If the chain lacks the index, members are asked again: one may have withheld the handover that gives it, since
+   * an epoch without a record can end without a handover.
+   * @throws ClientError
    */
   async firstIndex(signal: Signal): Promise<number | undefined> {
     const chain = await this.current(signal);
@@ -96,8 +115,9 @@ export class Trust {
   }
 
   /**
-   * Checks a member's answer, after learning from it of later epochs if the keys are unknown. Only the keys of the newest epoch
-   * count: nobody guards the others any more. Call it only after `current`.
+   * Verifies a member's answer with `check`. If too few signatures are from known keys, later epochs are first fetched
+   * from that member. Only the keys of the newest epoch count, because nobody protects retired keys. Call this only
+   * after `current`.
    */
   async verify<Proven>(
     source: Source,
@@ -121,7 +141,10 @@ export class Trust {
     return proven;
   }
 
-  /** Writes a verified receipt anew. Text around it and signature lines of unknown keys would verify with it, and are dropped. */
+  /**
+   * Rebuilds a verified receipt without surrounding text and without signature lines of unknown keys. Verification
+   * ignores both, so a member could put anything there.
+   */
   cleanReceipt(receipt: string, epoch: number): string {
     const { epochs } = (this.#branch as Branch).chain;
     const { policy } = epochs.find(({ number }) => number === epoch) as RecordEpoch;
@@ -140,7 +163,8 @@ export class Trust {
     }
     const branch = this.#branch;
     while (!signal.aborted) {
-      // A member may add to a long chain after the others have answered, so all are asked until none has anything to add.
+      // One member may still be extending a long chain after the others have answered, so the survey repeats until the
+      // chain stops growing.
       const { epoch } = branch;
       let isNews = epoch > this.#surveyedEpoch && branch.digest !== this.#digest;
       const attempt = async (source: Source): Promise<void> => {
@@ -148,12 +172,13 @@ export class Trust {
         isNews ||= claimed > epoch && !this.#hasWaitedInVain;
         await this.#follow(source, branch, claimed);
       };
-      // A change is not settled by the quickest member: it takes more than f, or the whole timeout.
+      // The quickest member alone must not settle a change of epoch: that takes more than f answers, or the whole
+      // timeout.
       const wanted = (): number => (isNews ? this.#fMost + 1 : 0);
       const answers = await members.askAll({ what: 'that its keys still count', signal, attempt }, wanted, 0);
       if (epoch < branch.epoch || signal.aborted) continue;
       this.#surveyedEpoch = epoch;
-      // Fewer answers may all be those of liars, so the next call asks again.
+      // With fewer answers all of them may come from faulty members, so the next call surveys again.
       const isAnswered = answers >= Math.min(this.#fMost + 1, members.count);
       if (isAnswered) this.#surveyedAt = this.#clock();
       this.#hasWaitedInVain = !isAnswered && (isNews || this.#hasWaitedInVain);
@@ -168,7 +193,8 @@ export class Trust {
     const text = await source.file(epochPath(remembered.number, 'cluster.json'));
     if (text === undefined) throw new Miss('stale', `it does not know epoch ${remembered.number}`);
     const definition = parseDefinition(this.crypto, text);
-    // The memory may be what is false. If another member shows its epoch, the survey finds the fork with the files of both.
+    // The memory, not the member, may be wrong. If another member shows the remembered epoch, the survey finds the fork
+    // with the files of both.
     if (toHex(definition.digest) !== remembered.digest)
       throw new Miss('withheld', `its epoch ${remembered.number} is not the one in the option memory`, true);
     const branch = new Branch(this.crypto, definition, text);
@@ -176,7 +202,10 @@ export class Trust {
     return branch;
   }
 
-  /** Compares this member's epochs with the known ones, and adds those that it can prove, up to the one in which it claims to be. */
+  /**
+   * Compares a member's epochs with the known ones, and adds those that the member can prove, up to the epoch
+   * `claimed`.
+   */
   async #follow(source: Source, branch: Branch, claimed: number): Promise<void> {
     for (let agreed = 0; agreed < claimed; ) {
       const epoch = Math.min(claimed, branch.epoch);
@@ -190,7 +219,10 @@ export class Trust {
     }
   }
 
-  /** Each definition names the one before it, so one equal digest settles all earlier epochs. */
+  /**
+   * Compares one epoch with a member's. Each definition names its predecessor, so one equal digest covers all earlier
+   * epochs.
+   */
   async #compare(source: Source, epoch: number): Promise<void> {
     const ours = this.#digests.get(epoch);
     if (ours === undefined || ours === this.#digest) return;
@@ -199,7 +231,10 @@ export class Trust {
     if (toHex(parseDefinition(this.crypto, text).digest) !== ours) await this.#retrace(source, epoch);
   }
 
-  /** Follows one member's chain from the user's digest to an epoch, and stops the client if it verifies and is another. */
+  /**
+   * Follows one member's chain from the user's digest up to an epoch. Stops the client if that chain verifies but
+   * differs from the known one.
+   */
   async #retrace(source: Source, epoch: number): Promise<Branch> {
     const theirs = await Branch.at(this.crypto, source, this.#digest);
     let common: KnownEpoch | undefined;
@@ -243,7 +278,10 @@ function behind(epoch: number, newest: number): Miss {
   return new Miss('stale', `its answer is of epoch ${epoch}, and epoch ${newest} has begun`);
 }
 
-/** Many answers share one checkpoint, and its signatures cost a hundred times as much as the rest of a proof. */
+/**
+ * Returns cryptographic functions that cache their results. Many answers share one checkpoint, whose signatures cost a
+ * hundred times as much as the rest of a proof.
+ */
 function rememberingCrypto(): ProofCrypto {
   const verdicts = new Map<string, boolean>();
   const pairs = new Map<string, KeyPair>();

@@ -7,9 +7,12 @@ import type { ClientKey } from './key.ts';
 
 /** Options of `createClient`. */
 export interface ClientOptions {
-  /** The digest of a definition of the cluster, as 64 hexadecimal digits. It is all that the client trusts. */
+  /** The digest of a definition of the cluster, as 64 hexadecimal digits. The client trusts nothing else. */
   readonly digest: string;
-  /** The public listeners of members, one for each, in the order in which they are tried. An object also gives them names. */
+  /**
+   * The URLs of the members' public listeners, one per member, in the order in which they are tried. Pass an object to
+   * name them.
+   */
   readonly urls: readonly string[] | Readonly<Record<string, string>>;
   /** The name of the state machine. Default: `state`. */
   readonly machine?: string;
@@ -18,41 +21,44 @@ export interface ClientOptions {
    * Default: whichever is in force.
    */
   readonly version?: number | undefined;
-  /** Signs commands. Reading needs none. */
+  /** The key that signs commands. Reading needs no key. */
   readonly key?: ClientKey | undefined;
-  /** Called when a member is passed over. */
+  /** Called when the client skips a member because of a fault. */
   readonly onFault?: ((fault: Fault) => void) | undefined;
-  /** What `memory()` of an earlier client returned. It is ignored if it belongs to another digest or machine. */
+  /** The result of an earlier client's `memory()`. A memory of another digest or machine is ignored. */
   readonly memory?: string | null | undefined;
   /** How long a member may take before the next one is asked too. Default: 2,000. */
   readonly patienceMs?: number;
-  /** How long a read goes on asking. Default: 30,000. */
+  /** How long a read keeps trying. Default: 30,000. */
   readonly timeoutMs?: number;
-  /** How long a signed command may take effect, at most 600,000. Default: 60,000. */
+  /** How long a signed command stays valid, at most 600,000. Default: 60,000. */
   readonly lifetimeMs?: number;
   /** How far the agreed time of a state may be behind the present. `Infinity` accepts every age. Default: 30,000. */
   readonly maxAgeMs?: number;
   /** Milliseconds since 1970. Default: `Date.now`. */
   readonly clock?: () => number;
-  /** Default: that of the platform. */
+  /** Default: the platform's `fetch`. */
   readonly fetch?: Fetch;
 }
 
-/** Why a member was passed over. `docs/client.md` explains each. */
+/** The reason why a member was skipped. `docs/client.md` explains each kind. */
 export type FaultKind = 'lied' | 'flooded' | 'stale' | 'withheld' | 'silent' | 'busy' | 'unreachable';
 
-/** What a client has seen of one member. It is no evidence: answers are not signed, so the network may be to blame. */
+/**
+ * A failure that a client has seen at one member. A fault is not evidence: answers are not signed, so the network may
+ * be to blame.
+ */
 export interface Fault {
-  /** Its name in `urls`, or else its URL. */
+  /** The member's name in `urls`, or else its URL. */
   readonly member: string;
   readonly kind: FaultKind;
-  /** One line that is safe to print. It may quote the member. */
+  /** One line that is safe to print, and that may quote the member. */
   readonly detail: string;
 }
 
 /** A chain of epochs as the contents of its files, in the form that `followEpochs` of quorumcast/verify takes. */
 export interface EpochFiles {
-  /** Of the first definition. */
+  /** The digest of the first definition. */
   readonly digest: string;
   readonly definitions: readonly string[];
   readonly handovers: readonly string[];
@@ -63,31 +69,31 @@ export interface CallOptions {
   readonly signal?: Signal | undefined;
 }
 
-/** Who vouches for an answer, and who brought it. */
+/** The fields common to all verified answers: who signed the answer, and who delivered it. */
 interface Vouched {
   readonly machine: string;
-  /** The place in the order of the command, or of the last message that the state includes. */
+  /** The index of the command in the order, or of the last message that the state includes. */
   readonly index: number;
   readonly epoch: number;
   /** The members whose signatures were verified. */
   readonly signers: readonly Signer[];
-  /** The text that proves it to others. */
+  /** The text that proves the answer to others. */
   readonly receipt: string;
   /** The member that answered: its name in `urls`, or else its URL. */
   readonly member: string;
 }
 
-/** What came of a command, verified. As JSON it is a file for `quorumcast state verify`. */
+/** The verified outcome of a command. Its JSON is a valid input file for `quorumcast state verify`. */
 export interface Outcome<Result = unknown, Command = unknown> extends Vouched, SignedCommand<Command> {
   readonly result: Result;
   /** The code of the refusal; only in the outcome of a `RefusedError`. */
   readonly refused?: string;
 }
 
-/** The value of a key, verified. As JSON it is a file for `quorumcast state verify`. */
+/** The verified value of a key. Its JSON is a valid input file for `quorumcast state verify`. */
 export interface ReadValue<Value = unknown> extends Vouched {
   readonly key: Key;
-  /** Undefined if the key is proven to have none. */
+  /** Undefined if the key is proven to have no value. */
   readonly value: Value | undefined;
   /** The agreed time of the state, in milliseconds since 1970. */
   readonly now: number;
@@ -107,7 +113,7 @@ export interface OrderedOptions extends CallOptions {
 /** A message of the order, verified. */
 export interface OrderedMessage {
   readonly index: number;
-  /** The name of the member that sent it, and its number in that member's stream. */
+  /** The name of the member that sent the message. `seq` is the message's number in that member's stream. */
   readonly from: string;
   readonly seq: number;
   /** The SHA-256 of the payload, hexadecimal. */
@@ -119,7 +125,10 @@ export interface OrderedMessage {
 type CommandFor<Rules> = unknown extends Rules ? unknown : CommandOf<Rules>;
 type OutcomeFor<Rules> = Outcome<unknown extends Rules ? unknown : ResultOf<Rules>, CommandFor<Rules>>;
 
-/** A user's access to one state machine. It holds no connection and no timer between calls, so nothing needs closing. */
+/**
+ * A user's access to one state machine. A client holds no connection and no timer between calls, so it need not be
+ * closed.
+ */
 export interface Client<Rules = unknown> {
   /**
    * Signs a command, and sends it until a member proves its outcome.
@@ -134,6 +143,9 @@ export interface Client<Rules = unknown> {
   get<Value = unknown>(key: Key, options?: CallOptions): Promise<ReadValue<Value>>;
   /** Follows the order without gaps, until the signal fires. @throws ClientError, ForkError */
   ordered(options?: OrderedOptions): AsyncGenerator<OrderedMessage, void>;
-  /** The epochs, the machine's beginning and the newest index that this client has seen, for the option `memory` of the next one. */
+  /**
+   * Returns the epochs, the machine's beginning and the newest index that this client has seen. Pass the text to the
+   * next client as the option `memory`.
+   */
   memory(): string;
 }

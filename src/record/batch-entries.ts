@@ -3,7 +3,7 @@ import { DIGEST_BYTES } from '../crypto/index.ts';
 import { encodeEntry } from '../proof/index.ts';
 import { type TextHash, writeHash } from './text-hash.ts';
 
-/** Entries that may wait for their index: about 20 MiB. */
+/** The maximum number of entries that wait for their index. They take about 20 MiB. */
 const WAITING_MAX = 131_072;
 
 /** A delivered batch. */
@@ -26,11 +26,11 @@ export function entriesOf(hash: TextHash, from: string, { payload, firstSeq, cou
 
 /** Keeps the entries of delivered batches until they are ordered, so that no payload has to be read back. */
 export class WaitingEntries {
-  /** By the local delivery number of the batch's first message, the oldest first. */
+  /** The batches by the local delivery number of their first message, oldest first. */
   readonly #batches = new Map<number, readonly Uint8Array[]>();
   #count = 0;
 
-  /** The oldest give way, since a blocked stream may never be ordered. */
+  /** Drops the oldest batches when the limit is exceeded, because a blocked stream may never be ordered. */
   add(number: number, entries: readonly Uint8Array[]): void {
     this.#batches.set(number, entries);
     this.#count += entries.length;

@@ -8,7 +8,7 @@ import { type LeafRange, withRange } from './ranges.ts';
 /** The check reports its progress after this many entries. */
 const STEP_ENTRIES = 1_048_576;
 
-/** What a check of a Merkle log has found. */
+/** The result of checking a Merkle log. */
 export interface CheckedLog {
   readonly size: number;
   /** The paths of the files that are damaged or missing. */
@@ -17,7 +17,10 @@ export interface CheckedLog {
   readonly lost: readonly LeafRange[];
 }
 
-/** Reads every entry of a Merkle log against its checksum, and changes nothing. @throws QuorumcastError ERR_DATA_DIR */
+/**
+ * Verifies the checksum of every entry of a Merkle log, without changing any file.
+ * @throws QuorumcastError ERR_DATA_DIR
+ */
 export async function checkMerkleLog(
   folder: Folder,
   sha256: Sha256,
@@ -26,7 +29,7 @@ export async function checkMerkleLog(
   let lost: readonly LeafRange[] = [];
   const damaged = new Set<string>();
   const log = await MerkleLog.open({
-    // A log mends what it finds. Here that stays in its memory.
+    // A log repairs the damage that it finds. This folder discards writes, so the repairs stay in memory.
     folder: {
       path: folder.path,
       list: () => folder.list(),
@@ -42,7 +45,7 @@ export async function checkMerkleLog(
   });
   for (let leaf = log.first; leaf < log.size; leaf += TILE_WIDTH) {
     if (leaf % STEP_ENTRIES === 0 && leaf > 0) onProgress(leaf, log.size);
-    // One entry brings its whole tile. Entries that a member has never had are no damage.
+    // Reading one entry loads its whole tile. Entries that this member never had do not count as damage.
     await log.entry(leaf).catch((error: unknown) => {
       if (!(error instanceof QuorumcastError && error.code === 'ERR_RETENTION')) throw error;
     });

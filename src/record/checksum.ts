@@ -3,12 +3,12 @@ import type { Sha256 } from '../crypto/index.ts';
 
 export const CHECKSUM_BYTES = 8;
 
-/** Appends a checksum. It also covers `place`, so that bytes which are right elsewhere count as damage here. */
+/** Appends a checksum that also covers `place`, so that valid bytes in the wrong place count as damage. */
 export function withChecksum(sha256: Sha256, place: string, bytes: Uint8Array): Uint8Array {
   return concatBytes(bytes, checksum(sha256, place, bytes));
 }
 
-/** Returns a view of what `withChecksum` was given; undefined if the checksum is wrong. */
+/** Verifies and strips the checksum. Returns a view of the content, or undefined if the checksum is wrong. */
 export function checked(sha256: Sha256, place: string, stored: Uint8Array): Uint8Array | undefined {
   if (stored.length < CHECKSUM_BYTES) return undefined;
   const bytes = stored.subarray(0, -CHECKSUM_BYTES);

@@ -19,36 +19,45 @@ import {
   type Statement,
 } from './statement.ts';
 
-/** The number of statements that are kept of each member. */
+/** The number of statements that are kept for each member. */
 const KEPT = 256;
-/** A correct peer repeats itself once for each new link and each question. More in a second is a flood. */
+/**
+ * A correct peer repeats a statement once per new link and once per request. More repeats than this in a second count
+ * as a flood.
+ */
 const REPEATS_MAX = 64;
-/** A peer that states nothing new is asked only so often. If it is stalled, it gets all questions and answers at once. */
+/**
+ * A peer gets at most this many requests until it states something new. A stalled peer would otherwise receive and
+ * answer a whole backlog at once.
+ */
 const QUESTIONS_MAX = 16;
 
 /** The members of one epoch. */
 export interface CosigningEpoch {
   readonly epoch: number;
   readonly self: string;
-  /** Their names. */
+  /** The names of the members. */
   readonly members: readonly string[];
   readonly f: number;
   /** The number of equal statements that make a checkpoint. */
   readonly quorum: number;
-  /** The members' keys in the same order, and this member's secret one. Without keys the link vouches for a statement. */
+  /**
+   * The members' public keys, in the order of `members`, and this member's signing function. Without keys, a statement
+   * is trusted because of the link that it came over.
+   */
   readonly keys: { readonly all: readonly Uint8Array[]; readonly sign: Sign } | undefined;
 }
 
-/** A tree that a quorum of one epoch has stated. */
+/** A tree head that a quorum of one epoch has stated. */
 export interface Certified extends TreeHead {
   readonly epoch: number;
-  /** The names of that quorum. */
+  /** The members of that quorum. */
   readonly signers: readonly string[];
   /** Their verified signatures; none in a cluster without keys. */
   readonly cosignatures: readonly (Cosigner & Cosignature)[];
 }
 
-/** More than f peers state the same root, and this member has another. */
+/** Reports that more than f peers have stated the same root, and that this member's root differs. */
 export interface Divergence extends TreeHead {
   readonly own: Uint8Array;
   readonly peers: readonly string[];
@@ -57,7 +66,10 @@ export interface Divergence extends TreeHead {
 export type CosigningFault = 'bad-cosignature' | 'conflicting-root' | 'flood' | 'malformed-message';
 
 export interface CosigningCrypto extends ProofCrypto {
-  /** Test clusters exchange cheap stand-ins for signatures. This gives the real signer, for those that leave the cluster. */
+  /**
+   * Returns the real signing function for a key. Test clusters exchange cheap fake signatures, and need real ones for
+   * checkpoints that leave the cluster.
+   */
   readonly signerOf?: (publicKey: Uint8Array) => Sign;
 }
 
@@ -69,42 +81,52 @@ export interface CosigningChannel {
 
 export interface CosigningOptions {
   readonly origin: string;
-  /** Opens the channel on which members talk about this log. */
+  /** Opens the channel on which members exchange statements about this log. */
   readonly connect: (listener: {
     receive(from: string, body: Uint8Array): void;
     linked(peer: string): void;
   }) => CosigningChannel;
   readonly crypto: CosigningCrypto;
   readonly wallMs: () => number;
-  /** Lets it compare at sizes that peers have stated and this member has not. It may reject. */
+  /**
+   * Returns this member's root at any size, for comparison at sizes that only peers have stated. The promise may
+   * reject.
+   */
   readonly rootAt?: ((size: number) => Promise<Uint8Array>) | undefined;
-  /** Called once, until `reset`. From then on this member states nothing. */
+  /** Called at most once until the next `reset`. After the call this member makes no more statements. */
   readonly onDiverged: (divergence: Divergence) => void;
   readonly onFault: (peer: string, code: CosigningFault) => void;
-  /** A peer has signed the second checkpoint, which contradicts the first: one of its own, or a certified one. Once a peer and epoch. */
+  /**
+   * Called when a peer has signed `second`, which contradicts `first`: either the peer's own earlier checkpoint or a
+   * certified one. Called at most once per peer and epoch.
+   */
   readonly onContradiction?:
     | ((peer: string, first: SignedCheckpoint, second: SignedCheckpoint) => void)
     | undefined;
 }
 
+/** A statement, and whether its signature has been verified. Signatures are verified only when needed. */
 interface Heard extends Statement {
   isVerified: boolean;
 }
 
-/** What one member has stated. */
+/** The statements of one member, and the counters that limit its traffic. */
 interface Voice {
   readonly name: string;
   readonly key: Uint8Array | undefined;
-  /** By size, the oldest first. */
+  /** The statements by size, oldest first. */
   readonly statements: Map<number, Heard>;
   newest: Heard | undefined;
-  /** Since the last tick. */
+  /** The number of repeated statements and requests from the member since the last `tick`. */
   repeats: number;
-  /** How often this member has asked it since its last new statement or link. */
+  /** The number of requests to the member since its last new statement or link. */
   questions: number;
-  /** It has sent a false signature. Nothing of it costs another verification before it has a new link. */
+  /**
+   * Set after an invalid signature. The member is then ignored until it has a new link, so it causes no more
+   * verifications.
+   */
   isIgnored: boolean;
-  /** A contradiction of it has been reported. */
+  /** True once a contradiction by the member has been reported. */
   isConvicted: boolean;
 }
 
@@ -115,8 +137,16 @@ interface Waiter {
 }
 
 /**
- * Makes checkpoints of one log: states this member's roots, and collects those of its peers. Unless somebody needs a checkpoint it
- * signs a few times a second, and verifies once. It counts only roots that this member has itself.
+ * Produces the checkpoints of one log. A *statement* is a member's claim that the log has a certain root at a certain
+ * size. This class sends this member's statements and collects those of its peers. A quorum of equal statements is a
+ * checkpoint.
+ *
+ * The owner passes each final root to `offer` or `state`, calls `signIfDue` every 50 ms and `tick` every second, and
+ * calls `beginEpoch` when an epoch begins. Checkpoints come from `certified` and `whenCertified`. `close` ends the exchange.
+ *
+ * A root is certified only if this member has stated it too. If more than f peers agree on another root, this member
+ * reports that and stops signing. Unless a caller needs a checkpoint, it signs a few times a second and verifies once a
+ * second.
  */
 export class Cosigning {
   readonly origin: string;
@@ -125,28 +155,32 @@ export class Cosigning {
   readonly #channel: CosigningChannel;
   #epoch: CosigningEpoch;
   #voices = new Map<string, Voice>();
-  /** The sizes beyond `#certified` that a quorum seems to have stated. */
+  /** The sizes beyond `#certified` that have a quorum of equal statements, whose signatures may not be verified yet. */
   readonly #candidates = new Set<number>();
   #certified: Certified | undefined;
   readonly #checkpoints = new WeakMap<Certified, SignedCheckpoint>();
   readonly #waiters = new Set<Waiter>();
   readonly #pace = new SigningPace();
-  /** Whether this member has asked its peers to hurry in this second. */
+  /** Whether this member has asked its peers to hurry since the last `tick`. */
   #hasAsked = false;
-  /** What it had stated a second ago, and whether its statements have waited that long for a quorum. */
+  /**
+   * The size that this member had stated at the last `tick`, and whether a statement has lacked a quorum for a whole
+   * second.
+   */
   #statedBefore = 0;
   #isStuck = false;
   #compared: Statement | undefined;
   #isDiverged = false;
   #isClosed = false;
 
-  /** `certified`: the newest checkpoint from before a restart. */
+  /** `certified` is the newest checkpoint from before a restart. */
   constructor(options: CosigningOptions, epoch: CosigningEpoch, certified?: Certified) {
     const { crypto } = options;
     let label: KeyPair | undefined;
     this.origin = options.origin;
     this.#options = options;
-    // The only key that checkpoints derive is that of the log, and deriving it takes longer than a signature.
+    // Checkpoints derive only one key pair, that of the log. It is cached, because deriving it takes longer than
+    // signing.
     this.#crypto = { ...crypto, keyPair: (seed) => (label ??= crypto.keyPair(seed)) };
     this.#epoch = epoch;
     this.#voices = voicesOf(epoch);
@@ -157,7 +191,7 @@ export class Cosigning {
     });
   }
 
-  /** Whose signatures count at present; undefined without keys. */
+  /** The members whose signatures count in this epoch, and the quorum; undefined without keys. */
   get policy(): Policy | undefined {
     const { members, keys, quorum } = this.#epoch;
     const cosigners = keys?.all.map((publicKey, id) => ({ name: members[id] ?? '', publicKey }));
@@ -174,7 +208,7 @@ export class Cosigning {
     return this.#pace.newest?.size ?? this.stated;
   }
 
-  /** Whether it will sign a root at one of the next ticks. */
+  /** Whether an offered root is waiting to be signed at one of the next ticks. */
   get isAboutToSign(): boolean {
     return this.offered > this.stated && !this.#isDiverged;
   }
@@ -190,7 +224,7 @@ export class Cosigning {
     return own;
   }
 
-  /** Counts the members of another epoch from now on, and states the last root again with its key. */
+  /** Switches to the members of a new epoch, and states the last root again with that epoch's key. */
   beginEpoch(epoch: CosigningEpoch): void {
     const last = this.#pace.newest ?? this.#own.newest;
     this.#epoch = epoch;
@@ -214,7 +248,10 @@ export class Cosigning {
     this.#sendAll(undefined, true);
   }
 
-  /** As `state`, but the signature may wait for that of a later root. Members that state this size get it too. */
+  /**
+   * Like `state`, but signing may be delayed, and skipped in favour of a later root. If a peer states this size, this
+   * member signs it too.
+   */
   offer(size: number, root: Uint8Array): void {
     if (size <= this.offered || this.#isDiverged || this.#isClosed) return;
     this.#pace.add({ size, root });
@@ -222,7 +259,10 @@ export class Cosigning {
     if (this.#pace.isDue || this.#peers().some(({ statements }) => statements.has(size))) this.stateNewest();
   }
 
-  /** Somebody needs a checkpoint, or soon will: this member and its peers sign each root at once for a while. */
+  /**
+   * Makes this member and its peers sign every root without delay for a while. Call it when a checkpoint is needed, or
+   * soon will be.
+   */
   hurry(): void {
     if (this.#isDiverged || this.#isClosed) return;
     if (!this.#hasAsked) this.#ask();
@@ -244,7 +284,10 @@ export class Cosigning {
     return newest !== undefined;
   }
 
-  /** Signs and sends a root. The caller vouches that it is final. A size that is not beyond the last one is not stated. */
+  /**
+   * Signs and sends a root. The caller guarantees that the root is final. Does nothing unless `size` exceeds the last
+   * stated size.
+   */
   state(size: number, root: Uint8Array): void {
     if (size <= this.stated || this.#isDiverged || this.#isClosed) return;
     const { origin, wallMs } = this.#options;
@@ -271,14 +314,19 @@ export class Cosigning {
     return this.#certified;
   }
 
-  /** Returns the newest tree that f+1 members have stated, whatever this one has. It is right, since one of them is correct. */
+  /**
+   * Returns the newest tree head that f+1 members have stated, even if this member has another. One of them is correct,
+   * so the head is right.
+   */
   vouched(): TreeHead | undefined {
     const newest = this.#peers().flatMap((voice) => voice.newest ?? []);
     const heard = newest.sort((a, b) => b.size - a.size).find((one) => this.#vouchers(one).length > 0);
     return heard && { size: heard.size, root: heard.root };
   }
 
-  /** Returns f+1 verified signatures of this tree; none if there are fewer, or no keys. */
+  /**
+   * Returns f+1 verified signatures of this tree head. Returns none if there are fewer, or if the cluster has no keys.
+   */
   vouchersOf(head: TreeHead): Certified['cosignatures'] {
     const { f } = this.#epoch;
     const stating = this.#stating(head);
@@ -288,7 +336,7 @@ export class Cosigning {
     return valid.length > f ? valid : [];
   }
 
-  /** The names of the members that have validly stated this, if they are more than f; otherwise none. */
+  /** Returns the members that have validly stated this tree head if there are more than f, and otherwise none. */
   #vouchers(head: TreeHead): readonly string[] {
     const { f } = this.#epoch;
     const stating = this.#stating(head);
@@ -324,7 +372,10 @@ export class Cosigning {
     return checkpoint;
   }
 
-  /** The peers that have stated this member's root at one of its last 256 sizes, and those that have stated another. */
+  /**
+   * Returns the peers that have stated the same root as this member at `size`, and those that have stated another. Only
+   * this member's last 256 statements can be compared.
+   */
   compare(size: number): { readonly agreeing: readonly string[]; readonly differing: readonly string[] } {
     const own = this.#own.statements.get(size);
     const [agreeing, differing]: [string[], string[]] = [[], []];
@@ -336,22 +387,23 @@ export class Cosigning {
     return { agreeing, differing };
   }
 
-  /** By peer: the size of its last statement; 0 if it has made none. */
+  /** Returns the size of each peer's last statement, or 0 if the peer has made none. */
   progress(): ReadonlyMap<string, number> {
     return new Map(this.#peers().map(({ name, newest }) => [name, newest?.size ?? 0]));
   }
 
-  /** Call it every 50 ms. */
+  /** Signs the newest offered root if its delay is over. Call this every 50 ms. */
   signIfDue(): void {
     this.#pace.tick();
     if (this.#pace.isDue) this.stateNewest();
   }
 
-  /** Call it once a second. */
+  /** Verifies pending checkpoints, checks the peers' statements and resets the rate limits. Call this once a second. */
   tick(): void {
     if (this.#isClosed) return;
     const certified = this.certified();
-    // Liars can lead members that do not hurry to sign different sizes.
+    // While members delay their signatures, faulty ones can lead them to sign different sizes. `offer` hurries when
+    // that happens.
     this.#isStuck = this.#statedBefore > this.certifiedSize;
     this.#statedBefore = this.stated;
     this.#hasAsked = false;
@@ -384,7 +436,7 @@ export class Cosigning {
     if (voice === undefined) return;
     voice.isIgnored = false;
     voice.questions = 0;
-    // The peer repeats itself on each new link, and links may break many times in a second.
+    // A peer repeats its statement on each new link, and links may break many times a second. That is not a flood.
     voice.repeats = Math.max(0, voice.repeats - 1);
     this.#repeat(peer);
   }
@@ -427,14 +479,16 @@ export class Cosigning {
         this.#convict(voice, heard, () => this.#alone(voice, earlier));
       if (voice.isIgnored) return;
     }
-    // The later root counts: a replica may have repaired its state.
+    // The later root replaces the earlier one, because a replica may have repaired its state.
     keep(voice, heard);
     const unsigned = this.#pace.at(heard.size);
     if (unsigned === undefined) this.#judge(heard.size);
     else this.state(unsigned.size, unsigned.root);
   }
 
-  /** Looks at what members have stated for a size, once this member has stated it too. */
+  /**
+   * Checks the statements for a size for a quorum or a divergence. Does nothing until this member has stated that size.
+   */
   #judge(size: number): void {
     const own = this.#own.statements.get(size);
     if (own === undefined || this.#isDiverged) return;
@@ -456,7 +510,7 @@ export class Cosigning {
     return false;
   }
 
-  /** The members that have stated this root at this size, beginning with this one. */
+  /** Returns the members that have stated this root at this size. This member comes first if it is among them. */
   #stating({ size, root }: TreeHead): { readonly voice: Voice; readonly heard: Heard }[] {
     const stating = [];
     for (const voice of this.#voices.values()) {
@@ -495,7 +549,7 @@ export class Cosigning {
     return false;
   }
 
-  /** Checks what a peer has said about the newest checkpoint, whether or not the quorum needed it. */
+  /** Checks a peer's statement at the size of the newest checkpoint, even if the quorum did not need that statement. */
   #audit(voice: Voice, certified: Certified): void {
     const heard = voice.statements.get(certified.size);
     if (heard === undefined) return;
@@ -525,7 +579,10 @@ export class Cosigning {
     return signedCheckpoint(this.#crypto, checkpoint, real);
   }
 
-  /** A member with a wrong order may never state a size that the others do. */
+  /**
+   * Compares roots at a size that more than f peers have stated and this member has skipped. A member with a wrong
+   * order may never state the same size as the others.
+   */
   #compareUnstated(): void {
     const { rootAt } = this.#options;
     const isComparable = (heard: Heard | undefined): heard is Heard =>
@@ -545,7 +602,10 @@ export class Cosigning {
     );
   }
 
-  /** One of f+1 peers is correct. They must agree with each other, or f liars and one member with a broken disk would stop all. */
+  /**
+   * Reports a divergence if f+1 peers agree on another root, since one of them is correct. They must agree with each
+   * other: otherwise f faulty members and one with a broken disk could stop everybody.
+   */
   #checkDivergence(heard: Heard | undefined, own: Uint8Array): void {
     if (heard === undefined || bytesEqual(heard.root, own) || this.#isDiverged || this.#isClosed) return;
     const peers = this.#vouchers(heard);

@@ -3,10 +3,13 @@ import { type Subtree, TILE_HEIGHT, TILE_WIDTH } from '../proof/index.ts';
 import { EntryTile } from './entry-tile.ts';
 import { type TextHash, writeHash } from './text-hash.ts';
 
-/** SHA-256 of the UTF-8 of a text, a character for each byte. */
+/** Returns the SHA-256 of a text's UTF-8 encoding, as a string with one character per byte. */
 export type TextDigest = (text: string) => string;
 
-/** An entry of a Merkle log that lacks digests. Those of `texts` go to `at`, one after another; an undefined one is there already. */
+/**
+ * An entry of a Merkle log whose digests are not computed yet. The digests of `texts` belong in `bytes`, consecutively
+ * from offset `at`. An undefined text means that its digest is already in place.
+ */
 export interface EntryDraft {
   readonly bytes: Uint8Array;
   readonly at: number;
@@ -15,17 +18,17 @@ export interface EntryDraft {
 
 /** Consecutive drafts in a form that is cheap to hand to another thread. */
 export interface PackedDrafts {
-  /** The number of the first entry in its log. */
+  /** The leaf index of the first entry. */
   readonly first: number;
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** By entry: its length. */
+  /** The length of each entry. */
   readonly lengths: readonly number[];
   readonly texts: string;
-  /** By text: its length, and where in `bytes` its digest goes. */
+  /** Two numbers for each text: its length, and the offset of its digest in `bytes`. */
   readonly blanks: readonly number[];
 }
 
-/** The entries, and the roots of `subtreesWithin` them, one after another. */
+/** The completed entries, and the roots of the subtrees that `subtreesWithin` gives for them, each concatenated. */
 export interface HashedDrafts {
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly roots: Uint8Array<ArrayBuffer>;
@@ -59,7 +62,7 @@ export function packDrafts(first: number, drafts: readonly EntryDraft[]): Packed
   return { first, bytes, lengths, texts, blanks };
 }
 
-/** Does all the hashing that these entries need below the roots of their tiles. */
+/** Computes the missing digests of these entries, and their Merkle hashes up to the level of a tile's root. */
 export function hashDrafts(packed: PackedDrafts, digest: TextDigest, hash: TextHash): HashedDrafts {
   const { first, bytes, lengths, texts, blanks } = packed;
   for (let i = 0, start = 0; i < blanks.length; i += 2) {
@@ -90,7 +93,7 @@ export function splitEntries(bytes: Uint8Array, lengths: readonly number[]): Uin
   });
 }
 
-/** The fewest complete subtrees, none larger than a tile, that make up these leaves. */
+/** Returns the fewest complete subtrees, none larger than a tile, that cover exactly these leaves. */
 export function subtreesWithin(from: number, until: number): Subtree[] {
   const subtrees: Subtree[] = [];
   for (let at = from; at < until; ) {

@@ -4,14 +4,20 @@ import { type TextHash, textOfHash, writeHash } from './text-hash.ts';
 
 export const ENTRY_BYTES_MAX = 1_024;
 
-/** Stands for an entry that this member lacks. No real one is empty. */
+/** The placeholder for an entry that this member lacks. Real entries are never empty. */
 const ABSENT = new Uint8Array(0);
 
-/** All tiles hash in these arrays, which begin with the prefixes of RFC 6962: 0 for a leaf, by the length of its entry, and 1 for a node. */
+/**
+ * Scratch buffers for hashing, shared by all tiles. They begin with the prefixes of RFC 6962: 0 for a leaf and 1 for a
+ * node. There is one leaf buffer for each entry length.
+ */
 const LEAF_INPUTS = new Array<Uint8Array | undefined>(ENTRY_BYTES_MAX + 1).fill(undefined);
 const NODE_INPUT = new Uint8Array(1 + 2 * DIGEST_BYTES).fill(1);
 
-/** Up to 256 consecutive entries, some of which may be absent, and the hashes above them as far as they were needed. */
+/**
+ * Holds up to 256 consecutive entries, some of which may be absent. The hashes above them are computed on demand and
+ * cached.
+ */
 export class EntryTile {
   readonly #hash: TextHash;
   readonly #entries: Uint8Array[];
@@ -23,7 +29,7 @@ export class EntryTile {
     this.#entries = entries;
   }
 
-  /** Reads what `encode` gave; undefined for other bytes. */
+  /** Decodes the output of `encode`. Returns undefined for malformed bytes. */
   static decode(hash: TextHash, bundle: Uint8Array): EntryTile | undefined {
     const decoded = decodeBundle(bundle, TILE_WIDTH);
     return decoded.ok ? new EntryTile(hash, decoded.value) : undefined;

@@ -6,13 +6,13 @@ export interface FilePiece {
 
 /** Binary files that are read and written in pieces. A folder in memory answers without a promise. */
 export interface Folder {
-  /** Names the folder in messages. */
+  /** The name of the folder in error messages. */
   readonly path: string;
   list(): readonly string[] | Promise<readonly string[]>;
   /** Returns a new array, which is shorter if the file ends earlier, and empty if there is no such file. */
   read(name: string, position: number, length: number): Uint8Array | Promise<Uint8Array>;
   /**
-   * Writes durably, and makes the file if need be. A crash or failure may leave any part of the pieces written.
+   * Writes durably, and creates the file if necessary. A crash or failure may leave any part of the pieces written.
    * @throws QuorumcastError ERR_STORAGE_FAILED
    */
   write(name: string, pieces: readonly FilePiece[]): void | Promise<void>;

@@ -9,12 +9,14 @@ import type { Folder } from './folder.ts';
 import type { LeafRange } from './ranges.ts';
 import type { TextHash } from './text-hash.ts';
 
-/** Both get the same bytes, one after the other: a crash or damage spoils one at most. */
+/** The head is written to both files, one after the other, so a crash or a damaged file spoils at most one copy. */
 export const HEAD_FILES = ['head-a.qct', 'head-b.qct'] as const;
 /** `QCTH`. */
 const TAG = 0x51435448;
 const VERSION = 1;
-/** The tag, the version, and the length of what follows up to the checksum. Every version begins so. */
+/**
+ * The tag, the version, and the length of the body without the checksum. Every version of the format begins this way.
+ */
 const PREFIX_BYTES = 12;
 const BODY_BYTES_MAX = 67_108_864;
 
@@ -23,19 +25,22 @@ export interface Anchor extends Subtree {
   readonly hash: Uint8Array;
 }
 
-/** All of a Merkle log that is in no complete tile. */
+/** The part of a Merkle log that is not stored in complete tiles. */
 export interface Head {
   readonly edge: TreeEdge;
   /** The tile that the next entry goes into. */
   readonly tail: EntryTile;
-  /** The entries below this one were given up. */
+  /** The entries before this leaf have been pruned. */
   readonly first: number;
   readonly missing: readonly LeafRange[];
   readonly anchors: readonly Anchor[];
   readonly note: Uint8Array | undefined;
 }
 
-/** Stores the head of a Merkle log, see `docs/formats.md`. */
+/**
+ * Stores the head of a Merkle log in two copies, see `docs/formats.md`. Call `read` once, and then `prepare` for each
+ * write.
+ */
 export class HeadFile {
   readonly #folder: Folder;
   readonly #sha256: Sha256;
@@ -67,7 +72,7 @@ export class HeadFile {
     return newest;
   }
 
-  /** Copies the head, so that the log can grow until the returned function has written it. */
+  /** Takes a snapshot of the head, and returns a function that writes it. The log may grow in the meantime. */
   prepare({ edge, tail, first, missing, anchors, note }: Head): () => Promise<void> {
     this.#generation += 1;
     const body = new ByteWriter().u64(this.#generation).u64(first).u64(edge.size).raw(edge.toBytes());

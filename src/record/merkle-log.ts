@@ -30,7 +30,10 @@ const UNSAVED_BYTES_MAX = 1_048_576;
 /** Tiles of entries that stay in memory with their hashes: about 100 KiB each. */
 const RECENT_TILES = 8;
 
-/** Consecutive entries from the leaf `first` on, and the roots of `subtreesWithin` them, if those are known. */
+/**
+ * Consecutive entries from the leaf `first` on, with the roots of their subtrees (see `subtreesWithin`) if those are
+ * known.
+ */
 export interface HashedEntries {
   readonly first: number;
   readonly entries: readonly Uint8Array[];
@@ -40,11 +43,14 @@ export interface HashedEntries {
 export interface MerkleLogOptions {
   readonly folder: Folder;
   readonly sha256: Sha256;
-  /** The same hash, where the platform has a faster way to it. */
+  /** A faster SHA-256, if the platform has one. */
   readonly textHash?: TextHash | undefined;
-  /** The file at `path` is damaged or missing. `lost` lists the entries that are gone with it; all else was derived again. */
+  /**
+   * Called when the file at `path` is damaged or missing. `lost` lists the entries lost with it. Everything else was
+   * recomputed.
+   */
   readonly onDamage?: (lost: readonly LeafRange[], path: string) => void;
-  /** A write in the background has failed. Nothing is lost: the next `flush` repeats it. */
+  /** Called when a background write fails. Nothing is lost, because the next `flush` repeats the write. */
   readonly onError?: (error: unknown) => void;
 }
 
@@ -55,10 +61,16 @@ interface ClosedTile {
 }
 
 /**
- * A log of entries under a Merkle tree (RFC 6962), in a folder. Leaves count from 0. It may lack entries, since it can begin at the
- * edge of a tree and since storage can be damaged: calls that need those reject with ERR_RETENTION.
+ * An append-only log of entries under a Merkle tree (RFC 6962), stored in a folder. Leaves count from 0, and are
+ * grouped in *tiles* of 256. The *tail* is the last, incomplete tile. The *edge* of a tree is the list of subtree roots
+ * that suffices to compute its root and to append to it.
  *
- * Appending is synchronous. All other work is done in the order of the calls, in memory that does not grow with the size.
+ * Call `open`, then `append` and read in any order, `flush` to make the entries durable, and finally `close`, which
+ * does not flush. Appending is synchronous. All other work runs in the order of the calls, in memory that does not grow
+ * with the log.
+ *
+ * The log may have gaps, because `beginAt` can skip to the edge of a larger tree and because storage can be damaged.
+ * Calls that need a missing entry reject with ERR_RETENTION. `fill` supplies missing entries later.
  */
 export class MerkleLog {
   readonly #options: MerkleLogOptions;
@@ -72,18 +84,18 @@ export class MerkleLog {
   #tail: EntryTile;
   #first = 0;
   #missing: readonly LeafRange[] = [];
-  /** The edges on both sides of each gap: with them the tree can do without the leaves in it. */
+  /** The hashes of the edges on both sides of each gap. With them, proofs do not need the leaves in the gap. */
   readonly #anchors = new Map<string, Anchor>();
   #note: Uint8Array | undefined;
-  /** By number: the tiles that `#files` does not have yet. */
+  /** The closed tiles that `#files` does not have yet, by number. */
   readonly #closed = new Map<number, ClosedTile>();
-  /** By number, the most recently used last. */
+  /** A cache of tiles by number, the most recently used last. */
   readonly #recent = new Map<number, EntryTile>();
   #queue: Promise<unknown> = Promise.resolve();
   #isChanged = false;
   #isClosed = false;
   #isTruncating = false;
-  /** Set while a write in the background is queued, and from its failure until a flush succeeds. */
+  /** True while a background write is queued, and after its failure until a flush succeeds. */
   #isSaving = false;
 
   private constructor(options: MerkleLogOptions) {
@@ -109,15 +121,16 @@ export class MerkleLog {
     if (hasTiles && head === undefined) yield* wait(this.#rebuildHead());
     const edge = this.#edge;
     const onError = (error: unknown): void => this.#options.onError?.(error);
-    // A crash may have left later tiles in part. If the disk refuses to remove them, no call reads them before they are replaced.
+    // A crash may have left partial tiles beyond the head. If removing them fails, no call reads them before they are
+    // overwritten.
     if (hasTiles) this.#enqueue(() => this.#files.dropFrom(edge.size)).catch(onError);
     if (edge.size >= TILE_WIDTH) this.#enqueue(() => this.#restoreEdge(edge)).catch(onError);
     return this;
   }
 
   /**
-   * Copies the hashes of the head's edge into the tiles that have lost them. The proof of every future entry needs these hashes,
-   * and the head forgets them as the log grows.
+   * Copies the hashes of the head's edge into any tile file that has lost them. The proof of every future entry needs
+   * these hashes, and the head drops them as the log grows.
    */
   async #restoreEdge({ size, hashes }: TreeEdge): Promise<void> {
     for (const [i, { level, index }] of edgeSubtrees(size).entries()) {
@@ -127,7 +140,7 @@ export class MerkleLog {
       if (found !== undefined && bytesEqual(found, hash)) continue;
       await this.#files.setNode(level, index, hash);
       this.#isChanged = true;
-      // An absent hash means lost entries, which the search for it has reported.
+      // An absent hash means that entries are lost, which `#node` has already reported.
       if (found !== undefined) this.#report([], TileFiles.nameOf(level, index));
     }
   }
@@ -145,7 +158,10 @@ export class MerkleLog {
     for (const anchor of anchors) this.#anchors.set(keyOf(anchor), anchor);
   }
 
-  /** Continues behind the last complete tile. Without the anchors that is impossible for a log with a gap, which begins anew. */
+  /**
+   * Rebuilds a lost head, so that the log continues after the last complete tile. A log with a gap would need its lost
+   * anchors for that, so it restarts empty.
+   */
   async #rebuildHead(): Promise<void> {
     const size = await this.#files.storedSize();
     this.#size = size;
@@ -162,7 +178,7 @@ export class MerkleLog {
     return this.#size;
   }
 
-  /** Computes the right edge of the tree. The tail hashes its entries only now, and each of them once. */
+  /** Computes the right edge of the tree. The tail's entries are hashed only now, and each only once. */
   get #edge(): TreeEdge {
     const lower = edgeSubtrees(this.#size)
       .slice(this.#upper.hashes.length)
@@ -176,7 +192,7 @@ export class MerkleLog {
     return hash;
   }
 
-  /** Call it once the tail is the one of this edge. */
+  /** Sets the size and the edge. `#tail` must already be the tail that belongs to this edge. */
   #setEdge({ size, hashes }: TreeEdge): void {
     this.#size = size;
     this.#upper = new TreeEdge(
@@ -188,12 +204,15 @@ export class MerkleLog {
       if (level < TILE_HEIGHT) this.#tail.setNode(level, index, hashes[i] as Uint8Array);
   }
 
-  /** The entries below this one were given up by `prune`. */
+  /** The first leaf that `prune` has not discarded. */
   get first(): number {
     return this.#first;
   }
 
-  /** The entries from `first` on that are known to be missing, sorted. Damage is noticed when its place is read. */
+  /**
+   * The sorted ranges from `first` on that are known to be missing. Damage is noticed only when the damaged part is
+   * read.
+   */
   get missing(): readonly LeafRange[] {
     return this.#missing;
   }
@@ -210,7 +229,7 @@ export class MerkleLog {
     }
   }
 
-  /** What the last flush was given. */
+  /** The note that was last passed to `flush`. */
   get note(): Uint8Array | undefined {
     return this.#note;
   }
@@ -219,7 +238,7 @@ export class MerkleLog {
     return this.#edge.root();
   }
 
-  /** Appends an entry of 1 to 1,024 bytes, and keeps the reference. */
+  /** Appends an entry of 1 to 1,024 bytes. The log keeps the array without copying it. */
   append(entry: Uint8Array): void {
     assert(
       isEntry(entry) && !this.#isTruncating,
@@ -232,7 +251,10 @@ export class MerkleLog {
     if (this.#size % TILE_WIDTH === 0) this.#completeTail(tileOf(leaf));
   }
 
-  /** As `append` for each entry. Trusts the roots, and hashes the entries below them only for a proof. */
+  /**
+   * Calls `append` for each entry. The given roots are trusted, and the entries below them are hashed only when a proof
+   * needs them.
+   */
   appendHashed({ first, entries, roots }: HashedEntries): void {
     if (roots === undefined) {
       for (const entry of entries) this.append(entry);
@@ -265,7 +287,10 @@ export class MerkleLog {
     this.#enqueue(() => this.#flush()).catch((error: unknown) => this.#options.onError?.(error));
   }
 
-  /** Continues at the edge of a larger tree that begins with this one. The caller has checked its root. Entries in between are missing. */
+  /**
+   * Skips to the edge of a larger tree that extends this one. The caller must have verified that tree's root. The
+   * skipped entries become missing.
+   */
   beginAt(edge: TreeEdge): void {
     const { size } = this;
     assert(edge.size >= size && !this.#isTruncating, 'a log begins at an edge beyond its end');
@@ -278,7 +303,9 @@ export class MerkleLog {
     this.#isChanged = true;
   }
 
-  /** Keeps an edge whose root the caller has checked, so that proofs can do without the missing entries before it. */
+  /**
+   * Stores an edge, so that proofs do not need the missing entries before it. The caller must have verified its root.
+   */
   anchor({ size, hashes }: TreeEdge): void {
     this.#isChanged = true;
     for (const [i, subtree] of edgeSubtrees(size).entries())
@@ -286,8 +313,9 @@ export class MerkleLog {
   }
 
   /**
-   * Stores entries that were missing, in any order. The caller has checked them against a root. They are durable after the next
-   * flush. With the edge before them they can be proven at once, although earlier entries are still missing.
+   * Stores entries that were missing. Gaps may be filled in any order, and the caller must have verified the entries
+   * against a root. They are durable after the next flush. If `edge`, the edge before them, is given, they can be
+   * proven even while earlier entries are still missing.
    * @throws QuorumcastError ERR_STORAGE_CORRUPT if they contradict a hash that is stored here
    */
   fill(from: number, entries: readonly Uint8Array[], edge?: TreeEdge): Promise<void> {
@@ -307,7 +335,10 @@ export class MerkleLog {
     });
   }
 
-  /** Keeps the anchors at the borders of gaps. All others follow from these and from the entries. */
+  /**
+   * Drops all anchors except those at the borders of gaps. The dropped ones can be recomputed from these and from the
+   * entries.
+   */
   #dropAnchors(): void {
     const borders = this.#missing.flatMap(({ from, until }) => [from, until]);
     const needed = new Set(borders.flatMap(edgeSubtrees).map(keyOf));
@@ -341,13 +372,16 @@ export class MerkleLog {
     }
   }
 
-  /** Whether a tile has the hash that is stored for it, if both are known. */
+  /** Returns false only if the tile's root and the stored hash are both known, and differ. */
   async #fits(number: number, tile: EntryTile): Promise<boolean> {
     const stored = await this.#files.node(TILE_HEIGHT, number);
     return stored === undefined || bytesEqual(stored, tile.node(TILE_HEIGHT, number) ?? stored);
   }
 
-  /** Durably forgets the entries from `size` on. Append nothing until it is settled. @throws QuorumcastError */
+  /**
+   * Durably removes the entries from `size` on. Do not append until the promise has settled.
+   * @throws QuorumcastError
+   */
   truncate(size: number): Promise<void> {
     assert(isCount(size) && size <= this.size, 'a log is truncated within its size');
     this.#isTruncating = true;
@@ -361,7 +395,7 @@ export class MerkleLog {
       for (const [key, { level, index }] of this.#anchors)
         if ((index + 1) * 2 ** level > size) this.#anchors.delete(key);
       if (this.#missing.length > 0 || this.#first > 0) this.anchor(edge);
-      // The head goes first: after a crash the tiles beyond it are dropped.
+      // The head is written first, because `open` drops the tiles beyond the head after a crash.
       await this.#flush();
       await this.#files.dropFrom(size);
       await this.#files.save();
@@ -370,7 +404,10 @@ export class MerkleLog {
     });
   }
 
-  /** Gives up old entries, 65,536 at a time, and keeps at least those from `leaf` on. Later ones can still be proven. */
+  /**
+   * Discards old entries, 65,536 at a time, and keeps at least those from `leaf` on. The kept entries can still be
+   * proven.
+   */
   prune(leaf: number): Promise<void> {
     const first = leaf - (leaf % (TILE_WIDTH * TILE_WIDTH));
     return this.#enqueue(async () => {
@@ -383,8 +420,9 @@ export class MerkleLog {
   }
 
   /**
-   * Makes the log durable, together with a short note of the caller; without one the last note stays. After a failure it can be
-   * called again. @throws QuorumcastError ERR_STORAGE_FAILED
+   * Makes the log durable, together with a short note from the caller. Without `note` the previous note is kept. The
+   * call can be repeated after a failure.
+   * @throws QuorumcastError ERR_STORAGE_FAILED
    */
   flush(note?: Uint8Array): Promise<void> {
     return this.#enqueue(async () => {
@@ -424,7 +462,7 @@ export class MerkleLog {
     return this.#headFile.prepare({ edge, tail, first: 0, missing: [], anchors: [], note: this.#note })();
   }
 
-  /** Refuses further calls, and resolves when the earlier ones are done. It does not flush. */
+  /** Refuses further calls, and resolves when the earlier ones are done. Closing does not flush. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#queue;
@@ -454,7 +492,7 @@ export class MerkleLog {
     return this.#read(size, () => this.#hashes(subtrees));
   }
 
-  /** Do not modify them. */
+  /** Returns `count` entries from the leaf `from` on. Do not modify them. */
   entries(from: number, count: number): Promise<Uint8Array[]> {
     return this.#read(from + count, async () => {
       const entries: Uint8Array[] = [];
@@ -573,7 +611,10 @@ export class MerkleLog {
     return bundle && EntryTile.decode(this.#textHash, bundle);
   }
 
-  /** A tile that should be here is not. Damage seldom keeps to one place, so this looks at all tiles of its file. */
+  /**
+   * Handles a tile that should be stored but cannot be loaded. Damage is seldom confined to one place, so all tiles of
+   * the same file are checked.
+   */
   async #recover(number: number): Promise<EntryTile | undefined> {
     // Later tiles of the file are in memory, or not complete yet.
     const end = Math.min(tileOf(this.size), ...this.#closed.keys());

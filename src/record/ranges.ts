@@ -1,10 +1,10 @@
-/** The leaves from `from` up to before `until`. */
+/** The leaves from `from` up to, but not including, `until`. */
 export interface LeafRange {
   readonly from: number;
   readonly until: number;
 }
 
-/** Adds a range to sorted ones that do not touch each other. */
+/** Adds a range to a sorted list of separate ranges, and merges those that then touch. */
 export function withRange(ranges: readonly LeafRange[], added: LeafRange): readonly LeafRange[] {
   if (added.from >= added.until) return ranges;
   const before = ranges.filter(({ until }) => until < added.from);

@@ -1,15 +1,18 @@
 import { decodeUtf8, encodeUtf8, fromHex, toHex } from '../base/index.ts';
 import type { Certified, Divergence } from './cosigning.ts';
 
-/** What a member remembers about its record besides the entries. It is the note in the log's head, under its version and checksum. */
+/**
+ * The metadata that a member keeps about its record. It is stored as the note in the log's head, whose version and
+ * checksum cover it.
+ */
 export interface RecordNote {
   readonly origin: string;
   /** The number of messages that were ordered before the first leaf. */
   readonly before: number | undefined;
-  /** For the last epochs that have ended here: the number of messages that were ordered by then. */
+  /** For each of the last epochs that ended at this member, the number of messages that had been ordered by its end. */
   readonly ends: readonly { readonly epoch: number; readonly ordered: number }[];
   readonly certified: Certified | undefined;
-  /** Why this member has stopped for good. */
+  /** Set if this member's record has diverged, which stops the member permanently. */
   readonly diverged: Pick<Divergence, 'size' | 'peers'> | undefined;
 }
 
@@ -18,7 +21,7 @@ const BYTE_FIELDS = new Set(['root', 'publicKey', 'signature']);
 export function encodeNote(note: RecordNote): Uint8Array {
   return encodeUtf8(
     JSON.stringify(note, function (this: Record<string, unknown>, key, value: unknown) {
-      // `value` has been through the `toJSON` of a Buffer.
+      // `value` has already been converted by a Buffer's `toJSON`, so the original field is used.
       return BYTE_FIELDS.has(key) ? toHex(this[key] as Uint8Array) : value;
     }),
   );

@@ -39,13 +39,16 @@ const SIGNED_AT_ONCE_MAX = 8;
 /** One read from the log takes at most this many messages, and this many bytes. */
 const READ_MESSAGES_MAX = 4_096;
 const READ_BYTES_MAX = 4_194_304;
-/** A receipt waits this long for an index or an entry that is on its way. */
+/** How long a request for a receipt waits for an index or an entry that is expected soon. */
 const COMING_MS = 10_000;
 /** After this long without a checkpoint the status says whose signatures are missing. */
 const UNSIGNED_MS = 5_000;
-/** The ends of so many epochs are remembered. Handovers have the earlier ones. */
+/** The number of epochs whose ends are remembered. The ends of earlier epochs are in their handovers. */
 const ENDS_MAX = 8;
-/** What an entry takes besides the sender's name: its length, 42 bytes, and its share of blocks and hashes. */
+/**
+ * The stored size of an entry without the sender's name: a length prefix, 42 bytes, and a share of the blocks and
+ * hashes.
+ */
 const STORED_ENTRY_BYTES = 44.5;
 
 /** The record at the end of an epoch. */
@@ -54,10 +57,10 @@ export interface RecordEnd extends TreeHead {
   readonly ordered: number;
 }
 
-/** What the record needs to know when an epoch begins. */
+/** The information that the recorder needs when an epoch begins. */
 export interface RecordStart {
   readonly cluster: EpochDefinition;
-  /** The end of the epoch before, as a quorum has signed it; with its edge for a member that lacks the entries. */
+  /** The end of the previous epoch, as signed by a quorum. `edge` is for a member that lacks the entries. */
   readonly handover?: (RecordEnd & { readonly edge?: TreeEdge | undefined }) | undefined;
 }
 
@@ -69,7 +72,7 @@ export interface RecorderOptions {
   readonly order: OrderedStore;
   /** Returns the number of delivered messages that have no index yet. */
   readonly unordered: () => number;
-  /** Older entries than this many are given up. Undefined keeps all. */
+  /** The number of newest entries to keep when pruning. Undefined keeps all. */
   readonly keptEntries: number | undefined;
   /** Begins cosigning among the members of the present epoch. */
   readonly cosign: (
@@ -77,30 +80,39 @@ export interface RecorderOptions {
     certified: Certified | undefined,
   ) => Cosigning;
   readonly warn: (warning: NodeEvents['warning']) => void;
-  /** The node must stop. */
+  /** Called with an error after which the node must stop. */
   readonly onFatal: (error: unknown) => void;
 }
 
 /**
- * Keeps the record of one member through all epochs: appends an entry for each message of the order, has the end of each cut
- * cosigned, and makes receipts. The order gives a message its index only once that is durable, and the record follows from the
- * order alone, so a crash cannot make this member sign two roots for one size.
+ * Maintains one member's *record*, the Merkle log with an entry for each ordered message, through all epochs. The
+ * recorder appends the entries, has the root at the end of each cut cosigned, and makes receipts.
+ *
+ * The node calls `open` once, and `begin` at the start of each epoch. It then calls `delivered` for each delivered
+ * batch, `advance` after each cut, `tick` periodically, and `keep` before its message log drops ordered messages.
+ * `close` or `halt` comes last.
+ *
+ * The order gives a message its index only once that is durable, and the record depends on the order alone. A crash
+ * therefore cannot make this member sign two roots for one size.
  */
 export class Recorder {
   readonly origin: string;
   readonly log: MerkleLog;
   readonly #options: RecorderOptions;
   readonly #waiting = new WaitingEntries();
-  /** Wakes those who wait for a read from the log, or for the next tick. */
+  /** Notified after each read from the message log, at each tick, and when the recorder stops. */
   readonly #changed = new Condition();
   #note: RecordNote;
   #start: RecordStart;
   #cosigning: Cosigning | undefined;
   /** The ends of the cuts that are yet to be signed. */
   #cuts: TreeHead[] = [];
-  /** The indexes that the record had at the start and the order did not: they must come again with the same messages. */
+  /**
+   * The indexes that the record had at startup but the order did not. The order must assign them to the same messages
+   * again.
+   */
   #unconfirmed: LeafRange = { from: 0, until: 0 };
-  /** The log cannot give the message with this index. */
+  /** The index of the last message that could not be read back from the message log, or 0. */
   #unreadable = 0;
   #unsignedSinceMs: number | undefined;
   #lastCertified = 0;
@@ -115,7 +127,10 @@ export class Recorder {
     this.#start = start;
   }
 
-  /** Opens the record before the order moves on. It does nothing until `begin`. @throws QuorumcastError ERR_DIVERGED, ERR_DATA_DIR */
+  /**
+   * Opens the record. Call this before the order advances. The recorder is idle until `begin`.
+   * @throws QuorumcastError ERR_DIVERGED, ERR_DATA_DIR
+   */
   static *open(options: RecorderOptions, start: RecordStart): Coroutine<Recorder> {
     const { folder, sha256, textHash, warn, onFatal } = options;
     const { record } = start.cluster;
@@ -135,12 +150,13 @@ export class Recorder {
     }
     const recorder = new Recorder(options, log, note, start);
     recorder.#learn(start);
-    // After the order's next saved state nothing else here would tell where the record began.
+    // The record's start is saved now, because nothing else at this member shows it once the order has saved its next
+    // state.
     if (record.midway && note.before !== recorder.#note.before) yield* wait(recorder.#flush());
     return recorder;
   }
 
-  /** Takes from the definition, the handover and the order's last state what they tell about the record. */
+  /** Works out where the record begins, from the definition, the handover and the order's last saved state. */
   #learn({ cluster: { record, epoch }, handover }: RecordStart): void {
     const { state } = this.#options.order.log;
     if (state !== undefined) this.#noteEnd(state);
@@ -159,7 +175,7 @@ export class Recorder {
     return this.#note.ends.find((end) => end.epoch === epoch)?.ordered;
   }
 
-  /** An epoch has begun, and its members cosign from now on. */
+  /** Starts recording for a new epoch, whose members cosign from now on. */
   begin(start: RecordStart): void {
     this.#start = start;
     if (this.#cosigning === undefined) {
@@ -194,7 +210,10 @@ export class Recorder {
     return (this.#note.before ?? 0) + this.log.size;
   }
 
-  /** Defined while the record cannot go on without an edge from a peer: one at this many ordered messages, or later. */
+  /**
+   * Defined while the record cannot continue without a tree edge from a peer. The edge must cover at least `ordered`
+   * messages of the order.
+   */
   get wantedEdge(): { readonly ordered: number } | undefined {
     const order = this.#options.order.log;
     const ordered = Math.max(order.first - 1, this.#unreadable);
@@ -203,19 +222,25 @@ export class Recorder {
       : undefined;
   }
 
-  /** Continues at an edge whose root the caller has checked. `before`: the number of messages that were ordered before leaf 0. */
+  /**
+   * Continues from an edge whose root the caller has verified. `before` is the number of messages that were ordered
+   * before leaf 0.
+   */
   beginAt(edge: TreeEdge, before: number): void {
     this.#note = { ...this.#note, before: this.#note.before ?? before };
     if (edge.size > this.log.size) this.log.beginAt(edge);
     this.advance();
   }
 
-  /** A batch is delivered, with this local number for its first message. */
+  /**
+   * Computes the entries of a delivered batch, and keeps them until it is ordered. `number` is the local delivery
+   * number of its first message.
+   */
   delivered(number: number, from: string, batch: Batch): void {
     if (!this.#isStopped) this.#waiting.add(number, entriesOf(this.#options.textHash, from, batch));
   }
 
-  /** Follows the order, which has come to the end of a cut. */
+  /** Appends the entries of newly ordered messages. Call this only when the order is at the end of a cut. */
   advance(): void {
     if (this.#cosigning === undefined || this.#isReading || this.#isStopped) return;
     const order = this.#options.order.log;
@@ -241,7 +266,7 @@ export class Recorder {
     if (this.#recorded === order.length) this.#endCut();
   }
 
-  /** `index`: that of the first entry, which may be in the record already. */
+  /** Appends those of the entries that the record lacks. `index` is that of the first entry. */
   #append(index: number, entries: readonly Uint8Array[]): void {
     for (let at = this.#recorded + 1 - index; at >= 0 && at < entries.length; at += 1)
       this.log.append(entries[at] as Uint8Array);
@@ -258,7 +283,10 @@ export class Recorder {
       .catch((error: unknown) => this.#fail(error));
   }
 
-  /** Reads the messages that were delivered before the start, or have waited too long for their index. */
+  /**
+   * Reads back messages whose entries are not in memory: they were delivered before startup, or waited too long for
+   * their index.
+   */
   async #readBack(): Promise<void> {
     const next = this.#recorded + 1;
     const page = await this.#page(next);
@@ -270,7 +298,10 @@ export class Recorder {
     }
   }
 
-  /** Compares the order with a record that was ahead of it, because the disk has lost a part of the log that it had called durable. */
+  /**
+   * Checks newly ordered messages against a record that was ahead of the order. That happens when the disk loses a part
+   * of the message log that it had reported as durable.
+   */
   async #confirm(from: number): Promise<void> {
     const page = await this.#page(from);
     const entries = page.flatMap((batch) => this.#entriesOf(batch));
@@ -297,7 +328,7 @@ export class Recorder {
   #endCut(): void {
     const { size } = this.log;
     if (size <= (this.#cuts.at(-1)?.size ?? this.cosigning.offered)) return;
-    // The keys of an epoch sign nothing beyond its end.
+    // The keys of an epoch must not sign anything beyond that epoch's end.
     if (this.#recorded > (this.#orderedBy(this.#start.cluster.epoch) ?? this.#recorded)) return;
     if (this.#cuts.push({ size, root: this.log.root() }) === 1) this.#options.clock.soon(() => this.#sign());
   }
@@ -309,8 +340,9 @@ export class Recorder {
   }
 
   /**
-   * Makes the entries up to a saved state of the order durable, after which the log may drop their messages. A record that waits for
-   * an edge holds nothing back: it fetches those entries later. Returns false if it has stopped.
+   * Makes the entries up to a saved state of the order durable, after which the message log may drop their messages. A
+   * record that is waiting for an edge does not delay this, because it fetches those entries later. Returns false if
+   * the recorder has stopped.
    * @throws QuorumcastError ERR_STORAGE_FAILED
    */
   async keep(state: OrderState): Promise<boolean> {
@@ -334,7 +366,10 @@ export class Recorder {
     return this.log.flush(encodeNote({ ...this.#note, certified }));
   }
 
-  /** Returns the record at the end of an epoch, durably; undefined if this member does not know it. */
+  /**
+   * Flushes the record, and returns its size and root at the end of an epoch; undefined if this member does not know
+   * them.
+   */
   async endOf(epoch: number): Promise<RecordEnd | undefined> {
     const { state } = this.#options.order.log;
     if (state !== undefined) this.#noteEnd(state);
@@ -353,18 +388,21 @@ export class Recorder {
     return certified && this.cosigning.checkpointOf(certified);
   }
 
-  /** A checkpoint will soon be needed. */
+  /** Speeds up signing, because a checkpoint will soon be needed. */
   hurry(): void {
     this.#cosigning?.hurry();
   }
 
-  /** Signs the newest cut without its usual wait. */
+  /** Signs the newest cut without the usual delay. */
   signNow(): void {
     this.#sign();
     this.#cosigning?.stateNewest();
   }
 
-  /** Resolves when all cuts so far are under a checkpoint, or no longer can be. Returns undefined if they are. */
+  /**
+   * Resolves when a checkpoint covers all cuts so far, or when that has become impossible. Returns undefined if one
+   * covers them already.
+   */
   whenCurrent(signal?: Signal): Promise<unknown> | undefined {
     const cosigning = this.#cosigning;
     const size = this.#cuts.at(-1)?.size ?? cosigning?.offered ?? 0;
@@ -387,7 +425,10 @@ export class Recorder {
     return this.cosigning.whenCertified(index - firstIndex + 1, signal);
   }
 
-  /** Waits only for an index that delivered messages will fill: after a restart the last cuts may have to be decided again. */
+  /**
+   * Waits for an index to be assigned, but only if enough delivered messages are waiting to reach it. After a restart
+   * the last cuts may have to be decided again.
+   */
   async #whenOrdered(index: number, signal: Signal | undefined): Promise<void> {
     const { clock, order, unordered } = this.#options;
     for (const deadlineMs = clock.nowMs() + COMING_MS; ; await this.#nextChange(signal)) {
@@ -435,10 +476,10 @@ export class Recorder {
     return { index, senderName, seq, digest: toHex(digest), epoch, signers: [...signers], text };
   }
 
-  /** Call it at each tick of the node. */
+  /** Call this at each tick of the node. */
   tick(): void {
     if (this.#cosigning === undefined) return;
-    // A skip moves the order without a cut.
+    // A skip advances the order without a cut.
     this.advance();
     const { stated, certifiedSize } = this.#cosigning;
     const isStuck = stated > certifiedSize && certifiedSize === this.#lastCertified;
@@ -461,7 +502,7 @@ export class Recorder {
     };
   }
 
-  /** Says why this member gives no receipts. */
+  /** The reasons why this member cannot give receipts at present. */
   get problems(): readonly string[] {
     if (this.wantedEdge !== undefined)
       return ['the record lacks entries here: it continues once a peer has sent the edge of its tree'];
@@ -470,7 +511,7 @@ export class Recorder {
     return unsigned === undefined ? [] : [unsigned];
   }
 
-  /** Says whose signatures the end of the record lacks; undefined if it has enough. */
+  /** A text that names the members whose signatures the end of the record lacks; undefined if there are enough. */
   get unsigned(): string | undefined {
     const { stated, policy } = this.cosigning;
     const { agreeing } = this.cosigning.compare(stated);
@@ -504,7 +545,10 @@ export class Recorder {
     return this.log.close();
   }
 
-  /** Keeps the newest checkpoint for the next start. @throws QuorumcastError ERR_STORAGE_FAILED */
+  /**
+   * Flushes the record, with the newest checkpoint for the next start, and stops.
+   * @throws QuorumcastError ERR_STORAGE_FAILED
+   */
   async close(): Promise<void> {
     const flushed = this.#isStopped ? undefined : this.#flush();
     await Promise.all([flushed, this.halt()]);

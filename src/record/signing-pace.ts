@@ -1,15 +1,17 @@
 import type { TreeHead } from '../proof/index.ts';
 
-/** A root that nobody waits for is signed after so many ticks of 50 ms, unless a newer one takes its place. */
+/** A root that nobody waits for is signed after this many ticks of 50 ms, unless a newer root replaces it. */
 const WAIT_TICKS = 4;
-/** After a request each root is signed at once for so many ticks. Members repeat a request after a second at the earliest. */
+/**
+ * After a request, roots are signed without delay for this many ticks. Members repeat a request at most once a second.
+ */
 const HURRY_TICKS = 50;
-/** The number of unsigned roots that are kept for peers that state one of them. */
+/** The number of unsigned roots that are kept in case a peer states one of them. */
 const KEPT = 64;
 
 /**
- * Holds the roots that a member has not signed yet, and says when to sign. A signature for each cut would slow down every
- * round, and most are never used.
+ * Holds the roots that a member has not signed yet, and decides when to sign. Signing every cut would slow down every
+ * round, and most of the signatures would never be used.
  */
 export class SigningPace {
   /** The oldest first. */
@@ -34,7 +36,7 @@ export class SigningPace {
     return this.#unsigned.find((head) => head.size === size);
   }
 
-  /** Forgets the roots up to this size, which its signature covers. */
+  /** Forgets the roots up to this size, because a signature at this size covers them. */
   signed(size: number): void {
     this.#unsigned = this.#unsigned.filter((head) => head.size > size);
     this.#waitedTicks = 0;
@@ -44,7 +46,7 @@ export class SigningPace {
     this.#hurryTicks = HURRY_TICKS;
   }
 
-  /** Fifty milliseconds have passed. */
+  /** Call this every 50 ms. */
   tick(): void {
     if (this.#hurryTicks > 0) this.#hurryTicks -= 1;
     if (this.#unsigned.length > 0) this.#waitedTicks += 1;

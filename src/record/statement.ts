@@ -6,10 +6,13 @@ const VERSION = 1;
 const ASKS = 1;
 const STATES = 2;
 const SIGNED = 4;
-/** The end of the year 9999. Some verifiers cannot read later times, so a right signature with one would spoil a checkpoint. */
+/**
+ * The end of the year 9999. Some verifiers cannot parse later times, so even a valid signature with one would spoil a
+ * checkpoint.
+ */
 const TIME_MAX = 253_402_300_799;
 
-/** A member says that its log had this root at this size. */
+/** A member's claim that its log had this root at this size. */
 export interface Statement extends TreeHead {
   /** Undefined in a cluster without keys. */
   readonly cosignature: Cosignature | undefined;
@@ -48,7 +51,9 @@ export function decodeCosigningMessage(body: Uint8Array): CosigningMessage | 'la
   return { epoch, asks: (flags & ASKS) !== 0, statement: head && { ...head, cosignature } };
 }
 
-/** The time of a cosignature by a wall clock, however wrong that is. */
+/**
+ * Converts a wall clock reading to the time of a cosignature, clamped to the valid range in case the clock is wrong.
+ */
 export function cosigningTime(wallMs: number): number {
   return Math.min(TIME_MAX, Math.max(0, Math.floor(wallMs / 1_000)));
 }

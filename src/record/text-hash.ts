@@ -1,12 +1,12 @@
 import type { Sha256 } from '../crypto/index.ts';
 
 /**
- * SHA-256 as a string of 32 characters, one for each byte. Every message takes three hashes, and making and collecting an array
- * for each costs as much as computing it.
+ * Returns SHA-256 as a string of 32 characters, one per byte. Every message needs three hashes, and allocating and
+ * collecting an array for a hash costs as much as computing it.
  */
 export type TextHash = (bytes: Uint8Array) => string;
 
-/** For platforms that have nothing faster. */
+/** Builds a `TextHash` from a plain SHA-256, for platforms that have nothing faster. */
 export function textHashWith(sha256: Sha256): TextHash {
   return (bytes) => textOfHash(sha256(bytes));
 }
@@ -15,7 +15,7 @@ export function textOfHash(hash: Uint8Array): string {
   return Reflect.apply(String.fromCharCode, undefined, hash) as string;
 }
 
-/** Writes the bytes of a hash into `bytes`, and returns that. */
+/** Copies a hash into `bytes` at the offset `at`, and returns `bytes`. */
 export function writeHash(hash: string, bytes: Uint8Array, at = 0): Uint8Array {
   for (let i = 0; i < hash.length; i += 1) bytes[at + i] = hash.charCodeAt(i);
   return bytes;

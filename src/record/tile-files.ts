@@ -6,10 +6,10 @@ import { CHECKSUM_BYTES, checked, withChecksum } from './checksum.ts';
 import { ENTRY_BYTES_MAX } from './entry-tile.ts';
 import type { FilePiece, Folder } from './folder.ts';
 
-/** The level of a tile, and its number. */
+/** A file name holds the level of a tile and its number. */
 const NAME = /^tile-([1-6])-(\d{1,12})\.qct$/;
 
-/** `QCTL` and the version of the format. The version in the head of the log decides whether a program may read its folder. */
+/** `QCTL` and the format version. Whether a program may read the folder is decided by the version in the log's head. */
 const HEADER = Uint8Array.of(0x51, 0x43, 0x54, 0x4c, 0, 0, 0, 1);
 const NODE_BYTES = DIGEST_BYTES + CHECKSUM_BYTES;
 /** The position and the length of a block. */
@@ -17,7 +17,7 @@ const POINTER_BYTES = 8 + CHECKSUM_BYTES;
 const POINTERS_AT = HEADER.length + (2 * TILE_WIDTH - 2) * NODE_BYTES;
 const TABLE_BYTES = POINTERS_AT + TILE_WIDTH * POINTER_BYTES;
 
-/** `QCEB`: a search for blocks looks for it. */
+/** `QCEB`, which `recover` searches for to find blocks. */
 const BLOCK_TAG = 0x51434542;
 /** The tag, the number of the tile within its file, and the length of its entries. */
 const BLOCK_HEAD_BYTES = 9;
@@ -25,24 +25,26 @@ const BLOCK_BYTES_MAX = BLOCK_HEAD_BYTES + TILE_WIDTH * (2 + ENTRY_BYTES_MAX) + 
 /** A search for blocks reads this much at a time. */
 const SEARCH_BYTES = 4 * BLOCK_BYTES_MAX;
 
-/** Files whose tables stay in memory: 24 KiB each. */
+/** The number of files whose tables are cached. A table takes 24 KiB. */
 const CACHED_MAX = 32;
 
-/** A file, as far as it is in memory. */
+/** The part of a file that is held in memory. */
 interface TileFile {
   readonly name: string;
   readonly table: Uint8Array;
-  /** Where the next block goes; undefined until that is needed. */
+  /** The position of the next block; undefined until it is needed. */
   end: number | undefined;
   /** Blocks that are not durable yet, in the order of their positions. */
   blocks: FilePiece[];
 }
 
 /**
- * Stores the tiles of a Merkle log, see `docs/formats.md`. A file has a table with all nodes of one tile of level 1 or above, so a
- * proof reads one table a level and hashes nothing there. Files of level 1 also hold the entries below them, a block for each tile.
+ * Stores the tiles of a Merkle log, see `docs/formats.md`. Each file has a table with all nodes of one tile of level 1
+ * or above, so a proof reads one table per level and computes no hashes there. Files of level 1 also hold the entries
+ * below them, in one block per tile.
  *
- * Whatever has a wrong checksum counts as absent. Calls must not overlap.
+ * `setNode` and `setBundle` change only memory, and `save` makes the changes durable. Data with a wrong checksum counts
+ * as absent. Calls must not overlap.
  */
 export class TileFiles {
   readonly #folder: Folder;
@@ -57,12 +59,15 @@ export class TileFiles {
     this.#sha256 = sha256;
   }
 
-  /** Whether a folder with these names has tiles. */
+  /** Returns whether any of these file names is that of a tile file. */
   static areIn(names: readonly string[]): boolean {
     return names.some((name) => NAME.test(name));
   }
 
-  /** The name of the file that stores the root of a subtree of level 8 or more. At level 8 it also stores the entries. */
+  /**
+   * Returns the name of the file that stores the root of a subtree of level 8 or more. At level 8 that file also stores
+   * the entries.
+   */
   static nameOf(level: number, index: number): string {
     return nodeSlot(level, index).name;
   }
@@ -148,13 +153,13 @@ export class TileFiles {
     }
   }
 
-  /** Removes the files all of whose entries are below `size`. */
+  /** Removes the files that hold only entries below `size`. */
   async dropBelow(size: number): Promise<void> {
     for (const { name, level, number } of await this.#names())
       if (level === 1 && (number + 1) * TILE_WIDTH * TILE_WIDTH <= size) await this.#remove(name);
   }
 
-  /** Makes all changes durable. After a failure it can be called again. @throws QuorumcastError ERR_STORAGE_FAILED */
+  /** Makes all changes durable. The call can be repeated after a failure. @throws QuorumcastError ERR_STORAGE_FAILED */
   async save(): Promise<void> {
     for (const file of this.#changed) {
       const [first] = file.blocks;
@@ -162,7 +167,7 @@ export class TileFiles {
         position: first.position,
         bytes: concatBytes(...file.blocks.map(({ bytes }) => bytes)),
       };
-      // Slots that were durable get the same bytes again, so a torn write harms none of them.
+      // Slots that were already durable are overwritten with the same bytes, so a torn write cannot harm them.
       await this.#folder.write(file.name, [{ position: 0, bytes: file.table }, ...(blocks ? [blocks] : [])]);
       this.#forgetChanges(file);
     }

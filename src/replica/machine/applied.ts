@@ -10,7 +10,7 @@ import { REFUSED } from './refusal.ts';
 import type { Revision } from './revision.ts';
 import type { Outcome } from './steps.ts';
 
-/** What a machine lends to the form of rules that it runs. */
+/** The services of a `Machine` that `PlainObject`, `Transactor` and `ClientCommands` use. */
 export interface Parts {
   readonly name: string;
   readonly state: PendingState;
@@ -22,30 +22,30 @@ export interface Parts {
   readonly revision: () => Revision;
 }
 
-/** What came of a command, in either form. */
+/** The result of applying one command, under either form of rules. */
 export interface Applied extends Verdict {
-  /** The JSON of the command. */
+  /** The command as JSON. */
   readonly input: string;
-  /** What it adds to the next seal, about in bytes. */
+  /** The work that the command adds to the next seal, roughly in bytes. */
   readonly work: number;
-  /** What its reads have cost, in the same unit. */
+  /** The cost of the command's reads, in the same unit as `work`. */
   readonly readWork?: number;
-  /** It was turned away, and gets no entry in the outcome log. */
+  /** Set if the command was turned away, so that it gets no entry in the outcome log. */
   readonly hasNoEntry?: true;
-  /** Only at the member that submitted it: errors are costly to make. */
+  /** Set only at the member that submitted the command, because errors are costly to create. */
   readonly outcome?: Outcome | undefined;
 }
 
-/** What a command costs even if it is empty and writes nothing. */
+/** The base cost of a command, charged even if it is empty and writes nothing. */
 export const COMMAND_WORK = 64;
 
-/** A command that the machine refuses without asking the rules. */
+/** Builds the result for a command that the machine refuses without calling the rules. */
 export function refused(input: string, code: string, error: (() => unknown) | false): Applied {
   const outcome = error === false ? undefined : { accepted: false as const, code, error: error() };
   return { input, accepted: false, output: code, writes: '', work: COMMAND_WORK + input.length, outcome };
 }
 
-/** The answer to a command whose key is known. `digest`: of this command. */
+/** Builds the result for a command whose idempotency key was seen before. `digest` is that of the new command. */
 export function repetitionOf(known: Remembered, digest: string, input: string, isOwn: boolean): Applied {
   if (known.command !== digest) return refused(input, REFUSED.conflict, isOwn && conflict);
   const { accepted, output } = known;
@@ -54,7 +54,10 @@ export function repetitionOf(known: Remembered, digest: string, input: string, i
   return { input, accepted, output, writes: '', repeated: true, work: COMMAND_WORK + input.length, outcome };
 }
 
-/** The text whose digest released replicas keep. It differs from `sorted` where names are numbers, which it puts first. */
+/**
+ * Returns the JSON that earlier releases hash for an idempotency key. Their JSON differs from `sorted` only in putting
+ * numeric field names first.
+ */
 export function releasedJson(command: unknown, sorted: string): string {
   if (!/"\d+":/.test(sorted)) return sorted;
   return jsonInOrder(command, (object) =>
@@ -78,7 +81,7 @@ function refusedBefore(): QuorumcastError {
   );
 }
 
-/** Returns whether this is a promise, and keeps its rejection from ending the processes of all members. */
+/** Returns whether the value is a promise. If so, ignores its rejection, which would otherwise crash every member. */
 export function silence(value: unknown): boolean {
   if (typeof value !== 'object' || Object.prototype.toString.call(value) !== '[object Promise]') return false;
   (value as { catch(handler: () => void): unknown }).catch(() => undefined);

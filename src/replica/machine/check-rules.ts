@@ -10,19 +10,19 @@ export type Version =
   | { readonly form: 'plain'; readonly rules: PlainRules }
   | { readonly form: 'transact'; readonly rules: TransactRules; readonly tickMs: number | undefined };
 
-/** What a program gave to `replicate`, checked. */
+/** The rules that a program passed to `replicate`, after validation. */
 export interface CheckedRules {
   readonly name: string;
-  /** By number, ascending and consecutive. */
+  /** The versions by number. The numbers are ascending and consecutive. */
   readonly versions: ReadonlyMap<number, Version>;
   readonly force: boolean;
-  /** Whether any version takes the commands of clients. */
+  /** Whether any version accepts commands from clients. */
   readonly hasClients: boolean;
-  /** About fields that have no effect. */
+  /** Warnings about fields that have no effect. */
   readonly warnings: readonly RulesWarning[];
 }
 
-/** A version travels in two bytes. */
+/** Messages encode a version in two bytes. */
 const VERSION_MAX = 65_535;
 const TICK_MS_DEFAULT = 1_000;
 const TICK_MS_MIN = 10;
@@ -30,10 +30,13 @@ const TICK_MS_MAX = 86_400_000;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Checks rules of either form, with or without versions, for callers without types. @throws QuorumcastError ERR_USAGE */
+/**
+ * Validates rules of either form, with or without versions, since callers may not use TypeScript.
+ * @throws QuorumcastError ERR_USAGE
+ */
 export function checkRules(given: unknown): CheckedRules {
   const fields = fieldsOf(given);
-  // A plain object may have had a field of its own with this name.
+  // Rules with `apply` may use a field named `versions` for their own purposes.
   const hasVersions = fields['versions'] !== undefined && fields['apply'] === undefined;
   const versions = hasVersions ? versionsOf(fields) : new Map([[1, versionOf(fields, 1)]]);
   const name = fields['name'] === undefined ? sharedName(versions) : fields['name'];
@@ -47,7 +50,7 @@ export function checkRules(given: unknown): CheckedRules {
   return { name: String(name), versions, force, hasClients, warnings };
 }
 
-/** Throws for a field that is clearly a slip, and returns warnings about the other fields that have no effect. */
+/** Throws for a field that is clearly a mistake, and returns warnings about other fields that have no effect. */
 function checkFields(name: string, outer: Fields, versions: ReadonlyMap<number, Version>): RulesWarning[] {
   const strays = [
     ...straysBesideVersions(outer),
@@ -65,7 +68,9 @@ function checkFields(name: string, outer: Fields, versions: ReadonlyMap<number, 
   }));
 }
 
-/** Rules that move into `versions` keep their name, and so their state. */
+/**
+ * Returns the name that the versions share, so that rules moved into `versions` keep their name and thus their state.
+ */
 function sharedName(versions: ReadonlyMap<number, Version>): unknown {
   const [name = 'state', other] = new Set([...versions.values()].flatMap(({ rules }) => rules.name ?? []));
   if (other === undefined) return name;
@@ -135,7 +140,7 @@ function checkSchema(schema: unknown): void {
   const fields = fieldsOf(schema);
   if (typeof fieldsOf(fields['~standard'])['validate'] !== 'function')
     throw usage('`command` is no Standard Schema', 'make it with valibot 1, zod 3.24 or later, or ArkType 2');
-  // Valibot says so beforehand; other libraries show it when they validate.
+  // Valibot marks an asynchronous schema. With other libraries this only shows during validation.
   if (fields['async'] === true) throw usage('the schema `command` is asynchronous', SYNCHRONOUS_HINT);
 }
 

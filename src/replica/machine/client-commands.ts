@@ -1,5 +1,6 @@
-// Decides what comes of a command that a client has signed. One rule holds throughout: a command gets an entry in the outcome log
-// only if that is final. Otherwise a relay could show the client a refusal, and have the command applied later.
+// Decides the outcome of commands that clients have signed. Invariant: a command gets an entry in the outcome log only
+// if that outcome is final. Otherwise a relaying member could show the client a refusal and have the command applied
+// later.
 import { QuorumcastError, type QuorumcastErrorCode } from '../../base/index.ts';
 import { COMMAND_GRACE_MS, COMMAND_LIFE_MS_MAX, type CommandSigner } from '../../proof/index.ts';
 import { type Applied, type Parts, refused, repetitionOf } from './applied.ts';
@@ -13,20 +14,24 @@ import type { OrderedMessage } from './steps.ts';
 import { otherVersion, type Transactor } from './transactor.ts';
 
 /**
- * Members open a machine for clients by a forced `ready` with this fingerprint. So all begin at one index, and a member whose
- * rules lack `clients` stops at the very index from which on its state would differ.
+ * Members open a machine for clients by sending a forced `ready` message with this fingerprint. All members therefore
+ * start to accept clients at the same index, and a member whose rules lack `clients` stops exactly where its state
+ * would begin to differ.
  */
 export const OPENING = 'c11e0751c11e0751c11e0751c11e0751';
 
-/** The memory for ids, of which each member has an equal share for the commands that it relays. Members must not differ in this. */
+/**
+ * The memory for command ids. Each member has an equal share for the commands that it relays. The value must be the
+ * same at all members.
+ */
 const IDS_BYTES = 134_217_728;
-/** Clients learn the agreed time from seals, so there is one at each multiple of this. */
+/** Clients learn the agreed time from seals, so the machine seals whenever that time passes a multiple of this. */
 const SEAL_MS = 5_000;
 
-/** Returns how many commands of a message, from the first on, have valid signatures. It must be the same at all members. */
+/** Returns how many leading commands of a message have valid signatures. The count must be the same at all members. */
 export type CountSigned = (message: OrderedMessage) => number;
 
-/** Where a machine stands when a signed command reaches it. */
+/** The machine's rules, version and time at the moment when it applies a signed command. */
 export interface Standing {
   readonly transactor: Transactor;
   readonly version: number;
@@ -35,7 +40,7 @@ export interface Standing {
   readonly timeResetIn: number;
 }
 
-/** Why a signed command is turned away, without an entry. */
+/** The reasons for turning a signed command away, which leaves no entry in the outcome log. */
 const OBSTACLES = {
   closed: [
     'ERR_NOT_READY',
@@ -77,14 +82,17 @@ const OBSTACLES = {
 
 export type Obstacle = keyof typeof OBSTACLES;
 
-/** The error of a command that was turned away. It is not definite: another copy of the command may have been applied. */
+/**
+ * Returns the error for a command that was turned away. The error is not `definite`, because another copy of the
+ * command may have been applied.
+ */
 export function obstacleError(obstacle: Obstacle): QuorumcastError {
   const [code, message, hint] = OBSTACLES[obstacle];
   const retryable = code === 'ERR_NOT_READY' || code === 'ERR_BACKLOG_FULL';
   return new QuorumcastError(code, message, { hint, retryable, definite: false });
 }
 
-/** A command without an effect, an entry or work. */
+/** Builds the result for a command that is turned away: it has no effect, no entry and no cost. */
 export function turnedAway(obstacle: Obstacle, isOwn: boolean): Applied {
   const outcome = isOwn
     ? { accepted: false as const, code: obstacle, error: obstacleError(obstacle) }
@@ -92,7 +100,12 @@ export function turnedAway(obstacle: Obstacle, isOwn: boolean): Applied {
   return { input: '', accepted: false, output: '', writes: '', work: 0, hasNoEntry: true, outcome };
 }
 
-/** The part of a machine that is open for clients. */
+/**
+ * Applies signed commands, each at most once, after the machine has been opened for clients.
+ *
+ * `Machine` calls `apply` for each command with a valid signature, `advance` after each clock report, and `save` before
+ * it freezes a batch. A command's id is remembered until its grace period ends, so a copy gets the first outcome.
+ */
 export class ClientCommands {
   readonly #parts: Parts;
   readonly #ids: IdMemory;
@@ -104,12 +117,12 @@ export class ClientCommands {
     this.#idsBytes = idsBytes;
   }
 
-  /** The part of its share of the memory for ids that one of n members uses, from 0 to a little above 1. */
+  /** Returns the fraction of its share of the id memory that one of `n` members uses, from 0 to slightly above 1. */
   usedBy(relay: string, n: number): number {
     return (this.#ids.bytesOf(relay) * n) / this.#idsBytes;
   }
 
-  /** Applies a command whose signature is valid. `n`: the number of members. */
+  /** Applies a command whose signature is valid. `n` is the number of members. */
   apply(listed: ListedCommand, call: Call, standing: Standing, n: number, isOwn: boolean): Applied {
     const { json } = listed;
     const signed = call.signed as Signed;
@@ -117,9 +130,9 @@ export class ClientCommands {
     const { transactor, now } = standing;
     const untimely = untimelyAt(signed, now);
     if (untimely !== undefined) return turnedAway(untimely, isOwn);
-    // Its id is forgotten although it has not expired, so a refusal might contradict an earlier outcome.
+    // Resetting the time erased the ids of unexpired commands, so a refusal now might contradict an earlier outcome.
     if (version < standing.timeResetIn) return turnedAway('forgotten', isOwn);
-    // The version that it names may reset the time, so it has not expired for good.
+    // The later version that the command names may reset the time, so the expiry is not final yet.
     if (version > standing.version && now > expires && this.#parts.revision() !== FIRST_REVISION)
       return turnedAway('ahead', isOwn);
     const { hexDigest } = this.#parts.platform;
@@ -128,7 +141,8 @@ export class ClientCommands {
     const known = this.#ids.get(slot);
     if (known !== undefined && known.command !== digest) return turnedAway('reused', isOwn);
     if (known !== undefined) return repetitionOf({ ...known, length: 0 }, digest, json, isOwn);
-    // The version never falls, nor does the time within one version, so these two are final without being remembered.
+    // The version never decreases, nor does the time within a version, so these two refusals are final without being
+    // stored.
     if (now > expires) return refused(json, REFUSED.expired, isOwn && expired);
     if (version < standing.version) return refused(json, REFUSED.version, isOwn && otherVersion);
     if (version > standing.version) return turnedAway('ahead', isOwn);
@@ -141,7 +155,7 @@ export class ClientCommands {
     return { ...applied, work };
   }
 
-  /** The agreed time has moved. Returns whether a seal is due. */
+  /** Handles an advance of the agreed time by forgetting old ids. Returns whether a seal is due. */
   advance(before: number, now: number): boolean {
     if (Math.floor(now / SEAL_MS) <= Math.floor(before / SEAL_MS)) return false;
     this.#ids.forget(now);
@@ -152,13 +166,13 @@ export class ClientCommands {
     this.#ids.forget(Number.POSITIVE_INFINITY);
   }
 
-  /** Completes the pending writes. */
+  /** Writes the buffered ids to the pending state. */
   save(): void {
     this.#ids.save();
   }
 }
 
-/** What keeps a command from being judged at this agreed time, if anything. */
+/** Returns the reason why a command cannot be decided at this agreed time, if there is one. */
 export function untimelyAt({ expires }: CommandSigner, now: number): Obstacle | undefined {
   if (now === 0) return 'timeless';
   if (now > expires + COMMAND_GRACE_MS) return 'forgotten';

@@ -1,8 +1,9 @@
-// What a member's commands may cost the others: docs/protocols/machine.md, "Work is paid in bytes".
+// Limits the work that one member's commands can cause the others. See docs/protocols/machine.md, "Work is paid in
+// bytes".
 
-/** Each byte of a member's messages pays for so much work. The shortest command pays for about four writes. */
+/** The work that one byte of a member's messages pays for. The shortest command pays for about four writes. */
 const WORK_PER_BYTE = 32;
-/** A member that owes more is paused. That is about 32,000 writes. */
+/** A member that owes more than this is paused. The limit equals about 32,000 writes. */
 const DEBT_MAX = 8_388_608;
 
 /** `Debts` as JSON, with members in the order of their names. Empty lists are left out. */
@@ -11,10 +12,15 @@ export interface SavedDebts {
   readonly paused?: readonly string[];
 }
 
-/** The work of each member's commands that the bytes of its messages have not paid for. Nobody can pay ahead. */
+/**
+ * Tracks each member's debt: the work of its commands that the bytes of its messages have not paid for.
+ *
+ * `Machine` calls `admits` before each command and `charge` after it. A debt is never negative, so no member can pay in
+ * advance. Debts are part of the replicated state, so all members pause a member at the same command.
+ */
 export class Debts {
   readonly #debts: Map<string, number>;
-  /** Their commands are put off until they resume, so that none overtakes an earlier one. */
+  /** The members whose commands are skipped until they send `resume`, so that no command overtakes an earlier one. */
   readonly #paused: Set<string>;
 
   constructor(saved?: SavedDebts) {
@@ -30,7 +36,7 @@ export class Debts {
     };
   }
 
-  /** Whether the next command of this member runs. Pauses a member that owes too much. */
+  /** Returns whether this member's next command may run. Pauses the member if it owes too much. */
   admits(member: string): boolean {
     if ((this.#debts.get(member) ?? 0) > DEBT_MAX) this.#paused.add(member);
     return !this.#paused.has(member);
@@ -40,7 +46,7 @@ export class Debts {
     return this.#paused.has(member);
   }
 
-  /** The bytes that would pay all that this member owes. */
+  /** Returns the number of bytes that would pay off this member's debt. */
   bytesOwed(member: string): number {
     return Math.ceil((this.#debts.get(member) ?? 0) / WORK_PER_BYTE);
   }
@@ -51,19 +57,19 @@ export class Debts {
     else this.#debts.delete(member);
   }
 
-  /** Ends a pause, unless the member owes too much even after these bytes. */
+  /** Credits these bytes to the member and ends its pause, unless it still owes too much. */
   resume(member: string, bytes: number): void {
     this.charge(member, 0, bytes);
     this.#paused.delete(member);
     this.admits(member);
   }
 
-  /** Cancels all debts, unless together they are at least `sum`. */
+  /** Cancels all debts if their total is less than `sum`. */
   forgive(sum = Number.POSITIVE_INFINITY): void {
     if ([...this.#debts.values()].reduce((a, b) => a + b, 0) < sum) this.#debts.clear();
   }
 
-  /** Forgets those that are no members any more. */
+  /** Forgets the pauses of former members. */
   keepOnly(members: readonly string[]): void {
     for (const member of this.#paused) if (!members.includes(member)) this.#paused.delete(member);
   }

@@ -4,12 +4,12 @@ import { OPENING } from './client-commands.ts';
 import { BinaryMessages, type CommandList, type Control } from './messages.ts';
 import { REVISION_VOTE } from './revision.ts';
 
-/** The prefix and the format come before the length of the name. */
+/** The offset of the machine's name, which follows the prefix, the format byte and the length byte. */
 const NAME_AT = RESERVED_PREFIX.length + 2;
 
 /**
- * Says in words what a message of a `transact` machine or a decision contains, for people who read the order. Returns undefined for any other
- * payload. Its sender chose the text, so show it as such.
+ * Describes a message of a `transact` machine, or a decision, for people who read the order. Returns undefined for any
+ * other payload. The sender controls the text, so display it as untrusted.
  */
 export function describeMessage(payload: Uint8Array): string | undefined {
   if (payload[0] !== RESERVED_PREFIX[0]) return undefined;
@@ -46,11 +46,14 @@ function wordsOf(message: Control | CommandList): string {
 }
 
 const MACHINE_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
-/** How the messages of a plain object begin, other than its commands. Every member that runs the machine sends some. */
+/** Matches the start of a control message of a plain-object machine. Every member that runs the machine sends some. */
 const JSON_CONTROL = /^\{"machine":"([^"]*)","(?:sync|format":1,"control)":/;
 const JSON_CONTROL_BYTES = 72;
 
-/** The name of the machine that a payload is for; undefined for the commands of a plain object, and for all other payloads. */
+/**
+ * Returns the name of the machine that a payload is for. Returns undefined for the commands of a plain object, and for
+ * payloads of no machine.
+ */
 export function machineNamedIn(payload: Uint8Array): string | undefined {
   const name =
     decisionIn(payload) === undefined && describeMessage(payload) !== undefined

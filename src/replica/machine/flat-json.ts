@@ -1,17 +1,18 @@
 import { classOf, isHeir, partsOfHeir } from './json-losses.ts';
 
-// Holds what JSON would destroy: Map, Set, Date, BigInt, NaN, Infinity, undefined in a list, data as a prototype, and any depth.
-// It is a list of rows, one for each list or object, so nothing recurses. In all else it does as JSON does: whether a member's
-// object is shared or has an undefined field depends on when it was last loaded, and must not show in the root.
+// A text format for values that JSON would damage: Map, Set, Date, BigInt, NaN, Infinity, undefined in a list, data as
+// a prototype, and very deep nesting. The text is a list of rows, one for each list or object, so no code recurses. In
+// all other respects the format behaves like JSON. That is deliberate: whether a member's object is shared or has an
+// undefined field depends on when it was last loaded, and must not affect the state root.
 
-/** A JSON value that stands for itself, the number of a row in a list, or a kind and a text. */
+/** A literal JSON value, a reference to a row by its number, or a special value as its kind and text. */
 type Cell = string | number | boolean | null | [row: number] | [kind: string, text: string];
 type Row = [kind: string, ...cells: Cell[]];
 
-/** The text begins with this, as no JSON does. */
+/** The first character of this format. No JSON text begins with it. */
 const MARK = '~';
 
-/** Writes a value that has no cycle, function or instance of another class with methods. */
+/** Encodes a value. The value must contain no cycle, no function and no instance of another class with methods. */
 export function writeFlat(value: unknown): string {
   const containers: object[] = [[value]];
   const cellOf = (part: unknown): Cell => {
@@ -40,7 +41,7 @@ export function writeFlat(value: unknown): string {
   return MARK + JSON.stringify(rows);
 }
 
-/** Reads JSON, what `writeFlat` wrote, or the empty text as undefined. */
+/** Decodes JSON or the output of `writeFlat`. The empty text decodes to undefined. */
 export function readText(text: string): unknown {
   if (!isFlat(text)) return text === '' ? undefined : JSON.parse(text);
   const rows: Row[] = JSON.parse(text.slice(MARK.length));

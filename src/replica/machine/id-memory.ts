@@ -3,25 +3,30 @@ import { decodeKey } from '../../state/index.ts';
 import { ownKey } from './own-keys.ts';
 import type { PendingState } from './pending.ts';
 
-/** What came of a signed command. */
+/** The remembered outcome of a signed command. */
 export interface KnownId {
-  /** `DIGEST_DIGITS` of a digest of all that its client has signed. */
+  /** The first `DIGEST_DIGITS` digits of a digest of the command's expiry, version and JSON. */
   readonly command: string;
   readonly accepted: boolean;
   /** The JSON of the result, or the code of the refusal. */
   readonly output: string;
 }
 
-/** A slot is so many hexadecimal digits of the digest of a client's key and an id. */
+/**
+ * The length of a slot, which identifies a command: the leading hexadecimal digits of the digest of client key and id.
+ */
 export const SLOT_DIGITS = 32;
-/** A client with two commands of one digest would get a receipt for the one that was never applied, so this is longer. */
+/**
+ * Longer than a slot, because a client that found two commands with one digest would get a receipt for the one that was
+ * never applied.
+ */
 export const DIGEST_DIGITS = 48;
 
-/** Ids whose expiries fall into one such span are stored and forgotten together. */
+/** Ids that expire within the same span of this length are stored and forgotten together. */
 const SPAN_MS = 16_000;
-/** Each seal writes the last piece of every span that has grown, so pieces are short. */
+/** Pieces are short, because each seal rewrites the last piece of every span that has grown. */
 const PIECE_LENGTH = 4_096;
-/** What a line costs in memory besides its characters. */
+/** The memory overhead of a line, besides its characters. */
 const LINE_BYTES = 100;
 const STATUS_AT = SLOT_DIGITS + DIGEST_DIGITS;
 const IDS = 'client-ids';
@@ -29,7 +34,7 @@ const IDS = 'client-ids';
 /** The ids that expire in one span. In the state they are the lines of one text, which is cut into pieces. */
 class Span {
   readonly lines = new Map<string, string>();
-  /** By relay. */
+  /** The memory used, by relaying member. */
   readonly bytes = new Map<string, number>();
   /** The number of full pieces, and the text after them. */
   pieces = 0;
@@ -38,8 +43,11 @@ class Span {
 }
 
 /**
- * The ids of clients' commands with their outcomes, in memory and in the state. An id stays until its grace is over, whatever else
- * comes: forgetting it earlier would let a relay replay the command. So the caller bounds it, by taking no more from a relay.
+ * Remembers the ids of client commands with their outcomes, in memory and in the state.
+ *
+ * An id is always kept until its grace period ends, because forgetting it earlier would let a relay replay the command.
+ * The caller must therefore bound the memory, by turning away commands from a relay whose `bytesOf` is too large. Call
+ * `save` before the state is frozen.
  */
 export class IdMemory {
   readonly #state: PendingState;
@@ -61,7 +69,7 @@ export class IdMemory {
     }
   }
 
-  /** About the memory that the ids take which came through this member. */
+  /** Estimates the memory used by the ids that this member has relayed. */
   bytesOf(relay: string): number {
     return this.#bytes.get(relay) ?? 0;
   }
@@ -79,11 +87,11 @@ export class IdMemory {
     return undefined;
   }
 
-  /** Returns the work that it adds to the next seal. */
+  /** Remembers an outcome. Returns the work that this adds to the next seal. */
   add(slot: string, expires: number, relay: string, { command, accepted, output }: KnownId): number {
     const number = Math.floor(expires / SPAN_MS);
     const span = this.#spanOf(number);
-    // Joining copies: a part of a longer string would keep all of that in memory.
+    // `join` makes a copy. A substring would keep its whole source string in memory.
     const line = [slot, command, accepted ? '+' : '-', relay, ' ', output].join('');
     this.#index(span, line);
     span.tail += `${line}\n`;
@@ -93,7 +101,7 @@ export class IdMemory {
     return line.length;
   }
 
-  /** Forgets the spans in which the grace of every id is over. */
+  /** Forgets the spans in which the grace period of every id has ended. */
   forget(now: number): void {
     for (const [number, span] of this.#spans) {
       if (now < (number + 1) * SPAN_MS + COMMAND_GRACE_MS) continue;
@@ -103,7 +111,7 @@ export class IdMemory {
     }
   }
 
-  /** Completes the pending writes. */
+  /** Writes the incomplete last piece of each changed span to the pending state. */
   save(): void {
     for (const [number, span] of this.#spans) {
       if (!span.isSaved && span.tail !== '') this.#write(number, span.pieces, span.tail);

@@ -1,6 +1,6 @@
 /**
- * Whether parsed JSON has at most so many levels of lists and objects, and can be written again. `1e999` cannot: it is read as
- * Infinity, which is written as null.
+ * Returns whether parsed JSON is nested at most `levels` deep and can be written back unchanged. `1e999` cannot: it is
+ * read as Infinity, which is written as null.
  */
 export function isJsonWithin(value: unknown, levels: number): boolean {
   if (typeof value === 'number') return Number.isFinite(value);

@@ -1,4 +1,4 @@
-/** The ways in which a value does not come back equal from JSON. */
+/** The ways in which a round trip through JSON can change a value. */
 export type LossKind =
   | 'undefined-field'
   | 'minus-zero'
@@ -17,7 +17,7 @@ export type LossKind =
   | 'function'
   | 'cycle';
 
-/** One such place. */
+/** One place in a value that JSON would change. */
 export interface Loss {
   /** Such as `state.owners[3]`. */
   readonly path: string;
@@ -26,11 +26,11 @@ export interface Loss {
   readonly wayOut: string;
 }
 
-/** What `inspect` has found. */
+/** The result of `inspect`. */
 export interface Inspection {
-  /** The first of each kind. */
+  /** The first loss of each kind. */
   readonly losses: ReadonlyMap<LossKind, Loss>;
-  /** About the length of its JSON, without escapes. Above the limit it is only known to be above. */
+  /** The approximate length of the value's JSON, without escapes. Counting stops once it exceeds the limit. */
   readonly length: number;
 }
 
@@ -54,7 +54,7 @@ const WAYS_OUT: Readonly<Record<LossKind, string>> = {
   cycle: 'JSON cannot write it: refer to it by an id',
 };
 
-/** Paths name at most so many steps. */
+/** Longer paths are cut off after this many steps. */
 const PATH_STEPS_MAX = 12;
 
 /** A list or an object whose parts are being visited. */
@@ -64,13 +64,13 @@ interface Frame {
   readonly names: readonly string[] | undefined;
   readonly count: number;
   next: number;
-  /** The total before it while it is open, then its own. */
+  /** While the frame is open, the total length before it. Afterwards, the frame's own length. */
   length: number;
   height: number;
   isOpen: boolean;
 }
 
-/** Visits a value without recursion, and each object once: neither depth nor sharing makes it costly. */
+/** Walks a value without recursion and visits each object once, so neither depth nor sharing makes the walk costly. */
 class Inspector implements Inspection {
   readonly losses = new Map<LossKind, Loss>();
   length = 0;
@@ -166,7 +166,7 @@ class Inspector implements Inspection {
     return value;
   }
 
-  /** Accounts for a finished part with so many levels below its own. */
+  /** Checks the depth of a finished part that has `height` levels below it, and updates its parent's height. */
   #raise(height: number): void {
     if (this.#stack.length + height >= this.#depthMax)
       this.#note('deep', `is nested more than ${this.#depthMax} levels deep`);
@@ -184,20 +184,23 @@ class Inspector implements Inspection {
   }
 }
 
-/** Finds what JSON would change in a value. `root` begins the paths. */
+/** Finds what JSON would change in a value. `root` is the first part of every reported path. */
 export function inspect(value: unknown, root: string, depthMax: number, lengthMax: number): Inspection {
   const inspector = new Inspector(root, depthMax);
   inspector.run(value, lengthMax);
   return inspector;
 }
 
-/** The first loss of one of these kinds. */
+/** Returns the loss for the first of these kinds that was found. */
 export function lossOf({ losses }: Inspection, kinds: readonly LossKind[]): Loss | undefined {
   if (losses.size === 0) return undefined;
   return kinds.map((kind) => losses.get(kind)).find((loss) => loss !== undefined);
 }
 
-/** The built-in class of which this is a direct instance, in any realm; `other` for subclasses; undefined without a prototype. */
+/**
+ * Returns the built-in class of which the value is a direct instance, in any realm. Returns `other` for any other
+ * class, and undefined for an object without a prototype.
+ */
 export function classOf(value: object): 'Object' | 'Array' | 'Map' | 'Set' | 'Date' | 'other' | undefined {
   const prototype: object | null = Object.getPrototypeOf(value);
   if (prototype === null) return undefined;
@@ -209,7 +212,7 @@ export function classOf(value: object): 'Object' | 'Array' | 'Map' | 'Set' | 'Da
   return tag === 'Map' || tag === 'Set' || tag === 'Date' ? tag : 'other';
 }
 
-/** Whether two values are equal but for undefined fields, -0, sharing, and prototypes that are missing. */
+/** Returns whether two values are equal, ignoring undefined fields, -0, sharing and missing prototypes. */
 export function isAlike(first: unknown, second: unknown): boolean {
   const compared = new Map<object, object>();
   const open: [unknown, unknown][] = [[first, second]];
@@ -229,7 +232,10 @@ export function isAlike(first: unknown, second: unknown): boolean {
   return true;
 }
 
-/** Whether its prototype is a list or an object of data. `object[name] = value` makes one if a command can choose both. */
+/**
+ * Returns whether the value is an "heir": an object whose prototype is a list or an object of data.
+ * `object[name] = value` creates one if a command can choose both the name and the value.
+ */
 export function isHeir(value: object): boolean {
   if (classOf(value) !== 'other' || !['Object', 'Array'].includes(tagOf(value))) return false;
   const prototype: object = Object.getPrototypeOf(value);
@@ -241,13 +247,13 @@ export function isHeir(value: object): boolean {
   );
 }
 
-/** Its prototype, and a copy of it without that. */
+/** Splits an heir into its prototype and a copy of its own fields. */
 export function partsOfHeir(value: object): [prototype: object, own: object] {
   const own = Array.isArray(value) ? [...Array.prototype.values.call(value)] : { ...value };
   return [Object.getPrototypeOf(value), own];
 }
 
-/** Whether its class has no methods and no parent, so that its fields are all there is. */
+/** Returns whether the value's class has no methods and no parent, so that the fields describe the value fully. */
 function isOfDataClass(value: object): boolean {
   const prototype: object = Object.getPrototypeOf(value);
   return classOf(prototype) === 'Object' && Reflect.ownKeys(prototype).map(String).join() === 'constructor';

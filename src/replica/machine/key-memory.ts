@@ -4,34 +4,37 @@ import { deletePieces, ownKey, PIECE_LENGTH, readPieces } from './own-keys.ts';
 import type { PendingState } from './pending.ts';
 import type { MachinePlatform } from './platform.ts';
 
-/** What came of a command that had an idempotency key. */
+/** The remembered outcome of a command that had an idempotency key. */
 export interface Remembered {
-  /** The first 32 hexadecimal digits of the SHA-256 of its JSON. */
+  /** The first 32 hexadecimal digits of the SHA-256 of the command's JSON. */
   readonly command: string;
   readonly accepted: boolean;
   /** The JSON of the result, or the code of the refusal. */
   readonly output: string;
-  /** What it counts towards the limit of its member. */
+  /** The length that this entry counts towards its member's limit. */
   readonly length: number;
 }
 
 /** Number of keys that are remembered for each member. */
 export const KEYS_MAX = 10_000;
 
-/** The digest of an idempotency key that stands for it in messages. JSON keeps lone surrogates apart from U+FFFD. */
+/**
+ * Returns the digest that represents an idempotency key in messages. The key is hashed as JSON, which distinguishes
+ * lone surrogates from U+FFFD.
+ */
 export function keyDigest(platform: MachinePlatform, key: string): string {
   return platform.hexDigest(JSON.stringify(key)).slice(0, ID_DIGITS);
 }
 
 /**
- * The keys of one member, oldest first. In the state they are lines of one endless text, of which a span is kept: a seal writes
- * the few pieces at its end, and not a value for each key.
+ * The idempotency keys of one member, oldest first. The state stores them as lines of an append-only text, of which
+ * only a window is kept. A seal therefore writes the last few pieces of that text instead of a value for each key.
  */
 class MemberKeys {
   readonly #state: PendingState;
   readonly #name: string;
   readonly #lines = new Map<string, string>();
-  /** It is never exhausted. A new iterator would pass all deleted entries again. */
+  /** A long-lived iterator that never reaches the end. A new one would have to skip all deleted entries again. */
   readonly #oldest = this.#lines.entries();
   #length = 0;
   #start = 0;
@@ -65,9 +68,9 @@ class MemberKeys {
     };
   }
 
-  /** Returns the length of what it has stored. */
+  /** Returns the length of the stored line. */
   add(key: string, { command, length, accepted, output }: Remembered, lengthMax: number): number {
-    // Joining copies: a part of a longer string would keep all of that in memory.
+    // `join` makes a copy. A substring would keep its whole source string in memory.
     const line = [key, command, length, accepted ? ' +' : ' -', output].join('');
     this.#lines.set(key, line);
     this.#length += length;
@@ -83,7 +86,7 @@ class MemberKeys {
     this.#isSaved = true;
   }
 
-  /** Begins the text anew, so that its pieces no longer depend on keys that are forgotten. */
+  /** Rewrites the text from offset 0, so that its pieces no longer depend on forgotten keys. */
   renumber(): void {
     deletePieces(this.#state, ownKey('keys', this.#name));
     this.#start = 0;
@@ -119,7 +122,13 @@ function lengthIn(line: string): number {
   return Number(line.slice(2 * ID_DIGITS, line.indexOf(' ')));
 }
 
-/** The idempotency keys of all members, in memory and in the state. A member's keys are its own. */
+/**
+ * Remembers the idempotency keys of all members with their outcomes, in memory and in the state. Each member has its
+ * own keys and its own limits.
+ *
+ * For a command with a key, call `slotOf` and `get`, and `add` after the command has run. Call `save` before the state
+ * is frozen.
+ */
 export class KeyMemory {
   readonly #state: PendingState;
   readonly #platform: MachinePlatform;
@@ -134,7 +143,10 @@ export class KeyMemory {
     }
   }
 
-  /** What `get` and `add` take for a `keyDigest`. It is hashed again, since a faulty member can send any characters as one. */
+  /**
+   * Converts a `keyDigest` to the slot that `get` and `add` take. The digest is hashed again, because a faulty member
+   * can send any characters in its place.
+   */
   slotOf(digest: string): string {
     return this.#platform.hexDigest(digest).slice(0, ID_DIGITS);
   }
@@ -143,7 +155,10 @@ export class KeyMemory {
     return this.#members.get(member)?.get(slot);
   }
 
-  /** Forgets the oldest keys beyond the limits, but never this one. Returns the work that it adds to the next seal. */
+  /**
+   * Remembers a key, and forgets the oldest ones beyond the limits, but never the new one. Returns the work that this
+   * adds to the next seal.
+   */
   add(member: string, slot: string, remembered: Remembered, lengthMax: number): number {
     let keys = this.#members.get(member);
     if (keys === undefined) {
@@ -153,7 +168,7 @@ export class KeyMemory {
     return keys.add(slot, remembered, lengthMax);
   }
 
-  /** Completes the pending writes. */
+  /** Writes the buffered keys to the pending state. */
   save(): void {
     for (const keys of this.#members.values()) keys.save();
   }

@@ -4,19 +4,22 @@ import type { EntryDraft } from '../../record/index.ts';
 import type { MachinePlatform } from './platform.ts';
 import type { Signed } from './signed-list.ts';
 
-/** What one call of the rules gave, as all members have it. */
+/** The result of one call of the rules, on which all members must agree. */
 export interface Verdict {
   readonly accepted: boolean;
-  /** The canonical JSON of the result, which is empty for undefined; or the code of the refusal. */
+  /** The canonical JSON of the result (empty for undefined), or the code of the refusal. */
   readonly output: string;
   /** Keys and values in the order in which they were written, each after its length. */
   readonly writes: string;
   readonly repeated?: boolean;
-  /** The guard or the end of the stack had a part in this refusal, so other members may differ. It is not in the entry. */
+  /**
+   * True if the guard or a stack overflow contributed to this refusal, so that other members may have another result.
+   * This flag is not part of the entry.
+   */
   readonly mayBeLocal?: boolean;
 }
 
-/** Where in the order the rules were called. */
+/** The place in the order at which the rules were called. */
 export interface Call {
   readonly kind: CallEntry['kind'];
   readonly index: number;
@@ -28,12 +31,12 @@ export interface Call {
 
 const DIGESTS_AT = 1 + 8 + 2 + 1;
 const FIXED_BYTES = DIGESTS_AT + 3 * DIGEST_BYTES + 1;
-/** Longer texts are hashed at once, so that drafts hold little memory. */
+/** Longer texts are hashed immediately, so that drafts use little memory. */
 const DRAFT_TEXT_LENGTH_MAX = 4_096;
-/** Leaves are views of arrays of this size: an array for each would cost more than its hashes. */
+/** Leaves are views into shared arrays of this size. Allocating an array for each would cost more than its hashes. */
 const SLAB_BYTES = 16_384;
 
-/** Drafts the entries that `decodeOutcomeEntry` reads. */
+/** Encodes entries of the outcome log as drafts, whose digests are filled in later. `decodeOutcomeEntry` reads them. */
 export class LeafWriter {
   readonly #platform: MachinePlatform;
   readonly #ofNothing: string;

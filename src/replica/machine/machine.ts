@@ -37,38 +37,41 @@ import { otherVersion, Transactor, textOf } from './transactor.ts';
 /** Options of a `Machine`. */
 export interface MachineOptions {
   readonly rules: CheckedRules;
-  /** An empty one stands for the initial state. */
+  /** The committed state. If the store is empty, the machine starts from the initial state. */
   readonly store: StoreReader;
   readonly platform: MachinePlatform;
-  /** The name of this member. It decides only which outcomes are reported. */
+  /** The name of this member. The name decides only which outcomes are reported. */
   readonly self: string;
-  /** Makes the ids of this cluster differ from those of others. It must be the same at all members, for ever. */
+  /**
+   * Makes the ids from `context.id` differ between clusters. The value must be the same at all members, and never
+   * change.
+   */
   readonly origin: string;
-  /** Takes the place of the initial state. */
+  /** A state to start from instead of the initial one. */
   readonly imported?: ImportedState | undefined;
-  /** The work between two seals, if tests want another. It must be the same at all members. */
+  /** Overrides the work between two seals, for tests. The value must be the same at all members. */
   readonly sealWork?: number | undefined;
-  /** Without it no client's signature is valid. */
+  /** Verifies the signatures of clients. Without this function all of them count as invalid. */
   readonly countSigned?: CountSigned | undefined;
-  /** The memory for the ids of clients, if tests want another. It must be the same at all members. */
+  /** Overrides the memory for the ids of client commands, for tests. The value must be the same at all members. */
   readonly idsBytes?: number | undefined;
 }
 
-/** What a machine must know to go on, besides keys and values. It is under the root, so a fetched state is complete. */
+/** The machine's own metadata. The state root covers it, so a state fetched from a peer is complete. */
 interface Head {
-  /** The number of the revision in force. A program that does not know it refuses the state. */
+  /** The number of the revision in force. A program that does not know this revision refuses to open the state. */
   format: number;
   version: number;
   /** The version in which the members opened the machine for clients. */
   openedIn?: number;
   /** The last version that has reset the time. */
   timeResetIn?: number;
-  /** The store holds the pieces of a plain object. */
+  /** True if the store holds the pieces of a plain object. */
   hasObject: boolean;
-  /** While a migration runs: the JSON of its cursor, and the steps that are done. */
+  /** Set while a migration runs: the JSON of its cursor, and the number of completed steps. */
   migration: { readonly cursor: string; readonly steps: number } | null;
   now: number;
-  /** Since the last seal. */
+  /** The work since the last seal. */
   work: number;
   /** The length of the plain object at the last seal. */
   cost: number;
@@ -76,16 +79,29 @@ interface Head {
 
 const HEAD = ownKey('head');
 const STATEMENTS = ownKey('statements');
-/** About 100,000 small writes, or 32 MiB. Members that differ in this seal in different places. */
+/**
+ * The work after which a seal is due: about 100,000 small writes, or 32 MiB. Members with different values would seal
+ * at different indexes.
+ */
 const SEAL_WORK = 33_554_432;
 const RUNNING: MachineCondition = { kind: 'running' };
 const NO_STEPS: readonly Step[] = [];
 const NOT_READY: Ready = { version: 0, fingerprint: '0'.repeat(ID_DIGITS), force: false };
 
 /**
- * The deterministic part of a replica. What it writes, and where it seals, follows from its own messages in the order and from
- * nothing else: not from foreign messages, and not from when it was saved or opened. After an exception from `take`, `migrate`,
- * `save` or `rebase` it must be dropped.
+ * The deterministic state machine of a replica. It applies ordered messages to the application's rules, and reports the
+ * effects as `Step`s, which its caller carries out. At a *seal*, every member freezes its writes at the same index, so
+ * that the members can compare and sign the root of the state.
+ *
+ * Order of calls:
+ * - While `condition` is `running`, call `take` with each message of the order. While `isMidway` is true, pass the same
+ *   message again.
+ * - While `condition` is `migrating`, call `migrate`. When it is `lacking`, this program cannot continue.
+ * - Commit the batches from seals and from `save` to the store in order, and call `committed` after each.
+ *
+ * The writes and the positions of the seals depend only on this machine's messages in the order. They do not depend on
+ * other messages, or on when the machine was saved or opened. Discard the machine after an exception from `take`,
+ * `migrate`, `save` or `rebase`.
  */
 export class Machine {
   readonly #options: MachineOptions;
@@ -106,7 +122,7 @@ export class Machine {
   #clients: ClientCommands | undefined;
   /** The list that `take` has left unfinished, and the position of its next command. */
   #unfinished: { readonly list: CommandList; readonly position: number } | undefined;
-  /** Neither the store nor the rules gave a state. */
+  /** True if there is no state: the store was empty, and the rules lack version 1. */
   readonly #isVoid: boolean;
 
   /** @throws QuorumcastError ERR_USAGE, ERR_DATA_DIR; what the store, `initial` or `load` throws */
@@ -167,13 +183,16 @@ export class Machine {
     return this.#plain !== undefined;
   }
 
-  /** Whether the store's last commit has the keys of the rules: not before the first commit, nor in the middle of a migration. */
+  /**
+   * Whether the store's last commit holds the keys that `transact` works on. False before the first commit, during a
+   * migration, and for a plain object.
+   */
   get hasStoredKeys(): boolean {
     const head: Head | null = JSON.parse(this.#options.store.get(HEAD) ?? 'null');
     return head?.migration === null && !head.hasObject;
   }
 
-  /** Why the plain object could not be saved when that was last tried. */
+  /** The error of the last attempt to save the plain object, if that attempt failed. */
   get unsavable(): QuorumcastError | undefined {
     return this.#plain?.unsavable;
   }
@@ -182,32 +201,38 @@ export class Machine {
     return this.#head.version;
   }
 
-  /** Whether the members have yet to take up the latest revision. It changes nothing for a plain object. */
+  /**
+   * Whether the members have yet to switch to the latest revision. Always false for a plain object, which revisions do
+   * not affect.
+   */
   get awaitsRevision(): boolean {
     return this.#revision !== LATEST_REVISION && this.#transactor !== undefined;
   }
 
-  /** The agreed time; 0 until f+1 members have told their clocks. */
+  /** The agreed time; 0 until f+1 members have reported their clocks. */
   get now(): number {
     return this.#head.now;
   }
 
-  /** The last clock that each member has told. */
+  /** The last clock reading that each member has reported. */
   get clocks(): ReadonlyMap<string, number> {
     return this.#statements.clocks;
   }
 
-  /** Present if the last call of `onTick` threw: its text, and how many calls in a row did since this machine was opened. */
+  /**
+   * Set if the last call of `onTick` threw: the error's text, and the number of consecutive failures since this machine
+   * was opened.
+   */
   get tickFailure(): { readonly text: string; readonly count: number } | undefined {
     return this.#tickFailure;
   }
 
-  /** How often this member should tell its clock; undefined if the rules need no time. */
+  /** How often this member should report its clock; undefined if the rules need no time. */
   get tickMs(): number | undefined {
     return this.#transactor?.tickMs;
   }
 
-  /** Whether the rules in force take the commands of clients. */
+  /** Whether the rules in force accept commands from clients. */
   get hasClients(): boolean {
     return this.#transactor?.rules.clients === true;
   }
@@ -217,34 +242,37 @@ export class Machine {
     return this.#clients;
   }
 
-  /** About the bytes that commands have brought and written since the last seal. */
+  /** Roughly the number of bytes that commands have contained and written since the last seal. */
   get unsealedWork(): number {
     return this.#head.work;
   }
 
-  /** The work that a seal costs even after a small change: the length of a plain object. */
+  /** The cost of a seal even after a small change. This is the length of the plain object, if there is one. */
   get sealCost(): number {
     return this.#head.cost;
   }
 
-  /** The members that have asked for a seal since the last one that was asked for. */
+  /** The members that have asked for a seal since the last requested seal. */
   get asked(): readonly string[] {
     return [...this.#statements.asked];
   }
 
-  /** Whether this member's commands are put off until it says `resumeMessage`. */
+  /** Whether this member's commands are skipped until it sends `resumeMessage`. */
   get isPaused(): boolean {
     return this.#debts.isPaused(this.#options.self);
   }
 
-  /** Whether a message is applied in part. The machine must be given it again before anything else, and cannot be saved. */
+  /**
+   * Whether a message is only partly applied. If so, `take` must get that message again before any other, and the
+   * machine cannot be saved.
+   */
   get isMidway(): boolean {
     return this.#unfinished !== undefined;
   }
 
   /**
-   * Applies the next message of the order. The machine must be running. It stops between two commands if `mustPause` says so; all
-   * steps of a message come at its end.
+   * Applies the next message of the order. The machine must be running. The call returns early, between two commands,
+   * if `mustPause` returns true. All steps of a message are returned by the call that completes it.
    */
   take(message: OrderedMessage, mustPause?: () => boolean): readonly Step[] {
     assert(this.condition === RUNNING, 'a machine takes messages only while it runs');
@@ -259,13 +287,16 @@ export class Machine {
     return this.#drain();
   }
 
-  /** Runs one step of the migration. `index`: of the last message. @throws QuorumcastError ERR_USAGE if `migrate` throws */
+  /**
+   * Runs one step of the migration. `index` is that of the last message.
+   * @throws QuorumcastError ERR_USAGE if `migrate` throws
+   */
   migrate(index: number): readonly Step[] {
     const head = this.#head;
     const { migration } = head;
     const transactor = this.#transactor;
     assert(migration !== null && transactor !== undefined, 'a machine migrates after a change of version');
-    // Not at the change itself: a member may pass that without having the new rules.
+    // The time is reset here rather than at the version change, which a member may apply without having the new rules.
     if (migration.steps === 0 && transactor.rules.resetTime === true) this.#resetTime();
     const done = this.#guarded(() =>
       transactor.run((tx) =>
@@ -307,7 +338,10 @@ export class Machine {
     return { batch: canSave ? this.#freeze() : undefined, steps: this.#drain() };
   }
 
-  /** Seals, and forgets all that differs between members that began at different indexes with the same state. */
+  /**
+   * Resets everything that differs between members that started from the same state at different indexes, and then
+   * seals.
+   */
   rebase(index: number): readonly Step[] {
     this.#statements = new Statements();
     this.#debts.forgive();
@@ -316,7 +350,7 @@ export class Machine {
     return this.#drain();
   }
 
-  /** The store has this batch now, and all before it. */
+  /** Tells the machine that the store now contains this batch and all earlier ones. */
   committed(batch: Batch): void {
     this.#state.committed(batch);
   }
@@ -355,7 +389,7 @@ export class Machine {
     });
   }
 
-  /** Who keeps the next version from applying; undefined if this program has none. */
+  /** Returns which members hold up the change to the next version; undefined if this program has no next version. */
   upgrade(epoch: EpochMembers): Upgrade | undefined {
     const own = this.#ownReady();
     if (own === NOT_READY) return undefined;
@@ -371,12 +405,15 @@ export class Machine {
     };
   }
 
-  /** Writes a command for the present version. Warnings come with the next steps. @throws QuorumcastError ERR_USAGE */
+  /**
+   * Encodes a command for the current version. Any warnings are returned with the next steps.
+   * @throws QuorumcastError ERR_USAGE
+   */
   prepare(command: unknown, key: string | undefined): PreparedCommand {
     return this.#messages.prepare(command, key, this.version, this.#warn);
   }
 
-  /** `id`: 32 hexadecimal digits, which the outcomes carry. */
+  /** Packs commands into one message. `id` has 32 hexadecimal digits, and identifies the message in its outcomes. */
   pack(commands: readonly PreparedCommand[], id: string, bytesMax: number): Packed {
     return this.#messages.pack(commands, id, bytesMax);
   }
@@ -400,8 +437,9 @@ export class Machine {
   }
 
   /**
-   * Says that this program has the next version, or no longer has it; undefined if the others know that already. If it has none,
-   * `mayRevise` makes this a vote for the latest revision.
+   * Returns a message that announces that this program has the next version, or no longer has it. Returns undefined if
+   * the others know that already. Without a next version, `mayRevise` turns the message into a vote for the latest
+   * revision.
    */
   readyMessage(epoch: EpochMembers, mayRevise = false): Uint8Array | undefined {
     const next = this.#ownReady();
@@ -413,7 +451,7 @@ export class Machine {
     return isKnown ? undefined : this.#encode({ kind: 'ready', ...own });
   }
 
-  /** A program that has a later version too writes its notes in binary, also while the plain object applies. */
+  /** A program that also has a later version sends its notes in binary, even while the plain object is in force. */
   #decode(payload: Uint8Array): Control | CommandList | PlainCommand | undefined {
     const { binary, json } = this.#messages;
     const message = binary.decode(payload);
@@ -439,7 +477,7 @@ export class Machine {
     const applySigned = commands[0]?.signed && this.#signedIn(message, transactor);
     this.#guarded(() => {
       for (let position = first; position < commands.length; position += 1) {
-        // The caller reads its clock, which the rules may not.
+        // `mustPause` reads the clock, which the guard forbids.
         guard.lifted = true;
         const pauses = position > first && mustPause?.() === true;
         guard.lifted = false;
@@ -467,7 +505,7 @@ export class Machine {
     });
   }
 
-  /** Returns what applies the commands of a message that claims to bring those of clients. */
+  /** Returns the function that applies the commands of a message that claims to relay them for clients. */
   #signedIn(
     message: OrderedMessage,
     transactor: Transactor,
@@ -506,7 +544,10 @@ export class Machine {
     this.#steps.push({ kind: 'leaf', leaf, mayBeLocal: verdict.mayBeLocal === true });
   }
 
-  /** This member wrote the message while the rules were still a plain object. It has no effect, but somebody waits for it. */
+  /**
+   * Answers a message that this member sent while the rules were still a plain object. The message has no effect, but a
+   * caller is waiting for it.
+   */
   #answerLate({ payload }: OrderedMessage): void {
     const message = this.#messages.json?.decode(payload);
     if (message?.kind === 'sync') this.#steps.push(message);
@@ -547,13 +588,14 @@ export class Machine {
     }
   }
 
-  /** One of f+1 members is correct, so faulty ones cannot force a seal. */
+  /** Seals once f+1 members have asked. One of them is correct, so faulty members alone cannot force a seal. */
   #ask(from: string, seal: number, index: number, { f, names }: EpochMembers): void {
     if (!this.#statements.ask(from, seal)) return;
     this.#steps.push({ kind: 'ask', from });
     if (this.#statements.asked.size <= f) return;
     this.#statements.granted();
-    // A correct member asks only when it has applied its last ask, so nobody can line up many of these seals.
+    // A correct member asks again only after applying its last request, so nobody can queue up many of these seals to
+    // cancel debts.
     this.#debts.forgive();
     this.#debts.keepOnly(names);
     this.#seal(index);
@@ -564,7 +606,7 @@ export class Machine {
     const before = head.now;
     head.now = Math.max(before, now);
     const transactor = this.#transactor;
-    // A faulty member can move the time in steps of a millisecond, which must not call the rules for each.
+    // A faulty member can advance the time a millisecond at a time, so `onTick` runs only at multiples of `tickMs`.
     if (transactor?.rules.onTick === undefined || Math.floor(now / tickMs) <= Math.floor(before / tickMs))
       return;
     const done = this.#guarded(() =>
@@ -583,7 +625,10 @@ export class Machine {
     });
   }
 
-  /** The seal puts all commands of the old version behind a member, also one that lacks the new. */
+  /**
+   * Switches to the next version and seals. The seal covers all commands of the old version, even at a member that
+   * lacks the new one.
+   */
   #changeVersion(index: number): void {
     const head = this.#head;
     head.version += 1;
@@ -607,7 +652,7 @@ export class Machine {
     this.#seal(index);
   }
 
-  /** A plain object is written whole, so it waits for as much work as that costs. */
+  /** A seal writes a plain object in full, so it is not due until at least that much work has accumulated. */
   #sealIfDue(index: number): void {
     const { work, cost } = this.#head;
     if (work >= Math.max(this.#options.sealWork ?? SEAL_WORK, cost)) this.#seal(index);
@@ -618,7 +663,7 @@ export class Machine {
     const canSave = this.#plain?.save() ?? true;
     head.work = 0;
     head.cost = head.version === 1 ? (this.#plain?.length ?? 0) : 0;
-    // A member cannot shed its debt by a seal that its own unpaid writes have caused.
+    // Large debts are kept, so that a member cannot cancel its debt through a seal that its own unpaid writes caused.
     this.#debts.forgive((this.#options.sealWork ?? SEAL_WORK) / 2);
     if (canSave)
       this.#steps.push({

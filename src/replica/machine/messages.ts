@@ -7,33 +7,33 @@ import { isJsonWithin } from './json-limits.ts';
 import type { MachinePlatform } from './platform.ts';
 import { readSignedParts, type Signed, type SignedPart, signedOf } from './signed-list.ts';
 
-/** What members say to each other besides commands. */
+/** The messages of a machine other than commands. */
 export type Control =
-  /** Has no effect: its sender learns that it has applied everything before it. */
+  /** Has no effect. When the sender applies it, the sender knows that it has applied everything before it. */
   | { readonly kind: 'sync'; readonly id: string }
   /** Asks for the seal with this number, modulo `SEAL_NUMBERS`. */
   | { readonly kind: 'ask'; readonly seal: number }
-  /** Pays for the work of the sender's commands with so many zeros, and asks for the end of its pause. */
+  /** Pays for the work of the sender's commands with `padding` zero bytes, and asks to end the sender's pause. */
   | { readonly kind: 'resume'; readonly padding: number }
   /** The sender's clock, in milliseconds since 1970. */
   | { readonly kind: 'tick'; readonly ms: number }
-  /** The sender has this version of the rules. Version 0 takes that back. */
+  /** The sender has this version of the rules. Version 0 withdraws the announcement. */
   | {
       readonly kind: 'ready';
       readonly version: number;
       readonly fingerprint: string;
       readonly force: boolean;
     }
-  /** From replica to replica; the machine only passes it on. */
+  /** A message between replicas, which the machine only passes on. */
   | { readonly kind: 'note'; readonly text: string };
 
 /** One command of a list. */
 export interface ListedCommand {
   readonly json: string;
   readonly command: unknown;
-  /** The digest of its idempotency key. */
+  /** The digest of the command's idempotency key. */
   readonly key: string | undefined;
-  /** Present if it claims to be a client's. Then all of its list do. */
+  /** Present if the command claims to come from a client. In that case all commands of the list do. */
   readonly signed?: Signed;
 }
 
@@ -41,7 +41,7 @@ export interface ListedCommand {
 export interface CommandList {
   readonly kind: 'commands';
   readonly id: string;
-  /** The version of the rules that its sender meant. */
+  /** The version of the rules for which the commands were submitted. */
   readonly version: number;
   readonly commands: readonly ListedCommand[];
 }
@@ -56,13 +56,18 @@ export interface PlainCommand {
 
 /** Bounds the work that one message causes. */
 export const COMMANDS_MAX = 256;
-/** A list has at least so many bytes for each command, so that a flood cannot make the outcome log many times as long. */
+/**
+ * A list must have at least this many bytes per command, so that a flood of tiny commands cannot make the outcome log
+ * many times longer than the messages.
+ */
 export const COMMAND_BYTES_MIN = 32;
-/** Most levels of lists and objects in a command for a plain object. */
+/** The maximum nesting depth of a command for a plain object. */
 export const PLAIN_DEPTH_MAX = 1_000;
 /** Ids, fingerprints and digests of keys have 16 bytes. */
 export const ID_DIGITS = 32;
-/** An ask that is late by so many seals counts again, which does no harm. */
+/**
+ * Requests number their seal modulo this value. A request that is this many seals late counts again, which is harmless.
+ */
 export const SEAL_NUMBERS = 8;
 const NOTE_LENGTH_MAX = 1_024;
 /** The end of the range of `Date`. */
@@ -74,7 +79,10 @@ const SPACE = 0x20;
 
 type TextCodec = Pick<MachinePlatform, 'textOf' | 'bytesOf'>;
 
-/** The messages of `transact` machines: prefix, format, name, kind and body. docs/formats.md has the fields. */
+/**
+ * Encodes and decodes the messages of `transact` machines: prefix, format, name, kind and body. docs/formats.md lists
+ * the fields.
+ */
 export class BinaryMessages {
   readonly #head: Uint8Array;
   readonly #platform: TextCodec;
@@ -84,7 +92,7 @@ export class BinaryMessages {
     this.#platform = platform;
   }
 
-  /** The bytes of a list besides its lines. */
+  /** The length of a list without its lines. */
   get listOverheadBytes(): number {
     return this.#head.length + 1 + ID_DIGITS / 2 + 2;
   }
@@ -101,7 +109,7 @@ export class BinaryMessages {
     return allowReserved(writer.take());
   }
 
-  /** `lines`: of `lineOf`. Spaces after the last make up for short ones. */
+  /** Encodes lines from `lineOf`. Trailing spaces pad the message to `COMMAND_BYTES_MIN` per command. */
   encodeCommands(id: string, version: number, lines: readonly string[]): Uint8Array {
     const text = this.#platform.bytesOf(lines.join('\n'));
     const length = Math.max(this.listOverheadBytes + text.length, lines.length * COMMAND_BYTES_MIN);
@@ -111,19 +119,19 @@ export class BinaryMessages {
     return allowReserved(writer.takeWhole());
   }
 
-  /** `parts`: of `encodeSignedPart`. */
+  /** Encodes parts from `encodeSignedPart`. */
   encodeSigned(id: string, parts: readonly Uint8Array[]): Uint8Array {
     return allowReserved(concatBytes(this.#head, Uint8Array.of(KINDS.signed), bytesOfId(id), ...parts));
   }
 
-  /** The commands of clients in a message, without reading their JSON; undefined if it has none. */
+  /** Returns the client commands in a message without parsing their JSON; undefined if there are none. */
   signedPartsIn(payload: Uint8Array): SignedPart[] | undefined {
     const head = this.#head;
     if (payload[head.length] !== KINDS.signed || !bytesEqualAt(head, payload, 0)) return undefined;
     return readSignedParts(new ByteReader(payload, head.length + 1 + ID_DIGITS / 2), COMMANDS_MAX);
   }
 
-  /** Undefined for all that is no well-formed message of this machine. */
+  /** Returns undefined unless the payload is a well-formed message of this machine. */
   decode(payload: Uint8Array): Control | CommandList | undefined {
     const head = this.#head;
     for (let i = 0; i < head.length; i += 1) if (payload[i] !== head[i]) return undefined;
@@ -177,12 +185,14 @@ export class BinaryMessages {
   }
 }
 
-/** The line of a command in a list: its JSON, after `#` and the digest of its idempotency key if it has one. */
+/**
+ * Returns a command's line in a list: its JSON, preceded by `#` and the digest of its idempotency key if it has one.
+ */
 export function lineOf(json: string, key: string | undefined): string {
   return key === undefined ? json : `#${key}${json}`;
 }
 
-/** Undefined if one of them is malformed: no correct member sends that. */
+/** Parses the lines of a list. Returns undefined if any is malformed, which never happens with a correct sender. */
 function commandsIn(text: string, countMax: number): ListedCommand[] | undefined {
   const lines = text.trimEnd().split('\n', countMax + 1);
   if (lines.length > countMax) return undefined;
@@ -212,8 +222,9 @@ function bytesOfId(id: string): Uint8Array {
 }
 
 /**
- * The messages of plain objects. They are all JSON, since released programs parse every message of their cluster. Released
- * replicas read commands and `sync`, and ignore `control`.
+ * Encodes and decodes the messages of plain-object machines. All of them are JSON, because programs written for earlier
+ * releases parse every message of their cluster. Replicas of those releases read commands and `sync`, and ignore
+ * `control`.
  */
 export class JsonMessages {
   readonly #name: string;
@@ -231,20 +242,23 @@ export class JsonMessages {
     return this.#platform.bytesOf(JSON.stringify(message));
   }
 
-  /** `json`: the command, encoded already. */
+  /** `json` is the command, already encoded. */
   encodeCommand(json: string, id: string, key: string | undefined): Uint8Array {
     return this.#platform.bytesOf(
       `{"command":${json},${JSON.stringify({ machine: this.#name, id, key }).slice(1)}`,
     );
   }
 
-  /** Undefined for all that is no message of this machine, and for the digests and states that released replicas send. */
+  /**
+   * Returns undefined unless the payload is a message of this machine. The digests and states that earlier releases
+   * send also give undefined.
+   */
   decode(payload: Uint8Array): Control | PlainCommand | undefined {
     if (payload[0] !== OBJECT_BEGINS) return undefined;
     const fields = (parsed(this.#platform.textOf(payload) ?? '') ?? {}) as Fields;
     const { machine, command, id, key, sync, format, control } = fields;
     if (machine !== this.#name) return undefined;
-    // What counts as a command must stay exactly what released replicas take for one.
+    // This test must accept exactly the commands that earlier releases accept.
     if (command !== undefined)
       return isOptionalText(id) && isOptionalText(key) && isJsonWithin(command, PLAIN_DEPTH_MAX)
         ? { kind: 'command', command, id, key }

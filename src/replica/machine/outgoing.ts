@@ -7,15 +7,15 @@ import { commandText, type Warn } from './plain-values.ts';
 import type { MachinePlatform } from './platform.ts';
 import { encodeSignedPart, type SignedPart } from './signed-list.ts';
 
-/** A command that is checked and written, so its caller may change the object. */
+/** A command that has been validated and encoded, so the caller is free to change the original object. */
 export interface PreparedCommand {
   /** The version of the rules that applied when it was submitted. */
   readonly version: number;
-  /** Its JSON for a plain object, else its line in a list. */
+  /** The command's JSON for a plain object, otherwise its line in a list. */
   readonly text: string;
-  /** For a plain object: its idempotency key. */
+  /** Set only for a plain object, and holds the command's idempotency key. */
   readonly plain: { readonly key: string | undefined } | undefined;
-  /** For the command of a client: its part of a list. It names its version itself, so `version` is 0. */
+  /** Set only for a client's command: its encoded part of a list. That part names the version, so `version` is 0. */
   readonly signed?: Uint8Array;
 }
 
@@ -29,10 +29,10 @@ export interface Packed {
   readonly count: number;
 }
 
-/** Reads and writes those messages of a machine that need no state. */
+/** Encodes and decodes the messages of a machine that do not depend on its state. */
 export class MachineMessages {
   readonly binary: BinaryMessages;
-  /** Undefined if no version is a plain object: then no text means anything. */
+  /** Undefined if no version is a plain object. In that case the machine ignores all JSON messages. */
   readonly json: JsonMessages | undefined;
   readonly #rules: CheckedRules;
   readonly #platform: MachinePlatform;
@@ -44,7 +44,7 @@ export class MachineMessages {
     this.#platform = platform;
   }
 
-  /** A message between replicas, of up to 1,024 characters. */
+  /** Encodes a note of up to 1,024 characters for the other replicas. */
   noteMessage(text: string): Uint8Array {
     const messages = (this.#rules.versions.size === 1 && this.json) || this.binary;
     return messages.encode({ kind: 'note', text });
@@ -76,7 +76,7 @@ export class MachineMessages {
     }
   }
 
-  /** Takes as many as fit, and at least one. */
+  /** Packs as many of the commands as fit into one message, and at least one. */
   pack(commands: readonly PreparedCommand[], id: string, bytesMax: number): Packed {
     const [first] = commands;
     assert(first !== undefined, 'a message has a command');

@@ -1,10 +1,10 @@
 import { type ByteString, decodeKey, encodeKey, type Key, MACHINE_SPACE } from '../../state/index.ts';
 import type { PendingState } from './pending.ts';
 
-/** A long text is stored in pieces of so many characters. As a JSON string each fits into a value. */
+/** Long texts are stored in pieces of this many characters. Each piece fits into a value even as a JSON string. */
 export const PIECE_LENGTH = 16_384;
 
-/** A key that the machine keeps for itself, out of reach of the rules. */
+/** Returns a key for the machine's own data, which the rules cannot access. */
 export function ownKey(...key: Key): ByteString {
   return encodeKey(key, MACHINE_SPACE);
 }
@@ -21,7 +21,7 @@ export function deletePieces(state: PendingState, prefix: ByteString): void {
   for (const [key] of state.range(prefix, undefined, Number.POSITIVE_INFINITY)) state.set(key, undefined);
 }
 
-/** Says for people what a key of the store holds. */
+/** Describes, for a human reader, what is stored under a key. */
 export function describeKey(key: ByteString): string {
   const parts = decodeKey(key);
   if (!key.startsWith(MACHINE_SPACE)) return JSON.stringify(parts);

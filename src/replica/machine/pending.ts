@@ -5,22 +5,27 @@ import type { Batch } from './steps.ts';
 /** The part of a store that a machine uses. */
 export type StoreReader = Pick<StateReader, 'get' | 'range'>;
 
-/** What a key had in the top layer before a write. */
+/** The entry of a key in the top layer before a write: a value, undefined for a deletion, or `UNWRITTEN`. */
 export type Before = string | undefined | typeof UNWRITTEN;
 export const UNWRITTEN = null;
 
-/** Up to so many new keys are inserted one by one into a list of their own; more are sorted with the rest. */
+/**
+ * Up to this many new keys are inserted one by one into a separate sorted list. Beyond that, all keys are sorted again.
+ */
 const INSERTS_MAX = 1_024;
-/** Most entries in one read of the store. */
+/** The maximum number of entries in one read from the store. */
 const PAGE_MAX = 1_024;
-/** A range that passes so many deleted keys before its first entry leaves a `Gap`. */
+/** A range that skips at least this many deleted keys before its first entry records a `Gap`. */
 const GAP_KEYS_MIN = 8;
 const GAPS_MAX = 16;
 
-/** Writes since one batch was frozen, until the next is. */
+/** The writes between two calls of `freeze`. */
 class Layer implements Batch {
   readonly writes = new Map<ByteString, string | undefined>();
-  /** Only layers that a range has met keep their keys in order. The lists may have keys that were rolled back, and twice. */
+  /**
+   * A layer sorts its keys only once a range has read it. The lists may contain duplicates and keys that were rolled
+   * back.
+   */
   #sorted: ByteString[] | undefined;
   #inserted: ByteString[] = [];
   #unsorted: ByteString[] = [];
@@ -29,7 +34,7 @@ class Layer implements Batch {
     if (this.#sorted !== undefined) this.#unsorted.push(key);
   }
 
-  /** Returns its keys in two sorted lists. */
+  /** Returns the layer's keys as two sorted lists. */
   sorted(): (readonly ByteString[])[] {
     const inserted = this.#inserted;
     if (this.#sorted === undefined || inserted.length + this.#unsorted.length > INSERTS_MAX) {
@@ -45,13 +50,22 @@ class Layer implements Batch {
   }
 }
 
-/** No key greater than `after`, up to and including `last`, has a value. Without it a queue would pass all its deleted keys at each read. */
+/**
+ * An interval without values: the keys greater than `after`, up to and including `last`. Without gaps, rules that keep
+ * a queue would scan all its deleted keys on every read.
+ */
 interface Gap {
   readonly after: ByteString;
   last: ByteString;
 }
 
-/** The state as the machine sees it: the store's last commit under the writes that it lacks yet. */
+/**
+ * The machine's view of the state: the store's last commit, overlaid with layers of writes that are not committed yet.
+ *
+ * `set` writes to the top layer. `freeze` turns that layer into a batch and starts a new one. `committed` drops a batch
+ * once the store has it, and must be called in the order of freezing. Reads give the same result whether or not a batch
+ * has been committed.
+ */
 export class PendingState {
   readonly #store: StoreReader;
   #top = new Layer();
@@ -71,13 +85,13 @@ export class PendingState {
     return this.#store.get(key);
   }
 
-  /** Returns what `restore` needs to take back the next write of this key. */
+  /** Returns what `restore` needs to undo the next write of this key. */
   before(key: ByteString): Before {
     const { writes } = this.#top;
     return writes.get(key) ?? (writes.has(key) ? undefined : UNWRITTEN);
   }
 
-  /** Undefined deletes. */
+  /** Sets a key, or deletes it if `value` is undefined. */
   set(key: ByteString, value: string | undefined): void {
     const { writes } = this.#top;
     const { size } = writes;
@@ -85,7 +99,7 @@ export class PendingState {
     if (value !== undefined) this.#fill(key);
   }
 
-  /** Takes back a write since the last `freeze`. */
+  /** Undoes a write that was made since the last `freeze`. */
   restore(key: ByteString, before: Before): void {
     if (before === UNWRITTEN) this.#top.writes.delete(key);
     else this.#top.writes.set(key, before);
@@ -93,8 +107,8 @@ export class PendingState {
   }
 
   /**
-   * Entries whose keys begin with `prefix` and are greater than `after`, in order. The list ends early with the entry that makes
-   * its keys and values longer than `lengthMax`.
+   * Returns, in order, the entries whose keys begin with `prefix` and are greater than `after`. The list ends early
+   * with the entry that takes the total length of keys and values beyond `lengthMax`.
    */
   range(
     prefix: ByteString,
@@ -131,7 +145,9 @@ export class PendingState {
     return found;
   }
 
-  /** Ends the top layer. Its writes stay visible until they are `committed`. */
+  /**
+   * Returns the top layer as a batch, and starts a new layer. The batch's writes stay visible until it is `committed`.
+   */
   freeze(): Batch {
     const frozen = this.#top;
     this.#top = new Layer();
@@ -150,7 +166,7 @@ export class PendingState {
       this.#gaps = this.#gaps.filter((gap) => !isInside(gap));
   }
 
-  /** The keys of the store and of all layers in order, with undefined for the deleted ones. */
+  /** Yields the keys of the store and of all layers in order, with the value undefined for deleted keys. */
   *#merged(
     prefix: ByteString,
     after: ByteString,

@@ -12,7 +12,7 @@ import { REFUSED } from './refusal.ts';
 import type { CommandContext } from './rules.ts';
 import { isStackOverflow } from './transaction.ts';
 
-/** The content of a released `NAME.state.json`. */
+/** The content of a `NAME.state.json` file from an earlier release. */
 export interface ImportedState {
   readonly state: unknown;
   /** By member, then by key, oldest first. `command` is a SHA-256 in hexadecimal. */
@@ -24,18 +24,26 @@ interface ImportedKey {
   readonly outcome: { readonly result?: unknown; readonly refused?: true };
 }
 
-/** Released replicas forget a member's keys beyond this length of keys and results. Mixed clusters must forget alike. */
+/**
+ * Earlier releases forget a member's oldest keys once keys and results exceed this length. All members of a mixed
+ * cluster must forget the same keys.
+ */
 const KEYS_LENGTH_MAX = 16_777_216;
-/** A command counts as much as a write: it may have changed anything. */
+/** Every command is charged like one write, because it may have changed anything. */
 const CHANGE_WORK = 256;
 const PIECES = ownKey('object');
 
-/** Runs rules with `initial` and `apply`. Their state is in memory, and goes into the store in pieces when it is saved. */
+/**
+ * Runs rules with `initial` and `apply`, whose state is one object in memory.
+ *
+ * `Machine` calls `apply` for each command, and `save` before it freezes a batch. `save` writes the object to the
+ * pending state as a text in pieces. There is no rollback: changes that the rules made before throwing remain.
+ */
 export class PlainObject {
   readonly state: unknown;
-  /** Why the last attempt to save has failed. */
+  /** The error of the last attempt to save, if that attempt failed. */
   unsavable: QuorumcastError | undefined;
-  /** Of the text at the last attempt. */
+  /** The length of the state's text at the last attempt to save. */
   length = 0;
   readonly #rules: PlainRules;
   readonly #parts: Parts;
@@ -67,7 +75,7 @@ export class PlainObject {
 
   apply({ command, key }: PlainCommand, context: CommandContext, isOwn: boolean): Applied {
     const { name, keys, platform, warn } = this.#parts;
-    // The rules may change the command.
+    // The command is encoded first, because the rules may modify it.
     const input = sortedJson(command);
     const slot = key === undefined ? undefined : keys.slotOf(keyDigest(platform, key));
     const digest =
@@ -100,7 +108,10 @@ export class PlainObject {
     return { ...applied, outcome: { accepted, code: text, error: called.value } };
   }
 
-  /** Writes the pieces that have changed. False if the state cannot be saved, which is so at every member. */
+  /**
+   * Writes the pieces that have changed. Returns false if the state cannot be saved, which is then the case at every
+   * member.
+   */
   save(): boolean {
     if (!this.#isChanged) return this.unsavable === undefined;
     const { name, state, warn } = this.#parts;
@@ -168,7 +179,7 @@ function warnOfAccident(name: string, error: Error, warn: Warn): void {
   });
 }
 
-/** Its length is that of the key and of the outcome as released replicas write it. */
+/** Builds the entry for a key. Its `length` counts the key and the outcome as earlier releases encode them. */
 function rememberedOf(key: string, command: string, accepted: boolean, output: string): Remembered {
   const around = !accepted ? '{"refused":true}' : output === '' ? '{}' : '{"result":}';
   return { command, accepted, output, length: key.length + around.length + (accepted ? output.length : 0) };

@@ -14,19 +14,19 @@ import {
 import { PLAIN_DEPTH_MAX } from './messages.ts';
 import type { RulesWarning } from './steps.ts';
 
-/** Reports a warning unless one of this topic was reported before. */
+/** Reports a warning, at most once for each topic. */
 export type Warn = (topic: string, warning: RulesWarning) => void;
 
 const MIB = 1_048_576;
-/** Most characters of a plain state as JSON, and the length from which it is warned of. */
+/** The maximum length of a plain state as JSON, and the length above which a warning is given. */
 export const PLAIN_LENGTH_MAX = 256 * MIB;
 export const PLAIN_LENGTH_WARNING = 8 * MIB;
-/** A state may hold the deepest command, some levels down. */
+/** Leaves room to store the deepest allowed command a few levels down in the state. */
 const STATE_DEPTH_MAX = PLAIN_DEPTH_MAX + 100;
 
-/** No text holds these. */
+/** Neither JSON nor `writeFlat` can represent these. */
 const UNWRITABLE: readonly LossKind[] = ['cycle', 'instance', 'opaque', 'function'];
-/** `writeFlat` holds these. */
+/** `writeFlat` can represent these, but JSON cannot. */
 const NEEDS_FLAT: readonly LossKind[] = [
   'collection',
   'heir',
@@ -36,16 +36,16 @@ const NEEDS_FLAT: readonly LossKind[] = [
   'undefined-item',
   'deep',
 ];
-/** In a command these would vanish on the way. */
+/** A command with one of these would lose data on its way to the members. */
 const VANISHING: readonly LossKind[] = ['cycle', 'deep', 'collection', 'opaque', 'non-finite'];
 const SAVE_HINT = 'or convert it in `save` and `load`';
 
-/** The text of a plain state, or why it has none. `length` is what trying has cost. */
+/** The text of a plain state, or the error that prevented it. `length` is the cost of the attempt. */
 export type SavedText =
   | { readonly text: string; readonly length: number }
   | { readonly text?: undefined; readonly length: number; readonly error: QuorumcastError };
 
-/** Writes the state, and names what will not come back from JSON as it is. */
+/** Encodes the state, and warns about the parts that JSON would change. */
 export function stateText(name: string, rules: PlainRules, state: unknown, warn: Warn): SavedText {
   const unsavable = (length: number, why: string, hint: string, cause?: unknown): SavedText => ({
     length: Math.min(length, PLAIN_LENGTH_MAX),
@@ -84,7 +84,10 @@ export function stateText(name: string, rules: PlainRules, state: unknown, warn:
   }
 }
 
-/** The JSON of a state from which `load` makes it whole again, such as one with dates; undefined if it does not. */
+/**
+ * Returns the state's JSON if `load` restores the state from it fully, for example by reviving dates. Otherwise returns
+ * undefined.
+ */
 function revivedJson(
   rules: PlainRules,
   state: unknown,
@@ -115,7 +118,10 @@ function lossWarning(name: string, { path, what }: Loss, hint: string): RulesWar
   return { code: 'QUORUMCAST_JSON', message: `in the state machine "${name}", ${path} ${what}`, hint };
 }
 
-/** The JSON of a command. @throws QuorumcastError ERR_USAGE if data would vanish, or no member could apply it */
+/**
+ * Returns the JSON of a command.
+ * @throws QuorumcastError ERR_USAGE if data would be lost, or no member could apply the command
+ */
 export function commandText(name: string, command: unknown, warn: Warn): string {
   const refuse = (why: string, hint: string): QuorumcastError =>
     new QuorumcastError('ERR_USAGE', `the command cannot be written as JSON: ${why}`, { hint });
@@ -131,7 +137,7 @@ export function commandText(name: string, command: unknown, warn: Warn): string 
     throw loss ? refuse(`${loss.path} ${loss.what}`, loss.wayOut) : refuse(reasonOf(cause), general);
   }
   if (json === undefined) throw refuse(`it is ${typeof command}`, general);
-  // What `toJSON` returns was not inspected.
+  // `inspect` does not see what `toJSON` returns, so the depth is checked again.
   if (
     json.length > 2 * PLAIN_DEPTH_MAX &&
     found.losses.size > 0 &&
@@ -144,8 +150,8 @@ export function commandText(name: string, command: unknown, warn: Warn): string 
 }
 
 /**
- * The text of a result, for its leaf and for a repetition of its command: its JSON wherever it has one, as in released
- * versions. The caller gets the result itself.
+ * Encodes a result for the outcome log and for repetitions of its command. The text is JSON whenever possible, as in
+ * earlier releases. The submitter gets the result itself, not this text.
  */
 export function resultText(name: string, result: unknown, warn: Warn): string {
   if (result === undefined) return '';

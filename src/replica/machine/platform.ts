@@ -1,23 +1,23 @@
-/** Makes what differs among members throw, while rules run. */
+/** Makes nondeterministic functions, such as the clock, throw while the rules run. */
 export interface Guard {
   /**
-   * Calls `run` under the guard, and restores everything however it ends. With `isStrict` false it lets pass what the first
-   * revision of a machine lets pass: odd dates, any URL, and `Temporal`.
+   * Calls `run` under the guard, and restores everything whether it returns or throws. If `isStrict` is false, the
+   * guard allows what revision 1 allows: unusual dates, any URL, and `Temporal`.
    */
   during<Value>(run: () => Value, isStrict?: boolean): Value;
-  /** While true the guarded functions work as usual: the store may need a clock. */
+  /** While this is true the guarded functions work normally. The store, for example, may need a clock. */
   lifted: boolean;
-  /** How often it has thrown. The count shows an objection even if the rules catch it. */
+  /** The number of times that the guard has thrown. The count reveals a violation even if the rules catch the error. */
   readonly objections: number;
 }
 
-/** What a machine needs of its platform. None of it differs among members. */
+/** The functions that a machine needs from its platform. They give the same results at all members. */
 export interface MachinePlatform {
-  /** SHA-256 of the UTF-8 of a text, a character for each byte. */
+  /** Returns the SHA-256 of a text's UTF-8 encoding, as a string with one character per byte. */
   digest(text: string): string;
-  /** The same in hexadecimal. */
+  /** Returns the same digest in hexadecimal. */
   hexDigest(text: string): string;
-  /** Decodes UTF-8; undefined if it is not valid. A byte order mark stays. */
+  /** Decodes UTF-8, and keeps a byte order mark. Returns undefined for invalid input. */
   textOf(bytes: Uint8Array): string | undefined;
   bytesOf(text: string): Uint8Array;
   readonly guard: Guard;

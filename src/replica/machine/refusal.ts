@@ -1,23 +1,25 @@
 import { isError, reasonOf } from '../../base/index.ts';
 
 /**
- * A command had no effect. Rules throw it, and `submit` rejects with it. Members agree on `code`; the message stays with the
- * member that submitted the command.
+ * Signals that a command had no effect. Rules throw a `Refusal`, and `submit` rejects with it. The members agree on
+ * `code`. The message is seen only at the member that submitted the command.
  */
 export class Refusal extends Error {
   override readonly name: 'Refusal';
   /** 1 to 64 letters, digits, ".", "_" and "-". */
   readonly code: string;
   /**
-   * Whether it is certain to have had no effect, as with a `QuorumcastError`. False only if the guard or a stack overflow refused
-   * this or an earlier command at this member, and the other members did not confirm that in time.
+   * Whether the command certainly had no effect, as in a `QuorumcastError`. False only if the guard or a stack overflow
+   * caused the refusal of this or an earlier command at this member, and the other members did not confirm that in
+   * time.
    */
   readonly definite: boolean;
 
   constructor(code: string, message: string = code, options?: { readonly cause?: unknown }) {
     if (!isCode(code))
       throw new TypeError('the code of a Refusal has 1 to 64 letters, digits, ".", "_" and "-"');
-    // A stack costs more than a command, and a faulty member can have thousands refused. The code tells where it came from.
+    // A stack trace costs more than a command, and a faulty member can cause thousands of refusals. `code` identifies
+    // the source instead.
     const limit: unknown = Reflect.get(Error, 'stackTraceLimit');
     Reflect.set(Error, 'stackTraceLimit', 0);
     try {
@@ -31,7 +33,10 @@ export class Refusal extends Error {
   }
 }
 
-/** Returns a new refusal that does not claim that the command had no effect. Rules may throw one instance many times. */
+/**
+ * Returns a copy of a refusal with `definite` set to false. The original is not changed, because rules may throw one
+ * instance many times.
+ */
 export function unconfirmed(error: unknown): Refusal {
   const { code, message, cause } = isRefusal(error)
     ? error
@@ -51,14 +56,20 @@ export const REFUSED = {
   expired: 'expired',
 } as const;
 
-/** The machine's own `no-time`, after which the command may be submitted again. Rules can throw the same code for other reasons. */
+/**
+ * The machine's own `no-time` refusal, after which the command may be submitted again. The class distinguishes it from
+ * a refusal of the rules with the same code.
+ */
 export class NoTimeRefusal extends Refusal {
   constructor() {
     super(REFUSED.noTime, 'the members have not agreed on a time yet: submit it again');
   }
 }
 
-/** Whether rules meant this as a refusal. It goes by the name, since they may have imported another copy of this package. */
+/**
+ * Returns whether the rules threw a refusal. The test uses the error's name, because the rules may have imported
+ * another copy of this package.
+ */
 export function isRefusal(thrown: unknown): thrown is Refusal {
   return isError(thrown) && thrown.name === 'Refusal' && 'code' in thrown && isCode(thrown.code);
 }

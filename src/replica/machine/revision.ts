@@ -6,35 +6,48 @@ export interface ReadLimits {
   readonly reads: number;
   readonly length: number;
   readonly rangeLength: number;
-  /** The characters `[`, `{` and `,` in the values of one range. Parsed JSON can take twenty times the memory of its text. */
+  /**
+   * The limit on the characters `[`, `{` and `,` in the values of one range. Parsed JSON can take twenty times the
+   * memory of its text.
+   */
   readonly rangeParts: number;
 }
 
 const MIB = 1_048_576;
 
-/** What a revision decides. Changing an entry would change the outcomes of stored machines: add a revision instead. */
+/**
+ * The behaviour that a revision defines. Never change a released revision, since that would change the outcomes of
+ * stored machines. Add a new one instead.
+ */
 export interface Revision {
   readonly number: number;
   readonly limits: ReadLimits;
-  /** Whether the guard also refuses odd dates, odd URLs and the clock of `Temporal`. */
+  /** Whether the guard also refuses unusual dates, unusual URLs and the clock of `Temporal`. */
   readonly hasStrictGuard: boolean;
-  /** Returns what counts of a call's cost, if the place where the call ended may differ between processes. */
+  /** Returns the cost to charge for a call that was cut short at a point that may differ between processes. */
   readonly costOf: (cost: Cost, cutBy: Cut) => Cost;
 }
 
-/** What a call of the rules adds to the next seal, and what else it adds to its member's debt. */
+/**
+ * The cost of a call of the rules. `work` counts towards the next seal and the member's debt, `readWork` only towards
+ * the debt.
+ */
 export interface Cost {
   readonly work: number;
   readonly readWork: number;
 }
 
-/** What has ended a call early: a limit on reads or writes, or the end of the stack, in a method of `tx` or elsewhere. */
+/**
+ * The reason why a call ended early: a limit on reads or writes, or a stack overflow inside or outside a method of
+ * `tx`.
+ */
 export type Cut = 'limit' | 'stack-in-tx' | 'stack';
 
 /**
- * Every machine begins here. Earlier releases apply this revision without any limit on reads, and charge a stack overflow for
- * whatever it has done. So this departs from them only where they hang, run out of memory or differ among themselves. They agree
- * on the cost of a recursion that does not use the state.
+ * The revision with which every machine starts. Earlier releases run it without limits on reads, and charge a call that
+ * overflows the stack for all that it did. This implementation departs from them only where they hang, run out of
+ * memory or disagree with each other. They do agree on the cost of a recursion that does not use the state, so that
+ * cost is unchanged.
  */
 export const FIRST_REVISION: Revision = {
   number: 1,
@@ -49,7 +62,10 @@ export const FIRST_REVISION: Revision = {
     cutBy === 'stack-in-tx' ? { work: levelled(cost.work), readWork: levelled(cost.readWork) } : cost,
 };
 
-/** Recursion that reads or writes at each level costs more than the threshold on any stack, and typically about the flat amount. */
+/**
+ * Replaces a large cost with a flat amount. A recursion that reads or writes at each level exceeds the threshold at any
+ * stack size, and typically costs about the flat amount.
+ */
 function levelled(work: number): number {
   return work > 32_768 ? 262_144 : work;
 }
@@ -58,17 +74,17 @@ export const LATEST_REVISION: Revision = {
   number: 2,
   hasStrictGuard: true,
   limits: { reads: 200_000, length: 64 * MIB, rangeLength: 64 * MIB, rangeParts: 4_000_000 },
-  // One recursion can end at the limit in one process and with the stack in another, so both cost the same.
+  // The same recursion can hit the limit in one process and overflow the stack in another, so both must cost the same.
   costOf: () => ({ work: 2 * MIB, readWork: 0 }),
 };
 
-/** Undefined if this program does not know it. */
+/** Returns undefined if this program does not know the revision. */
 export function revisionNumbered(number: number): Revision | undefined {
   return [FIRST_REVISION, LATEST_REVISION].find((revision) => revision.number === number);
 }
 
 /**
- * A member votes for the latest revision by a `ready` with this fingerprint. Earlier releases store that like any other `ready`,
- * so votes leave the same root at all members until they win.
+ * A member votes for the latest revision by sending `ready` with this fingerprint. Earlier releases store the vote like
+ * any other `ready`, so all members keep the same state root until the vote succeeds.
  */
 export const REVISION_VOTE = '5e715105e715105e715105e715100002';

@@ -4,7 +4,7 @@ import type { Key } from '../../state/index.ts';
 export interface CommandContext {
   /** Name of the member that submitted it. */
   readonly from: string;
-  /** Its index in the total order. With `transact`, commands that were submitted together share one. */
+  /** The command's index in the total order. With `transact`, commands that were submitted together share an index. */
   readonly index: number;
 }
 
@@ -31,7 +31,7 @@ export interface RangeOptions {
   readonly prefix?: Key | undefined;
   /** Only keys after this one: the last key of the previous page. */
   readonly after?: Key | undefined;
-  /** At most so many, up to 10,000. Without it, a range of more than 10,000 entries throws. */
+  /** The maximum number of entries, up to 10,000. Without a limit, a range of more than 10,000 entries throws. */
   readonly limit?: number | undefined;
 }
 
@@ -41,7 +41,10 @@ export interface StateEntry<Value = unknown> {
   readonly value: Value;
 }
 
-/** Reads the state. Values are copies: changing one changes nothing. Valid until the function that was given it returns. */
+/**
+ * Reads the state. Values are copies, so modifying one does not affect the state. A view is valid only until the
+ * function that received it returns.
+ */
 export interface StateView {
   /** The value of a key; undefined if it has none. */
   get<Value = unknown>(key: Key): Value | undefined;
@@ -49,34 +52,48 @@ export interface StateView {
   range<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
 }
 
-/** Reads and changes the state. It sees its own writes; an exception discards all of them. */
+/** Reads and changes the state. A transaction sees its own writes, and an exception discards all of them. */
 export interface Transaction extends StateView {
   /** Sets a key to a JSON value. */
   put(key: Key, value: unknown): void;
   delete(key: Key): void;
 }
 
-/** What `transact`, `onTick` and `migrate` all get. */
+/** The context that `transact`, `onTick` and `migrate` all receive. */
 export interface RulesContext {
-  /** Writes a line to this member's log. It has no effect on the state and never throws. Too many lines are dropped. */
+  /**
+   * Writes a line to this member's log. The call has no effect on the state and never throws. Excess lines are dropped.
+   */
   readonly log: (text: string) => void;
 }
 
-/** What `transact` knows of a command besides its content. The same at every member. */
+/** Information about a command besides its content. The values are the same at every member. */
 export interface TransactContext extends CommandContext, RulesContext {
-  /** The name of the member that submitted it, or the key of the client that signed it. It is never a relay. */
+  /**
+   * The name of the member that submitted the command, or the key of the client that signed it. Never the relaying
+   * member.
+   */
   readonly from: string;
-  /** The key of the client that signed it, as 64 hexadecimal digits; undefined for the command of a member. Anybody can make keys. */
+  /**
+   * The key of the client that signed the command, as 64 hexadecimal digits; undefined for a member's command. Anybody
+   * can create keys.
+   */
   readonly client?: string | undefined;
-  /** The member that relayed a client's command. Any member that sees the command can be that one. */
+  /** The member that relayed a client's command. Any member that sees the command can relay it. */
   readonly via?: string | undefined;
-  /** The agreed time in milliseconds since 1970. It never falls, except by `resetTime`. Reading it throws unless the rules have `tickMs` or `onTick`. */
+  /**
+   * The agreed time in milliseconds since 1970. The time never decreases, except through `resetTime`. Reading it throws
+   * unless the rules have `tickMs` or `onTick`.
+   */
   readonly now: number;
-  /** Returns a new id of 32 hexadecimal digits at each call. Members can predict it: it is no secret and no lot. */
+  /**
+   * Returns a new id of 32 hexadecimal digits at each call. Members can predict the ids, so do not use them as secrets
+   * or as random numbers.
+   */
   readonly id: () => string;
 }
 
-/** What `migrate` knows besides its cursor. */
+/** The context that `migrate` receives. */
 export interface MigrationContext extends RulesContext {
   /** The last state of the previous version if that was a plain object. Do not modify it. */
   readonly state: unknown;
@@ -102,18 +119,27 @@ export interface TransactRules<
 > {
   /** Distinguishes several state machines in a cluster: 1 to 32 of a-z, 0-9 and "-". Default: `state`. */
   readonly name?: string;
-  /** Commands that do not fit are refused before `transact` sees them. Without it a command can be any JSON value. */
+  /**
+   * A schema for commands. Commands that fail it are refused before `transact` sees them. Without a schema a command
+   * can be any JSON value.
+   */
   readonly command?: CommandSchema<Input, Command>;
-  /** Writes the state before the first command. Only that of version 1 is called. */
+  /** Writes the state before the first command. Only the `initial` of version 1 is called. */
   initial?(tx: Transaction): void;
   /** Applies one command and returns its result, as JSON or undefined. Throw a `Refusal` to refuse it. */
   transact(tx: Transaction, command: Command, context: TransactContext): Result;
   readonly queries?: Named;
-  /** Members tell each other their clocks at this interval, which gives `context.now`. Default: 1,000 with `onTick`, else never. */
+  /**
+   * The interval at which members exchange their clocks to agree on `context.now`. Default: 1,000 with `onTick`,
+   * otherwise never.
+   */
   readonly tickMs?: number;
   /** Called when the agreed time has reached another multiple of `tickMs`. */
   onTick?(tx: Transaction, now: number, context: RulesContext): void;
-  /** Whether it also takes commands that clients have signed, which any member may relay. It needs `tickMs`. Default: false. */
+  /**
+   * Whether the machine also accepts commands signed by clients, which any member may relay. Requires `tickMs`.
+   * Default: false.
+   */
   readonly clients?: boolean;
   /** Whether values may contain numbers that are not safe integers. Default: false. */
   readonly fractions?: boolean;
@@ -122,26 +148,35 @@ export interface TransactRules<
    * call returned. Undefined or null ends the migration.
    */
   migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
-  /** Whether the change to this version forgets the agreed time, which wrong clocks have moved far ahead. Default: false. */
+  /**
+   * Whether the change to this version resets the agreed time. Use it after wrong clocks have moved that time far
+   * ahead. Default: false.
+   */
   readonly resetTime?: boolean;
-  /** Members change to this version only if theirs are equal. Default: a digest of the source text of its functions. */
+  /**
+   * Members change to this version only if their fingerprints are equal. Default: a digest of the source text of the
+   * version's functions.
+   */
   readonly fingerprint?: string;
 }
 
-/** One version of rules whatever its types. */
+/** One version of the rules, with any types of commands and results. */
 export type RulesVersion =
   | TransactRules<never, unknown, Queries, unknown>
   | TransactRules<unknown, unknown, Queries, unknown>
   | { transact(tx: Transaction, command: never, context: TransactContext): unknown }
   | StateMachine<unknown, never, unknown>;
 
-/** Rules that have changed. All members change from one version to the next at the same index. */
+/** Rules with several versions. All members change from one version to the next at the same index. */
 export interface VersionedRules<Versions = Readonly<Record<number, RulesVersion>>> {
   /** As in `TransactRules`. */
   readonly name?: string;
-  /** By consecutive numbers. Rules without `versions` are version 1, which alone may be a plain object. */
+  /**
+   * The versions, under consecutive numbers. Rules without `versions` are version 1. Only version 1 may be a plain
+   * object.
+   */
   readonly versions: Versions;
-  /** Agrees to change without the members that are not ready, if a quorum agrees to that. Default: false. */
+  /** Allows a change of version without the members that are not ready, if a quorum allows it too. Default: false. */
   readonly force?: boolean;
 }
 
@@ -193,7 +228,7 @@ export type QueryArguments<Query> = Query extends (view: never, ...args: infer A
 /** What `query` returns for this query. */
 export type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
 
-/** Returns its argument. Rules that are written apart from the call of `replicate` get their types from it. */
+/** Returns its argument. Use it to infer the types of rules that are written outside the call of `replicate`. */
 export function defineRules<Command, Result, Named extends Queries = Queries, Input = Command>(
   rules: TransactRules<Command, Result, Named, Input>,
 ): TransactRules<Command, Result, Named, Input> {

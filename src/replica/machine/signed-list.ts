@@ -1,20 +1,20 @@
-// The layout of commands that clients have signed, inside a message of their relay.
+// The encoding of signed client commands inside the message of the member that relays them.
 import { ByteReader, ByteWriter } from '../../codec/index.ts';
 import { SIGNATURE_BYTES } from '../../crypto/index.ts';
 import { type CommandSigner, readSigner, SIGNER_BYTES } from '../../proof/index.ts';
 import { VALUE_BYTES_MAX } from '../../state/index.ts';
 
-/** One signed command as it travels. Its arrays are views of the message. */
+/** One signed command in its wire form. The arrays are views into the message. */
 export interface SignedPart {
-  /** What its client has signed after `commandPrefix`: key, id, expiry, version and the command's JSON. */
+  /** The bytes that the client signed after `commandPrefix`: key, id, expiry, version and the command's JSON. */
   readonly bytes: Uint8Array;
   readonly signature: Uint8Array;
 }
 
-/** A signed command whose fields are read. Its signature is not verified yet. */
+/** A signed command with its fields decoded. The signature is not verified yet. */
 export interface Signed extends SignedPart, CommandSigner {}
 
-/** Returns a command as one element of a list. */
+/** Encodes a command as one element of a list. */
 export function encodeSignedPart({ bytes, signature }: SignedPart): Uint8Array {
   return new ByteWriter(4 + bytes.length + SIGNATURE_BYTES)
     .u32(bytes.length - SIGNER_BYTES)
@@ -23,7 +23,9 @@ export function encodeSignedPart({ bytes, signature }: SignedPart): Uint8Array {
     .takeWhole();
 }
 
-/** Reads up to the end. Returns undefined if there is no command, or more than `countMax`, or one is malformed. */
+/**
+ * Reads all remaining commands. Returns undefined if there are none, or more than `countMax`, or if one is malformed.
+ */
 export function readSignedParts(reader: ByteReader, countMax: number): SignedPart[] | undefined {
   const parts: SignedPart[] = [];
   while (reader.remaining > 0 && reader.error === undefined) {
@@ -34,7 +36,7 @@ export function readSignedParts(reader: ByteReader, countMax: number): SignedPar
   return parts.length > 0 && reader.error === undefined ? parts : undefined;
 }
 
-/** Returns undefined if the expiry is no safe integer. */
+/** Decodes the fields of a command. Returns undefined if the expiry is not a safe integer. */
 export function signedOf({ bytes, signature }: SignedPart): Signed | undefined {
   const reader = new ByteReader(bytes);
   const { client, id, expires, version } = readSigner(reader);

@@ -14,13 +14,16 @@ export interface SavedStatements {
 }
 
 /**
- * The latest statement of each kind by each member of one epoch. They do not outlast it: a faulty member of one epoch and one
- * of the next would otherwise count as two.
+ * Tallies the control messages of the members: requests for a seal, clock readings, and readiness for a version. The
+ * tallies are part of the replicated state.
+ *
+ * Call `enter` before recording a statement. Only each member's latest statement of each kind counts, and only within
+ * one epoch. Otherwise faulty members of two epochs could add up to more than f.
  */
 export class Statements {
   #epoch: number;
   #seal: number;
-  /** Those that have asked for the next seal. */
+  /** The members that have asked for the next seal. */
   readonly asked: Set<string>;
   readonly #clocks: Map<string, number>;
   readonly #readies: Map<string, Ready>;
@@ -43,7 +46,7 @@ export class Statements {
     };
   }
 
-  /** Precedes every statement. */
+  /** Discards all statements if the epoch has changed. */
   enter({ number }: EpochMembers): void {
     if (number === this.#epoch) return;
     this.#epoch = number;
@@ -52,7 +55,7 @@ export class Statements {
     this.#readies.clear();
   }
 
-  /** The last clock that each member has told in this epoch. */
+  /** The last clock reading that each member has reported in this epoch. */
   get clocks(): ReadonlyMap<string, number> {
     return this.#clocks;
   }
@@ -63,8 +66,9 @@ export class Statements {
   }
 
   /**
-   * Returns whether the ask counts. All members ask at about the same time, and f+1 suffice. If the others counted for the next
-   * seal, each seal would cause another for as long as commands come.
+   * Records a request for a seal, and returns whether it counts. All members ask at about the same time, and f+1
+   * suffice. If the remaining requests counted towards the next seal, each seal would cause another for as long as
+   * commands arrive.
    */
   ask(from: string, seal: number): boolean {
     if (seal !== this.#seal || this.asked.has(from)) return false;
@@ -72,13 +76,19 @@ export class Statements {
     return true;
   }
 
-  /** Other seals do not count: they fall elsewhere at a member that has diverged, and it needs one in common with the others. */
+  /**
+   * Moves on to the next seal number after a requested seal. Other seals leave the number alone: a member that has
+   * diverged makes them at other indexes, and it still needs a seal in common with the others.
+   */
   granted(): void {
     this.#seal = (this.#seal + 1) % SEAL_NUMBERS;
     this.asked.clear();
   }
 
-  /** Returns the (f+1)-th highest clock, or 0. A correct member's clock has shown at least that. */
+  /**
+   * Records a clock reading, and returns the (f+1)-th highest, or 0. Some correct member has reported at least that
+   * time.
+   */
   tick(from: string, ms: number, { f }: EpochMembers): number {
     this.#clocks.set(from, ms);
     return [...this.#clocks.values()].sort((a, b) => b - a)[f] ?? 0;
@@ -88,7 +98,10 @@ export class Statements {
     this.#clocks.clear();
   }
 
-  /** Returns whether the version changes here. `next`: the only version that counts. */
+  /**
+   * Records a member's readiness, and returns whether the version changes now. Any version other than `next` withdraws
+   * it.
+   */
   ready(from: string, { version, fingerprint, force }: Ready, next: number, epoch: EpochMembers): boolean {
     if (version !== next) {
       this.#readies.delete(from);
@@ -97,15 +110,17 @@ export class Statements {
     this.#readies.set(from, { version, fingerprint, force });
     const alike = [...this.#readies.values()].filter((other) => other.fingerprint === fingerprint);
     const n = epoch.names.length;
-    // A quorum may hold only f+1 correct members, too few to certify outcomes, so each of them must have accepted that.
+    // A quorum may contain only f+1 correct members, too few to certify outcomes, so each of them must have set
+    // `force`.
     const isAgreed = alike.length === n || 2 * alike.filter((other) => other.force).length > n + epoch.f;
     if (isAgreed) this.#readies.clear();
     return isAgreed;
   }
 
   /**
-   * Returns whether the members take up the latest revision here. One of f+1 voters is correct, and has made sure that it is time.
-   * Until then a vote is stored exactly as `ready` would store it.
+   * Records a vote, and returns whether the members switch to the latest revision now. That takes f+1 voters, of whom
+   * one is correct and has checked that the switch is due. Until then a vote is stored exactly as `ready` would store
+   * it.
    */
   voteForRevision(from: string, { version, force }: Ready, { f }: EpochMembers): boolean {
     this.#readies.set(from, { version, fingerprint: REVISION_VOTE, force });

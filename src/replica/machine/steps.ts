@@ -14,13 +14,13 @@ export interface EpochMembers {
 /** A message of the total order. */
 export interface OrderedMessage {
   readonly payload: Uint8Array;
-  /** The name of its sender. */
+  /** The name of the sender. */
   readonly from: string;
   readonly index: number;
   readonly epoch: EpochMembers;
 }
 
-/** What came of a command for the member that submitted it. */
+/** The outcome of a command, as reported to the member that submitted it. */
 export type Outcome =
   | { readonly accepted: true; readonly result: unknown }
   | {
@@ -30,12 +30,12 @@ export type Outcome =
       readonly error: unknown;
     };
 
-/** Writes that the machine no longer changes. They are committed in the order in which they were given out. */
+/** A frozen set of writes. Batches must be committed in the order in which the machine returned them. */
 export interface Batch {
   readonly writes: Writes;
 }
 
-/** What a seal's leaf says besides the root, which the commit of its batch gives. */
+/** The content of a seal's entry in the outcome log, except for the state root. Committing `batch` yields that root. */
 export interface Seal {
   readonly batch: Batch;
   readonly index: number;
@@ -46,17 +46,23 @@ export interface Seal {
 
 /** What a machine reports, in the order in which it happened. */
 export type Step =
-  /** The next entry of the outcome log. `mayBeLocal`: as in `Verdict`. */
+  /** The next entry of the outcome log. `Verdict` explains `mayBeLocal`. */
   | { readonly kind: 'leaf'; readonly leaf: EntryDraft; readonly mayBeLocal: boolean }
-  /** For this member's own commands only, directly after the command's leaf if it has one. `position`: in its message. */
+  /**
+   * Reported only for this member's own commands, directly after the command's leaf if it has one. `position` is the
+   * command's place in its message.
+   */
   | { readonly kind: 'outcome'; readonly id: string; readonly position: number; readonly outcome: Outcome }
-  /** The commands of this member's own message from `position` on had no effect, and may be sent again once it has resumed. */
+  /**
+   * This member is paused, so the commands of its message from `position` on had no effect. They may be sent again once
+   * it has resumed.
+   */
   | { readonly kind: 'put-off'; readonly id: string; readonly position: number }
-  /** For this member's own messages only. */
+  /** A `sync` message of this member has been applied. */
   | { readonly kind: 'sync'; readonly id: string }
   /** A member has asked for a seal, for the first time since the last one. */
   | { readonly kind: 'ask'; readonly from: string }
-  /** From one replica to the others; it has no effect on the state. */
+  /** A note from one replica to the others. Notes have no effect on the state. */
   | { readonly kind: 'note'; readonly from: string; readonly text: string }
   /** Every member seals here. The seal's leaf comes next in the outcome log. One index can have several seals. */
   | { readonly kind: 'seal'; readonly seal: Seal }
@@ -64,7 +70,7 @@ export type Step =
   | { readonly kind: 'version'; readonly version: number }
   /** The rules have called `context.log`. */
   | ({ readonly kind: 'log' } & LoggedLines)
-  /** The programmer should know this; the machine goes on. Each kind is reported once. */
+  /** A warning for the programmer, which does not stop the machine. Each kind is reported once. */
   | { readonly kind: 'warning'; readonly warning: RulesWarning };
 
 /** What the rules have logged during one message or one step of a migration. */
@@ -82,20 +88,20 @@ export interface RulesWarning {
   readonly hint: string;
 }
 
-/** Whether a machine takes the next message. */
+/** Whether a machine can take the next message. */
 export type MachineCondition =
   | { readonly kind: 'running' }
-  /** It takes none until `migrate` has been called often enough. */
+  /** The machine takes no message until calls of `migrate` have completed the migration. */
   | { readonly kind: 'migrating'; readonly version: number; readonly steps: number }
-  /** It takes none any more: this program lacks the version that applies from here on. */
+  /** The machine has stopped, because this program lacks the version of the rules that applies from here on. */
   | { readonly kind: 'lacking'; readonly version: number; readonly error: QuorumcastError };
 
 /** A change of version for which this member is ready. */
 export interface Upgrade {
-  /** It is no change of version: the members open the machine for clients. */
+  /** Set if the members are opening the machine for clients rather than changing its version. */
   readonly isOpening?: true;
   readonly version: number;
-  /** The members that have not said that they are. */
+  /** The members that have not announced that they are ready. */
   readonly waitingFor: readonly string[];
   /** The members whose rules of that version have another fingerprint. */
   readonly differing: readonly string[];

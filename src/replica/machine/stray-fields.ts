@@ -1,20 +1,21 @@
-// Finds fields of rules that nothing reads. Rules may carry helpers and data of their own, so only a clear slip is an error.
+// Finds fields of rules that have no effect. Rules may carry their own helpers and data, so only a clear mistake is an
+// error.
 import { nearName } from '../../api/index.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** A field that has no effect where it stands. */
+/** A field that has no effect in its present place. */
 export interface StrayField {
   readonly message: string;
   readonly hint: string;
-  /** True if it can only be a mistake. Otherwise the program may have a use for it. */
+  /** True if the field can only be a mistake. Otherwise the program may have a use for it. */
   readonly isError: boolean;
 }
 
 const isFunction = (value: unknown): boolean => typeof value === 'function';
 const isBoolean = (value: unknown): boolean => typeof value === 'boolean';
 const isSchema = (value: unknown): boolean => '~standard' in Object(value);
-/** For a field whose values are so ordinary that they do not show what was meant. */
+/** The test for a field whose values are too ordinary to prove that this field was meant. */
 const never = (): boolean => false;
 
 /** The fields of each form, with a test for the values that they take. */
@@ -82,7 +83,7 @@ export function straysInVersion(fields: Fields, number: number, previous: Fields
         'changed rules need a new version: { versions: { 1: before, 2: now } }',
       ),
     );
-  // A version that was made by spreading the one before has its `initial` too, which is harmless.
+  // A version created by spreading the previous one inherits its `initial`, which is harmless.
   const hasOwnInitial =
     previous !== undefined &&
     fields['initial'] !== undefined &&
@@ -97,7 +98,7 @@ export function straysInVersion(fields: Fields, number: number, previous: Fields
   return strays;
 }
 
-/** The own fields that the form does not have, except those that a function of the rules mentions. */
+/** Returns the own fields that the form does not define, except those that a function of the rules mentions. */
 function unknownIn(fields: Fields, form: Form): string[] {
   const unknown = Object.keys(fields).filter(
     (name) => !Object.hasOwn(form, name) && fields[name] !== undefined,
@@ -116,7 +117,10 @@ function meantBy(name: string, form: Form): string | undefined {
   return meant !== undefined && Object.hasOwn(form, meant) ? meant : undefined;
 }
 
-/** It is an error if the field that was probably meant is absent, and would take this value. */
+/**
+ * Reports an unknown field. That is an error if the field that was probably meant is absent and would accept this
+ * value.
+ */
 function misspelt(fields: Fields, name: string, form: Form, where: string): StrayField {
   const meant = meantBy(name, form);
   const message = `the field \`${name}\` ${where} is unknown, and has no effect`;

@@ -5,20 +5,25 @@ import type { Guard } from './platform.ts';
 import type { ReadLimits } from './revision.ts';
 import type { RangeOptions, StateEntry, StateView, Transaction } from './rules.ts';
 
-/** Most entries of one range, and most writes of one transaction. */
+/** The maximum number of entries in one range, and of writes in one transaction. */
 export const RANGE_MAX = 10_000;
 export const WRITES_MAX = 20_000;
-/** Most characters of keys and values that one transaction writes. */
+/** The maximum total length of the keys and values that one transaction writes. */
 const WRITTEN_LENGTH_MAX = 16_777_216;
 const MIB = 1_048_576;
-/** What a write costs a seal, besides its length. */
+/** The work that a write adds to a seal, besides its length. */
 const WRITE_WORK = 256;
 /** What a read, and each entry of a range, costs besides its length. */
 const READ_WORK = 32;
-/** So many characters that are read or hashed cost as much as one that is written. */
+/** Reading or hashing this many characters costs as much as writing one. */
 export const READ_LENGTH_PER_WORK = 4;
 
-/** One call of the rules with access to the state. The rules get only `view` or `tx`, so they can neither end nor roll it back. */
+/**
+ * Gives one call of the rules access to the state, and measures and limits its reads and writes.
+ *
+ * Create a session, pass `view()` or `tx()` to the rules, and always call `close`, which keeps or undoes the writes.
+ * The rules never get the session itself, so they can neither close it nor roll it back.
+ */
 export class Session {
   readonly #state: PendingState;
   readonly #guard: Guard;
@@ -29,15 +34,21 @@ export class Session {
   #failure: { readonly error: unknown } | undefined;
   #reads = 0;
   #readLength = 0;
-  /** Set once the call has read too much. Every later use of the state throws it again, and the call fails even if it returns. */
+  /**
+   * Set once the call has exceeded a read limit. Every later use of the state throws this error again, and the call
+   * fails even if it returns.
+   */
   excess: QuorumcastError | undefined;
-  /** Whether the call has tried to write too much. Rules may catch that, and keep their earlier writes. */
+  /** Whether the call has tried to exceed a write limit. Rules may catch that error and keep their earlier writes. */
   isFull = false;
   /** The last exception that a method of `tx` has thrown, which the rules may have caught. */
   lastThrown: unknown;
-  /** As in `Verdict`. */
+  /** The writes so far, encoded as in `Verdict`. */
   writes = '';
-  /** What its reads have cost, in the unit of `work`. It follows from the state alone, not from where that is kept. */
+  /**
+   * The cost of the reads, in the unit of `work`. The cost depends only on the state, not on which part of it is
+   * committed.
+   */
   readWork = 0;
 
   constructor(state: PendingState, guard: Guard, limits: ReadLimits, allowsFractions: boolean) {
@@ -47,7 +58,7 @@ export class Session {
     this.#allowsFractions = allowsFractions;
   }
 
-  /** Writes that are rolled back count too: they leave keys behind until the next seal. */
+  /** Writes that were rolled back count too, because their keys stay in memory until the next seal. */
   get work(): number {
     return this.#undo.length * WRITE_WORK + this.writes.length;
   }
@@ -69,7 +80,9 @@ export class Session {
     };
   }
 
-  /** The handler calls nothing, since the stack may have run out. */
+  /**
+   * Calls a method and records its exception. The `catch` block calls no function, because the stack may be exhausted.
+   */
   #watched<First, Second, Value>(
     method: (this: Session, first: First, second: Second) => Value,
     first: First,
@@ -83,7 +96,10 @@ export class Session {
     }
   }
 
-  /** Ends the call. Throws what the store has thrown, whatever the rules made of it: other members did not see that error. */
+  /**
+   * Ends the call. Rethrows an error of the store even if the rules caught it, because other members did not get that
+   * error.
+   */
   close(keepsWrites: boolean): void {
     this.#isOpen = false;
     if (!keepsWrites || this.#failure !== undefined)
@@ -149,7 +165,8 @@ export class Session {
     try {
       return read();
     } catch (error) {
-      // Rules that recurse without end can use up the stack inside the store. That is their exception, not its failure.
+      // Endless recursion in the rules can overflow the stack inside the store. That counts as an exception of the
+      // rules, not as a failure of the store.
       if (!isStackOverflow(error)) this.#failure ??= { error };
       throw error;
     } finally {
@@ -182,7 +199,7 @@ export class Session {
         'spread the work over several commands, ticks or steps of a migration',
       );
     }
-    // The stack can run out between any two calls, so the way back is recorded before the write.
+    // The stack can overflow between any two calls, so the undo entry is recorded before the write.
     this.#undo.push({ key: encoded, before: this.#state.before(encoded) });
     this.writes += entry;
     this.#state.set(encoded, text);

@@ -18,10 +18,10 @@ import { type Cost, type Cut, FIRST_REVISION } from './revision.ts';
 import type { StateView, TransactContext, Transaction, TransactRules } from './rules.ts';
 import { isStackOverflow, Session } from './transaction.ts';
 
-/** A member's keys are forgotten beyond this length of their results. */
+/** A member's oldest idempotency keys are forgotten once their results exceed this total length. */
 const KEYS_LENGTH_MAX = 4_194_304;
 
-/** One call of the rules in a transaction. */
+/** The result and cost of one call of the rules in a transaction. */
 export interface Transacted extends Verdict, Cost {
   readonly thrown?: unknown;
 }
@@ -33,7 +33,7 @@ interface Validated {
     readonly message: string;
     readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
   }[];
-  /** Not of the schema: what it threw. */
+  /** The exception that `validate` threw. This field is not part of Standard Schema. */
   readonly thrown?: unknown;
 }
 
@@ -47,7 +47,7 @@ class Context implements TransactContext {
   readonly #now: number | undefined;
 
   constructor({ from, index, signed }: Call, now: number | undefined, id: () => string, log: Parts['log']) {
-    // Rules that go by `from` must never take a client for its relay.
+    // Rules that authorize by `from` must never mistake a client for the member that relayed its command.
     this.from = signed?.client ?? from;
     this.client = signed?.client;
     this.via = signed && from;
@@ -65,7 +65,13 @@ class Context implements TransactContext {
   }
 }
 
-/** Runs one version of rules with `transact`. Its caller raises the guard. Every method throws what the store throws. */
+/**
+ * Runs one version of rules with `transact`: `apply` for commands, `run` for `initial`, `onTick` and `migrate`, and
+ * `read` for queries.
+ *
+ * The caller must activate the guard around `apply` and `run`. Each transaction keeps either all of its writes or none.
+ * In those two methods an exception of the rules becomes a refusal, but every method throws the errors of the store.
+ */
 export class Transactor {
   readonly rules: TransactRules;
   readonly tickMs: number | undefined;
@@ -79,7 +85,10 @@ export class Transactor {
     this.#origin = origin;
   }
 
-  /** `isCurrent`: it was meant for this version. Refusals that the rules had no part in do not use up its key. */
+  /**
+   * Applies one command. `isCurrent` is true if it was submitted for this version. A refusal in which the rules had no
+   * part does not use up the idempotency key.
+   */
   apply(
     { json, command, key }: ListedCommand,
     call: Call,
@@ -92,7 +101,7 @@ export class Transactor {
     const digest = key === undefined ? '' : platform.hexDigest(json).slice(0, ID_DIGITS);
     const known = slot === undefined ? undefined : keys.get(call.from, slot);
     if (known !== undefined) {
-      // The key may stem from a plain object, which digests some commands in another order of their fields.
+      // The key may have been stored by a plain object, which hashes the fields of some commands in another order.
       const compared =
         known.command === digest
           ? digest
@@ -133,7 +142,10 @@ export class Transactor {
     return { input: json, accepted, output, writes, work, readWork, mayBeLocal, outcome };
   }
 
-  /** Calls a function of the rules. Its writes stay only if it returns a value that the state could hold, or undefined. */
+  /**
+   * Calls a function of the rules in a transaction. The writes are kept only if the function returns undefined or a
+   * value that the state could hold.
+   */
   run(call: (tx: Transaction) => unknown): Transacted {
     const { state, platform, revision } = this.#parts;
     const { guard } = platform;
@@ -167,7 +179,7 @@ export class Transactor {
     return { accepted: true, output, writes: session.writes, work, readWork };
   }
 
-  /** No other member can make this one read, so it keeps the wide limits of the first revision. */
+  /** Runs a local read. Other members cannot trigger one, so the wide limits of the first revision always apply. */
   read<Value>(call: (view: StateView) => Value): Value {
     const session = new Session(this.#parts.state, this.#parts.platform.guard, FIRST_REVISION.limits, true);
     try {
@@ -183,7 +195,7 @@ export class Transactor {
     return cutBy === undefined ? measured : this.#parts.revision().costOf(measured, cutBy);
   }
 
-  /** A repeated command is refused with the code of the first. */
+  /** Gives the repetition of a refused command a `Refusal` with the original code. */
   #repeat(applied: Applied): Applied {
     if (applied.outcome?.accepted !== false || applied.repeated !== true) return applied;
     const { code } = applied.outcome;
@@ -191,7 +203,7 @@ export class Transactor {
       code,
       `the command with this key was refused when it was first submitted: ${code}`,
     );
-    // The key does not record whether the guard or the stack caused the first exception.
+    // The stored key does not record whether the guard or a stack overflow caused the original exception.
     return { ...applied, mayBeLocal: code === REFUSED.exception, outcome: { accepted: false, code, error } };
   }
 
@@ -217,7 +229,10 @@ export class Transactor {
   }
 }
 
-/** Rules that catch a stack overflow are noticed too if it happened in a method of `tx`, which is where their stack is deepest. */
+/**
+ * Returns why a call was cut short, if it was. A stack overflow that the rules caught is detected too if it happened in
+ * a method of `tx`, where their stack is deepest.
+ */
 function cutOf(session: Session, thrown: unknown): Cut | undefined {
   if (session.excess !== undefined) return 'limit';
   if (isStackOverflow(session.lastThrown)) return 'stack-in-tx';
@@ -232,14 +247,17 @@ function resultJson(result: unknown): string {
   }
 }
 
-/** What `submit` rejects with. */
+/** Converts what the rules threw to the `Refusal` with which `submit` rejects. */
 function refusalOf(thrown: unknown): Refusal {
   if (thrown instanceof Refusal) return thrown;
   if (isRefusal(thrown)) return new Refusal(thrown.code, thrown.message, { cause: thrown });
   return new Refusal(REFUSED.exception, textOf(thrown), { cause: thrown });
 }
 
-/** The text of what rules have thrown, with the hint if it has one. They can throw what has no text at all. */
+/**
+ * Returns the message of what the rules threw, with its hint if it has one. Rules can throw any value, even one without
+ * a text.
+ */
 export function textOf(thrown: unknown): string {
   if (!isError(thrown))
     return typeof thrown === 'string' ? thrown : 'the rules threw a value that is no error';

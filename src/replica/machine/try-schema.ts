@@ -7,8 +7,8 @@ const SAMPLES: readonly unknown[] = [null, {}, [], '', 0];
 const HINT = 'use valibot, zod, ArkType or Joi; Yup is asynchronous, and Effect 3 reads the clock';
 
 /**
- * Runs the schema of the newest version on a few values, to find a library that would refuse every command. Older versions are
- * left alone, since a program must keep them until the cluster has changed to the mended one.
+ * Runs the schema of the newest version on a few values, to detect a library that would refuse every command. Older
+ * versions are not checked, because a program must keep them until the cluster has changed to the corrected one.
  * @throws QuorumcastError ERR_USAGE
  */
 export function trySchema({ versions }: CheckedRules, guard: Guard): void {
@@ -18,7 +18,7 @@ export function trySchema({ versions }: CheckedRules, guard: Guard): void {
   const obstacles = SAMPLES.map((sample) => {
     try {
       const isAsync = guard.during(() => silence(standard.validate(sample)));
-      // Zod also returns a promise if a callback has thrown, which a valid command need not cause.
+      // Zod also returns a promise when a callback throws, which may not happen for a valid command.
       return isAsync && Reflect.get(standard, 'vendor') !== 'zod' ? 'it is asynchronous' : undefined;
     } catch (error) {
       return error instanceof QuorumcastError ? reasonOf(error) : undefined;
