@@ -106,17 +106,17 @@ export interface CosigningOptions {
 }
 
 /** A statement, and whether its signature has been verified. Signatures are verified only when needed. */
-interface Heard extends Statement {
+interface StoredStatement extends Statement {
   isVerified: boolean;
 }
 
 /** The statements of one member, and the counters that limit its traffic. */
-interface Voice {
+interface MemberState {
   readonly name: string;
   readonly key: Uint8Array | undefined;
   /** The statements by size, oldest first. */
-  readonly statements: Map<number, Heard>;
-  newest: Heard | undefined;
+  readonly statements: Map<number, StoredStatement>;
+  newest: StoredStatement | undefined;
   /** The number of repeated statements and requests from the member since the last `tick`. */
   repeats: number;
   /** The number of requests to the member since its last new statement or link. */
@@ -127,7 +127,7 @@ interface Voice {
    */
   isIgnored: boolean;
   /** True once a contradiction by the member has been reported. */
-  isConvicted: boolean;
+  hasContradicted: boolean;
 }
 
 interface Waiter {
@@ -154,7 +154,7 @@ export class Cosigning {
   readonly #crypto: ProofCrypto;
   readonly #channel: CosigningChannel;
   #epoch: CosigningEpoch;
-  #voices = new Map<string, Voice>();
+  #members = new Map<string, MemberState>();
   /** The sizes beyond `#certified` that have a quorum of equal statements, whose signatures may not be verified yet. */
   readonly #candidates = new Set<number>();
   #certified: Certified | undefined;
@@ -183,7 +183,7 @@ export class Cosigning {
     // signing.
     this.#crypto = { ...crypto, keyPair: (seed) => (label ??= crypto.keyPair(seed)) };
     this.#epoch = epoch;
-    this.#voices = voicesOf(epoch);
+    this.#members = memberStatesOf(epoch);
     this.#certified = certified?.epoch === epoch.epoch ? certified : undefined;
     this.#channel = options.connect({
       receive: (from, body) => this.#receive(from, body),
@@ -218,8 +218,8 @@ export class Cosigning {
     return this.#certified?.size ?? 0;
   }
 
-  get #own(): Voice {
-    const own = this.#voices.get(this.#epoch.self);
+  get #own(): MemberState {
+    const own = this.#members.get(this.#epoch.self);
     assert(own !== undefined, 'a member is in its epoch');
     return own;
   }
@@ -239,7 +239,7 @@ export class Cosigning {
   }
 
   #forget(): void {
-    this.#voices = voicesOf(this.#epoch);
+    this.#members = memberStatesOf(this.#epoch);
     this.#candidates.clear();
     this.#certified = undefined;
     this.#compared = undefined;
@@ -273,8 +273,8 @@ export class Cosigning {
   #ask(): void {
     const body = encodeCosigningMessage({ epoch: this.#epoch.epoch, asks: true, statement: undefined });
     this.#hasAsked = true;
-    for (const voice of this.#peers())
-      if (voice.questions++ < QUESTIONS_MAX) this.#channel.send(voice.name, body);
+    for (const member of this.#peers())
+      if (member.questions++ < QUESTIONS_MAX) this.#channel.send(member.name, body);
   }
 
   /** Signs the newest root that was offered. Returns whether one was waiting. */
@@ -297,7 +297,7 @@ export class Cosigning {
     keep(this.#own, statement);
     this.#pace.signed(size);
     this.#sendAll(statement, false);
-    this.#judge(size);
+    this.#tally(size);
   }
 
   /** Returns the newest checkpoint of the present epoch. */
@@ -319,9 +319,9 @@ export class Cosigning {
    * so the head is right.
    */
   vouched(): TreeHead | undefined {
-    const newest = this.#peers().flatMap((voice) => voice.newest ?? []);
-    const heard = newest.sort((a, b) => b.size - a.size).find((one) => this.#vouchers(one).length > 0);
-    return heard && { size: heard.size, root: heard.root };
+    const newest = this.#peers().flatMap((member) => member.newest ?? []);
+    const stored = newest.sort((a, b) => b.size - a.size).find((one) => this.#vouchers(one).length > 0);
+    return stored && { size: stored.size, root: stored.root };
   }
 
   /**
@@ -331,8 +331,8 @@ export class Cosigning {
     const { f } = this.#epoch;
     const stating = this.#stating(head);
     const valid: Certified['cosignatures'][number][] = [];
-    for (const { voice, heard } of stating.length > f ? stating : [])
-      if (valid.length <= f && this.#verify(voice, heard)) valid.push(...cosignaturesOf(voice, heard));
+    for (const { member, stored } of stating.length > f ? stating : [])
+      if (valid.length <= f && this.#verify(member, stored)) valid.push(...cosignaturesOf(member, stored));
     return valid.length > f ? valid : [];
   }
 
@@ -340,8 +340,9 @@ export class Cosigning {
   #vouchers(head: TreeHead): readonly string[] {
     const { f } = this.#epoch;
     const stating = this.#stating(head);
-    const valid = stating.length > f ? stating.filter(({ voice, heard }) => this.#verify(voice, heard)) : [];
-    return valid.length > f ? valid.map(({ voice }) => voice.name) : [];
+    const valid =
+      stating.length > f ? stating.filter(({ member, stored }) => this.#verify(member, stored)) : [];
+    return valid.length > f ? valid.map(({ member }) => member.name) : [];
   }
 
   /** Resolves to a checkpoint of at least this size. @throws QuorumcastError ERR_CLOSED, ERR_ABORTED, ERR_TIMEOUT */
@@ -380,9 +381,9 @@ export class Cosigning {
     const own = this.#own.statements.get(size);
     const [agreeing, differing]: [string[], string[]] = [[], []];
     for (const { name, statements } of this.#peers()) {
-      const heard = statements.get(size);
-      if (own !== undefined && heard !== undefined)
-        (bytesEqual(heard.root, own.root) ? agreeing : differing).push(name);
+      const stored = statements.get(size);
+      if (own !== undefined && stored !== undefined)
+        (bytesEqual(stored.root, own.root) ? agreeing : differing).push(name);
     }
     return { agreeing, differing };
   }
@@ -407,9 +408,9 @@ export class Cosigning {
     this.#isStuck = this.#statedBefore > this.certifiedSize;
     this.#statedBefore = this.stated;
     this.#hasAsked = false;
-    for (const voice of this.#peers()) {
-      voice.repeats = 0;
-      if (certified !== undefined) this.#audit(voice, certified);
+    for (const member of this.#peers()) {
+      member.repeats = 0;
+      if (certified !== undefined) this.#audit(member, certified);
     }
     this.#compareUnstated();
   }
@@ -421,8 +422,8 @@ export class Cosigning {
     for (const waiter of this.#waiters) waiter.reject(closedError());
   }
 
-  #peers(): Voice[] {
-    return [...this.#voices.values()].filter(({ name }) => name !== this.#epoch.self);
+  #peers(): MemberState[] {
+    return [...this.#members.values()].filter(({ name }) => name !== this.#epoch.self);
   }
 
   #sendAll(statement: Statement | undefined, asks: boolean): void {
@@ -432,12 +433,12 @@ export class Cosigning {
   }
 
   #linked(peer: string): void {
-    const voice = this.#voices.get(peer);
-    if (voice === undefined) return;
-    voice.isIgnored = false;
-    voice.questions = 0;
+    const member = this.#members.get(peer);
+    if (member === undefined) return;
+    member.isIgnored = false;
+    member.questions = 0;
     // A peer repeats its statement on each new link, and links may break many times a second. That is not a flood.
-    voice.repeats = Math.max(0, voice.repeats - 1);
+    member.repeats = Math.max(0, member.repeats - 1);
     this.#repeat(peer);
   }
 
@@ -448,13 +449,14 @@ export class Cosigning {
   }
 
   #receive(from: string, body: Uint8Array): void {
-    const voice = this.#voices.get(from);
+    const member = this.#members.get(from);
     const message = decodeCosigningMessage(body);
-    if (voice === undefined || message === 'later') return;
+    if (member === undefined || message === 'later') return;
     if (message === 'malformed') this.#options.onFault(from, 'malformed-message');
-    else if (message.epoch === this.#epoch.epoch && !voice.isIgnored) {
-      if (message.asks && this.#mayRepeat(voice)) this.#answer(from);
-      if (message.statement !== undefined) this.#hear(voice, { ...message.statement, isVerified: false });
+    else if (message.epoch === this.#epoch.epoch && !member.isIgnored) {
+      if (message.asks && this.#mayRepeat(member)) this.#answer(from);
+      if (message.statement !== undefined)
+        this.#addStatement(member, { ...message.statement, isVerified: false });
     }
   }
 
@@ -463,33 +465,33 @@ export class Cosigning {
     if (!this.stateNewest()) this.#repeat(peer);
   }
 
-  #mayRepeat(voice: Voice): boolean {
-    voice.repeats += 1;
-    if (voice.repeats === REPEATS_MAX + 1) this.#options.onFault(voice.name, 'flood');
-    return voice.repeats <= REPEATS_MAX;
+  #mayRepeat(member: MemberState): boolean {
+    member.repeats += 1;
+    if (member.repeats === REPEATS_MAX + 1) this.#options.onFault(member.name, 'flood');
+    return member.repeats <= REPEATS_MAX;
   }
 
-  #hear(voice: Voice, heard: Heard): void {
-    if (heard.size > (voice.newest?.size ?? 0)) voice.questions = 0;
-    else if (!this.#mayRepeat(voice)) return;
-    const earlier = voice.statements.get(heard.size);
+  #addStatement(member: MemberState, stored: StoredStatement): void {
+    if (stored.size > (member.newest?.size ?? 0)) member.questions = 0;
+    else if (!this.#mayRepeat(member)) return;
+    const earlier = member.statements.get(stored.size);
     if (earlier !== undefined) {
-      if (bytesEqual(earlier.root, heard.root)) return;
-      if (!voice.isConvicted && this.#verify(voice, earlier))
-        this.#convict(voice, heard, () => this.#alone(voice, earlier));
-      if (voice.isIgnored) return;
+      if (bytesEqual(earlier.root, stored.root)) return;
+      if (!member.hasContradicted && this.#verify(member, earlier))
+        this.#reportContradiction(member, stored, () => this.#alone(member, earlier));
+      if (member.isIgnored) return;
     }
     // The later root replaces the earlier one, because a replica may have repaired its state.
-    keep(voice, heard);
-    const unsigned = this.#pace.at(heard.size);
-    if (unsigned === undefined) this.#judge(heard.size);
+    keep(member, stored);
+    const unsigned = this.#pace.at(stored.size);
+    if (unsigned === undefined) this.#tally(stored.size);
     else this.state(unsigned.size, unsigned.root);
   }
 
   /**
    * Checks the statements for a size for a quorum or a divergence. Does nothing until this member has stated that size.
    */
-  #judge(size: number): void {
+  #tally(size: number): void {
     const own = this.#own.statements.get(size);
     if (own === undefined || this.#isDiverged) return;
     const alike = this.#stating(own).length;
@@ -500,7 +502,7 @@ export class Cosigning {
         this.#candidates.delete(old);
       }
       if (this.#isAwaited(size)) this.certified();
-    } else if (this.#voices.size - alike > this.#epoch.f) {
+    } else if (this.#members.size - alike > this.#epoch.f) {
       for (const { statements } of this.#peers()) this.#checkDivergence(statements.get(size), own.root);
     }
   }
@@ -511,11 +513,11 @@ export class Cosigning {
   }
 
   /** Returns the members that have stated this root at this size. This member comes first if it is among them. */
-  #stating({ size, root }: TreeHead): { readonly voice: Voice; readonly heard: Heard }[] {
+  #stating({ size, root }: TreeHead): { readonly member: MemberState; readonly stored: StoredStatement }[] {
     const stating = [];
-    for (const voice of this.#voices.values()) {
-      const heard = voice.statements.get(size);
-      if (heard !== undefined && bytesEqual(heard.root, root)) stating.push({ voice, heard });
+    for (const member of this.#members.values()) {
+      const stored = member.statements.get(size);
+      if (stored !== undefined && bytesEqual(stored.root, root)) stating.push({ member, stored });
     }
     return stating;
   }
@@ -527,47 +529,53 @@ export class Cosigning {
     if (own === undefined || stating.length < quorum) return undefined;
     const valid: typeof stating = [];
     for (const one of stating)
-      if (valid.length < quorum && this.#verify(one.voice, one.heard)) valid.push(one);
+      if (valid.length < quorum && this.#verify(one.member, one.stored)) valid.push(one);
     if (valid.length < quorum) return undefined;
-    valid.sort((a, b) => members.indexOf(a.voice.name) - members.indexOf(b.voice.name));
-    const cosignatures = valid.flatMap(({ voice, heard }) => cosignaturesOf(voice, heard));
-    return { epoch, size, root: own.root, signers: valid.map(({ voice }) => voice.name), cosignatures };
+    valid.sort((a, b) => members.indexOf(a.member.name) - members.indexOf(b.member.name));
+    const cosignatures = valid.flatMap(({ member, stored }) => cosignaturesOf(member, stored));
+    return { epoch, size, root: own.root, signers: valid.map(({ member }) => member.name), cosignatures };
   }
 
-  #verify(voice: Voice, heard: Heard): boolean {
-    const { key } = voice;
-    const { size, root, cosignature } = heard;
-    if (key === undefined || heard.isVerified) return true;
-    if (voice.isIgnored) return false;
+  #verify(member: MemberState, stored: StoredStatement): boolean {
+    const { key } = member;
+    const { size, root, cosignature } = stored;
+    if (key === undefined || stored.isVerified) return true;
+    if (member.isIgnored) return false;
     const checkpoint = { origin: this.origin, size, root };
-    heard.isVerified =
+    stored.isVerified =
       cosignature !== undefined && verifyCosignature(this.#crypto, key, checkpoint, cosignature);
-    if (heard.isVerified) return true;
-    voice.isIgnored = true;
-    voice.statements.clear();
-    this.#options.onFault(voice.name, 'bad-cosignature');
+    if (stored.isVerified) return true;
+    member.isIgnored = true;
+    member.statements.clear();
+    this.#options.onFault(member.name, 'bad-cosignature');
     return false;
   }
 
   /** Checks a peer's statement at the size of the newest checkpoint, even if the quorum did not need that statement. */
-  #audit(voice: Voice, certified: Certified): void {
-    const heard = voice.statements.get(certified.size);
-    if (heard === undefined) return;
-    if (bytesEqual(heard.root, certified.root)) this.#verify(voice, heard);
-    else if (!voice.isConvicted) this.#convict(voice, heard, () => this.checkpointOf(certified));
+  #audit(member: MemberState, certified: Certified): void {
+    const stored = member.statements.get(certified.size);
+    if (stored === undefined) return;
+    if (bytesEqual(stored.root, certified.root)) this.#verify(member, stored);
+    else if (!member.hasContradicted)
+      this.#reportContradiction(member, stored, () => this.checkpointOf(certified));
   }
 
-  #convict(voice: Voice, heard: Heard, contradicted: () => SignedCheckpoint | undefined): void {
-    if (!this.#verify(voice, heard)) return;
-    voice.isConvicted = true;
-    this.#options.onFault(voice.name, 'conflicting-root');
+  #reportContradiction(
+    member: MemberState,
+    stored: StoredStatement,
+    contradicted: () => SignedCheckpoint | undefined,
+  ): void {
+    if (!this.#verify(member, stored)) return;
+    member.hasContradicted = true;
+    this.#options.onFault(member.name, 'conflicting-root');
     const { onContradiction } = this.#options;
-    const [first, second] = onContradiction === undefined ? [] : [contradicted(), this.#alone(voice, heard)];
-    if (first !== undefined && second !== undefined) onContradiction?.(voice.name, first, second);
+    const [first, second] =
+      onContradiction === undefined ? [] : [contradicted(), this.#alone(member, stored)];
+    if (first !== undefined && second !== undefined) onContradiction?.(member.name, first, second);
   }
 
-  #alone(voice: Voice, heard: Heard): SignedCheckpoint | undefined {
-    return voice.key && this.#signed(heard, cosignaturesOf(voice, heard));
+  #alone(member: MemberState, stored: StoredStatement): SignedCheckpoint | undefined {
+    return member.key && this.#signed(stored, cosignaturesOf(member, stored));
   }
 
   #signed({ size, root }: TreeHead, cosignatures: Certified['cosignatures']): SignedCheckpoint {
@@ -585,18 +593,18 @@ export class Cosigning {
    */
   #compareUnstated(): void {
     const { rootAt } = this.#options;
-    const isComparable = (heard: Heard | undefined): heard is Heard =>
-      heard !== undefined &&
-      heard.size < this.stated &&
-      heard.size > Math.max(this.certifiedSize, this.#compared?.size ?? 0) &&
-      this.#stating(heard).length > this.#epoch.f;
-    const heard = this.#peers()
+    const isComparable = (stored: StoredStatement | undefined): stored is StoredStatement =>
+      stored !== undefined &&
+      stored.size < this.stated &&
+      stored.size > Math.max(this.certifiedSize, this.#compared?.size ?? 0) &&
+      this.#stating(stored).length > this.#epoch.f;
+    const stored = this.#peers()
       .map(({ newest }) => newest)
       .find(isComparable);
-    if (rootAt === undefined || heard === undefined) return;
-    this.#compared = heard;
-    rootAt(heard.size).then(
-      (own) => this.#compared === heard && this.#checkDivergence(heard, own),
+    if (rootAt === undefined || stored === undefined) return;
+    this.#compared = stored;
+    rootAt(stored.size).then(
+      (own) => this.#compared === stored && this.#checkDivergence(stored, own),
       // The log lacks that part, so there is nothing to compare.
       () => undefined,
     );
@@ -606,17 +614,17 @@ export class Cosigning {
    * Reports a divergence if f+1 peers agree on another root, since one of them is correct. They must agree with each
    * other: otherwise f faulty members and one with a broken disk could stop everybody.
    */
-  #checkDivergence(heard: Heard | undefined, own: Uint8Array): void {
-    if (heard === undefined || bytesEqual(heard.root, own) || this.#isDiverged || this.#isClosed) return;
-    const peers = this.#vouchers(heard);
+  #checkDivergence(stored: StoredStatement | undefined, own: Uint8Array): void {
+    if (stored === undefined || bytesEqual(stored.root, own) || this.#isDiverged || this.#isClosed) return;
+    const peers = this.#vouchers(stored);
     if (peers.length === 0) return;
     this.#isDiverged = true;
-    this.#options.onDiverged({ size: heard.size, root: heard.root, own, peers });
+    this.#options.onDiverged({ size: stored.size, root: stored.root, own, peers });
   }
 }
 
 /** This member comes first, since its own signature needs no verification. */
-function voicesOf({ members, self, keys }: CosigningEpoch): Map<string, Voice> {
+function memberStatesOf({ members, self, keys }: CosigningEpoch): Map<string, MemberState> {
   return new Map(
     [self, ...members.filter((name) => name !== self)].map((name) => [
       name,
@@ -628,21 +636,24 @@ function voicesOf({ members, self, keys }: CosigningEpoch): Map<string, Voice> {
         repeats: 0,
         questions: 0,
         isIgnored: false,
-        isConvicted: false,
+        hasContradicted: false,
       },
     ]),
   );
 }
 
-function keep(voice: Voice, heard: Heard): void {
-  const { statements } = voice;
-  statements.set(heard.size, heard);
-  voice.newest = heard;
+function keep(member: MemberState, stored: StoredStatement): void {
+  const { statements } = member;
+  statements.set(stored.size, stored);
+  member.newest = stored;
   const [oldest] = statements.keys();
   if (statements.size > KEPT && oldest !== undefined) statements.delete(oldest);
 }
 
-function cosignaturesOf({ name, key }: Voice, { cosignature }: Heard): Certified['cosignatures'] {
+function cosignaturesOf(
+  { name, key }: MemberState,
+  { cosignature }: StoredStatement,
+): Certified['cosignatures'] {
   return key === undefined || cosignature === undefined ? [] : [{ name, publicKey: key, ...cosignature }];
 }
 
