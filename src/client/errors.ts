@@ -78,6 +78,6 @@ export function aborted(cause: unknown, signed?: SignedCommand): ClientError {
 /** Returns the hint for a command whose outcome is unknown, followed by the hint for the cause. */
 export function undecided(hint?: string): string {
   const advice =
-    'the command may have taken effect, so do not submit it anew: `client.send(error.signed)` tells until two minutes after it has expired, and later only the state does';
+    'the command may have taken effect, so do not submit it anew: `client.send(error.signed)` gets its outcome until two minutes after its expiry; after that, read the state';
   return hint === undefined ? advice : `${advice}. Besides, ${hint}`;
 }

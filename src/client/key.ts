@@ -33,7 +33,7 @@ export function loadKey(saved: string | Uint8Array): LocalKey {
   const seed = typeof file['seed'] === 'string' ? fromHex(file['seed']) : undefined;
   const key = seed?.length === KEY_BYTES ? keyOf(seed) : undefined;
   if (key !== undefined && key.publicKey === file['publicKey']) return key;
-  throw unreadable('the client-key is damaged: its "seed" is not that of its "publicKey"');
+  throw unreadable('the client-key is damaged: its "seed" does not match its "publicKey"');
 }
 
 export function randomBytes(length: number): Uint8Array {

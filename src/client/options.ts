@@ -36,7 +36,7 @@ export function settingsOf(options: ClientOptions): Settings {
   if (typeof digest !== 'string' || !/^[0-9a-f]{64}$/i.test(digest))
     throw usage(
       'the option digest has 64 hexadecimal digits',
-      '`quorumcast cluster show --json` prints them; the short form is not enough to trust a stranger',
+      '`quorumcast cluster show --json` prints them; the short form is too short to be secure',
     );
   if (typeof machine !== 'string' || !/^[a-z0-9-]{1,32}$/.test(machine))
     throw usage('the name of a machine has 1 to 32 of a-z, 0-9 and "-"');
@@ -46,7 +46,7 @@ export function settingsOf(options: ClientOptions): Settings {
     if (value !== undefined && value !== null && typeof value !== 'function')
       throw usage(`the option ${name} is a function`);
   if (key !== undefined && (typeof key?.sign !== 'function' || !/^[0-9a-f]{64}$/.test(key.publicKey)))
-    throw usage('the option key is no key', 'use `generateKey()` or `loadKey(text)`');
+    throw usage('the option key is not a signing key', 'use `generateKey()` or `loadKey(text)`');
   const ms = (name: keyof typeof DEFAULT_MS, max: number): number =>
     duration(name, options[name] ?? DEFAULT_MS[name], max);
   return {
@@ -95,7 +95,7 @@ function baseOf(name: string, text: string): string {
     // The error below does not quote the text, which may have a password.
   }
   throw usage(
-    `urls[${name}] is no URL of a member`,
+    `urls[${name}] is not a valid URL for a member`,
     'write it as https://acme.example, without a query or a password',
   );
 }

@@ -70,7 +70,7 @@ export class OrderReader {
     if (firstIndex === undefined)
       throw new QuorumcastError(
         'ERR_USAGE',
-        'this definition does not tell at which index the record begins',
+        'this definition does not say at which index the record begins',
         {
           hint: 'give the digest of an epoch before the present one',
         },

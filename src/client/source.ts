@@ -92,7 +92,7 @@ export class Source {
       // No file of the record is empty, and a proxy's JSON in place of a tile would be mistaken for a damaged tile.
       const isJson = /json/i.test(answer.headers.get('content-type') ?? '');
       if (answer.bytes.length === 0 || (isJson && /^(tile|payloads)\//.test(path)))
-        throw foreign('it is no file of the record');
+        throw foreign('it is not a file of the record');
       return answer.bytes;
     } catch (error) {
       if (error instanceof HttpError && error.response?.status === 404 && isOfMember(error)) return undefined;
@@ -143,7 +143,7 @@ function missOfRequest(error: HttpError, { silence, isMachineKnown }: Circumstan
 }
 
 function foreign(why: string): Miss {
-  return new Miss('unreachable', `the answer is not that of a member: ${why}`);
+  return new Miss('unreachable', `the answer does not come from a member: ${why}`);
 }
 
 function isOfMember({ problem }: HttpError): boolean {

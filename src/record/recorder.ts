@@ -517,7 +517,7 @@ export class Recorder {
     const { agreeing } = this.cosigning.compare(stated);
     if (stated === 0 || agreeing.length + 1 >= (policy?.quorum ?? 0)) return undefined;
     const silent = [...this.cosigning.progress().keys()].filter((name) => !agreeing.includes(name));
-    return `new receipts take ${policy?.quorum} signatures: those of ${silent.join(', ')} are missing`;
+    return `new receipts need ${policy?.quorum} signatures: those of ${silent.join(', ')} are missing`;
   }
 
   #diverge(size: number, peers: readonly string[]): void {
@@ -603,7 +603,7 @@ function foreignError({ path }: Folder, { origin }: RecordNote): QuorumcastError
 
 function notOrdered(index: number, ordered: number): QuorumcastError {
   return new QuorumcastError('ERR_NOT_FOUND', `no message has index ${index} here: ${ordered} are ordered`, {
-    hint: 'if another member has named this index, ask again in a moment',
+    hint: 'if another member has reported this index, ask again in a moment',
     retryable: true,
   });
 }

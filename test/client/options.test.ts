@@ -45,7 +45,7 @@ test.each([
   [{ urls: { acme: 'https://me:secret@member' } }, 'urls[acme]'],
   [{ urls: ['http://member', 'http://member:80/'] }, 'twice'],
   [{ machine: '../status' }, 'name of a machine'],
-  [{ key: generateKey().save() }, 'no key'],
+  [{ key: generateKey().save() }, 'not a signing key'],
   [{ version: 0 }, 'version'],
   [{ fetch: {} }, 'fetch'],
   [{ lifetimeMs: 600_001 }, 'lifetimeMs'],

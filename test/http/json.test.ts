@@ -80,7 +80,7 @@ test('library, HTTP, command line and client accept, refuse and read the same JS
     const body = inside('{"command":', text, `,${JSON.stringify(signed).slice(1)}`);
     const response = await patientFetch(`${url}/v1/machines/echo/commands`, { method: 'POST', body });
     const answer = await response.json();
-    expect(answer.detail ?? '').not.toContain('the signature is not');
+    expect(answer.detail ?? '').not.toContain('the signature does not match');
     return resultOf(answer);
   };
   const readers = {

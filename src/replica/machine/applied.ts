@@ -76,7 +76,7 @@ function refusedBefore(): QuorumcastError {
     'ERR_REFUSED',
     'the command with this key was refused when it was first submitted',
     {
-      hint: 'use a new key to have it judged again',
+      hint: 'use a new key to have the rules run it again',
     },
   );
 }

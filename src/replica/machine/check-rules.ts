@@ -41,7 +41,7 @@ export function checkRules(given: unknown): CheckedRules {
   const versions = hasVersions ? versionsOf(fields) : new Map([[1, versionOf(fields, 1)]]);
   const name = fields['name'] === undefined ? sharedName(versions) : fields['name'];
   if (!/^[a-z0-9][a-z0-9-]{0,31}$/.test(String(name)))
-    throw usage(`"${name}" is no name of a state machine`, 'it has 1 to 32 of a-z, 0-9 and "-"');
+    throw usage(`"${name}" is not a valid name for a state machine`, 'use 1 to 32 of a-z, 0-9 and "-"');
   const hasClients = [...versions.values()].some(
     (one) => one.form === 'transact' && one.rules.clients === true,
   );
@@ -139,7 +139,10 @@ function checkSchema(schema: unknown): void {
   if (schema === undefined) return;
   const fields = fieldsOf(schema);
   if (typeof fieldsOf(fields['~standard'])['validate'] !== 'function')
-    throw usage('`command` is no Standard Schema', 'make it with valibot 1, zod 3.24 or later, or ArkType 2');
+    throw usage(
+      '`command` is not a Standard Schema',
+      'make it with valibot 1, zod 3.24 or later, or ArkType 2',
+    );
   // Valibot marks an asynchronous schema. With other libraries this only shows during validation.
   if (fields['async'] === true) throw usage('the schema `command` is asynchronous', SYNCHRONOUS_HINT);
 }
@@ -149,7 +152,7 @@ export const SYNCHRONOUS_HINT =
 
 function checkFunction(what: string, value: unknown): void {
   if (typeof value !== 'function')
-    throw usage(`${what} is no function`, 'docs/state.md shows complete rules');
+    throw usage(`${what} is not a function`, 'docs/state.md shows complete rules');
   if (Object.prototype.toString.call(value) !== '[object Function]')
     throw usage(`${what} is asynchronous or a generator`, SYNCHRONOUS_HINT);
 }

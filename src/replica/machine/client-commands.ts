@@ -49,14 +49,14 @@ const OBSTACLES = {
   ],
   forged: [
     'ERR_USAGE',
-    'the signature is not that of this client for this command',
+    'the signature does not match this client and this command',
     'sign the bytes that docs/public.md gives under "Signing a command"',
   ],
   timeless: ['ERR_NOT_READY', 'the members have not agreed on a time yet', 'send it again'],
   forgotten: [
     'ERR_RETENTION',
-    'the command expired too long ago, and what came of it is forgotten',
-    'it can take effect no more; read the state to learn whether it did',
+    'the command expired too long ago, and its outcome is forgotten',
+    'it can no longer take effect; read the state to learn whether it did',
   ],
   early: [
     'ERR_USAGE',
@@ -66,7 +66,7 @@ const OBSTACLES = {
   ahead: [
     'ERR_NOT_READY',
     'the command is for a later version of the rules than the one in force here',
-    'a seal tells the version',
+    'read the current version from a seal',
   ],
   reused: [
     'ERR_IDEMPOTENCY_CONFLICT',

@@ -316,7 +316,7 @@ export class Machine {
     if (!isOver && done.output === migration.cursor && done.writes === '')
       throw this.#usage(
         `cannot end its migration to version ${head.version}: a step wrote nothing and returned its own cursor`,
-        'return undefined at the end; mend that alike at all members, and start them again',
+        'return undefined at the end; make the same fix at all members, and start them again',
       );
     this.#leaf({ kind: 'migration', index, position: 0, from: '' }, migration.cursor, done);
     head.work += COMMAND_WORK + done.work;
@@ -756,7 +756,7 @@ export class Machine {
   #lackingClients(): MachineCondition {
     const error = this.#usage(
       'takes the commands of clients at the other members, and not here',
-      'add `clients: true` to its rules as they have, and start it again: it goes on where it stopped',
+      'add `clients: true` to the rules of this member too, and start it again: it goes on where it stopped',
     );
     return { kind: 'lacking', version: this.version, error };
   }
@@ -772,7 +772,7 @@ export class Machine {
   #failed(what: string, cause: unknown, consequence: string): QuorumcastError {
     const message = `${what} of the state machine "${this.#options.rules.name}" threw: ${textOf(cause)}`;
     return new QuorumcastError('ERR_USAGE', message, {
-      hint: `mend it alike at all members, and start them again: ${consequence}`,
+      hint: `make the same fix at all members, and start them again: ${consequence}`,
       cause,
     });
   }

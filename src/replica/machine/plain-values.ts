@@ -78,7 +78,7 @@ export function stateText(name: string, rules: PlainRules, state: unknown, warn:
     return unsavable(
       0,
       reasonOf(cause),
-      'mend `save`, and start again: the commands since are applied again',
+      'fix `save`, and start again: the commands since the last saved state are then applied again',
       cause,
     );
   }
@@ -109,7 +109,7 @@ const MOVE_HINT =
 function sizeWarning(name: string, length: number): RulesWarning {
   return {
     code: 'QUORUMCAST_STATE_SIZE',
-    message: `the state machine "${name}" has ${Math.round(length / MIB)} MiB in one object: saving it holds up the node, and ends at ${PLAIN_LENGTH_MAX / MIB} MiB`,
+    message: `the state machine "${name}" has ${Math.round(length / MIB)} MiB in one object: saving it blocks the node, and fails above ${PLAIN_LENGTH_MAX / MIB} MiB`,
     hint: MOVE_HINT,
   };
 }
