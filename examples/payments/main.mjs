@@ -77,7 +77,7 @@ async function main() {
   Pay in a browser   ${page}/
   Pay from Python    python3 ${fileURLToPath(new URL('pay.py', import.meta.url))} ${acme} bakery 5
   Trust this digest  ${digest}
-  Check a receipt    npx quorumcast verify FILE --cluster ${clusterFile}
+  Check a receipt    quorumcast verify FILE --cluster ${clusterFile}
 
 ${sink ? 'The balances are in PostgreSQL:' : 'For the balances in SQL, start this with --postgres postgres://USER@HOST/DATABASE, and ask:'}
 
