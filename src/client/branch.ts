@@ -63,21 +63,45 @@ export class Branch {
   }
 
   /**
-   * Fetches the next epoch from a member and adds it. Returns false if a concurrent call added it first.
+   * Fetches epochs from a member up to the next handover, adds them, and returns their definitions. The list is empty if
+   * a concurrent call added epochs first. The result is undefined if the member has only epochs without a record to add,
+   * and no handover.
+   *
+   * Approvals alone do not show that an epoch began, because members may replace an approved successor by one that
+   * gives up more members. A handover shows it for the epoch that it leads to, and so for all earlier ones.
    * @throws ProofError
    */
-  async extend(source: Source): Promise<boolean> {
+  async extend(source: Source): Promise<readonly SignedDefinition[] | undefined> {
     const { chain, epoch } = this;
-    const text = await source.file(epochPath(epoch + 1, 'cluster.json'));
-    if (text === undefined) throw new ProofError('missing', `it does not show epoch ${epoch + 1}`);
-    const handover = await source.file(epochPath(epoch, 'handover.json'));
-    if (this.epoch > epoch) return false;
-    const next = parseDefinition(this.#crypto, text);
-    if (next.recovered === undefined && !isPrevious(chain.newest, next))
-      throw new ProofError('other-record', `its epoch ${epoch + 1} follows another definition`);
-    chain.add(next, handover && parseHandover(handover));
-    this.#definitions.push(text);
-    if (handover !== undefined) this.#handovers.push(handover);
-    return true;
+    const steps: { readonly next: SignedDefinition; readonly text: Uint8Array }[] = [];
+    /** Verifies the epochs that no handover has confirmed yet. */
+    let trial: EpochChain | undefined;
+    for (let last = chain.newest; ; ) {
+      const text = await source.file(epochPath(last.epoch + 1, 'cluster.json'));
+      if (text === undefined) {
+        if (trial === undefined) throw new ProofError('missing', `it does not show epoch ${epoch + 1}`);
+        if (last.record === undefined) return undefined;
+        throw new ProofError('missing', `it shows no handover that leads to epoch ${last.epoch}`);
+      }
+      const handover = await source.file(epochPath(last.epoch, 'handover.json'));
+      if (this.epoch > epoch) return [];
+      const next = parseDefinition(this.#crypto, text);
+      if (next.recovered === undefined && !isPrevious(last, next))
+        throw new ProofError('other-record', `its epoch ${last.epoch + 1} follows another definition`);
+      steps.push({ next, text });
+      if (handover !== undefined) {
+        const parsed = parseHandover(handover);
+        trial?.add(next, parsed);
+        for (const step of steps) {
+          chain.add(step.next, step.next === next ? parsed : undefined);
+          this.#definitions.push(step.text);
+        }
+        this.#handovers.push(handover);
+        return steps.map((step) => step.next);
+      }
+      trial ??= new EpochChain(this.#crypto, last);
+      trial.add(next, undefined);
+      last = next;
+    }
   }
 }

@@ -10,6 +10,7 @@ import {
   parseDefinition,
   parseReceipt,
   type RecordEpoch,
+  type SignedDefinition,
   signedCheckpoint,
 } from '../proof/index.ts';
 import { Branch } from './branch.ts';
@@ -96,8 +97,7 @@ export class Trust {
 
   /**
    * Returns the index of the record's first message; undefined if the user's definition is the newest and does not give
-   * it. If the chain lacks the index, members are asked again: one may have withheld the handover that gives it, since
-   * an epoch without a record can end without a handover.
+   * it. The memory of an earlier release may lack the index. Members are then asked for the handover that gives it.
    * @throws ClientError
    */
   async firstIndex(signal: Signal): Promise<number | undefined> {
@@ -159,7 +159,7 @@ export class Trust {
       const what = 'the definition of the cluster';
       const { value } = await members.ask({ what, signal, attempt: (source) => this.#begin(source) });
       this.#branch ??= value;
-      this.#entered(this.#branch);
+      this.#entered(this.#branch.chain.newest);
     }
     const branch = this.#branch;
     while (!signal.aborted) {
@@ -212,10 +212,12 @@ export class Trust {
       if (agreed < epoch) {
         await this.#compare(source, epoch);
         agreed = epoch;
-      } else if (await branch.extend(source)) {
-        this.#entered(branch);
-        agreed = branch.epoch;
+        continue;
       }
+      const added = await branch.extend(source);
+      if (added === undefined) return;
+      for (const definition of added) this.#entered(definition);
+      agreed = added.at(-1)?.epoch ?? agreed;
     }
   }
 
@@ -240,16 +242,20 @@ export class Trust {
     let common: KnownEpoch | undefined;
     while (theirs.epoch < epoch) {
       if (this.#digests.has(theirs.epoch)) common = this.#knownOf(theirs);
-      await theirs.extend(source);
-      if (theirs.digest !== (this.#digests.get(theirs.epoch) ?? theirs.digest))
-        throw this.#stop(theirs, common);
+      const added = await theirs.extend(source);
+      if (added === undefined)
+        throw new ProofError('missing', `no handover shows that its epoch ${epoch} began`);
+      for (const definition of added) {
+        const ours = this.#digests.get(definition.epoch);
+        if (ours !== undefined && ours !== toHex(definition.digest))
+          throw this.#stop(theirs, definition, common);
+      }
     }
     return theirs;
   }
 
-  #stop(theirs: Branch, common: KnownEpoch | undefined): ClientError {
-    const { epoch, digest } = theirs;
-    const message = `the cluster has forked: members prove two definitions of epoch ${epoch}, ${this.#digests.get(epoch)} and ${digest}`;
+  #stop(theirs: Branch, { epoch, digest }: SignedDefinition, common: KnownEpoch | undefined): ClientError {
+    const message = `the cluster has forked: members prove two definitions of epoch ${epoch}, ${this.#digests.get(epoch)} and ${toHex(digest)}`;
     const hint =
       'somebody has a quorum of earlier keys. Show `error.evidence` to the members, and get the digest of the present epoch from those that you trust';
     const error = new ClientError('ERR_UNVERIFIED', message, {
@@ -262,9 +268,9 @@ export class Trust {
     return error;
   }
 
-  #entered(branch: Branch): void {
-    this.#digests.set(branch.epoch, branch.digest);
-    this.#members.f = branch.chain.newest.committee.f;
+  #entered({ epoch, digest, committee }: SignedDefinition): void {
+    this.#digests.set(epoch, toHex(digest));
+    this.#members.f = committee.f;
     this.#fMost = Math.max(this.#fMost, this.#members.f);
   }
 

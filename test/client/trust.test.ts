@@ -122,19 +122,66 @@ test('a claim of a later epoch holds up one call of a client with one correct me
   expect(await secondsOfRead()).toBeLessThan(5);
 });
 
-test('a handover that a liar has withheld is asked for again', async () => {
+describe('epochs without a record', () => {
   const plain = firstEpoch({ record: false });
   const recorded = nextEpoch(plain, { add: namesOf(plain) });
+  const digest = toHex(plain.digest);
   const record = new SampleRecord(3);
-  const handover = record.handover(recorded, 0, namesOf(recorded), 40);
-  const files = record.files(record.checkpoint(recorded), [plain, recorded], [handover]);
-  const honest = ({ pathname }) => {
-    const file = files.get(pathname.replace('/v1/record/', ''));
-    return pathname === '/' ? Response.json({ epoch: 2 }) : file ? new Response(file) : notFound();
+  /** A member with these epochs. If `hasBegun`, it has the handover that leads to the last one. */
+  const showing = (epochs, hasBegun: boolean) => {
+    const last = epochs.at(-1);
+    const files = record.files(record.checkpoint(last.record ? last : recorded), epochs, []);
+    const handover = hasBegun && record.handover(last, 0, namesOf(last), 40);
+    if (handover) files.set(`epochs/${last.epoch - 1}/handover.json`, handover);
+    return ({ pathname }) => {
+      const file = files.get(pathname.replace('/v1/record/', ''));
+      return pathname === '/' ? Response.json({ epoch: last.epoch }) : file ? new Response(file) : notFound();
+    };
   };
-  const members = { a: except('handover.json', notFound, honest), others: except('/', down, honest) };
-  const { client } = clientOf(members, { digest: toHex(plain.digest) });
-  expect((await client.ordered().next()).value.index).toBe(41);
+  const late = (shown) => async (url) => {
+    await setTimeout(2);
+    return shown(url);
+  };
+  const firstOf = async (members, options = {}) =>
+    (
+      await clientOf(members, { digest, patienceMs: 50, ...options })
+        .client.ordered()
+        .next()
+    ).value.index;
+  const stillPlain = nextEpoch(plain, { add: ['wayne'], record: false });
+  const otherPlain = nextEpoch(plain, { add: ['xanadu'], record: false });
+  const otherRecorded = nextEpoch(plain, { add: [...namesOf(plain), 'xanadu'] });
+  const long = [plain, stillPlain, nextEpoch(stillPlain, { add: namesOf(stillPlain) })];
+
+  test.each([
+    ['with a record', otherRecorded],
+    ['without a record', otherPlain],
+  ])('an approved successor %s that never began is no fork, whoever answers first', async (_, unused) => {
+    const liar = showing([plain, unused], false);
+    for (const epochs of [[plain, recorded], long]) {
+      const honest = showing(epochs, true);
+      expect(await firstOf({ a: liar, others: late(honest) })).toBe(41);
+      expect(await firstOf({ a: late(liar), b: honest, others: late(late(honest)) })).toBe(41);
+    }
+  });
+
+  test('two successors that both began are a fork', async () => {
+    const members = { a: showing([plain, otherRecorded], true), others: late(showing(long, true)) };
+    expect((await rejection(firstOf(members))).cause.reason).toBe('fork');
+  });
+
+  test('a cluster that still has none is reported as such', async () => {
+    const error = await rejection(firstOf({ others: showing([plain, stillPlain], false) }));
+    expect(error.reason).toBe('no-record');
+  });
+
+  test('a handover that a liar withholds is taken from another member, also if the memory lacks it', async () => {
+    const members = { a: showing([plain, recorded], false), others: late(showing([plain, recorded], true)) };
+    const epoch = { number: 2, digest: toHex(recorded.digest), firstIndex: undefined };
+    expect(await firstOf(members)).toBe(41);
+    const memory = formatMemory({ digest, machine: 'counter', epoch, index: 0 });
+    expect(await firstOf(members, { memory })).toBe(41);
+  });
 });
 
 test('a receipt is returned without the lines that nobody has verified', async () => {

@@ -55,8 +55,8 @@ export function firstEpoch({ names = NAMES.slice(0, 4), name = 'settle', record 
   return signedByAll(initCluster(cards, { name, ordered: true }));
 }
 
-export function nextEpoch(before, { add = [], without = [], approvers = namesOf(before) } = {}) {
-  const next = signedByAll(nextCluster(before, { cards: add.map(card), without }));
+export function nextEpoch(before, { add = [], without = [], approvers = namesOf(before), record } = {}) {
+  const next = signedByAll(nextCluster(before, { cards: add.map(card), without, record }));
   return approvers.reduce((approved, name) => approveCluster(before, approved, identity(name)), next);
 }
 
