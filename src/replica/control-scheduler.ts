@@ -36,7 +36,7 @@ export class ControlScheduler {
   constructor(options: ControlSchedulerOptions) {
     this.#options = options;
     this.#time = new SteadyClock(options.node.ports.clock);
-    this.#revisionTimer = new RevisionTimer(options.node, options.name);
+    this.#revisionTimer = new RevisionTimer(options.node, options.name, options.applier);
     this.#voter = new BeginningVoter(options.node.name, 'carry');
   }
 

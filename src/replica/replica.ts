@@ -542,6 +542,8 @@ export class Replica implements HostedMachine {
     const { version } = applier.machine;
     if (saved.rules !== undefined && saved.rules !== (digests.get(version) ?? saved.rules))
       this.#warn(editedWarning(this.name, version));
+    // A fetched state does not say how long this member has waited.
+    applier.setRevisionWaitSince(saved.revisionWaitSince ?? this.#latest?.revisionWaitSince);
     this.#applier = applier;
     this.#keeper = keeper;
     this.#latest = applier;
