@@ -8,6 +8,7 @@ import { startPublic } from '../../src/node/server/http/index.ts';
 import { SharedAllowance } from '../../src/node/server/http/public/allowance.ts';
 import { Connections } from '../../src/node/server/http/public/connections.ts';
 import { idPrice } from '../../src/node/server/http/public/id-price.ts';
+import { MemoryQueue } from '../../src/node/server/http/public/memory-queue.ts';
 import { createMetrics, publicCountsOf } from '../../src/node/server/metrics/index.ts';
 import { until } from '../node/kit.ts';
 import { newClient } from '../replica/signing.ts';
@@ -183,6 +184,40 @@ test('when the memory is full, waiting requests and unfinished bodies of the lar
   );
   await until('both have given way', () => waiting() === 2 && unfinished() === 2);
   await until('the command is answered', () => honest.answer.includes('"receipt"'));
+});
+
+test('twenty addresses read payloads at once', async () => {
+  const {
+    nodes: [node],
+  } = await members();
+  const { ask } = await listen(node, { ...BEHIND_PROXY, record: 'payloads' });
+  // The disk is slow: no read ends before all requests have arrived.
+  const recorded = node.recorded.bind(node);
+  const arrived = until('all have connected', () => publicCountsOf(node).connections >= 20);
+  node.recorded = (...given) => arrived.then(() => recorded(...given));
+  const answers = Array.from({ length: 20 }, (_, i) =>
+    ask('/v1/record/payloads/000.p/1', { headers: { 'x-forwarded-for': `192.0.2.${i}` } }),
+  );
+  expect((await Promise.all(answers)).map(({ status }) => status)).toEqual(Array(20).fill(200));
+});
+
+test('work waits for memory in the order of its arrival, and can give up', async () => {
+  const queue = new MemoryQueue(10);
+  const events = [];
+  const [first, second, third] = [20, 6, 6, 4, 1].map((bytes, i) => {
+    const over = new AbortController();
+    void queue.enter(bytes, over.signal).then((isAdmitted) => events.push([i, isAdmitted]));
+    return over;
+  });
+  const after = async (over) => {
+    over?.abort();
+    await undefined;
+    return events.splice(0).join(' ');
+  };
+  expect(await after()).toBe('0,true');
+  expect(await after(first)).toBe('1,true');
+  expect(await after(third)).toBe('2,false 3,true');
+  expect(await after(second)).toBe('4,true');
 });
 
 test('a named proxy that sends no X-Forwarded-For is reported once, but not for its health checks', async () => {

@@ -14,6 +14,7 @@ import { Allowance, Recent, SharedAllowance } from './allowance.ts';
 import { ClientAddresses } from './client-address.ts';
 import { Connections } from './connections.ts';
 import { HeldRequest, noMemory } from './held-request.ts';
+import { MemoryQueue } from './memory-queue.ts';
 import { atOnce, type PublicSettings } from './settings.ts';
 
 /** A client beyond its rate gets its refusal about this late. One that repeats at once then costs a request a second and connection. */
@@ -44,6 +45,8 @@ export interface GateLimits {
 
 /** Limits what one address, one key and all of them together can make this member do. */
 export class Gate {
+  /** Where reads of payloads wait. Each reserves megabytes, so together they get only half of the memory. */
+  readonly reads: MemoryQueue;
   readonly #settings: PublicSettings;
   readonly #limits: GateLimits;
   readonly #counts: PublicCounts;
@@ -75,6 +78,7 @@ export class Gate {
     this.#commands = new Allowance(keyRate, monotonicMs);
     this.#connections = new Connections(limits.connections, atOnce(settings));
     this.#memory = new FairPool(limits.memoryBytes, limits.memoryBytes / 2);
+    this.reads = new MemoryQueue(limits.memoryBytes / 2);
   }
 
   /** Closes a new connection unread if its address has or makes too many. */

@@ -1,5 +1,6 @@
 import { abortError } from '../../../../api/index.ts';
 import { parseTilePath, TILE_WIDTH } from '../../../../proof/index.ts';
+import { Deadline } from '../deadline.ts';
 import { whole } from '../fields.ts';
 import { MACHINE, TIMEOUT, within } from '../machine-access.ts';
 import { describeApi } from '../openapi.ts';
@@ -25,6 +26,8 @@ import { offeredMachine, offeredMachines, type PublicParts, publicProblem } from
 const PAYLOADS_TOKENS = 4;
 /** Payloads are read, and then copied into the answer. */
 const PAYLOADS_COPIES = 2;
+/** How long a read of payloads waits for those of other addresses. */
+const PAYLOADS_WAIT_MS = 5_000;
 
 /**
  * A recovery can give a tile other contents, so none is cached for ever. An operator can purge a shared cache, but not those of
@@ -204,20 +207,39 @@ function cacheable(one: Route): Route {
   };
 }
 
-/** An address gets one such answer made at a time, and its memory counts for that address. */
+/** An address gets one such answer made at a time, and its memory counts for that address. Addresses take turns. */
 function costly(one: Route, { gate }: PublicParts): Route {
   return {
     ...one,
     run: (call) => {
       const request = gate.held(call.incoming);
-      const take = (bytes: number): undefined => void request.hold(PAYLOADS_COPIES * bytes);
       gate.take(call.incoming, PAYLOADS_TOKENS);
-      return gate.inTurn(call.incoming, () => {
+      return gate.inTurn(call.incoming, async () => {
         if (call.gone.aborted) throw abortError(call.gone, 'reading payloads');
-        return one.run({ ...call, share: { ...call.share, take } });
+        const wait = new Deadline([request.gone], PAYLOADS_WAIT_MS);
+        const take = async (bytes: number): Promise<void> => {
+          if (!(await gate.reads.enter(PAYLOADS_COPIES * bytes, wait.signal))) throw tooManyReads();
+          // From here on only the end of the read frees its place, even if the client leaves.
+          wait.release();
+          request.hold(PAYLOADS_COPIES * bytes);
+        };
+        try {
+          return await one.run({ ...call, share: { ...call.share, take } });
+        } finally {
+          wait.end();
+        }
       });
     },
   };
+}
+
+function tooManyReads(): HttpProblem {
+  return new HttpProblem(429, 'too many clients are reading payloads', {
+    code: 'ERR_BACKLOG_FULL',
+    hint: 'wait, or ask another member',
+    retryable: true,
+    headers: { 'Retry-After': '1' },
+  });
 }
 
 function hidden(one: Route, what: string, setting: string): Route {
