@@ -62,7 +62,7 @@ export interface Votes {
   /** Carries out what an operator has signed. */
   cast(ballot: object): Promise<void>;
   /** Answers somebody who is no member, and has proved this key. Undefined ends the connection. */
-  visit(key: Uint8Array, question: Uint8Array): Uint8Array | undefined;
+  visit(key: Uint8Array, question: Uint8Array, network: string): Uint8Array | undefined;
 }
 
 /** The calls that a node can answer before it has a log. */

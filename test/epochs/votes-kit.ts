@@ -8,7 +8,9 @@ import type { VirtualEpochs } from './virtual-kit.ts';
 export function knock(cluster: VirtualEpochs, at: string, options) {
   const clock = { nowMs: () => cluster.nowMs, after: (ms, run) => cluster.later(ms, run) };
   const visit = async (question) => {
-    const answer = cluster.node(at)?.votes.visit(options.identity.publicKey, question);
+    const answer = cluster
+      .node(at)
+      ?.votes.visit(options.identity.publicKey, question, options.network ?? 'home');
     if (answer === undefined) throw new QuorumcastError('ERR_UNREACHABLE', 'away', { retryable: true });
     return options.bend?.(answer) ?? answer;
   };

@@ -5,6 +5,7 @@ import { toHex } from '../../src/base/index.ts';
 import { nextCluster, noteApproval, noteVote, signBallot } from '../../src/node/membership/cluster/index.ts';
 import { Identity } from '../../src/node/membership/identity/index.ts';
 import { Claims } from '../../src/node/reconfiguration/votes/claims.ts';
+import { FairRate } from '../../src/node/reconfiguration/votes/fair-rate.ts';
 import { proposalNamed, ShownDigests } from '../../src/node/reconfiguration/votes/short-digests.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { VirtualEpochs } from './virtual-kit.ts';
@@ -109,6 +110,33 @@ describe('votes', () => {
     expect(shown(cluster, 'p0', digest)).toBeUndefined();
     await vote(cluster, ['p1', 'p0', 'p2'], digest);
     expect(toHex((await cluster.settle(admitted)).digest)).toBe(digest);
+  });
+
+  it('answer other addresses and proposed keys while a stranger uses up its share', async () => {
+    const cluster = new VirtualEpochs(4);
+    await cluster.run();
+    const digest = await propose(cluster, 'p0', { cards: [cluster.card('p4')] });
+    await cluster.until(() => shown(cluster, 'p1', digest) !== undefined);
+    const question = Buffer.from(JSON.stringify({ version: 1, digest, isLost: false }));
+    const isLimited = (key, network) =>
+      Buffer.from(cluster.node('p1').votes.visit(key, question, network)).includes('too many visitors');
+    const stranger = (byte) => new Uint8Array(32).fill(byte);
+    for (let byte = 0; byte < 100; byte += 1) isLimited(stranger(byte), 'busy');
+    expect(isLimited(stranger(100), 'busy')).toBe(true);
+    expect(isLimited(stranger(100), 'quiet')).toBe(false);
+    expect(isLimited(cluster.key('p4').publicKey, 'busy')).toBe(false);
+  });
+
+  it('divide the rate of visits equally, among a bounded number of callers', () => {
+    const rate = new FairRate(20);
+    const admitted = Array(10).fill(0);
+    for (let ms = 0; ms < 20_000; ms += 50)
+      for (const caller of admitted.keys())
+        if (rate.admits(`${caller}`, ms) && ms >= 10_000) admitted[caller] += 1;
+    expect(admitted).toEqual(Array(10).fill(20));
+    const late = Array.from({ length: 300 }, (_, caller) => rate.admits(`late ${caller}`, 20_000));
+    expect(late.filter(Boolean)).toHaveLength(246);
+    expect(rate.admits('next', 40_000)).toBe(true);
   });
 
   it('keep a bounded number of claims, with the one that is repeated and the one that the operator chose', () => {

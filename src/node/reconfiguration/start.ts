@@ -101,8 +101,8 @@ export async function startNode(
   const pastLogs = directory && new PastLogStore(directory, name, logger);
   let manager: EpochManager | undefined;
   const node: ClusterNode = new Node({
-    ports: portsOf(options, internals, { host, keys, directory, pastLogs }, (key, question) =>
-      manager?.votes.visit(key, question),
+    ports: portsOf(options, internals, { host, keys, directory, pastLogs }, (key, question, network) =>
+      manager?.votes.visit(key, question, network),
     ),
     limits,
     validate,

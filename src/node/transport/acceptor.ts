@@ -102,7 +102,8 @@ export class Acceptor {
     if (isBytes(key)) {
       // A visitor keeps its place among the pending connections, and so has their bounds and their deadline.
       this.#pending.settle(socket);
-      answerVisit(socket, (question) => this.#owner.onVisit?.(key, question));
+      const network = networkOf(socket.remoteAddress ?? '');
+      answerVisit(socket, (question) => this.#owner.onVisit?.(key, question, network));
       return;
     }
     const member = this.#memberOf(socket);

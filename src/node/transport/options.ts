@@ -112,8 +112,10 @@ export interface LinksOptions {
   readonly onDown: (peer: NodeId, reason: DownReason, detail: string) => void;
   readonly receiver: FrameReceiver;
   readonly onRefused?: (refusal: Refusal) => void;
-  /** Answers somebody who is no member, and has proved this key. Undefined ends the connection. */
-  readonly onVisit?: ((key: Uint8Array, question: Uint8Array) => Uint8Array | undefined) | undefined;
+  /** Answers somebody who is no member, and has proved this key. `network`: see `networkOf`. Undefined ends the connection. */
+  readonly onVisit?:
+    | ((key: Uint8Array, question: Uint8Array, network: string) => Uint8Array | undefined)
+    | undefined;
   readonly onDrain?: (peer: NodeId) => void;
   /** A peer floods this member with pings: reading from it pauses for a while. */
   readonly onPings?: (peer: NodeId) => void;

@@ -85,7 +85,7 @@ export class Motion {
     const [host] = voters as readonly [EpochMember];
     const visit = async (question: Uint8Array): Promise<Uint8Array> => {
       if (newcomer.isOut) throw new QuorumcastError('ERR_ABORTED', 'another proposal has won');
-      const answer = host.node?.votes?.visit(identity.publicKey, question);
+      const answer = host.node?.votes?.visit(identity.publicKey, question, identity.name);
       if (answer !== undefined) return answer;
       throw new QuorumcastError('ERR_UNREACHABLE', `${host.name} is away`, { retryable: true });
     };

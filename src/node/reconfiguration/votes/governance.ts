@@ -109,9 +109,9 @@ export class Governance {
   }
 
   /** Answers a visitor: a node that is not a member, and has proved that it owns this key. */
-  visit(key: Uint8Array, question: Uint8Array): Uint8Array | undefined {
+  visit(key: Uint8Array, question: Uint8Array, network: string): Uint8Array | undefined {
     try {
-      return this.#joinRequests.answer(key, question);
+      return this.#joinRequests.answer(key, question, network);
     } catch (cause) {
       // Nothing that a stranger sends may stop the node.
       this.#options.logger?.error('proposal.trouble', { cause });

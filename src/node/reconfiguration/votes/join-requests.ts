@@ -1,5 +1,4 @@
 import { bytesEqual, fromHex, toHex } from '../../../base/index.ts';
-import { TokenBucket } from '../../../engine/index.ts';
 import { signedBytes } from '../../../proof/index.ts';
 import { type ClusterDefinition, follows, namesDigest, nextCluster } from '../../membership/cluster/index.ts';
 import { parseCard, verifyBytes } from '../../membership/identity/index.ts';
@@ -7,13 +6,14 @@ import { QuorumcastError } from '../../platform/errors.ts';
 import type { ClusterNode } from '../internals.ts';
 import { Claims } from './claims.ts';
 import { rivalWonError, unknownProposal } from './explain.ts';
+import { FairRate } from './fair-rate.ts';
 import { parseProposal, proposalText, type Signed } from './stance.ts';
 import { type Answer, decodeQuestion, encodeVisit, type Question } from './visit.ts';
 import type { VisitorInput, Voting } from './voting.ts';
 
 /**
- * The rate limit shared by all visitors that know a digest. Expected visitors, such as keys that the operator has voted
- * for, have a second limit of the same size.
+ * The rate limit for visitors that know a digest, divided among their networks. Expected visitors, whose keys a member
+ * has proposed or voted for, have a second limit of the same size, divided among their keys.
  */
 const VISITS_PER_SECOND = 20;
 const SIGNATURES_MAX = 32;
@@ -34,8 +34,8 @@ export interface JoinRequestsOptions {
  */
 export class JoinRequests {
   readonly #options: JoinRequestsOptions;
-  readonly #rate = new TokenBucket(VISITS_PER_SECOND);
-  readonly #expectedRate = new TokenBucket(VISITS_PER_SECOND);
+  readonly #rate = new FairRate(VISITS_PER_SECOND);
+  readonly #expectedRate = new FairRate(VISITS_PER_SECOND);
   readonly #claims = new Claims();
   #signatures: readonly Signed[] = [];
 
@@ -58,11 +58,11 @@ export class JoinRequests {
   }
 
   /** Returns undefined if the visitor gets no answer. */
-  answer(key: Uint8Array, body: Uint8Array): Uint8Array | undefined {
+  answer(key: Uint8Array, body: Uint8Array, network: string): Uint8Array | undefined {
     const question = decodeQuestion(body);
     if (question === undefined) return undefined;
     try {
-      return encodeVisit(this.#answer(key, question));
+      return encodeVisit(this.#answer(key, question, network));
     } catch (error) {
       if (!(error instanceof QuorumcastError)) throw error;
       const { code, message, hint } = error;
@@ -72,7 +72,7 @@ export class JoinRequests {
     }
   }
 
-  #answer(key: Uint8Array, question: Question): Answer {
+  #answer(key: Uint8Array, question: Question, network: string): Answer {
     const { node, accepted } = this.#options;
     const voting = this.#options.voting();
     if (voting === undefined) throw notReady('it takes no part in votes at present');
@@ -85,19 +85,19 @@ export class JoinRequests {
       .filter(isMeant)
       .find((next) => next.memberWithKey(key) !== undefined);
     if (complete !== undefined) {
-      this.#admit(true);
+      this.#admit(network, key);
       const before = node.chain().find(({ definition }) => follows(definition, complete))?.definition;
       if (before === undefined) throw notReady('it lacks the definition before that one');
       return { before: proposalText(before), next: JSON.stringify(complete) };
     }
     if (question.isLost && !namesDigest(question.digest, present.digest)) {
       throw new QuorumcastError('ERR_NOT_FOUND', 'that is not the digest of the definition in force', {
-        hint: 'ask a member for the digest that its `quorumcast status` shows',
+        hint: 'ask a member for the digest that its `quorumcast cluster proposals` shows',
       });
     }
     const named = question.isLost ? undefined : voting.sharedDefinitions.find(isMeant);
     if (!question.isLost && named === undefined) throw unknownProposal('with that digest', present.epoch);
-    this.#admit(voting.hasVotedForKey(key));
+    this.#admit(network, voting.expectsKey(key) ? key : undefined);
     const before = proposalText(present);
     const next =
       named ?? (question.card === undefined ? undefined : this.#requested(voting, key, question.card));
@@ -117,10 +117,9 @@ export class JoinRequests {
     };
   }
 
-  #admit(isExpected: boolean): void {
-    const rate = isExpected ? this.#expectedRate : this.#rate;
-    if (rate.isOver(this.#nowMs)) throw notReady('it has too many visitors');
-    rate.spend(1, this.#nowMs);
+  #admit(network: string, expectedKey: Uint8Array | undefined): void {
+    if (expectedKey !== undefined && this.#expectedRate.admits(toHex(expectedKey), this.#nowMs)) return;
+    if (!this.#rate.admits(network, this.#nowMs)) throw notReady('it has too many visitors');
   }
 
   /** Returns the proposal that lets a lost member return with this card, and keeps it as a claim. */

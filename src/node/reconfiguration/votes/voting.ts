@@ -195,11 +195,10 @@ export class Voting {
     return { isOwn: this.#saved.votes.includes(digest), votes: votes.length, isBeaten };
   }
 
-  /** Whether this member's operator has voted for a proposal that contains this key. */
-  hasVotedForKey(key: Uint8Array): boolean {
-    const { definitions, votes } = this.#saved;
-    return definitions.some(
-      (one) => one.memberWithKey(key) !== undefined && votes.includes(toHex(one.digest)),
+  /** Whether a member has voted for a proposal or a claim that contains this key. Proposing counts as a vote. */
+  expectsKey(key: Uint8Array): boolean {
+    return [...this.sharedDefinitions, ...this.#options.claims()].some(
+      (one) => one.memberWithKey(key) !== undefined && this.supportOf(one).votes > 0,
     );
   }
 
