@@ -22,6 +22,7 @@ import {
 import { requireAddress } from './addresses.ts';
 import type { Cli } from './cli.ts';
 import { CommandError, usage } from './command-error.ts';
+import { isShort } from './digest-check.ts';
 import { exists, pathFrom, replaceFile } from './files.ts';
 
 /** The options of `run` for a member that has no definition yet. */
@@ -71,6 +72,12 @@ export async function joinIfAsked(
         hint: 'a member that still has its log starts without --lost; if the log or the key is of no use, move the folder away',
       });
     }
+    // `awaitAdmission` refuses it too, but only after a key file has been made under its name.
+    if (lost !== undefined && isShort(digest))
+      throw usage(
+        '--lost needs the whole digest of the definition in force',
+        'ask a member for the 64 digits that its `quorumcast cluster proposals` shows as in force',
+      );
     const identity = lost === undefined ? await loadIdentity(keyPath) : await newKey(newPath, lost, keyPath);
     const asked = { member, digest, identity, signal };
     const isLost =

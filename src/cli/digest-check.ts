@@ -1,5 +1,10 @@
-import { type ClusterDefinition, namesDigest } from '../node/index.ts';
+import { type ClusterDefinition, namesDigest, plainDigest } from '../node/index.ts';
 import { CommandError } from './command-error.ts';
+
+/** Whether a digest has fewer than the 64 digits of a whole one. @throws QuorumcastError ERR_USAGE for an invalid digest */
+export function isShort(digest: string): boolean {
+  return plainDigest(digest).length < 64;
+}
 
 /**
  * Compares a cluster's digest with one that was read out: the short or the full form, in any case, with or without dashes.

@@ -11,7 +11,7 @@ export function describeProposal(proposal: ProposalView, votesNeeded: number): s
   const lines = [
     ...(changes.length === 0 ? ['nothing changes but the epoch'] : changes),
     ...newKeys.map(({ name, publicKey }) => `key of ${name}: ${publicKey}`),
-    ...(newKeys.length > 0 ? [`whole digest: ${proposal.digest}`] : []),
+    `whole digest: ${proposal.digest}`,
     ...(requestedAt.length > 0 && state === 'open' ? [claim] : []),
     `${votes.length} of ${votesNeeded} votes${votes.length === 0 ? '' : `: ${votes.join(', ')}`}`,
     ...reasons,

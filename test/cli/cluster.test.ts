@@ -173,7 +173,7 @@ describe('cluster sign, merge and verify', () => {
     const right = await sign(`${heard}\n`, '-o', 'heard-1.json');
     expect(right.stderr).toContain('digest that another member read out to you');
     expect(right.stdout).toContain(`acme signed  digest ${digest}  signed 1/4`);
-    expect(right.stderr).not.toContain('warning');
+    expect(right.stderr).toContain('another with the same short digest');
     expect((await sign('\n', '-o', 'heard-2.json')).stderr).toContain('warning  not compared');
     // Who gives it on the command line is not asked, nor is a program.
     expect((await sign('', '--digest', heard)).stderr).not.toContain('read out');
@@ -215,8 +215,9 @@ describe('cluster sign, merge and verify', () => {
       { shortDigest: string; digest: string },
     ];
     for (const good of [shortDigest, shortDigest.toLowerCase(), shortDigest.replaceAll('-', ''), digest]) {
-      const { code } = await run('cluster', 'sign', '-k', 'acme.key', '--digest', good, '-o', 'guarded.json');
-      expect(code).toBe(0);
+      const signed = await run('cluster', 'sign', '-k', 'acme.key', '--digest', good, '-o', 'guarded.json');
+      expect(signed.code).toBe(0);
+      expect(signed.stderr.includes('same short digest')).toBe(good !== digest);
     }
     const before = text('cluster.json');
     const { code, stderr } = await run('cluster', 'sign', '-k', 'acme.key', '--digest', 'AAAA-BBBB-CCCC');

@@ -167,7 +167,7 @@ describe('a member that is lost', () => {
       digest = toHex(next.digest);
     };
     const admitted = knock(cluster, 'p1', {
-      digest: cluster.cluster.shortDigest,
+      digest: toHex(cluster.cluster.digest),
       identity,
       lost: true,
       onProposal,
@@ -192,14 +192,14 @@ describe('a member that is lost', () => {
     const cluster = await running();
     const claim = (byte: number, more = {}) =>
       knock(cluster, 'p1', {
-        digest: cluster.cluster.shortDigest,
+        digest: toHex(cluster.cluster.digest),
         identity: keyOf('p3', byte),
         lost: true,
         ...more,
       });
     await expect(cluster.settle(claim(1))).rejects.toThrow('p3 is running');
     cluster.kill('p3');
-    await expect(cluster.settle(claim(1, { digest: '0000-0000-0000' }))).rejects.toMatchObject({
+    await expect(cluster.settle(claim(1, { digest: '0'.repeat(64) }))).rejects.toMatchObject({
       code: 'ERR_NOT_FOUND',
     });
     const leaving = new AbortController();
@@ -219,7 +219,7 @@ describe('a member that is lost', () => {
           .toString()
           .replace(/("next":.*)p0\.invalid/, '$1liar.invalid'),
       );
-    const options = { digest: cluster.cluster.shortDigest, identity: keyOf('p3', 1), lost: true, bend };
+    const options = { digest: toHex(cluster.cluster.digest), identity: keyOf('p3', 1), lost: true, bend };
     await expect(cluster.settle(knock(cluster, 'p1', options))).rejects.toMatchObject({
       code: 'ERR_UNVERIFIED',
     });

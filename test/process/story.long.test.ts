@@ -268,7 +268,7 @@ test('a ledger outlives a new member, a new limit, new rules, the loss of one di
   await customers.more();
 
   // p3 loses its disk.
-  const present = digestIn(await members.at('p1', 'status'));
+  const present = (await members.ask('p1', '/v1/proposals')).digest;
   await members.kill(['p3']);
   members.furnish('p3', SECOND_RULES);
   const asked = members.start(

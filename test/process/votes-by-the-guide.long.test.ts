@@ -154,7 +154,7 @@ test('the recipes with votes work as the guide has them, each typed in the folde
   rmSync(join(root, 'p3'), { recursive: true });
   settle('p3');
   const [comeBack] = commands(LOST, '1. ');
-  const PRESENT = digestIn((await at('p1', 'status', {}, 2)).stdout);
+  const PRESENT = /in force: .* digest (\w{64})/.exec((await at('p1', list)).stderr)[1];
   const first = start('p3', comeBack, { PRESENT });
   await until('p3 prints the digest', () => digestIn(first.stdout) !== undefined);
   expect((await stop('p3', 'SIGINT')).code).toBe(0);

@@ -16,6 +16,7 @@ export async function run(cli: Cli, _args: readonly string[], options: ReachOpti
     const command = `quorumcast cluster vote ${visible(proposal.digest)} --key NAME.key`;
     return proposal.state === 'open' ? `${text}\n  to agree: ${command}` : text;
   });
+  cli.terminal.talk(`in force: epoch ${view.epoch}, digest ${visible(view.digest)}`);
   cli.terminal.emit(view, texts.join('\n\n') || `no proposal is open in epoch ${view.epoch}`);
   return EXIT.ok;
 }

@@ -19,7 +19,7 @@ import { requireConsentToBeginAnew } from '../begin-anew.ts';
 import type { Cli } from '../cli.ts';
 import { approvalLine, clusterObject, describeCluster, signatureLine } from '../cluster-text.ts';
 import { CommandError } from '../command-error.ts';
-import { requireDigest } from '../digest-check.ts';
+import { isShort, requireDigest } from '../digest-check.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { exists, pathFrom, replaceFile } from '../files.ts';
 import { remarkIfSuperseded } from '../member-here.ts';
@@ -59,7 +59,11 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
   const already =
     (!signs || verifySignatures(definition).signed.includes(name)) &&
     (!approves || verifyApprovals(before, definition).approved.includes(name));
-  if (!already && options.digest === undefined) await compareDigest(terminal, definition);
+  const compared = already ? undefined : (options.digest ?? (await compareDigest(terminal, definition)));
+  if (compared !== undefined && isShort(compared))
+    terminal.warn(
+      'the author of this file could have made another with the same short digest: compare the whole digest with the others',
+    );
   if (approves) await noteApproval(keyPath, before, definition, options.instead === true);
   const signed = already ? definition : sign(definition, identity, signs, approves ? before : undefined);
   if (!already || out !== path) await replaceFile(out, serializeClusterDefinition(signed));
@@ -101,11 +105,12 @@ async function compareCard(terminal: Terminal, path: string, definition: Cluster
   if (here !== own) terminal.warn(`you are reached at ${here} by this file, and at ${own} by ${path}`);
 }
 
-/** Asks for the digest, which must come from another member: the file may have been changed in transit. */
-async function compareDigest(terminal: Terminal, definition: ClusterDefinition): Promise<void> {
+/** Asks for the digest, which must come from another member: the file may have been changed in transit. Returns the answer. */
+async function compareDigest(terminal: Terminal, definition: ClusterDefinition): Promise<string | undefined> {
   const heard = await terminal.ask('digest that another member read out to you (Enter if none did): ');
   if (heard === '') terminal.warn('not compared: this file may be another one than the others have');
   else requireDigest(definition, heard);
+  return heard || undefined;
 }
 
 function sign(

@@ -26,7 +26,7 @@ const PATIENCE_MS = 3_000;
 export interface AdmissionOptions {
   /** `host:port` of any member, as in the definition. It need not be trusted. */
   readonly member: string;
-  /** The whole digest of the proposal. With `lost`, the digest of the definition in force, which may be the short one. */
+  /** The whole digest of the proposal. With `lost`, that of the definition in force. */
   readonly digest: string;
   /** The key of the new member; a new one for a lost member. */
   readonly identity: Identity;
@@ -131,16 +131,7 @@ class AdmissionClient {
     this.#options = options;
     this.#digest = plainDigest(options.digest);
     this.#isLost = (options.lost ?? false) !== false;
-    // A short digest is unsafe here: the proposer could craft a second definition with the same one, in which it
-    // controls all other members.
-    if (!this.#isLost && isShortDigest(options.digest))
-      throw new QuorumcastError(
-        'ERR_USAGE',
-        'a new member needs the whole digest of its proposal, not the short one',
-        {
-          hint: 'ask a member for the 64 digits that its `quorumcast cluster proposals` shows',
-        },
-      );
+    requireWholeDigest(options.digest);
   }
 
   question(): Uint8Array {
@@ -203,6 +194,17 @@ class AdmissionClient {
       throw lie(this.#options.member, visible(error.message.slice(0, 200)));
     }
   }
+}
+
+/**
+ * A short digest is unsafe for joining: the author of the definition could craft a second one with the same short
+ * digest, in which it controls all other members.
+ */
+function requireWholeDigest(digest: string): void {
+  if (!isShortDigest(digest)) return;
+  throw new QuorumcastError('ERR_USAGE', 'joining needs the whole digest, not the short one', {
+    hint: 'ask a member for the 64 digits that its `quorumcast cluster proposals` shows',
+  });
 }
 
 function lie(member: string, why: string): QuorumcastError {
