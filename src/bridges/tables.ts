@@ -1,5 +1,5 @@
 // The tables of the schema quorumcast, and the positions that say what they hold: docs/postgres.md.
-import type { FeedCluster, FeedHead } from '../api/index.ts';
+import type { FeedCluster, FeedHead, RecoveryMark } from '../api/index.ts';
 import { QuorumcastError, visible } from '../base/index.ts';
 import type { Bridge, BridgeEvent } from './bridge.ts';
 import type { Sql } from './database.ts';
@@ -225,10 +225,20 @@ function isSameCluster(one: FeedCluster, other: FeedCluster): boolean {
   return late.epoch > early.epoch + 1 || late.previous === early.digest;
 }
 
+/**
+ * Whether a recovery is known not to be in the past of this cluster. One from an old backup uses the numbers of lost epochs again, so
+ * its id is compared with the two digests that the cluster names.
+ */
+function isAfter({ epoch, id }: RecoveryMark, cluster: FeedCluster): boolean {
+  if (epoch > cluster.epoch) return true;
+  const digest = [cluster.digest, cluster.previous][cluster.epoch - epoch];
+  return digest !== undefined && !digest.startsWith(id);
+}
+
 /** The last index that a recovery has kept, if the position is of the time before it and lies beyond that. */
 export function keptBefore({ index, cluster }: Position, { recoveries = [] }: FeedHead): number | undefined {
   const kept = Math.min(
-    ...recoveries.filter(({ epoch }) => epoch > cluster.epoch).map((recovery) => recovery.index),
+    ...recoveries.filter((recovery) => isAfter(recovery, cluster)).map((recovery) => recovery.index),
   );
   return kept < index ? kept : undefined;
 }
@@ -247,8 +257,8 @@ export function requireContinuation(
   requireCluster(position.cluster, cluster);
   // A member begins an epoch only with the whole order of the earlier ones.
   const isLater = cluster.epoch >= position.cluster.epoch && cluster.digest !== position.cluster.digest;
-  const isLost = head.ordered && length < index && isLater;
   const kept = keptBefore(position, head);
+  const isLost = head.ordered && length < index && (isLater || kept !== undefined);
   if (isLost || head.matches === false || kept !== undefined) {
     const difference = isLost
       ? `the cluster's order ends at ${length}`

@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { Prng } from '../../src/base/index.ts';
 import { Member } from '../../src/bridges/member.ts';
+import { requireContinuation } from '../../src/bridges/tables.ts';
 import { nativeHashBytes } from '../../src/node/platform/sha256.ts';
 import { HttpProblem } from '../../src/node/server/http/problem.ts';
 import { ChangeFeed } from '../../src/replica/change-feed.ts';
@@ -103,4 +104,18 @@ test.each([
   const { code, stdout, stderr } = await quorumcast(args);
   expect(code).toBe(64);
   expect(stdout + stderr).not.toContain('hunter2');
+});
+
+test('a position tells a recovery that went back two epochs from a member that is behind', () => {
+  const [lost, recovered] = ['a'.repeat(64), 'b'.repeat(64)];
+  const cluster = { name: 'c', origin: 'o', epoch: 2, digest: recovered };
+  const recoveries = [{ epoch: 2, index: 5, id: recovered.slice(0, 8) }];
+  const head = { cluster, member: 'p0', ordered: true, length: 6, recoveries };
+  const check = (index, previous) => () => {
+    const third = { ...cluster, epoch: 3, digest: 'c'.repeat(64), previous };
+    requireContinuation({ name: 'messages', index, cluster: third }, head);
+  };
+  expect(check(9, lost)).toThrow('ends at 6: a recovery has kept the order up to index 5');
+  expect(check(9, recovered)).toThrow('behind the database');
+  expect(check(5, lost)).not.toThrow();
 });
