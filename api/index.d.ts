@@ -228,6 +228,7 @@ interface RecordedOptions {
 interface ProposalView {
     readonly digest: string;
     readonly shortDigest: string;
+    readonly isShortDigestAmbiguous?: boolean;
     readonly epoch: number;
     readonly state: 'open' | 'won' | 'switching';
     readonly proposers: readonly string[];

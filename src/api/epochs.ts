@@ -75,6 +75,8 @@ export interface ProposalView {
   readonly digest: string;
   /** Short form for people. */
   readonly shortDigest: string;
+  /** Present if this node may have shown another proposal with the same short digest. A vote then needs the whole one. */
+  readonly isShortDigestAmbiguous?: boolean;
   readonly epoch: number;
   /** `won`: nodes are approving it. `switching`: the change has begun. */
   readonly state: 'open' | 'won' | 'switching';

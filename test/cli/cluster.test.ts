@@ -174,6 +174,7 @@ describe('cluster sign, merge and verify', () => {
     expect(right.stderr).toContain('digest that another member read out to you');
     expect(right.stdout).toContain(`acme signed  digest ${digest}  signed 1/4`);
     expect(right.stderr).toContain('another with the same short digest');
+    expect(right.stderr).not.toContain('warning');
     expect((await sign('\n', '-o', 'heard-2.json')).stderr).toContain('warning  not compared');
     // Who gives it on the command line is not asked, nor is a program.
     expect((await sign('', '--digest', heard)).stderr).not.toContain('read out');

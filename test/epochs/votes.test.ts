@@ -6,7 +6,7 @@ import { nextCluster, noteApproval, noteVote, signBallot } from '../../src/node/
 import { Identity } from '../../src/node/membership/identity/index.ts';
 import { Claims } from '../../src/node/reconfiguration/votes/claims.ts';
 import { FairRate } from '../../src/node/reconfiguration/votes/fair-rate.ts';
-import { proposalNamed } from '../../src/node/reconfiguration/votes/short-digests.ts';
+import { proposalNamed, ShownDigests } from '../../src/node/reconfiguration/votes/short-digests.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { VirtualEpochs } from './virtual-kit.ts';
 import { elect, inForce, knock, propose, shown, vote } from './votes-kit.ts';
@@ -58,7 +58,7 @@ describe('votes', () => {
     await inForce(cluster, cluster.names, digest);
   });
 
-  it('take a short digest only for a withdrawal', async () => {
+  it('take a short digest only where no twin can hide behind it', async () => {
     const cluster = new VirtualEpochs(4);
     await cluster.run();
     const usage = { code: 'ERR_USAGE', message: expect.stringContaining('whole digest') };
@@ -70,17 +70,23 @@ describe('votes', () => {
     await expect(knocked).rejects.toMatchObject(usage);
 
     const limits = await cluster.settle(cluster.node('p0').propose(windowOf(64)));
-    await expect(voteAt('p1', limits.shortDigest)).rejects.toMatchObject(usage);
     const lost = { digest: cluster.cluster.shortDigest, identity: cluster.key('p3'), lost: true };
     await expect(knock(cluster, 'p0', lost)).rejects.toMatchObject(usage);
-    await voteAt('p1', limits.digest);
+    await voteAt('p1', limits.shortDigest);
     expect(shown(cluster, 'p1', limits.digest).votes).toEqual(['p0', 'p1']);
 
     // A real twin takes 2³⁰ hashes, so this one is made up.
     const twin = { ...limits, digest: limits.digest.slice(0, 15).padEnd(64, 'f') };
-    expect(() => proposalNamed(limits.shortDigest, [twin, limits], 'withdraw')).toThrow('whole digest');
+    expect(() => proposalNamed(limits.shortDigest, [twin, limits], 'vote')).toThrow('whole digest');
     expect(proposalNamed(limits.digest, [twin, limits], 'vote')).toBe(limits);
-    expect(proposalNamed(limits.shortDigest, [limits], 'withdraw')).toBe(limits);
+    const swapped = { ...twin, isShortDigestAmbiguous: true };
+    expect(() => proposalNamed(limits.shortDigest, [swapped], 'vote')).toThrow('whole digest');
+    const memory = new ShownDigests();
+    memory.add(limits);
+    expect(memory.isUnique(limits)).toBe(true);
+    memory.add(twin);
+    memory.add(limits);
+    expect([memory.isUnique(limits), memory.isUnique(twin)]).toEqual([false, false]);
   });
 
   it('let a lost member return although strangers claim its place at every member', async () => {

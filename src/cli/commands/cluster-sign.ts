@@ -61,8 +61,8 @@ export async function run(cli: Cli, args: readonly string[], options: ClusterSig
     (!approves || verifyApprovals(before, definition).approved.includes(name));
   const compared = already ? undefined : (options.digest ?? (await compareDigest(terminal, definition)));
   if (compared !== undefined && isShort(compared))
-    terminal.warn(
-      'the author of this file could have made another with the same short digest: compare the whole digest with the others',
+    terminal.talk(
+      'unless you trust who made this file, compare the whole digest too: its author could make another with the same short digest',
     );
   if (approves) await noteApproval(keyPath, before, definition, options.instead === true);
   const signed = already ? definition : sign(definition, identity, signs, approves ? before : undefined);

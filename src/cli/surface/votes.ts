@@ -33,7 +33,7 @@ export function voteCommands(group: Command, lazily: LoadCommand): void {
     .command('vote')
     .summary('vote for a proposal')
     .description('Votes for a proposal at your node. You may vote for several: only one of them can win.')
-    .argument('<digest>', 'the whole one of the proposal')
+    .argument('<digest>', 'of the proposal; the whole one if it brings a new key')
     .option('--withdraw', 'take the vote back, and the proposal if it is yours');
   ballotOptions(vote)
     .addHelpText('after', `\nWith --json: {"event":"voted"|"withdrawn",${PROPOSAL}}`)

@@ -27,6 +27,7 @@ import {
   VOTES_FILE,
   writeSavedVotes,
 } from './saved-votes.ts';
+import { ShownDigests } from './short-digests.ts';
 import {
   decodeStance,
   encodeStance,
@@ -101,6 +102,7 @@ export class Voting {
   /** The latest stance of each member by name, including this member's own. */
   readonly #stances = new Map<string, Stance>();
   readonly #peers = new Map<string, { readonly rate: TokenBucket; lines: number }>();
+  readonly #shown = new ShownDigests();
   readonly #stopPolling: Cancel;
   #saved: SavedVotes;
   #savedMs = 0;
@@ -227,10 +229,14 @@ export class Voting {
 
   view(): ProposalsView {
     const { epoch, committee } = this.cluster;
-    const proposals = this.tallies
+    const views = this.tallies
       .filter(({ definition }) => this.rivalOf(definition) === undefined)
       .map((tally) => this.viewOf(tally))
       .sort((a, b) => b.votes.length - a.votes.length || (a.digest < b.digest ? -1 : 1));
+    for (const proposal of views) this.#shown.add(proposal);
+    const proposals = views.map((one) =>
+      this.#shown.isUnique(one) ? one : { ...one, isShortDigestAmbiguous: true },
+    );
     const { serial } = this.#saved;
     return { epoch, digest: this.#epoch, votesNeeded: committee.quorums.approve, serial, proposals };
   }

@@ -484,6 +484,9 @@ export const SCHEMAS = {
       v.object({
         digest,
         shortDigest: v.string(),
+        isShortDigestAmbiguous: v.exactOptional(
+          v.pipe(v.boolean(), v.description('present if another proposal may have had this short digest')),
+        ),
         epoch: count,
         state: v.picklist(['open', 'won', 'switching']),
         proposers: v.array(v.string()),
