@@ -35,8 +35,8 @@ function compile(typescript) {
   const compiled = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' });
   if (!existsSync(dist)) return compiled.status ?? 1;
   for (const path of readdirSync(dist, { recursive: true, encoding: 'utf8' })) {
-    // Pages have no source of their name.
-    if (!/\.(d\.ts|js)$/.test(path) || /^\.?web\b/.test(path)) continue;
+    // Pages and the bundled command have no source of their name.
+    if (!/\.(d\.ts|js)$/.test(path) || /^(command|\.?web)\b/.test(path)) continue;
     const source = join(root, 'src', path.replace(/\.(d\.ts|js)$/, '.ts'));
     if (!existsSync(source)) rmSync(join(dist, path));
   }
@@ -53,9 +53,6 @@ function finish() {
     emit(target.require.default, `module.exports = require('${entry}');\n`);
     emit(target.require.types, `// @ts-ignore: require() loads modules\nexport * from '${entry}';\n`);
   }
-  for (const program of Object.values(manifest.bin)) {
-    if (existsSync(join(root, program))) chmodSync(join(root, program), 0o755);
-  }
 }
 
 /** Leaves alone what is right already: tests run beside each other. @param {string} path @param {string} text */
@@ -70,6 +67,10 @@ if (typescript !== undefined) {
   if (process.exitCode === 0) {
     await (await import('./build-web.mjs')).buildWeb();
     await (await import('./build-prom-client.mjs')).buildPromClient();
+    await (await import('./build-command.mjs')).buildCommand();
+    // Links that earlier installations have made lead to the command as the compiler wrote it.
+    for (const program of [manifest.bin.quorumcast, 'dist/cli/main.js'])
+      chmodSync(join(root, program), 0o755);
   }
 } else if (existsSync(join(root, manifest.main))) {
   console.error(

@@ -21,7 +21,7 @@ async function listen(server, port) {
 
 /** Copies the state into PostgreSQL. The sink is a process of the member's operator. @param {string} database @param {string} member */
 function startSink(database, member) {
-  const program = fileURLToPath(new URL('cli/main.js', import.meta.resolve('quorumcast')));
+  const program = fileURLToPath(new URL('command/main.js', import.meta.resolve('quorumcast')));
   const args = [program, 'sink', 'postgres', database, '--machine', 'ledger', '--http', member];
   return spawn(process.execPath, args, { stdio: 'inherit' }).on('exit', (code) => {
     if (code)

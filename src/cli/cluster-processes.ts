@@ -45,9 +45,7 @@ const STOP_MS = 8_000;
 /** Number of bytes read from the end of a log. */
 const LOG_TAIL_BYTES = 4_096;
 /** Tests run this file from source, but processes always run the built program. */
-const MAIN = fileURLToPath(
-  new URL(import.meta.url.endsWith('.ts') ? '../../dist/cli/main.js' : './main.js', import.meta.url),
-);
+const MAIN = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
 
 /** One process of one member. It ends when this process does. */
 export class MemberProcess {

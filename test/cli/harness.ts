@@ -8,7 +8,7 @@ export { temporaryFolder } from '../kit/folder.ts';
 export { until } from '../kit/until.ts';
 
 /** The built command line. */
-export const MAIN = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+export const MAIN = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
 
 /** What a command did. */
 export interface Result {

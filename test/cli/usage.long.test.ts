@@ -8,7 +8,7 @@ import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../src/codec/index.ts';
 import { jsonLines, quorumcast, spawned, temporaryFolder } from './harness.ts';
 
 const dir = temporaryFolder();
-const MAIN = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+const MAIN = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
 
 describe('the program itself', () => {
   test('without arguments it prints the three likeliest next commands', async () => {

@@ -61,7 +61,7 @@ mount --bind "$node" usr/local/bin/node
 mount --bind "$package/dist" usr/local/lib/quorumcast/dist
 mount --bind "$package/node_modules" usr/local/lib/quorumcast/node_modules
 cp "$package/package.json" usr/local/lib/quorumcast
-ln -s ../lib/quorumcast/dist/cli/main.js usr/local/bin/quorumcast
+ln -s ../lib/quorumcast/dist/command/main.js usr/local/bin/quorumcast
 while [ "$1" != -- ]; do
   mkdir -p "$root$2"
   mount --bind "$1" "$root$2"

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { compare } from './orders.mjs';
 
 /** The command line of this checkout. */
-export const PROGRAM = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+export const PROGRAM = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
 /** Between two messages of one member. */
 const LOAD_MS = 10;
 const POLL_MS = 50;

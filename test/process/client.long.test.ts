@@ -43,7 +43,7 @@ describe('send', () => {
   });
 
   test('in a shell loop that reads a list does not consume the list', async () => {
-    const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+    const main = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
     const text = 'first\n\n-\n-x marks\nlast\n';
     const loop = `while read -r line; do "$0" "$1" send -q -w accepted -- "$line"; done`;
     const shell = spawn('sh', ['-c', loop, process.execPath, main], {
@@ -232,7 +232,7 @@ describe('tail', () => {
       'p3 has them',
       async () => (await to('p3', 'tail', '-n', '12', '--sender', 'p1', '--raw')).bytes.length > 1_080_000,
     );
-    const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+    const main = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
     const tail = spawn(process.execPath, [main, 'tail', '--no-follow', '--raw', '--http', http('p3')]);
     let stderr = '';
     tail.stderr.on('data', (chunk: Buffer) => {
@@ -253,7 +253,7 @@ describe('tail', () => {
   });
 
   test('ends without an error when its output is closed', async () => {
-    const main = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+    const main = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
     const tail = spawn(process.execPath, [main, 'tail', '--no-follow', '--raw', '--http', http('p0')]);
     let stderr = '';
     tail.stderr.on('data', (chunk: Buffer) => {

@@ -7,7 +7,7 @@ import { afterAll, expect, test } from 'vitest';
 import { MemberHandle } from '../../dist/cli/demo/members.js';
 import { makeClusterFolder } from '../../src/cli/cluster-folder.ts';
 
-const MAIN = new URL('../../dist/cli/main.js', import.meta.url).pathname;
+const MAIN = new URL('../../dist/command/main.js', import.meta.url).pathname;
 const folder = mkdtempSync(join(tmpdir(), 'quorumcast-demo-test-'));
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -240,7 +240,7 @@ test('Containerfile: the copied files are enough to build the program, and conta
   symlinkSync(join(ROOT, 'node_modules'), join(image, 'node_modules'));
   const built = spawnSync('npm', ['run', '--silent', 'prepare'], { cwd: image, encoding: 'utf8' });
   expect(`${built.stdout}${built.stderr}`).toBe('');
-  const told = spawnSync(join(image, 'dist/cli/main.js'), ['version'], { encoding: 'utf8' });
+  const told = spawnSync(join(image, 'dist/command/main.js'), ['version'], { encoding: 'utf8' });
   expect(told.stdout).toContain(`quorumcast ${VERSION} `);
   for (const kept of ['examples/demo.txt', 'package.json', 'LICENSE'])
     expect(existsSync(join(image, kept))).toBe(true);

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished } from 'vitest';
 import { freePorts } from '../epochs/kit.ts';
 
-const MAIN = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
+const MAIN = fileURLToPath(new URL('../../dist/command/main.js', import.meta.url));
 const DEADLINE_MS = 60_000;
 
 /** A delivery, as it comes over HTTP. */

@@ -9,7 +9,7 @@ import type { MemberMethods } from './member-process.ts';
 import type { Command, MemberEvent, MemberSetup, Reply } from './protocol.ts';
 
 /** Members always run the built program. */
-const SCRIPT = fileURLToPath(new URL('../../../dist/cli/demo/member-process.js', import.meta.url));
+const SCRIPT = fileURLToPath(new URL('../../../dist/command/demo-member.js', import.meta.url));
 /** How long a member may take to stop. */
 const STOP_MS = 3_000;
 /** The wait for readiness has this id among the calls. */

@@ -12,8 +12,8 @@ export type SimulatorModule = typeof import('../../simulator/index.ts');
 /** Always copies the built program, even if this file runs from source. */
 const BUILT = fileURLToPath(new URL('../../../dist/', import.meta.url));
 
-/** Whole nodes use all folders except this one. */
-const REST: readonly string[] = ['cli', 'web'];
+/** Whole nodes use all folders except these. */
+const REST: readonly string[] = ['cli', 'command', 'web'];
 /** The simulator does without these too. */
 const SHELL: readonly string[] = [...REST, 'node', 'virtual'];
 
