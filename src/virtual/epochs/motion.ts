@@ -47,9 +47,11 @@ export class Motion {
   #isKnocking = false;
 
   constructor(options: MotionOptions) {
-    const { present, changes, newcomer } = options;
+    const { present, changes, newcomer, isLost } = options;
     this.options = options;
-    this.#changes = { ...changes, cards: newcomer === undefined ? [] : [cardOf(newcomer)] };
+    // The list is given, so that the digest is known before anybody proposes. The request of a lost member has none.
+    const named = isLost === true ? {} : { machines: ['state'] };
+    this.#changes = { ...changes, ...named, cards: newcomer === undefined ? [] : [cardOf(newcomer)] };
     this.digest = toHex(nextCluster(present, this.#changes).digest);
   }
 
