@@ -134,8 +134,8 @@ async function inCluster(n, times, measure) {
   const cluster = new Cluster();
   await cluster.start(n, times);
   try {
-    // Members learn how long their links take.
-    await cluster.costOf(n, () => cluster.transfer(0));
+    // Members vote for the newest revision of the machine, and learn how long their links take.
+    await cluster.costOf(5 * n, () => cluster.transfer(0));
     return await measure(cluster);
   } finally {
     cluster.stop();
@@ -150,7 +150,7 @@ export async function commandCosts(n) {
   const far = await inCluster(n, FAR, async (cluster) => {
     const one = await cluster.costOf(2 * n, () => cluster.transfer(0));
     const all = () => Promise.all(Array.from({ length: 1_000 }, (_, i) => cluster.transfer(i % n)));
-    return { one, thousand: await cluster.costOf(n, all) };
+    return { one, thousand: await cluster.costOf(2 * n, all) };
   });
   const inARow = await inCluster(n, NEAR, (cluster) =>
     cluster.costOf(IN_A_ROW, () => cluster.transfer(0), 0),
