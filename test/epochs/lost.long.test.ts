@@ -58,9 +58,9 @@ test('a member that lost its disk is given up and returns with a new key; no mes
   rmSync(join(stage.folder, 'p3'), { recursive: true });
 
   // A change that needs everybody waits for it, and says what to do.
+  await until(() => p0.peers().some(({ connected, sinceMs }) => !connected && sinceMs > 100));
   await p0.changeEpoch(moved(stage));
   await until(() => p0.epochs().next?.members.filter(({ ended }) => ended).length === 3);
-  await until(() => p0.epochs().next?.reasons.some((reason) => reason.includes('--give-up')) === true);
   expect(p0.epochs().next?.reasons.at(-1)).toBe(
     'if p3 will not come back: make a file that gives it up, quorumcast cluster next --give-up p3',
   );

@@ -130,6 +130,16 @@ async function caughtUp(crew, missing, moves) {
   }
 }
 
+/** After a short fault on a busy machine the member may not be far enough behind yet, so this asks for up to twenty seconds. */
+async function comesToBeNamed(others, name) {
+  for (let asked = 0; asked < 80; asked += 1) {
+    const reasons = (await Promise.all(others.map(statusOf))).flatMap((status) => status.reasons);
+    if (reasons.some((reason) => reason.includes(name))) return true;
+    await pause(250);
+  }
+  return false;
+}
+
 /** @param {string} name @param {string} dir */
 async function late(name, dir) {
   const crew = await Crew.make(dir, 4, undefined, { disk: 'real' });
@@ -143,8 +153,7 @@ async function late(name, dir) {
     const calm = await watched(others, Math.min(10_000, seconds * 1_000));
     const undo = await CASES[name]?.(crew);
     const during = await watched(others, seconds * 1_000);
-    const reasons = (await Promise.all(others.map(statusOf))).flatMap((status) => status.reasons);
-    const named = reasons.some((reason) => reason.includes(crew.member(LATE).name));
+    const named = await comesToBeNamed(others, crew.member(LATE).name);
     if (!isFar) await Promise.all(others.map((member) => member.rest()));
     // What is under way among the others arrives.
     await pause(500);

@@ -95,7 +95,9 @@ test('a cluster goes on from a backup and a survivor, as the guide says', { time
   await until(async () => (await status()).record?.missing === 0);
   await done('backup backup --timeout 60s', http[3]);
   await done('backup verify backup --cluster recovered.json');
-  const trust = '--cluster recovered.json --epochs backup';
+  // Only the member that started from the source is certain to have the outcomes from before the recovery.
+  await done('backup whole --timeout 60s', http[0]);
+  const trust = '--cluster recovered.json --epochs whole';
   for (const line of [
     `record verify first.receipt ${trust}`,
     `state verify paid.json ${trust}`,
