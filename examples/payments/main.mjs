@@ -13,6 +13,8 @@ import { siteFor } from './site.mjs';
 
 const SQL = `select key->>1 as account, value as balance from quorumcast.state where machine = 'ledger' and key->>0 = 'balance' order by 1`;
 
+const PROGRAM = fileURLToPath(new URL('command/main.js', import.meta.resolve('quorumcast')));
+
 /** @param {import('node:http').Server} server @param {number} port */
 async function listen(server, port) {
   await once(server.listen(port, '127.0.0.1'), 'listening');
@@ -21,8 +23,7 @@ async function listen(server, port) {
 
 /** Copies the state into PostgreSQL. The sink is a process of the member's operator. @param {string} database @param {string} member */
 function startSink(database, member) {
-  const program = fileURLToPath(new URL('command/main.js', import.meta.resolve('quorumcast')));
-  const args = [program, 'sink', 'postgres', database, '--machine', 'ledger', '--http', member];
+  const args = [PROGRAM, 'sink', 'postgres', database, '--machine', 'ledger', '--http', member];
   return spawn(process.execPath, args, { stdio: 'inherit' }).on('exit', (code) => {
     if (code)
       console.error(
@@ -77,7 +78,7 @@ async function main() {
   Pay in a browser   ${page}/
   Pay from Python    python3 ${fileURLToPath(new URL('pay.py', import.meta.url))} ${acme} bakery 5
   Trust this digest  ${digest}
-  Check a receipt    quorumcast verify FILE --cluster ${clusterFile}
+  Check a receipt    node ${PROGRAM} verify FILE --cluster ${clusterFile}
 
 ${sink ? 'The balances are in PostgreSQL:' : 'For the balances in SQL, start this with --postgres postgres://USER@HOST/DATABASE, and ask:'}
 

@@ -35,7 +35,7 @@ export async function startPayments(args: readonly string[] = []) {
     page: printed(/browser +(\S+)/),
     python: printed(/python3 (.*)/).split(' '),
     digest: printed(/digest +(\S+)/),
-    verify: printed(/npx quorumcast (.*)/).split(' '),
+    verify: printed(/node \S+main\.js (.*)/).split(' '),
     sql: printed(/(select .*);/),
     member,
     output,
