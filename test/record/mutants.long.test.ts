@@ -42,9 +42,9 @@ test('the checker finds nothing in the real code', async () => {
 });
 
 test('it finds checkpoints with f+1 signatures', async () => {
-  const { turn } = Cosigning.prototype;
-  vi.spyOn(Cosigning.prototype, 'turn').mockImplementation(function (epoch) {
-    turn.call(this, { ...epoch, quorum: epoch.f + 1 });
+  const { beginEpoch } = Cosigning.prototype;
+  vi.spyOn(Cosigning.prototype, 'beginEpoch').mockImplementation(function (epoch) {
+    beginEpoch.call(this, { ...epoch, quorum: epoch.f + 1 });
   });
   expect(await check()).toMatch(/signed by 2 .* of the 3 members/);
 });
@@ -68,10 +68,10 @@ test('it finds signatures that do not wait for the sync', async () => {
 });
 
 test('it finds members that go on with the keys of a past epoch', async () => {
-  const { turn } = Cosignings.prototype;
+  const { beginEpoch } = Cosignings.prototype;
   const begun = new WeakSet();
-  vi.spyOn(Cosignings.prototype, 'turn').mockImplementation(function (...start) {
-    if (!begun.has(this)) turn.apply(this, start);
+  vi.spyOn(Cosignings.prototype, 'beginEpoch').mockImplementation(function (...start) {
+    if (!begun.has(this)) beginEpoch.apply(this, start);
     begun.add(this);
   });
   expect(await check()).toContain('epoch 1 ends at size 8, and its keys signed 9');
