@@ -1,4 +1,5 @@
-import type { Command, Option } from 'commander';
+import { type Command, Option } from 'commander';
+import { integer } from '../values.ts';
 
 /** Requires an option, but only after all others were parsed, so that a misspelt one is reported as such. */
 export function needed(command: Command, option: Option): Command {
@@ -43,4 +44,10 @@ export function trusting(command: Command): Command {
     )
     .option('--token-file <file>', 'the token for that URL')
     .option('--trust-retired', 'accept what retired keys have signed, also if --epochs cannot confirm it');
+}
+
+/** `--beginning`, for the commands that verify what a state machine has signed. */
+export function beginningOption(): Option {
+  const help = 'the index after which that machine must have begun; default: any';
+  return new Option('--beginning <index>', help).argParser(integer(0, Number.MAX_SAFE_INTEGER));
 }

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import type { LoadCommand } from '../program.ts';
-import { duration, integer } from '../values.ts';
+import { duration } from '../values.ts';
 import { jsonHelp } from './member.ts';
-import { reach, trusting } from './options.ts';
+import { beginningOption, reach, trusting } from './options.ts';
 
 /** `quorumcast verify`. */
 export function verifyCommand(program: Command, lazily: LoadCommand): void {
@@ -18,11 +18,7 @@ export function verifyCommand(program: Command, lazily: LoadCommand): void {
     .option('--payload <file>', 'the message that a receipt should be for')
     .option('--policy <file>', 'for the receipt of a message: trust this policy instead of a definition')
     .option('-m, --machine <name>', 'the machine that it must be of; default: any')
-    .option(
-      '--beginning <index>',
-      'the index after which that machine must have begun; default: any',
-      integer(0, Number.MAX_SAFE_INTEGER),
-    )
+    .addOption(beginningOption())
     .addHelpText(
       'after',
       jsonHelp(

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { LoadCommand } from '../program.ts';
 import { duration, integer } from '../values.ts';
 import { jsonHelp } from './member.ts';
-import { reach, trusting } from './options.ts';
+import { beginningOption, reach, trusting } from './options.ts';
 
 const WORDS =
   'A word is a text, unless it is a number, true, false or null, or begins with a quote or a bracket.';
@@ -85,11 +85,7 @@ export function stateCommands(program: Command, lazily: LoadCommand): void {
     )
     .argument('<file>', 'the proof; - is standard input')
     .option('-m, --machine <name>', 'the machine that it must be of; default: the one that it names')
-    .option(
-      '--beginning <index>',
-      'the index after which that machine must have begun; default: any',
-      integer(0, Number.MAX_SAFE_INTEGER),
-    )
+    .addOption(beginningOption())
     .addHelpText(
       'after',
       jsonHelp(
