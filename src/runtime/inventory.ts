@@ -2,7 +2,7 @@ import { decodeUtf8, encodeUtf8 } from '../base/index.ts';
 import type { Channel, Channels } from './channels.ts';
 
 const FORMAT = 1;
-/** Two lists of this length fit into one message. A member with longer ones says nothing, which never lets a machine begin. */
+/** Two lists of this length fit into one message. A member with longer ones sends no update. */
 const NAMES_MAX = 512;
 
 /** The state machines of one member, by name. */
