@@ -2,21 +2,23 @@
 // and the processor time that one member spends on it once the program is warm, without sockets and disks. Inputs are mixed, nobody is faulty.
 // Run by hand: npm run bench:agreement -- [--coin dealt] [--quick] [--json]
 import { parseArgs } from 'node:util';
-import { BinaryAgreement } from '../dist/agreement/index.js';
-import { Prng } from '../dist/base/index.js';
-import { BlsCoin, blsDeal } from '../dist/bls/index.js';
+import { BinaryAgreement } from '../dist/agreement/mmr/binary-agreement.js';
+import { Prng } from '../dist/base/prng.js';
+import { BlsCoin } from '../dist/bls/bls-coin.js';
+import { blsDeal } from '../dist/bls/curve.js';
 import { table } from '../dist/cli/terminal.js';
-import { DealtCoin, dealCoins } from '../dist/coin/index.js';
-import { Committee, faultyMax } from '../dist/committee/index.js';
-import { asDigest } from '../dist/crypto/index.js';
-import { nativeSha256 } from '../dist/node/index.js';
+import { DealtCoin, dealCoins } from '../dist/coin/dealt.js';
+import { Committee } from '../dist/committee/committee.js';
+import { faultyMax } from '../dist/committee/quorum.js';
+import { asDigest } from '../dist/crypto/digest.js';
+import { nativeSha256 } from '../dist/node/platform/sha256.js';
 import { PredictableCoin } from '../dist/testing/index.js';
 import { machine, machineLine } from './machine.mjs';
 
-/** @import { AgreementMessage } from '../dist/codec/index.js' */
-/** @import { Coin } from '../dist/coin/index.js' */
-/** @import { NodeId } from '../dist/committee/index.js' */
-/** @typedef {import('../dist/protocol/index.js').Effects<AgreementMessage, import('../dist/agreement/index.js').Decision>} Effects */
+/** @import { AgreementMessage } from '../dist/codec/agreement-message.js' */
+/** @import { Coin } from '../dist/coin/coin.js' */
+/** @import { NodeId } from '../dist/committee/committee.js' */
+/** @typedef {import('../dist/protocol/protocol.js').Effects<AgreementMessage, import('../dist/agreement/output.js').Decision>} Effects */
 
 const { values: flags } = parseArgs({
   options: { coin: { type: 'string' }, quick: { type: 'boolean' }, json: { type: 'boolean' } },

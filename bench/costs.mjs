@@ -1,8 +1,12 @@
 // What commands cost, counted at whole nodes in virtual time, so the same on every machine. npm run bench:costs
 import { setImmediate as settled } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { Prng } from '../dist/base/index.js';
-import { Identity, initCluster, makeCard, replicate, signCluster } from '../dist/node/index.js';
+import { Prng } from '../dist/base/prng.js';
+import { initCluster } from '../dist/node/membership/cluster/init.js';
+import { signCluster } from '../dist/node/membership/cluster/signatures.js';
+import { makeCard } from '../dist/node/membership/identity/card.js';
+import { Identity } from '../dist/node/membership/identity/identity.js';
+import { replicate } from '../dist/node/replicate/index.js';
 import { VirtualNetwork } from '../dist/virtual/network.js';
 import { VirtualServer } from '../dist/virtual/server.js';
 

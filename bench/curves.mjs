@@ -1,13 +1,17 @@
 // What one broadcast costs as committees grow: messages, bytes and processor time of whole members, with their frames,
 // digests and signatures, without sockets and disks. The counts are the same on every machine. Shown by
 // npm run bench:core -- --curves
-import { FRAME_HEADER_BYTES, FrameCursor } from '../dist/codec/index.js';
-import { Committee, faultyMax, LIMITS_DEFAULT } from '../dist/committee/index.js';
-import { PayloadHasher } from '../dist/crypto/index.js';
-import { generateIdentity, nativeSha256 } from '../dist/node/index.js';
+import { FRAME_HEADER_BYTES } from '../dist/codec/frame.js';
+import { FrameCursor } from '../dist/codec/frame-cursor.js';
+import { Committee } from '../dist/committee/committee.js';
+import { LIMITS_DEFAULT } from '../dist/committee/limits.js';
+import { faultyMax } from '../dist/committee/quorum.js';
+import { PayloadHasher } from '../dist/crypto/digest.js';
+import { generateIdentity } from '../dist/node/membership/identity/identity.js';
+import { nativeSha256 } from '../dist/node/platform/sha256.js';
 import { Host } from '../dist/simulator/index.js';
 
-/** @import { NodeId } from '../dist/committee/index.js' */
+/** @import { NodeId } from '../dist/committee/committee.js' */
 /** @import { Turn } from '../dist/simulator/index.js' */
 /** @typedef {{ from: NodeId, frames: Uint8Array }} Letter */
 /**

@@ -3,16 +3,19 @@
 // [--json]; --write puts the table into docs/performance.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { rulesOf } from '../dist/broadcast/index.js';
-import { encodeBatch, FramePacker } from '../dist/codec/index.js';
-import { Committee, faultyMax, LIMITS_DEFAULT } from '../dist/committee/index.js';
-import { PayloadHasher } from '../dist/crypto/index.js';
-import { nativeSha256 } from '../dist/node/index.js';
+import { rulesOf } from '../dist/broadcast/rules.js';
+import { encodeBatch } from '../dist/codec/batch.js';
+import { FramePacker } from '../dist/codec/message-codec.js';
+import { Committee } from '../dist/committee/committee.js';
+import { LIMITS_DEFAULT } from '../dist/committee/limits.js';
+import { faultyMax } from '../dist/committee/quorum.js';
+import { PayloadHasher } from '../dist/crypto/digest.js';
+import { nativeSha256 } from '../dist/node/platform/sha256.js';
 import { Host } from '../dist/simulator/index.js';
 import { orderedTimes } from './ordered-delays.mjs';
 
-/** @import { CodedMessage } from '../dist/codec/index.js' */
-/** @import { NodeId } from '../dist/committee/index.js' */
+/** @import { CodedMessage } from '../dist/codec/message.js' */
+/** @import { NodeId } from '../dist/committee/committee.js' */
 /** @import { Turn } from '../dist/simulator/index.js' */
 /** @typedef {'early' | 'classic'} Form */
 /** @typedef {'nobody' | 'silent' | 'sender'} Faulty */

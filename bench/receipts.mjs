@@ -3,9 +3,11 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { nativeSha256 as sha256, nativeTextHash as textHash } from '../dist/node/platform/sha256.js';
-import { DISK, DiskFolder } from '../dist/node/storage/index.js';
-import { encodeEntry, leafHash, verifyInclusion } from '../dist/proof/index.js';
-import { MerkleLog } from '../dist/record/index.js';
+import { DISK } from '../dist/node/storage/disk.js';
+import { DiskFolder } from '../dist/node/storage/disk-folder.js';
+import { encodeEntry } from '../dist/proof/entry.js';
+import { leafHash, verifyInclusion } from '../dist/proof/tree.js';
+import { MerkleLog } from '../dist/record/merkle-log.js';
 
 const PROOFS = 2_000;
 /** A prime, so that consecutive proofs are far apart and no cache has their entries. */

@@ -3,15 +3,22 @@
 // npm run build && node bench/uplink.mjs [--write]; --write puts the table into docs/protocols/coded.md.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { Coded, codingOf, rulesOf } from '../dist/broadcast/index.js';
-import { encodedBytes, FRAME_HEADER_BYTES } from '../dist/codec/index.js';
-import { Committee, faultyMax } from '../dist/committee/index.js';
-import { ErasureCode, fastProduct, PayloadHasher, portableProduct } from '../dist/crypto/index.js';
-import { nativeSha256 } from '../dist/node/index.js';
+import { codingOf } from '../dist/broadcast/code-word.js';
+import { Coded } from '../dist/broadcast/coded.js';
+import { rulesOf } from '../dist/broadcast/rules.js';
+import { FRAME_HEADER_BYTES } from '../dist/codec/frame.js';
+import { encodedBytes } from '../dist/codec/message-codec.js';
+import { Committee } from '../dist/committee/committee.js';
+import { faultyMax } from '../dist/committee/quorum.js';
+import { PayloadHasher } from '../dist/crypto/digest.js';
+import { ErasureCode } from '../dist/crypto/erasure/code.js';
+import { fastProduct } from '../dist/crypto/erasure/kernel.js';
+import { portableProduct } from '../dist/crypto/erasure/portable.js';
+import { nativeSha256 } from '../dist/node/platform/sha256.js';
 
-/** @import { CodedMessage } from '../dist/codec/index.js' */
-/** @import { NodeId } from '../dist/committee/index.js' */
-/** @import { WebAssemblyLike } from '../dist/crypto/index.js' */
+/** @import { CodedMessage } from '../dist/codec/message.js' */
+/** @import { NodeId } from '../dist/committee/committee.js' */
+/** @import { WebAssemblyLike } from '../dist/crypto/erasure/kernel.js' */
 
 const BYTES = 65_536;
 const MEMBERS = [4, 7, 16, 31, 100];

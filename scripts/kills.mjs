@@ -45,8 +45,8 @@ for (const mutant of MUTANTS) {
   }
 }
 if (only.length === 0) {
-  const text = `import type { CampaignName } from '../campaign/index.ts';
-import type { PropertyName } from '../checker/index.ts';
+  const text = `import type { CampaignName } from '../campaign/campaign.ts';
+import type { PropertyName } from '../checker/checker.ts';
 
 /** A run that tells a mutant from the correct code, and how. */
 export interface Kill {

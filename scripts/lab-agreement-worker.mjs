@@ -1,9 +1,10 @@
 // A thread of the campaigns of agreement: takes pieces, and answers each with its tally.
 import { parentPort } from 'node:worker_threads';
-import { BinaryAgreement } from '../dist/agreement/index.js';
-import { Committee, faultyMax } from '../dist/committee/index.js';
-import { asDigest } from '../dist/crypto/index.js';
-import { measureLockstep, modelled } from '../dist/simulator/agreement/index.js';
+import { BinaryAgreement } from '../dist/agreement/mmr/binary-agreement.js';
+import { Committee } from '../dist/committee/committee.js';
+import { faultyMax } from '../dist/committee/quorum.js';
+import { asDigest } from '../dist/crypto/digest.js';
+import { measureLockstep, modelled } from '../dist/simulator/agreement/lockstep.js';
 import { drawAgreement, drawTrial, runAgreement, runTrial } from '../dist/simulator/index.js';
 import { PredictableCoin } from '../dist/testing/index.js';
 import { AGREEMENT_SUBJECTS } from './agreement-subjects.mjs';

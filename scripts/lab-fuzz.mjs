@@ -3,25 +3,18 @@
 // A worker of `lab.mjs`; by hand: node scripts/lab-fuzz.mjs [inputs] [seed]
 import { readFileSync } from 'node:fs';
 import { isMainThread, parentPort, workerData } from 'node:worker_threads';
-import { decodeBracha87 } from '../dist/agreement/index.js';
-import { bytesEqual, fromHex, Prng, toHex } from '../dist/base/index.js';
-import {
-  decodeAgreementFrame,
-  decodeBatch,
-  decodeHandshake,
-  decodeMessages,
-  encodeAgreementFrames,
-  encodeBatch,
-  encodeEnd,
-  encodeHandshake,
-  FRAME_HEADER_BYTES,
-  FramePacker,
-  groupSealBytes,
-  sealOf,
-  successorOf,
-  writeGroupSeal,
-} from '../dist/codec/index.js';
-import { Committee, LIMITS_DEFAULT } from '../dist/committee/index.js';
+import { decodeBracha87 } from '../dist/agreement/bracha87/codec.js';
+import { bytesEqual, fromHex, toHex } from '../dist/base/bytes.js';
+import { Prng } from '../dist/base/prng.js';
+import { decodeAgreementFrame, encodeAgreementFrames } from '../dist/codec/agreement-frame.js';
+import { decodeBatch, encodeBatch, groupSealBytes, sealOf, writeGroupSeal } from '../dist/codec/batch.js';
+import { encodeEnd, successorOf } from '../dist/codec/end.js';
+import { FRAME_HEADER_BYTES } from '../dist/codec/frame.js';
+import { decodeMessages } from '../dist/codec/frame-cursor.js';
+import { decodeHandshake, encodeHandshake } from '../dist/codec/handshake.js';
+import { FramePacker } from '../dist/codec/message-codec.js';
+import { Committee } from '../dist/committee/committee.js';
+import { LIMITS_DEFAULT } from '../dist/committee/limits.js';
 import { decodeBody, recordBytes, writeBody } from '../dist/node/storage/record.js';
 
 /** @typedef {{ name: string, corpus: readonly Uint8Array[], read: (bytes: Uint8Array) => Uint8Array | undefined }} Reader */

@@ -7,9 +7,10 @@ import { exploreInThread } from '../dist/cli/sim/explore.js';
 import { SIMULATOR_URL, sweep } from '../dist/cli/sim/sweep.js';
 import { RECORDED_EVERY } from '../dist/cli/sim/worker.js';
 import { table } from '../dist/cli/terminal.js';
-import { nativeSha256 } from '../dist/node/index.js';
+import { nativeSha256 } from '../dist/node/platform/sha256.js';
 import * as simulator from '../dist/simulator/index.js';
-import { LEDGER_PATHS, runLedger, runNodes } from '../dist/virtual/index.js';
+import { LEDGER_PATHS, runLedger } from '../dist/virtual/ledger/run.js';
+import { runNodes } from '../dist/virtual/run.js';
 import { findKill } from './kill-search.mjs';
 
 const { CAMPAIGNS, countedExplorations, EXPLORATIONS, KILLS, MUTANTS, RARE_PATHS, runScenario, scenario } =

@@ -1,22 +1,21 @@
-export { QuorumcastError, UsageError } from './base/index.ts';
-export {
-  type CallOptions,
-  type Client,
-  ClientError,
-  type ClientKey,
-  type ClientOptions,
-  createClient,
-  type Fault,
-  type FaultKind,
-  generateKey,
-  type LocalKey,
-  loadKey,
-  type OrderedMessage,
-  type OrderedOptions,
-  type Outcome,
-  type ReadValue,
-  RefusedError,
-} from './client/index.ts';
-export type { Fetch } from './http/index.ts';
-export { ForkError, ProofError, type SignedCommand, type Signer } from './proof/index.ts';
-export type { Key } from './state/index.ts';
+export { QuorumcastError, UsageError } from './base/quorumcast-error.ts';
+export { createClient } from './client/client.ts';
+export { ClientError, RefusedError } from './client/errors.ts';
+export { type ClientKey, generateKey, type LocalKey, loadKey } from './client/key.ts';
+export type {
+  CallOptions,
+  Client,
+  ClientOptions,
+  Fault,
+  FaultKind,
+  OrderedMessage,
+  OrderedOptions,
+  Outcome,
+  ReadValue,
+} from './client/types.ts';
+export type { Fetch } from './http/endpoint.ts';
+export type { Signer } from './proof/checkpoint.ts';
+export { ProofError } from './proof/error.ts';
+export { ForkError } from './proof/fork.ts';
+export type { SignedCommand } from './proof/signed-command.ts';
+export type { Key } from './state/key.ts';

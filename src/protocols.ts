@@ -1,113 +1,86 @@
+export { type Bracha87WireMessage, decodeBracha87, encodeBracha87 } from './agreement/bracha87/codec.ts';
 export {
-  type AgreementView,
+  Bracha87,
+  type Bracha87Options,
+  type Bracha87View,
+  PHASES_AHEAD,
+  PHASES_MAX,
+  type Step,
+  type StepValue,
+  shortSteps,
+} from './agreement/bracha87/consensus.ts';
+export type { Bracha87Message, StepBroadcast, StepBroadcastFactory } from './agreement/bracha87/message.ts';
+export type { StepView } from './agreement/bracha87/step-validator.ts';
+export type { AgreementView } from './agreement/deprecated.ts';
+export {
   AHEAD_ROUNDS,
   BinaryAgreement,
   type BinaryAgreementOptions,
   type BinaryAgreementView,
-  Bracha87,
-  type Bracha87Message,
-  type Bracha87Options,
-  type Bracha87View,
-  type Bracha87WireMessage,
-  type Decision,
-  decodeBracha87,
-  encodeBracha87,
-  PHASES_AHEAD,
-  PHASES_MAX,
-  type Step,
-  type StepBroadcast,
-  type StepBroadcastFactory,
-  type StepValue,
-  type StepView,
-  shortSteps,
   type Waiting,
-} from './agreement/index.ts';
-export { AssertionError, type Bit, Prng, UsageError } from './base/index.ts';
+} from './agreement/mmr/binary-agreement.ts';
+export type { Decision } from './agreement/output.ts';
+export { AssertionError } from './base/assert.ts';
+export type { Bit } from './base/bit.ts';
+export { Prng } from './base/prng.ts';
+export { UsageError } from './base/quorumcast-error.ts';
 export {
   Bracha,
   type BrachaOptions,
   type BrachaOutput,
-  type BroadcastForm,
   type BroadcastView,
-  Coded,
-  type CodedOptions,
-  type CodedOutput,
-  Coding,
-  type CodingOptions,
   type Phase,
-  type Rules,
-  rulesOf,
-  ShortBroadcast,
-  type ShortBroadcastOptions,
-  type ShortMessage,
   type ValueView,
-} from './broadcast/index.ts';
+} from './broadcast/bracha.ts';
+export { Coding, type CodingOptions } from './broadcast/code-word.ts';
+export { Coded, type CodedOptions, type CodedOutput } from './broadcast/coded.ts';
+export { type BroadcastForm, type Rules, rulesOf } from './broadcast/rules.ts';
+export { ShortBroadcast, type ShortBroadcastOptions, type ShortMessage } from './broadcast/short.ts';
 export {
   type AgreementMessage,
   type Bits,
-  type CodedMessage,
-  type Decoded,
-  type DecodeError,
   decodeAgreement,
-  decodeMessages,
   encodeAgreement,
-  FramePacker,
-  frameBytesMax,
-  type InstanceMessage,
-  type MemberMessage,
-  type MessageBounds,
-} from './codec/index.ts';
+} from './codec/agreement-message.ts';
+export type { Decoded, DecodeError } from './codec/byte-reader.ts';
+export { decodeMessages, type MessageBounds } from './codec/frame-cursor.ts';
+export type { CodedMessage, InstanceMessage, MemberMessage } from './codec/message.ts';
+export { FramePacker, frameBytesMax } from './codec/message-codec.ts';
 export {
   type Coin,
   type CoinId,
   type CoinInstance,
   type CoinScope,
-  type CoinShares,
   coinName,
+  type ShareVerdict,
+} from './coin/coin.ts';
+export { decodeCoinShares, encodeCoinShares } from './coin/coin-shares.ts';
+export {
+  type CoinShares,
   type DealOptions,
   DealtCoin,
   type DealtCoinOptions,
   type DealtShare,
   dealCoins,
   dealDigest,
-  decodeCoinShares,
-  decodePurse,
-  encodeCoinShares,
-  encodePurse,
-  LocalCoin,
-  type Purse,
-  type ShareVerdict,
-  type Toss,
-} from './coin/index.ts';
-export {
-  Committee,
-  faultyMax,
-  LIMITS_DEFAULT,
-  type Limits,
-  MEMBERS_MAX,
-  type NodeId,
-  type Quorums,
-  quorums,
-} from './committee/index.ts';
-export {
-  type Digest,
-  ErasureCode,
-  fastProduct,
-  type GaloisProduct,
-  PayloadHasher,
-  portableProduct,
-  portableSha256,
-  type Sha256,
-  type WebAssemblyLike,
-} from './crypto/index.ts';
+} from './coin/dealt.ts';
+export { decodePurse, encodePurse, type Purse, type Toss } from './coin/deprecated.ts';
+export { LocalCoin } from './coin/local.ts';
+export { Committee, MEMBERS_MAX, type NodeId } from './committee/committee.ts';
+export { LIMITS_DEFAULT, type Limits } from './committee/limits.ts';
+export { faultyMax, type Quorums, quorums } from './committee/quorum.ts';
+export { type Digest, PayloadHasher, portableSha256, type Sha256 } from './crypto/digest.ts';
+export { ErasureCode } from './crypto/erasure/code.ts';
+export { fastProduct, type WebAssemblyLike } from './crypto/erasure/kernel.ts';
+export { type GaloisProduct, portableProduct } from './crypto/erasure/portable.ts';
+export type { MemberEffect } from './member/effect.ts';
 export {
   type Candidate,
   Member,
-  type MemberEffect,
   type MemberMemory,
   type MemberOptions,
   type StreamStatus,
-} from './member/index.ts';
+} from './member/member.ts';
 export {
   type Effect,
   type Effects,
@@ -116,21 +89,21 @@ export {
   lift,
   NOTHING,
   type Protocol,
-} from './protocol/index.ts';
+} from './protocol/protocol.ts';
 export {
   type BrachaSubsetOptions,
   brachaSubset,
-  type Child,
-  type ChildFactory,
-  type Choice,
-  CommonSubset,
-  type CommonSubsetOptions,
   type LocalSubsetOptions,
   localSubset,
-  MultiValuedAgreement,
+} from './subset/children.ts';
+export {
+  type Child,
+  type ChildFactory,
+  CommonSubset,
+  type CommonSubsetOptions,
   type Proposal,
   type SubsetMessage,
-  ValueAgreement,
-  type ValueDecision,
   type ValueMessage,
-} from './subset/index.ts';
+} from './subset/common-subset.ts';
+export { type Choice, MultiValuedAgreement } from './subset/multi-valued.ts';
+export { ValueAgreement, type ValueDecision } from './subset/value-agreement.ts';

@@ -1,33 +1,26 @@
-export { QuorumcastError, UsageError } from './base/index.ts';
+export { QuorumcastError, UsageError } from './base/quorumcast-error.ts';
+export type { AuditMemory, AuditOptions, AuditReport } from './proof/audit.ts';
+export type { AuditReceiptOptions } from './proof/audit-receipt.ts';
+export type { Signer } from './proof/checkpoint.ts';
+export type { FollowOptions, RecordEpoch, VerifiedEpochs } from './proof/epochs.ts';
+export { ProofError, type ProofReason } from './proof/error.ts';
+export { type ForkDocument, ForkError } from './proof/fork.ts';
+export type { TextInput } from './proof/lines.ts';
 export {
-  type AuditMemory,
-  type AuditOptions,
-  type AuditReceiptOptions,
-  type AuditReport,
   audit,
   auditReceipt,
-  type ChainBreak,
-  type FetchPath,
-  type FollowOptions,
-  type ForkDocument,
-  ForkError,
   followEpochs,
-  type MachineTrust,
-  ProofError,
-  type ProofReason,
-  type RecordEpoch,
-  type RecoveredRecord,
-  type Signer,
-  type TextInput,
-  type Trust,
-  type VerifiedEpochs,
-  type VerifiedOutcome,
-  type VerifiedReceipt,
-  type VerifiedSeal,
-  type VerifyOutcomeOptions,
-  type VerifyReceiptOptions,
   verifyOutcome,
   verifyReceipt,
   verifySeal,
-} from './proof/index.ts';
-export { type ProvenValue, type VerifiedValue, verifyValue } from './state/index.ts';
+} from './proof/portable.ts';
+export type { FetchPath } from './proof/reader.ts';
+export type { ChainBreak, RecoveredRecord } from './proof/recovery.ts';
+export type {
+  MachineTrust,
+  VerifiedOutcome,
+  VerifiedSeal,
+  VerifyOutcomeOptions,
+} from './proof/verify-outcome.ts';
+export type { Trust, VerifiedReceipt, VerifyReceiptOptions } from './proof/verify-receipt.ts';
+export { type ProvenValue, type VerifiedValue, verifyValue } from './state/proven-value.ts';

@@ -1,12 +1,18 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
-import { Bracha, rulesOf } from '../src/broadcast/index.ts';
-import { encodeBatch, FRAME_HEADER_BYTES, FrameCursor, FramePacker } from '../src/codec/index.ts';
-import { Committee, faultyMax, LIMITS_DEFAULT, type NodeId } from '../src/committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256, type Sha256 } from '../src/crypto/index.ts';
-import { Member } from '../src/member/index.ts';
-import { NOTHING } from '../src/protocol/index.ts';
+import { Bracha } from '../src/broadcast/bracha.ts';
+import { rulesOf } from '../src/broadcast/rules.ts';
+import { encodeBatch } from '../src/codec/batch.ts';
+import { FRAME_HEADER_BYTES } from '../src/codec/frame.ts';
+import { FrameCursor } from '../src/codec/frame-cursor.ts';
+import { FramePacker } from '../src/codec/message-codec.ts';
+import { Committee, type NodeId } from '../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../src/committee/limits.ts';
+import { faultyMax } from '../src/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256, type Sha256 } from '../src/crypto/digest.ts';
+import { Member } from '../src/member/member.ts';
+import { NOTHING } from '../src/protocol/protocol.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));
 const digestOf = (payload: Uint8Array): Digest => hasher.digest(0, 1, payload);

@@ -1,13 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import {
-  decodeMessages,
-  encodeBatch,
-  type InstanceMessage,
-  type MemberMessage,
-  messagesOf,
-} from '../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT, type NodeId } from '../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../src/crypto/index.ts';
+import { encodeBatch, messagesOf } from '../src/codec/batch.ts';
+import { decodeMessages } from '../src/codec/frame-cursor.ts';
+import type { InstanceMessage, MemberMessage } from '../src/codec/message.ts';
+import { Committee, type NodeId } from '../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../src/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../src/crypto/digest.ts';
 import { Host, Network } from '../src/simulator/index.ts';
 
 // What github.com/cnnrznn/clj-net, the program that this project takes its problem from, does wrong when it is run:

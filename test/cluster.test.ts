@@ -4,23 +4,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../src/base/index.ts';
+import { toHex } from '../src/base/bytes.ts';
 import {
   type ClusterDefinition,
-  diffClusters,
-  type InitClusterOptions,
-  initCluster,
   loadClusterDefinition,
-  nextCluster,
   parseClusterDefinition,
-  requireMember,
-  requireSignatures,
   serializeClusterDefinition,
   shortDigest,
+} from '../src/node/membership/cluster/definition.ts';
+import { type InitClusterOptions, initCluster } from '../src/node/membership/cluster/init.ts';
+import { diffClusters, nextCluster } from '../src/node/membership/cluster/next.ts';
+import {
+  requireMember,
+  requireSignatures,
   signCluster,
   verifySignatures,
-} from '../src/node/membership/cluster/index.ts';
-import { generateIdentity, Identity, makeCard } from '../src/node/membership/identity/index.ts';
+} from '../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../src/node/membership/identity/card.ts';
+import { generateIdentity, Identity } from '../src/node/membership/identity/identity.ts';
 import { runs } from './kit/runs.ts';
 
 const NAMES = ['umbrella', 'acme', 'initech', 'globex'];

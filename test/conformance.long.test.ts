@@ -1,10 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { bytesEqual, type Prng } from '../src/base/index.ts';
-import { Bracha, type BrachaOutput, type BroadcastForm, rulesOf } from '../src/broadcast/index.ts';
-import type { InstanceMessage } from '../src/codec/index.ts';
-import { Committee, faultyMax, type NodeId } from '../src/committee/index.ts';
-import { asDigest, type Digest, PayloadHasher, portableSha256 } from '../src/crypto/index.ts';
-import { NOTHING, type Protocol } from '../src/protocol/index.ts';
+import { bytesEqual } from '../src/base/bytes.ts';
+import type { Prng } from '../src/base/prng.ts';
+import { Bracha, type BrachaOutput } from '../src/broadcast/bracha.ts';
+import { type BroadcastForm, rulesOf } from '../src/broadcast/rules.ts';
+import type { InstanceMessage } from '../src/codec/message.ts';
+import { Committee, type NodeId } from '../src/committee/committee.ts';
+import { faultyMax } from '../src/committee/quorum.ts';
+import { asDigest, type Digest, PayloadHasher, portableSha256 } from '../src/crypto/digest.ts';
+import { NOTHING, type Protocol } from '../src/protocol/protocol.ts';
 import { CONFORMANCE, type ConformanceSubject } from '../src/testing/index.ts';
 
 const FORMS: readonly BroadcastForm[] = ['early', 'classic'];

@@ -5,22 +5,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { fromHex, toHex } from '../src/base/index.ts';
+import { fromHex, toHex } from '../src/base/bytes.ts';
 import {
   type Card,
-  generateIdentity,
-  Identity,
   loadCard,
-  loadIdentity,
   makeCard,
   parseCard,
-  rawPublicKey,
   serializeCard,
-  verifyBytes,
   verifyCard,
   writeCard,
+} from '../src/node/membership/identity/card.ts';
+import {
+  generateIdentity,
+  Identity,
+  loadIdentity,
+  rawPublicKey,
   writeIdentity,
-} from '../src/node/membership/identity/index.ts';
+} from '../src/node/membership/identity/identity.ts';
+import { verifyBytes } from '../src/node/membership/identity/signature.ts';
 
 let folder: string;
 beforeEach(async () => {

@@ -1,17 +1,22 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
-import { Prng, RETAINED_PER_SIXTEEN, retained } from '../src/base/index.ts';
-import { batchBytesMax, encodeBatch, type InstanceMessage } from '../src/codec/index.ts';
-import { Committee, faultyMax, LIMITS_DEFAULT, type Limits, type NodeId } from '../src/committee/index.ts';
-import { asDigest, type Digest, PayloadHasher, portableSha256 } from '../src/crypto/index.ts';
-import { Agreements, Member } from '../src/member/index.ts';
+import { RETAINED_PER_SIXTEEN, retained } from '../src/base/bytes.ts';
+import { Prng } from '../src/base/prng.ts';
+import { batchBytesMax, encodeBatch } from '../src/codec/batch.ts';
+import type { InstanceMessage } from '../src/codec/message.ts';
+import { Committee, type NodeId } from '../src/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../src/committee/limits.ts';
+import { faultyMax } from '../src/committee/quorum.ts';
+import { asDigest, type Digest, PayloadHasher, portableSha256 } from '../src/crypto/digest.ts';
 import {
   agreementsBoundBytes,
   bitAgreementsBoundBytes,
   memoryBoundBytes,
-  NODE_LIMITS_DEFAULT,
-} from '../src/node/index.ts';
+} from '../src/engine/memory-bound.ts';
+import { Agreements } from '../src/member/agreements/agreements.ts';
+import { Member } from '../src/member/member.ts';
+import { NODE_LIMITS_DEFAULT } from '../src/node/client/options.ts';
 
 // The ceiling of docs/limits.md against members that are flooded with all that peers can send.
 

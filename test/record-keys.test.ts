@@ -1,28 +1,25 @@
 import { hkdfSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../src/base/index.ts';
-import { portableSha256 } from '../src/crypto/index.ts';
+import { toHex } from '../src/base/bytes.ts';
+import { portableSha256 } from '../src/crypto/digest.ts';
+import { approveCluster, requireSuccessor } from '../src/node/membership/cluster/approvals.ts';
 import {
-  approveCluster,
+  parseClusterDefinition,
+  serializeClusterDefinition,
+} from '../src/node/membership/cluster/definition.ts';
+import { initCluster } from '../src/node/membership/cluster/init.ts';
+import {
   diffClusters,
-  initCluster,
   joinCluster,
   missingRecordKeys,
   nextCluster,
-  parseClusterDefinition,
-  requireSuccessor,
-  serializeClusterDefinition,
-  signCluster,
-} from '../src/node/membership/cluster/index.ts';
-import {
-  Identity,
-  makeCard,
-  parseCard,
-  serializeCard,
-  signRecordKey,
-  verifyBytes,
-} from '../src/node/membership/identity/index.ts';
-import { checkSignatures, readDefinition } from '../src/proof/index.ts';
+} from '../src/node/membership/cluster/next.ts';
+import { signCluster } from '../src/node/membership/cluster/signatures.ts';
+import { makeCard, parseCard, serializeCard } from '../src/node/membership/identity/card.ts';
+import { Identity } from '../src/node/membership/identity/identity.ts';
+import { signRecordKey } from '../src/node/membership/identity/record-key.ts';
+import { verifyBytes } from '../src/node/membership/identity/signature.ts';
+import { checkSignatures, readDefinition } from '../src/proof/definition.ts';
 
 const keys = ['anna', 'ben', 'cleo', 'dan', 'eve'].map(
   (name, i) => new Identity(name, new Uint8Array(32).fill(i + 1)),

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ERROR_CODES, QuorumcastError } from '../src/node/platform/errors.ts';
-import { FAULT_CODES } from '../src/protocol/index.ts';
+import { FAULT_CODES } from '../src/protocol/protocol.ts';
 import { brandFindings, brandsOf, languageFindings } from './house/rules/language.ts';
 import { layerFindings } from './house/rules/layers.ts';
 import { anchors, linkFindings, sections, wordFindings } from './house/rules/prose.ts';
@@ -16,7 +16,7 @@ const shipped = sources.filter(({ path }) => path.startsWith('src/'));
 const documents = files.filter((path) => path.endsWith('.md'));
 
 describe('code', () => {
-  test('imports follow the order of layers, and go through index.ts', () => {
+  test('imports follow the order of layers', () => {
     expect(shipped.length).toBeGreaterThan(20);
     expect(shipped.flatMap(layerFindings)).toEqual([]);
   });

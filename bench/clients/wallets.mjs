@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { nativeSha256 } from '../../dist/node/platform/sha256.js';
-import { commandBytes } from '../../dist/proof/index.js';
+import { commandBytes } from '../../dist/proof/signed-command.js';
 
 export const COMMANDS = '/v1/machines/ledger/commands';
 

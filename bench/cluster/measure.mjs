@@ -1,13 +1,10 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import {
-  generateIdentity,
-  initCluster,
-  makeCard,
-  serializeClusterDefinition,
-  signCluster,
-  writeIdentity,
-} from '../../dist/node/index.js';
+import { serializeClusterDefinition } from '../../dist/node/membership/cluster/definition.js';
+import { initCluster } from '../../dist/node/membership/cluster/init.js';
+import { signCluster } from '../../dist/node/membership/cluster/signatures.js';
+import { makeCard } from '../../dist/node/membership/identity/card.js';
+import { generateIdentity, writeIdentity } from '../../dist/node/membership/identity/identity.js';
 import { percentile } from '../numbers.mjs';
 import { Helper } from './calls.mjs';
 

@@ -4,11 +4,13 @@ import { readdirSync } from 'node:fs';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { corruptNode } from '../../dist/cli/adversary.js';
 import { giveHeapRoom } from '../../dist/cli/heap.js';
-import { loadClusterDefinition, NODE_LIMITS_DEFAULT, startNode } from '../../dist/node/index.js';
+import { NODE_LIMITS_DEFAULT } from '../../dist/node/client/options.js';
+import { loadClusterDefinition } from '../../dist/node/membership/cluster/definition.js';
+import { startNode } from '../../dist/node/reconfiguration/start.js';
 import { Bell, nowMs, serve, spent, steadily } from './calls.mjs';
 
 /** @import { MemberCalls } from '../types.ts' */
-/** @import { ClusterNode } from '../../dist/node/index.js' */
+/** @import { ClusterNode } from '../../dist/node/reconfiguration/internals.js' */
 
 /** The member that broadcasts. */
 const SENDER = 0;

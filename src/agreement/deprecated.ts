@@ -1,4 +1,4 @@
-import type { BinaryAgreementView } from './mmr/index.ts';
+import type { BinaryAgreementView } from './mmr/binary-agreement.ts';
 
 // The former name, for existing programs.
 

@@ -1,4 +1,4 @@
-import type { Bit } from '../base/index.ts';
+import type { Bit } from '../base/bit.ts';
 
 /** The result of a binary agreement: at most once, the same value at every correct member. */
 export interface Decision {

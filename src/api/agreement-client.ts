@@ -1,19 +1,21 @@
-import { checkCall, isBytes, QuorumcastError, UsageError } from '../base/index.ts';
-import { VALUE_BYTES_MAX } from '../codec/index.ts';
+import { checkCall } from '../base/call-options.ts';
+import { QuorumcastError, UsageError } from '../base/quorumcast-error.ts';
+import { isBytes } from '../base/realm.ts';
+import { VALUE_BYTES_MAX } from '../codec/agreement-frame.ts';
 import {
   type AgreementEffect,
   type AgreementMemory,
   type Agreements,
   checkTopic,
   keyOf,
-  LOCAL_VALUE_MEMBERS_MAX,
   OWN_TOPICS_MAX,
   OWN_VALUES_MAX,
   SETTLED_TOPICS_MAX,
   type Subject,
   sameValue,
   type TopicValue,
-} from '../member/index.ts';
+} from '../member/agreements/agreements.ts';
+import { LOCAL_VALUE_MEMBERS_MAX } from '../member/agreements/forms.ts';
 import type {
   AgreeingNode,
   AgreementCounts,

@@ -1,6 +1,6 @@
-import type { Signal } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { TopicState } from '../member/index.ts';
+import type { Signal } from '../base/signal.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { TopicState } from '../member/agreements/machine.ts';
 import type { AgreementContext } from './explain.ts';
 
 /** A yes-or-no value of an agreement. */

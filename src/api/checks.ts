@@ -1,5 +1,5 @@
-import { isError } from '../base/index.ts';
-import type { Candidate } from '../member/index.ts';
+import { isError } from '../base/realm.ts';
+import type { Candidate } from '../member/member.ts';
 
 /** Hears of the first mistake in a check. */
 type OnMisuse = (message: string, cause: unknown) => void;

@@ -1,6 +1,10 @@
-import { assert, checkCall, encodeUtf8, onAbort, QuorumcastError, type Signal } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { MemberEffect } from '../member/index.ts';
+import { assert } from '../base/assert.ts';
+import { checkCall } from '../base/call-options.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { MemberEffect } from '../member/effect.ts';
 import { cursorOf, type RecoveryMark } from './cursors.ts';
 import {
   type AnyReader,

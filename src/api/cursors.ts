@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../base/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
 
 /** One recovery in the past of a cluster. */
 export interface RecoveryMark {

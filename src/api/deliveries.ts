@@ -1,6 +1,7 @@
-import { QuorumcastError, type Signal } from '../base/index.ts';
-import { BATCH_FIRST_AT, lengthInBatch, nextInBatch } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import { BATCH_FIRST_AT, lengthInBatch, nextInBatch } from '../codec/batch.ts';
+import type { NodeId } from '../committee/committee.ts';
 import { cursorOf, ownCursor, positionOf, type RecoveryMark } from './cursors.ts';
 import type { DeliveryLog, Gap, StoredDelivery } from './log.ts';
 import type { Platform } from './members.ts';

@@ -1,4 +1,4 @@
-import type { Signal } from '../base/index.ts';
+import type { Signal } from '../base/signal.ts';
 
 /** One member during the change to the next epoch, as this node sees it. */
 export interface EpochMemberView {

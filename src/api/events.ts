@@ -1,5 +1,7 @@
 import leven from 'leven';
-import { checkCall, QuorumcastError, type Signal } from '../base/index.ts';
+import { checkCall } from '../base/call-options.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
 import type { NodeEvents } from './node.ts';
 
 /** The platform's own. */

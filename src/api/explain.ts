@@ -1,12 +1,9 @@
-import { bytesEqual, decodeUtf8, encodeUtf8, toHex } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import {
-  durationText,
-  type TopicDecision,
-  type TopicState,
-  type TopicValue,
-  type TopicView,
-} from '../member/index.ts';
+import { bytesEqual, toHex } from '../base/bytes.ts';
+import { decodeUtf8, encodeUtf8 } from '../base/utf8.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { TopicDecision, TopicValue, TopicView } from '../member/agreements/agreements.ts';
+import type { TopicState } from '../member/agreements/machine.ts';
+import { durationText } from '../member/explain.ts';
 import {
   type AgreementProposal,
   type AgreementView,

@@ -1,6 +1,8 @@
-import { checkCall, onAbort, QuorumcastError, SIGNAL_ONLY, type Signal } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { durationText } from '../member/index.ts';
+import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { durationText } from '../member/explain.ts';
 import type { NodeEvents, NodeState, NodeStatus, PeerLimit, PeerView } from './node.ts';
 import { STALLED_MS } from './status.ts';
 import { abortError, Condition } from './wait.ts';

@@ -1,5 +1,5 @@
-import type { NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
 
 /** Longest idempotency key or consumer name, bytes of UTF-8. */
 export const NAME_BYTES_MAX = 1_024;

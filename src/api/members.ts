@@ -1,5 +1,6 @@
-import type { BroadcastForm } from '../broadcast/index.ts';
-import type { Committee, Limits, NodeId } from '../committee/index.ts';
+import type { BroadcastForm } from '../broadcast/rules.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
 
 /** One member, as the cluster definition has it. */
 export interface MemberInfo {

@@ -1,4 +1,4 @@
-import { copyForBatch } from '../codec/index.ts';
+import { copyForBatch } from '../codec/batch.ts';
 
 /** V8 keeps arrays up to this length on its heap, where they cost little. */
 export const ON_HEAP_BYTES_MAX = 64;

@@ -1,10 +1,11 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import { QuorumcastError, type Signal } from '../base/index.ts';
-import type { Phase } from '../broadcast/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { ForkDocument } from '../proof/index.ts';
-import type { FaultCode } from '../protocol/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import type { Phase } from '../broadcast/bracha.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { ForkDocument } from '../proof/fork.ts';
+import type { FaultCode } from '../protocol/protocol.ts';
 import type { AgreeingNode, AgreementCounts, AnyAgreement } from './agreement.ts';
 import type { RecoveryMark } from './cursors.ts';
 import type { MachineState, MachineStatus } from './machines.ts';

@@ -1,16 +1,13 @@
-import {
-  assert,
-  checkCall,
-  fromHex,
-  isBytes,
-  QuorumcastError,
-  SIGNAL_ONLY,
-  type Signal,
-  toHex,
-  utf8Bytes,
-} from '../base/index.ts';
-import type { Limits, NodeId } from '../committee/index.ts';
-import { asDigest } from '../crypto/index.ts';
+import { assert } from '../base/assert.ts';
+import { fromHex, toHex } from '../base/bytes.ts';
+import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { isBytes } from '../base/realm.ts';
+import type { Signal } from '../base/signal.ts';
+import { utf8Bytes } from '../base/utf8.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import { asDigest } from '../crypto/digest.ts';
 import type { Consumers } from './consumers.ts';
 import type { CallerRecord, NodeLog } from './log.ts';
 import type { Platform } from './members.ts';

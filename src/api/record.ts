@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../base/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
 
 /** The proof that a message has its index in the order. Anybody can check `text` offline: `docs/receipts.md`. */
 export interface Receipt {

@@ -1,4 +1,5 @@
-import { concatBytes, copyBytes, QuorumcastError, toHex } from '../base/index.ts';
+import { concatBytes, copyBytes, toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
 
 /** The messages of `transact` machines and the decisions of votes begin with this. No UTF-8 contains its first byte. */
 export const RESERVED_PREFIX: Uint8Array = Uint8Array.of(0xff, 0x71, 0x75, 0x6f, 0x72, 0x75, 0x6d, 0xfe);

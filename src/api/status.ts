@@ -1,15 +1,15 @@
-import { toHex } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
+import { toHex } from '../base/bytes.ts';
+import type { NodeId } from '../committee/committee.ts';
 import {
   awaitedIn,
   durationText,
   type ExplainContext,
   explainOpen,
-  type Member,
   openInstanceOf,
   shortHex,
-} from '../member/index.ts';
-import type { OpenInstance } from '../stream/index.ts';
+} from '../member/explain.ts';
+import type { Member } from '../member/member.ts';
+import type { OpenInstance } from '../stream/stream.ts';
 import { type LimitViolations, slowReasons, violationText } from './health.ts';
 import type { NodeLog } from './log.ts';
 import type { MemberInfo, Members } from './members.ts';

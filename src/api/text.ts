@@ -1,4 +1,5 @@
-import { encodeUtf8, QuorumcastError } from '../base/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
 
 /** The UTF-8 of a caller's text. @throws QuorumcastError ERR_USAGE: readers would get U+FFFD in place of a lone surrogate */
 export function bytesOfText(text: string): Uint8Array {

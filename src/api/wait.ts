@@ -1,4 +1,6 @@
-import { isError, onAbort, QuorumcastError, type QuorumcastErrorCode, type Signal } from '../base/index.ts';
+import { QuorumcastError, type QuorumcastErrorCode } from '../base/quorumcast-error.ts';
+import { isError } from '../base/realm.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
 
 /** The error for an operation whose signal fired. Distinguishes timeouts; in both cases the operation may still take effect. */
 export function abortError(signal: Signal, what: string): QuorumcastError {

@@ -1,7 +1,10 @@
-import { assert, type Bit, bytesEqual, concatBytes, UsageError } from '../base/index.ts';
-import { type Coin, type CoinId, type CoinInstance, coinName, type ShareVerdict } from '../coin/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
+import { assert } from '../base/assert.ts';
+import type { Bit } from '../base/bit.ts';
+import { bytesEqual, concatBytes } from '../base/bytes.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import { type Coin, type CoinId, type CoinInstance, coinName, type ShareVerdict } from '../coin/coin.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Sha256 } from '../crypto/digest.ts';
 import {
   BLS_SIGNATURE_BYTES,
   type BlsKey,

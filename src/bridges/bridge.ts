@@ -1,6 +1,7 @@
-import { abortError } from '../api/index.ts';
-import { onAbort, QuorumcastError } from '../base/index.ts';
-import { pause } from '../http/index.ts';
+import { abortError } from '../api/wait.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { onAbort } from '../base/signal.ts';
+import { pause } from '../http/pause.ts';
 import { Database, type PostgresClient, type PostgresPool } from './database.ts';
 import { Member } from './member.ts';
 

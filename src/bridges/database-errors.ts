@@ -1,5 +1,6 @@
 // Sorts the errors of PostgreSQL, PgBouncer and the package pg into those that pass and those that an operator has to mend.
-import { QuorumcastError, visible } from '../base/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { visible } from '../base/visible.ts';
 
 /** The SQLSTATEs of a lost connection or a server that stops or starts. */
 const LOST = /^(08|57P0[1-35]|25P03)/;

@@ -1,4 +1,6 @@
-import { codeOf, onAbort, QuorumcastError } from '../base/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { codeOf } from '../base/realm.ts';
+import { onAbort } from '../base/signal.ts';
 import { databaseError, passwordsOf } from './database-errors.ts';
 
 /** The part of a `Client` of the package `pg` that is used. */

@@ -1,6 +1,7 @@
-import { FEED_FORMAT, type FeedHead, type OrderPageHead, type StateChanges } from '../api/index.ts';
-import { ERROR_CODES, QuorumcastError, visible } from '../base/index.ts';
-import { Endpoint, HttpError, type HttpRequest } from '../http/index.ts';
+import { FEED_FORMAT, type FeedHead, type OrderPageHead, type StateChanges } from '../api/feed.ts';
+import { ERROR_CODES, QuorumcastError } from '../base/quorumcast-error.ts';
+import { visible } from '../base/visible.ts';
+import { Endpoint, HttpError, type HttpRequest } from '../http/endpoint.ts';
 
 /** How long one request waits for something new. */
 const WAIT = '25s';

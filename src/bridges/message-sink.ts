@@ -1,5 +1,5 @@
-import { QuorumcastError } from '../base/index.ts';
-import { pause } from '../http/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { pause } from '../http/pause.ts';
 import { type Bridge, START } from './bridge.ts';
 import { byteaArray, type Sql } from './database.ts';
 import type { OrderPage } from './member.ts';

@@ -1,8 +1,10 @@
 // Rows are first claimed for one member, then broadcast with idempotency keys, then marked. A row between claim and mark is "in
 // doubt". Keys belong to one member and are forgotten in time, so the claim says whom to ask, and from which index to look.
-import type { FeedHead } from '../api/index.ts';
-import { checkCall, QuorumcastError, visible } from '../base/index.ts';
-import { pause } from '../http/index.ts';
+import type { FeedHead } from '../api/feed.ts';
+import { checkCall } from '../base/call-options.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { visible } from '../base/visible.ts';
+import { pause } from '../http/pause.ts';
 import { BRIDGE_OPTIONS, Bridge, type BridgeEvent, type BridgeOptions, START } from './bridge.ts';
 import type { PostgresClient, PostgresPool, Sql } from './database.ts';
 import type { OrderPage } from './member.ts';

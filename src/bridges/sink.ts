@@ -1,4 +1,5 @@
-import { checkCall, QuorumcastError } from '../base/index.ts';
+import { checkCall } from '../base/call-options.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { BRIDGE_OPTIONS, Bridge, type BridgeOptions } from './bridge.ts';
 import type { PostgresClient, PostgresPool } from './database.ts';
 import { sinkMessages } from './message-sink.ts';

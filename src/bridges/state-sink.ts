@@ -1,6 +1,6 @@
-import type { FeedHead } from '../api/index.ts';
-import { QuorumcastError } from '../base/index.ts';
-import { encodeKey, type Key } from '../state/index.ts';
+import type { FeedHead } from '../api/feed.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { encodeKey, type Key } from '../state/key.ts';
 import { type Bridge, START } from './bridge.ts';
 import { byteaArray, type Sql } from './database.ts';
 import type { StatePage } from './member.ts';

@@ -1,6 +1,9 @@
 // The tables of the schema quorumcast, and the positions that say what they hold: docs/postgres.md.
-import type { FeedCluster, FeedHead, RecoveryMark } from '../api/index.ts';
-import { QuorumcastError, visible } from '../base/index.ts';
+
+import type { RecoveryMark } from '../api/cursors.ts';
+import type { FeedCluster, FeedHead } from '../api/feed.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { visible } from '../base/visible.ts';
 import type { Bridge, BridgeEvent } from './bridge.ts';
 import type { Sql } from './database.ts';
 

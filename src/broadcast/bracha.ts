@@ -1,8 +1,10 @@
-import { assert, bytesEqual, retained, UsageError } from '../base/index.ts';
-import type { InstanceMessage, VoteKind } from '../codec/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
-import { type Effect, type Effects, type FaultCode, NOTHING, type Protocol } from '../protocol/index.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual, retained } from '../base/bytes.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import type { InstanceMessage, VoteKind } from '../codec/message.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
+import { type Effect, type Effects, type FaultCode, NOTHING, type Protocol } from '../protocol/protocol.ts';
 import {
   DigestTallies,
   type DigestTally,

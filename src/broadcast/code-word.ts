@@ -1,21 +1,12 @@
-import { bytesEqual } from '../base/index.ts';
-import {
-  ByteReader,
-  ByteWriter,
-  type CodedMessage,
-  type ShardMessage,
-  STORED_SHARDS_HEAD_BYTES,
-} from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import {
-  type Digest,
-  type ErasureCode,
-  merkleTree,
-  type PayloadHasher,
-  proofHashes,
-  provenRoot,
-  type Sha256,
-} from '../crypto/index.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { ByteReader } from '../codec/byte-reader.ts';
+import { ByteWriter } from '../codec/byte-writer.ts';
+import { STORED_SHARDS_HEAD_BYTES } from '../codec/coded-codec.ts';
+import type { CodedMessage, ShardMessage } from '../codec/message.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Digest, PayloadHasher, Sha256 } from '../crypto/digest.ts';
+import type { ErasureCode } from '../crypto/erasure/code.ts';
+import { merkleTree, proofHashes, provenRoot } from '../crypto/merkle.ts';
 
 /** How the payloads of one instance are coded, and how their digests are computed. */
 export interface CodingOptions {

@@ -1,8 +1,9 @@
-import { assert, bytesEqual, bytesEqualAt, copyBytes, retained } from '../base/index.ts';
-import type { CodedMessage, InstanceMessage, ShardMessage, VoteKind } from '../codec/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import { asDigest, copyDigest, type Digest } from '../crypto/index.ts';
-import { type Effect, type Effects, type FaultCode, NOTHING, type Protocol } from '../protocol/index.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual, bytesEqualAt, copyBytes, retained } from '../base/bytes.ts';
+import type { CodedMessage, InstanceMessage, ShardMessage, VoteKind } from '../codec/message.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import { asDigest, copyDigest, type Digest } from '../crypto/digest.ts';
+import { type Effect, type Effects, type FaultCode, NOTHING, type Protocol } from '../protocol/protocol.ts';
 import {
   accuse,
   Bracha,

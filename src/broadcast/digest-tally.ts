@@ -1,4 +1,4 @@
-import { copyDigest, type Digest } from '../crypto/index.ts';
+import { copyDigest, type Digest } from '../crypto/digest.ts';
 
 /** The votes for one digest in an instance. Only the first vote of each member counts. */
 export class DigestTally {

@@ -1,4 +1,4 @@
-import type { NodeId } from '../committee/index.ts';
+import type { NodeId } from '../committee/committee.ts';
 
 /**
  * Chooses the member to ask for a payload: one holder at a time, each once per round. One of f+1 holders is correct and still

@@ -1,4 +1,4 @@
-import type { Committee } from '../committee/index.ts';
+import type { Committee } from '../committee/committee.ts';
 
 /**
  * Which of the two forms all members of a cluster run. Mixing them is unsafe, so it is in the cluster

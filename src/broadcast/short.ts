@@ -1,6 +1,7 @@
-import { assert, UsageError } from '../base/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import { type Effect, type Effects, type FaultCode, NOTHING, type Protocol } from '../protocol/index.ts';
+import { assert } from '../base/assert.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import { type Effect, type Effects, type FaultCode, NOTHING, type Protocol } from '../protocol/protocol.ts';
 import type { Rules } from './rules.ts';
 
 /** Messages of one instance of `ShortBroadcast`. All of them are binding. */

@@ -1,4 +1,5 @@
-import { addressProblem, type ClusterDefinition, parseAddress, reachOf } from '../node/index.ts';
+import type { ClusterDefinition } from '../node/membership/cluster/definition.ts';
+import { addressProblem, parseAddress, reachOf } from '../node/platform/address.ts';
 import { usage } from './command-error.ts';
 import type { Terminal } from './terminal.ts';
 

@@ -1,24 +1,25 @@
 import { rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { reasonOf, toHex } from '../base/index.ts';
+import { toHex } from '../base/bytes.ts';
+import { reasonOf } from '../base/reason.ts';
+import { namesDigest, plainDigest } from '../node/membership/cluster/ballot.ts';
+import { describeChanges } from '../node/membership/cluster/changes.ts';
 import {
-  awaitAdmission,
   type ClusterDefinition,
-  type Config,
-  describeChanges,
+  loadClusterDefinition,
+  serializeClusterDefinition,
+} from '../node/membership/cluster/definition.ts';
+import {
   generateIdentity,
   type Identity,
-  loadClusterDefinition,
   loadIdentity,
-  namesDigest,
-  plainDigest,
-  QuorumcastError,
-  readEpochsOnDisk,
-  requireIdentity,
-  serializeClusterDefinition,
-  syncFolder,
   writeIdentity,
-} from '../node/index.ts';
+} from '../node/membership/identity/identity.ts';
+import { syncFolder } from '../node/platform/durable-file.ts';
+import { QuorumcastError } from '../node/platform/errors.ts';
+import { readEpochsOnDisk } from '../node/reconfiguration/epochs-on-disk.ts';
+import { awaitAdmission } from '../node/reconfiguration/votes/admission.ts';
+import { type Config, requireIdentity } from '../node/server/config/load.ts';
 import { requireAddress } from './addresses.ts';
 import type { Cli } from './cli.ts';
 import { CommandError, usage } from './command-error.ts';

@@ -1,6 +1,9 @@
-import { PayloadHasher } from '../crypto/index.ts';
-import { type ClusterDefinition, type Logger, type NodeInternals, nativeSha256 } from '../node/index.ts';
-import { ADVERSARIES, type AdversaryName } from '../simulator/index.ts';
+import { PayloadHasher } from '../crypto/digest.ts';
+import type { Logger } from '../node/client/api.ts';
+import type { ClusterDefinition } from '../node/membership/cluster/definition.ts';
+import { nativeSha256 } from '../node/platform/sha256.ts';
+import type { NodeInternals } from '../node/reconfiguration/internals.ts';
+import { ADVERSARIES, type AdversaryName } from '../simulator/adversary/index.ts';
 import { usage } from './command-error.ts';
 
 /** Finds an adversary by name. @throws CommandError ERR_USAGE with the available ones */

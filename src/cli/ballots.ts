@@ -1,19 +1,16 @@
-import { fromHex } from '../base/index.ts';
-import { pause } from '../http/index.ts';
+import type { SignedRecordKey } from '../api/epochs.ts';
+import { fromHex } from '../base/bytes.ts';
+import { pause } from '../http/pause.ts';
+import { type Ballot, signBallot } from '../node/membership/cluster/ballot.ts';
 import {
-  type Ballot,
   type ClusterDefinition,
-  type Identity,
-  type KnownMachines,
-  loadIdentity,
-  notAMember,
-  type ProposalsView,
-  type ProposalView,
   parseClusterDefinition,
-  type SignedRecordKey,
   shortDigest,
-  signBallot,
-} from '../node/index.ts';
+} from '../node/membership/cluster/definition.ts';
+import { notAMember } from '../node/membership/cluster/signatures.ts';
+import { type Identity, loadIdentity } from '../node/membership/identity/identity.ts';
+import type { ProposalsView, ProposalView } from '../node/reconfiguration/api.ts';
+import type { KnownMachines } from '../node/reconfiguration/votes/machine-list.ts';
 import type { Cli } from './cli.ts';
 import { CommandError } from './command-error.ts';
 import { EXIT, type ExitCode } from './exit.ts';

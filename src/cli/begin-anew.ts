@@ -1,10 +1,7 @@
-import {
-  type ClusterDefinition,
-  loadClusterDefinition,
-  loadConfig,
-  readEpochsOnDisk,
-  storedMachines,
-} from '../node/index.ts';
+import { type ClusterDefinition, loadClusterDefinition } from '../node/membership/cluster/definition.ts';
+import { readEpochsOnDisk } from '../node/reconfiguration/epochs-on-disk.ts';
+import { loadConfig } from '../node/server/config/load.ts';
+import { storedMachines } from '../node/state/check.ts';
 import type { Cli } from './cli.ts';
 import { usage } from './command-error.ts';
 

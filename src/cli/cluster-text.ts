@@ -1,16 +1,12 @@
 import { createHash } from 'node:crypto';
-import { toBase64 } from '../base/index.ts';
-import { Committee } from '../committee/index.ts';
-import {
-  type Card,
-  type ClusterDefinition,
-  type ClusterInfo,
-  loadCard,
-  QuorumcastError,
-  shortDigest,
-  verifyApprovals,
-  verifySignatures,
-} from '../node/index.ts';
+import { toBase64 } from '../base/base64.ts';
+import { Committee } from '../committee/committee.ts';
+import type { ClusterInfo } from '../node/client/api.ts';
+import { verifyApprovals } from '../node/membership/cluster/approvals.ts';
+import { type ClusterDefinition, shortDigest } from '../node/membership/cluster/definition.ts';
+import { verifySignatures } from '../node/membership/cluster/signatures.ts';
+import { type Card, loadCard } from '../node/membership/identity/card.ts';
+import { QuorumcastError } from '../node/platform/errors.ts';
 import { CommandError } from './command-error.ts';
 import { count, formatBytes, type Terminal, table } from './terminal.ts';
 

@@ -1,4 +1,5 @@
-import { loadCard, type NextClusterOptions } from '../node/index.ts';
+import type { NextClusterOptions } from '../node/membership/cluster/next.ts';
+import { loadCard } from '../node/membership/identity/card.ts';
 import { requireAddress } from './addresses.ts';
 import { usage } from './command-error.ts';
 import { pathFrom } from './files.ts';

@@ -1,7 +1,7 @@
-import { cursorOf } from '../api/index.ts';
-import { visible } from '../base/index.ts';
-import type { NodeStatus } from '../node/index.ts';
-import { describeMessage } from '../replica/index.ts';
+import { cursorOf } from '../api/cursors.ts';
+import { visible } from '../base/visible.ts';
+import type { NodeStatus } from '../node/client/api.ts';
+import { describeMessage } from '../replica/machine/describe.ts';
 import type { NodeClient } from './http-client.ts';
 import { formatBytes } from './terminal.ts';
 

@@ -1,4 +1,5 @@
-import type { AgreementJson, Evidence, InstanceView, NodeEvents } from '../node/index.ts';
+import type { AgreementJson } from '../node/client/agreement-json.ts';
+import type { Evidence, InstanceView, NodeEvents } from '../node/client/api.ts';
 import { decidedText } from './commands/agree.ts';
 import { count, type Style } from './terminal.ts';
 

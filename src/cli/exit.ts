@@ -1,4 +1,4 @@
-import { codeOf, isError } from '../base/index.ts';
+import { codeOf, isError } from '../base/realm.ts';
 
 /** The exit codes. */
 export const EXIT = {

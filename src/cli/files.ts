@@ -2,7 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { access, open, readFile, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { decodeText, expandHome, reasonOf } from '../base/index.ts';
+import { expandHome } from '../base/home.ts';
+import { reasonOf } from '../base/reason.ts';
+import { decodeText } from '../base/text.ts';
 import { CommandError } from './command-error.ts';
 
 /** Resolves a path from the command line or a variable: "~" is the home folder, wherever it appears. */
@@ -26,7 +28,7 @@ export async function replaceFile(path: string, text: string | Uint8Array, mode 
     try {
       await file.writeFile(text);
       // Loaded lazily: commands that only use HTTP start much faster without it.
-      const { syncFile } = await import('../node/index.ts');
+      const { syncFile } = await import('../node/platform/durable-file.ts');
       await syncFile(file.fd);
     } finally {
       await file.close();

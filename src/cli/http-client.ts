@@ -1,7 +1,8 @@
 import { resolve } from 'node:path';
-import { codeOf, visible } from '../base/index.ts';
-import { Endpoint, HttpError, type HttpRequest } from '../http/index.ts';
-import type { QuorumcastErrorCode } from '../node/index.ts';
+import { codeOf } from '../base/realm.ts';
+import { visible } from '../base/visible.ts';
+import { Endpoint, HttpError, type HttpRequest } from '../http/endpoint.ts';
+import type { QuorumcastErrorCode } from '../node/platform/errors.ts';
 import type { Cli } from './cli.ts';
 import { CommandError, usage } from './command-error.ts';
 import { exists, pathFrom, readText } from './files.ts';
@@ -35,7 +36,7 @@ export class NodeClient {
     let url = options.http ?? (env['QUORUMCAST_HTTP'] || undefined);
     let tokenFile = options.tokenFile ?? (env['QUORUMCAST_TOKEN_FILE'] || undefined);
     if (url === undefined && (await hasConfigFile(cli))) {
-      const { loadConfig } = await import('../node/index.ts');
+      const { loadConfig } = await import('../node/server/config/load.ts');
       const { http } = (await loadConfig({ cwd, env, flags: {} })).config;
       // For port 0 the system chose the port at the last start, and it is not known here.
       if (http.listen !== false && !http.listen.endsWith(':0')) url = reachableFrom(http.listen);

@@ -1,6 +1,7 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import { TextDecoder } from 'node:util';
-import { reasonOf, startOfText } from '../base/index.ts';
+import { reasonOf } from '../base/reason.ts';
+import { startOfText } from '../base/text.ts';
 import { usage } from './command-error.ts';
 
 const LINE_FEED = 0x0a;

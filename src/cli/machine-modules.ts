@@ -2,9 +2,14 @@
 import { stat } from 'node:fs/promises';
 import Module from 'node:module';
 import { pathToFileURL } from 'node:url';
-import { codeOf, isError, reasonOf } from '../base/index.ts';
-import { type ClusterDefinition, QuorumcastError, runnableRules } from '../node/index.ts';
-import { type CheckedRules, defineRules, Refusal } from '../replica/index.ts';
+import { codeOf, isError } from '../base/realm.ts';
+import { reasonOf } from '../base/reason.ts';
+import type { ClusterDefinition } from '../node/membership/cluster/definition.ts';
+import { QuorumcastError } from '../node/platform/errors.ts';
+import { runnableRules } from '../node/replicate/index.ts';
+import type { CheckedRules } from '../replica/machine/check-rules.ts';
+import { Refusal } from '../replica/machine/refusal.ts';
+import { defineRules } from '../replica/machine/rules.ts';
 import { CommandError } from './command-error.ts';
 import { noteForeignCode } from './foreign-code.ts';
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 import { writeSync } from 'node:fs';
 import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
-import { codeOf, reasonOf } from '../base/index.ts';
+import { codeOf } from '../base/realm.ts';
+import { reasonOf } from '../base/reason.ts';
 import { EXIT } from './exit.ts';
 import { endDespiteForeignCode } from './foreign-code.ts';
 import { runCli } from './program.ts';

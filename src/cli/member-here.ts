@@ -1,11 +1,7 @@
 // A vote changes the epoch and leaves `cluster.json` as it is. The data directory shows whether that file is still in force.
-import {
-  type ClusterDefinition,
-  type EpochsOnDisk,
-  loadClusterDefinition,
-  loadConfig,
-  readEpochsOnDisk,
-} from '../node/index.ts';
+import { type ClusterDefinition, loadClusterDefinition } from '../node/membership/cluster/definition.ts';
+import { type EpochsOnDisk, readEpochsOnDisk } from '../node/reconfiguration/epochs-on-disk.ts';
+import { loadConfig } from '../node/server/config/load.ts';
 import type { Cli } from './cli.ts';
 
 /** The data directory of this folder's node, and its epoch; undefined if there is no such node of this cluster. */

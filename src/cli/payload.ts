@@ -1,5 +1,6 @@
 import { readFile, stat } from 'node:fs/promises';
-import { decodeText, reasonOf, startOfText } from '../base/index.ts';
+import { reasonOf } from '../base/reason.ts';
+import { decodeText, startOfText } from '../base/text.ts';
 import type { Cli } from './cli.ts';
 import { usage } from './command-error.ts';
 import { pathFrom } from './files.ts';

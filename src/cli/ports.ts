@@ -1,17 +1,12 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
-import {
-  type ClusterDefinition,
-  type Config,
-  formatAddress,
-  type Identity,
-  type LoadedConfig,
-  listenAddress,
-  listenHost,
-  parseAddress,
-  QuorumcastError,
-} from '../node/index.ts';
+import type { ClusterDefinition } from '../node/membership/cluster/definition.ts';
+import type { Identity } from '../node/membership/identity/identity.ts';
+import { formatAddress, listenHost, parseAddress } from '../node/platform/address.ts';
+import { QuorumcastError } from '../node/platform/errors.ts';
+import { listenAddress } from '../node/ports/links.ts';
+import type { Config, LoadedConfig } from '../node/server/config/load.ts';
 import { CommandError } from './command-error.ts';
 import { holderOf } from './port-holder.ts';
 

@@ -3,7 +3,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import type { ConnectionOptions } from 'node:tls';
-import { codeOf, visible } from '../base/index.ts';
+import { codeOf } from '../base/realm.ts';
+import { visible } from '../base/visible.ts';
 import type { Cli } from './cli.ts';
 import { CommandError, usage } from './command-error.ts';
 

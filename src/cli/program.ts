@@ -1,6 +1,6 @@
 import { Command, CommanderError } from 'commander';
 import { closestMatch } from 'leven';
-import { visible } from '../base/index.ts';
+import { visible } from '../base/visible.ts';
 import type { Cli, CommandModule } from './cli.ts';
 import { type CommandError, usage } from './command-error.ts';
 import { EXIT, type ExitCode, exitCodeOf } from './exit.ts';

@@ -1,5 +1,5 @@
-import { visible } from '../base/index.ts';
-import type { ProposalView } from '../node/index.ts';
+import { visible } from '../base/visible.ts';
+import type { ProposalView } from '../node/reconfiguration/api.ts';
 
 const STATES = { open: '', won: ', has won', switching: ', the change has begun' } as const;
 

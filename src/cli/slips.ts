@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { visible } from '../base/index.ts';
+import { visible } from '../base/visible.ts';
 import type { Cli } from './cli.ts';
 import { usage } from './command-error.ts';
 

@@ -1,6 +1,6 @@
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
-import { visible } from '../base/index.ts';
+import { visible } from '../base/visible.ts';
 import { type DescribedError, describeError } from './command-error.ts';
 
 /** A stream that may be a terminal. */

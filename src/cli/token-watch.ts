@@ -1,4 +1,6 @@
-import { type ClosableLogger, type HttpServer, readToken } from '../node/index.ts';
+import type { ClosableLogger } from '../node/client/log/logger.ts';
+import type { HttpServer } from '../node/server/http/server.ts';
+import { readToken } from '../node/server/token.ts';
 
 /** Interval for reading the file. It is opened by name each time, so that a replaced link is noticed. */
 const INTERVAL_MS = 2_000;

@@ -1,5 +1,6 @@
 import { debuglog } from 'node:util';
-import { isError, visible } from '../base/index.ts';
+import { isError } from '../base/realm.ts';
+import { visible } from '../base/visible.ts';
 import { jsonLine } from './terminal.ts';
 
 const HINT =

@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander';
-import { parseBytes, parseDurationMs } from '../base/index.ts';
+import { parseBytes, parseDurationMs } from '../base/text.ts';
 
 /** Parsers for values on the command line. Each returns the value, or explains what is expected. */
 

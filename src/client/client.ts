@@ -1,17 +1,21 @@
-import { checkCall, type ErrorDetails, SIGNAL_ONLY, type Signal, toHex, visible } from '../base/index.ts';
+import { toHex } from '../base/bytes.ts';
+import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
+import type { ErrorDetails } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import { visible } from '../base/visible.ts';
+import type { EpochChain } from '../proof/epochs.ts';
+import { parseOutcomeOrigin } from '../proof/outcome.ts';
 import {
   COMMAND_GRACE_MS,
   COMMAND_LIFE_MS_MAX,
   commandBytes,
-  type EpochChain,
   hexField,
-  parseOutcomeOrigin,
   type SignedCommand,
-  type VerifiedOutcome,
-  type VerifiedSeal,
-  verifyOutcomeWith,
-} from '../proof/index.ts';
-import { encodeKey, encodeValue, type Key, verifyValueWith } from '../state/index.ts';
+} from '../proof/signed-command.ts';
+import { type VerifiedOutcome, type VerifiedSeal, verifyOutcomeWith } from '../proof/verify-outcome.ts';
+import { encodeKey, type Key } from '../state/key.ts';
+import { verifyValueWith } from '../state/proven-value.ts';
+import { encodeValue } from '../state/value.ts';
 import { aborted, afterSending, ClientError, RefusedError } from './errors.ts';
 import { type ClientKey, randomBytes } from './key.ts';
 import { Members } from './members.ts';

@@ -1,5 +1,5 @@
-import { type ErrorDetails, QuorumcastError, type QuorumcastErrorCode } from '../base/index.ts';
-import type { SignedCommand } from '../proof/index.ts';
+import { type ErrorDetails, QuorumcastError, type QuorumcastErrorCode } from '../base/quorumcast-error.ts';
+import type { SignedCommand } from '../proof/signed-command.ts';
 import type { EpochFiles, Fault, Outcome } from './types.ts';
 
 /** No member gave an answer that verifies, or the caller aborted the call. */

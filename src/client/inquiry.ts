@@ -1,6 +1,7 @@
-import { onAbort, type Signal } from '../base/index.ts';
-import { type Endpoint, pause } from '../http/index.ts';
-import type { SignedCommand } from '../proof/index.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
+import type { Endpoint } from '../http/endpoint.ts';
+import { pause } from '../http/pause.ts';
+import type { SignedCommand } from '../proof/signed-command.ts';
 import { Miss, missOf, Source } from './source.ts';
 import type { FaultKind } from './types.ts';
 

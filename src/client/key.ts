@@ -1,6 +1,7 @@
-import { fromHex, QuorumcastError, toHex } from '../base/index.ts';
-import { KEY_BYTES, portableCrypto } from '../crypto/index.ts';
-import { parseObject } from '../proof/index.ts';
+import { fromHex, toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { KEY_BYTES, portableCrypto } from '../crypto/ed25519.ts';
+import { parseObject } from '../proof/lines.ts';
 
 /**
  * Signs a user's commands. The key may belong to WebCrypto or to a device, so that the program never sees the secret.

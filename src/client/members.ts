@@ -1,5 +1,5 @@
-import type { QuorumcastErrorCode } from '../base/index.ts';
-import { Endpoint, type Fetch } from '../http/index.ts';
+import type { QuorumcastErrorCode } from '../base/quorumcast-error.ts';
+import { Endpoint, type Fetch } from '../http/endpoint.ts';
 import { aborted, afterSending, ClientError, undecided } from './errors.ts';
 import { Inquiry, type Member, type Question } from './inquiry.ts';
 import type { Miss } from './source.ts';

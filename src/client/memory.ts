@@ -1,6 +1,9 @@
-import { encodeUtf8, QuorumcastError, toHex } from '../base/index.ts';
-import { portableSha256 } from '../crypto/index.ts';
-import { parseObject, sortedJson } from '../proof/index.ts';
+import { toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import { portableSha256 } from '../crypto/digest.ts';
+import { parseObject } from '../proof/lines.ts';
+import { sortedJson } from '../proof/outcome.ts';
 
 /** An epoch that the client has reached from the digest that it was given. */
 export interface KnownEpoch {

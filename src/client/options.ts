@@ -1,5 +1,6 @@
-import { checkCall, QuorumcastError } from '../base/index.ts';
-import { COMMAND_LIFE_MS_MAX } from '../proof/index.ts';
+import { checkCall } from '../base/call-options.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { COMMAND_LIFE_MS_MAX } from '../proof/signed-command.ts';
 import type { MembersOptions } from './members.ts';
 import type { ClientOptions } from './types.ts';
 

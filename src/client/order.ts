@@ -1,20 +1,16 @@
-import { QuorumcastError, type Signal, toHex } from '../base/index.ts';
-import { pause } from '../http/index.ts';
-import {
-  type BundledPayload,
-  CHECKPOINT_PATH,
-  decodeEntry,
-  type Entry,
-  type EpochChain,
-  ForkError,
-  ProofError,
-  parseCheckpoint,
-  RecordReader,
-  requireExtends,
-  type SignedCheckpoint,
-  TILE_WIDTH,
-  verifyInEpochs,
-} from '../proof/index.ts';
+import { toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import { pause } from '../http/pause.ts';
+import { requireExtends } from '../proof/audit.ts';
+import { parseCheckpoint, type SignedCheckpoint } from '../proof/checkpoint.ts';
+import { decodeEntry, type Entry } from '../proof/entry.ts';
+import { type EpochChain, verifyInEpochs } from '../proof/epochs.ts';
+import { ProofError } from '../proof/error.ts';
+import { ForkError } from '../proof/fork.ts';
+import { type BundledPayload, CHECKPOINT_PATH } from '../proof/layout.ts';
+import { RecordReader } from '../proof/reader.ts';
+import { TILE_WIDTH } from '../proof/tile.ts';
 import type { Members } from './members.ts';
 import { Miss, type Source } from './source.ts';
 import type { Trust } from './trust.ts';

@@ -1,5 +1,5 @@
-import type { Signal } from '../base/index.ts';
-import { type VerifiedSeal, verifySealWith } from '../proof/index.ts';
+import type { Signal } from '../base/signal.ts';
+import { type VerifiedSeal, verifySealWith } from '../proof/verify-outcome.ts';
 import { ClientError } from './errors.ts';
 import type { Members } from './members.ts';
 import type { Memory } from './memory.ts';

@@ -1,6 +1,10 @@
-import { QuorumcastError, type Signal, visible } from '../base/index.ts';
-import { type Endpoint, type FetchResponse, HttpError, type HttpRequest } from '../http/index.ts';
-import { type FetchPath, fileBytesMax, ProofError } from '../proof/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import { visible } from '../base/visible.ts';
+import { type Endpoint, type FetchResponse, HttpError, type HttpRequest } from '../http/endpoint.ts';
+import { ProofError } from '../proof/error.ts';
+import { fileBytesMax } from '../proof/layout.ts';
+import type { FetchPath } from '../proof/reader.ts';
 import type { FaultKind } from './types.ts';
 
 const DETAIL_MAX = 300;

@@ -1,18 +1,12 @@
-import { type Signal, toHex } from '../base/index.ts';
-import { type KeyPair, type ProofCrypto, portableCrypto } from '../crypto/index.ts';
-import {
-  checkCosignatures,
-  type EpochChain,
-  epochPath,
-  formatReceipt,
-  newestEpoch,
-  ProofError,
-  parseDefinition,
-  parseReceipt,
-  type RecordEpoch,
-  type SignedDefinition,
-  signedCheckpoint,
-} from '../proof/index.ts';
+import { toHex } from '../base/bytes.ts';
+import type { Signal } from '../base/signal.ts';
+import { type KeyPair, type ProofCrypto, portableCrypto } from '../crypto/ed25519.ts';
+import { checkCosignatures, signedCheckpoint } from '../proof/checkpoint.ts';
+import type { SignedDefinition } from '../proof/definition.ts';
+import { type EpochChain, newestEpoch, parseDefinition, type RecordEpoch } from '../proof/epochs.ts';
+import { ProofError } from '../proof/error.ts';
+import { epochPath } from '../proof/layout.ts';
+import { formatReceipt, parseReceipt } from '../proof/receipt.ts';
 import { Branch } from './branch.ts';
 import { ClientError } from './errors.ts';
 import type { Members } from './members.ts';

@@ -1,8 +1,9 @@
-import type { Signal } from '../base/index.ts';
-import type { Fetch } from '../http/index.ts';
-import type { SignedCommand, Signer } from '../proof/index.ts';
-import type { CommandOf, ResultOf } from '../replica/index.ts';
-import type { Key } from '../state/index.ts';
+import type { Signal } from '../base/signal.ts';
+import type { Fetch } from '../http/endpoint.ts';
+import type { Signer } from '../proof/checkpoint.ts';
+import type { SignedCommand } from '../proof/signed-command.ts';
+import type { CommandOf, ResultOf } from '../replica/machine/rules.ts';
+import type { Key } from '../state/key.ts';
 import type { ClientKey } from './key.ts';
 
 /** Options of `createClient`. */

@@ -1,4 +1,6 @@
-import { assert, bytesEqual, decodeUtf8, encodeUtf8 } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { decodeUtf8, encodeUtf8 } from '../base/utf8.ts';
 import { ByteReader, type Decoded, refuse } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { FRAME_KIND, WIRE_VERSION } from './frame.ts';

@@ -1,4 +1,5 @@
-import { assert, type Bit } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
+import type { Bit } from '../base/bit.ts';
 import { ByteReader, type Decoded, refuse } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 

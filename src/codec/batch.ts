@@ -1,5 +1,6 @@
-import { LIMITS_DEFAULT, type Limits } from '../committee/index.ts';
-import { DIGEST_BYTES, proofHashes, SIGNATURE_BYTES } from '../crypto/index.ts';
+import { LIMITS_DEFAULT, type Limits } from '../committee/limits.ts';
+import { DIGEST_BYTES, SIGNATURE_BYTES } from '../crypto/digest.ts';
+import { proofHashes } from '../crypto/merkle.ts';
 import { ByteReader, type Decoded, refuse } from './byte-reader.ts';
 import { END_BYTES, isEnd } from './end.ts';
 import { claimRoom, copyWithRoom, withHeadRoom } from './headroom.ts';

@@ -1,4 +1,4 @@
-import { assert } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
 
 /** Writes big-endian fields into one growing buffer. Values must be in range. */
 export class ByteWriter {

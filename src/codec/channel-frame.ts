@@ -1,5 +1,6 @@
-import { bytesEqual, decodeUtf8, encodeUtf8 } from '../base/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { decodeUtf8, encodeUtf8 } from '../base/utf8.ts';
+import type { Sha256 } from '../crypto/digest.ts';
 import { FRAME_KIND } from './frame.ts';
 import { beginFrame } from './message-codec.ts';
 

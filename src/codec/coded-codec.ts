@@ -1,5 +1,7 @@
-import type { Committee, Limits } from '../committee/index.ts';
-import { asDigest, DIGEST_BYTES, proofHashes } from '../crypto/index.ts';
+import type { Committee } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import { asDigest, DIGEST_BYTES } from '../crypto/digest.ts';
+import { proofHashes } from '../crypto/merkle.ts';
 import { batchBytesMax } from './batch.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';

@@ -1,6 +1,6 @@
-import { bytesEqual } from '../base/index.ts';
-import type { Limits } from '../committee/index.ts';
-import { copyDigest, DIGEST_BYTES, type Digest, SIGNATURE_BYTES } from '../crypto/index.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import type { Limits } from '../committee/limits.ts';
+import { copyDigest, DIGEST_BYTES, type Digest, SIGNATURE_BYTES } from '../crypto/digest.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 

@@ -1,5 +1,7 @@
-import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import { asDigest, DIGEST_BYTES, runningHashBytes } from '../crypto/index.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import { asDigest, DIGEST_BYTES } from '../crypto/digest.ts';
+import { runningHashBytes } from '../crypto/running-hash.ts';
 import { batchBytesMax } from './batch.ts';
 import { ByteReader, type Decoded, type DecodeError, refuse } from './byte-reader.ts';
 import { answerBytesMax, readDispersal, readShard } from './coded-codec.ts';

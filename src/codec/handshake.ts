@@ -1,4 +1,4 @@
-import { copyBytes } from '../base/index.ts';
+import { copyBytes } from '../base/bytes.ts';
 import { ByteReader, type Decoded, refuse } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { FRAME_KIND, versionOf } from './frame.ts';

@@ -1,4 +1,4 @@
-import { SIGNATURE_BYTES } from '../crypto/index.ts';
+import { SIGNATURE_BYTES } from '../crypto/digest.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 

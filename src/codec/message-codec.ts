@@ -1,6 +1,7 @@
-import { encodeUtf8, unreachable } from '../base/index.ts';
-import type { Limits } from '../committee/index.ts';
-import { DIGEST_BYTES } from '../crypto/index.ts';
+import { unreachable } from '../base/assert.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import type { Limits } from '../committee/limits.ts';
+import { DIGEST_BYTES } from '../crypto/digest.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { answerBytesMax, codedBytes, writeCoded } from './coded-codec.ts';
 import {

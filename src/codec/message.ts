@@ -1,5 +1,5 @@
-import type { NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
 
 /**
  * Messages about one instance of reliable broadcast. INITIAL, ECHO and READY are binding: they are sent once, durably. The

@@ -1,6 +1,8 @@
-import { assert } from '../base/index.ts';
-import { ByteReader, ByteWriter, type Decoded, refuse } from '../codec/index.ts';
-import { asDigest, copyDigest, DIGEST_BYTES, type Digest, SHAMIR_BYTES } from '../crypto/index.ts';
+import { assert } from '../base/assert.ts';
+import { ByteReader, type Decoded, refuse } from '../codec/byte-reader.ts';
+import { ByteWriter } from '../codec/byte-writer.ts';
+import { asDigest, copyDigest, DIGEST_BYTES, type Digest } from '../crypto/digest.ts';
+import { SHAMIR_BYTES } from '../crypto/shamir.ts';
 import type { CoinShares, DealtShare } from './dealt.ts';
 
 const FORMAT_VERSION = 1;

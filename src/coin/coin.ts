@@ -1,6 +1,8 @@
-import { assert, type Bit, encodeUtf8 } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { asDigest, type Digest, type Sha256 } from '../crypto/index.ts';
+import { assert } from '../base/assert.ts';
+import type { Bit } from '../base/bit.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { asDigest, type Digest, type Sha256 } from '../crypto/digest.ts';
 
 /**
  * The source of randomness for agreements. One object serves all agreements of a member. Each coin belongs to its caller,

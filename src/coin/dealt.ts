@@ -1,13 +1,11 @@
-import { assert, type Bit, bytesEqual, encodeUtf8, toHex, UsageError } from '../base/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import {
-  asDigest,
-  type Digest,
-  SHAMIR_BYTES,
-  type Sha256,
-  shamirCombine,
-  shamirDeal,
-} from '../crypto/index.ts';
+import { assert } from '../base/assert.ts';
+import type { Bit } from '../base/bit.ts';
+import { bytesEqual, toHex } from '../base/bytes.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import { asDigest, type Digest, type Sha256 } from '../crypto/digest.ts';
+import { SHAMIR_BYTES, shamirCombine, shamirDeal } from '../crypto/shamir.ts';
 import { type Coin, type CoinId, type CoinInstance, coinName, type ShareVerdict } from './coin.ts';
 
 /** One member's share of one dealt coin. */

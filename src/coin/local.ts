@@ -1,4 +1,4 @@
-import type { Bit } from '../base/index.ts';
+import type { Bit } from '../base/bit.ts';
 import type { Coin, CoinInstance } from './coin.ts';
 
 /**

@@ -1,4 +1,5 @@
-import { assert, type Brand } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
+import type { Brand } from '../base/brand.ts';
 import { type Quorums, quorums } from './quorum.ts';
 
 /** A member's number in the committee: an integer, 0 <= id < n. Keys and addresses are not part of the core. */

@@ -1,5 +1,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
-import { assert, type Brand, bytesEqual, concatBytes } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
+import type { Brand } from '../base/brand.ts';
+import { bytesEqual, concatBytes } from '../base/bytes.ts';
 
 /** Bytes of a digest. */
 export const DIGEST_BYTES = 32;

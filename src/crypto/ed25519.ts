@@ -1,7 +1,7 @@
 import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, hexToBytes, numberToBytesLE } from '@noble/curves/utils.js';
 import { sha512 } from '@noble/hashes/sha2.js';
-import { concatBytes, toHex } from '../base/index.ts';
+import { concatBytes, toHex } from '../base/bytes.ts';
 import { portableSha256, type Sha256, SIGNATURE_BYTES, type Sign } from './digest.ts';
 
 /** Length of a raw Ed25519 public key, and of the seed of a secret key (RFC 8032). */

@@ -1,4 +1,5 @@
-import { assert, bytesEqual } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual } from '../base/bytes.ts';
 import { DIGEST_BYTES, type Digest, type Sha256 } from './digest.ts';
 
 /** Most leaves of a tree: their numbers travel as 16 bits. */

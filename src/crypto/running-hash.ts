@@ -1,4 +1,4 @@
-import { assert } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
 import { DIGEST_BYTES, portableSha256 } from './digest.ts';
 
 /** A running hash absorbs this many digests with one call of SHA-256. */

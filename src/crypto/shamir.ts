@@ -1,4 +1,4 @@
-import { assert } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
 
 /** The field: integers modulo 2^255 - 19. Shares are as hard to guess as digests, so their hashes reveal nothing. */
 const PRIME = 2n ** 255n - 19n;

@@ -1,8 +1,9 @@
-import { bytesEqual } from '../base/index.ts';
-import { decodeAgreementFrame, encodeAgreementFrames, type TopicMessage } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { type AgreementEffect, type AgreementParticipant, SYNC, type TopicValue } from '../member/index.ts';
-import type { Store } from '../store/index.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { decodeAgreementFrame, encodeAgreementFrames, type TopicMessage } from '../codec/agreement-frame.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { AgreementEffect, AgreementParticipant, TopicValue } from '../member/agreements/agreements.ts';
+import { SYNC } from '../member/agreements/topic.ts';
+import type { Store } from '../store/store.ts';
 
 /** Options of `AgreementRunner`. */
 export interface AgreementRunnerOptions {

@@ -1,18 +1,16 @@
-import { type Members, type ProposedValue, Validator, ValueCheck } from '../api/index.ts';
-import { assert, type Bit } from '../base/index.ts';
-import type { Coin } from '../coin/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { asDigest, type Sha256 } from '../crypto/index.ts';
-import {
-  type AgreementParticipant,
-  Agreements,
-  Member,
-  type MemberOptions,
-  type Participant,
-  storedOf,
-} from '../member/index.ts';
-import type { RecordDefinition, Recovery } from '../proof/index.ts';
-import type { Store, StoreMemory } from '../store/index.ts';
+import { type ProposedValue, Validator, ValueCheck } from '../api/checks.ts';
+import type { Members } from '../api/members.ts';
+import { assert } from '../base/assert.ts';
+import type { Bit } from '../base/bit.ts';
+import type { Coin } from '../coin/coin.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { asDigest, type Sha256 } from '../crypto/digest.ts';
+import { type AgreementParticipant, Agreements } from '../member/agreements/agreements.ts';
+import { storedOf } from '../member/coding.ts';
+import { Member, type MemberOptions, type Participant } from '../member/member.ts';
+import type { RecordDefinition } from '../proof/definition.ts';
+import type { Recovery } from '../proof/recovery.ts';
+import type { Store, StoreMemory } from '../store/store.ts';
 import { AgreementRunner, type AgreementRunnerOptions } from './agreement-runner.ts';
 import { BacklogLimiter } from './backlog/backlog-limiter.ts';
 import { loggedSinceEnd } from './backlog/logged-bytes.ts';

@@ -1,6 +1,6 @@
-import { type BroadcastForm, rulesOf } from '../broadcast/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import type { MemberEffect } from '../member/index.ts';
+import { type BroadcastForm, rulesOf } from '../broadcast/rules.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { MemberEffect } from '../member/effect.ts';
 
 /** Whether the ECHOs of correct members alone deliver a correct sender's instance, so that nobody needs its READYs. */
 export function deliversWithoutReady(committee: Committee, form: BroadcastForm): boolean {

@@ -1,18 +1,15 @@
-import type { PeerLimit } from '../api/index.ts';
-import {
-  copyForBatch,
-  encodedBytes,
-  encodeFrame,
-  FRAME_KIND,
-  FrameCursor,
-  FramePacker,
-  type MemberMessage,
-  type MessageBounds,
-} from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { PayloadHasher } from '../crypto/index.ts';
-import type { MemberEffect, Participant, Stored } from '../member/index.ts';
-import type { Store } from '../store/index.ts';
+import type { PeerLimit } from '../api/node.ts';
+import { copyForBatch } from '../codec/batch.ts';
+import { FRAME_KIND } from '../codec/frame.ts';
+import { FrameCursor, type MessageBounds } from '../codec/frame-cursor.ts';
+import type { MemberMessage } from '../codec/message.ts';
+import { encodedBytes, encodeFrame, FramePacker } from '../codec/message-codec.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { PayloadHasher } from '../crypto/digest.ts';
+import type { Stored } from '../member/coding.ts';
+import type { MemberEffect } from '../member/effect.ts';
+import type { Participant } from '../member/member.ts';
+import type { Store } from '../store/store.ts';
 import type { AgreementRunner } from './agreement-runner.ts';
 import type { BacklogLimiter } from './backlog/backlog-limiter.ts';
 import { canWait } from './can-wait.ts';

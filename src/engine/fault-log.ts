@@ -1,8 +1,10 @@
-import type { Evidence, Members, ProofDocument } from '../api/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { MemberEffect } from '../member/index.ts';
-import type { ForkDocument, SignedCheckpoint } from '../proof/index.ts';
-import type { FaultCode } from '../protocol/index.ts';
+import type { Members } from '../api/members.ts';
+import type { Evidence, ProofDocument } from '../api/node.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { MemberEffect } from '../member/effect.ts';
+import type { SignedCheckpoint } from '../proof/checkpoint.ts';
+import type { ForkDocument } from '../proof/fork.ts';
+import type { FaultCode } from '../protocol/protocol.ts';
 
 /** Most proofs per member. One is enough to convict it, and each uses a file. */
 const PROOFS_PER_MEMBER = 8;

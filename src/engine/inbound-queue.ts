@@ -1,5 +1,5 @@
-import { FRAME_KIND } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
+import { FRAME_KIND } from '../codec/frame.ts';
+import type { NodeId } from '../committee/committee.ts';
 
 /** A frame that arrived over a link. */
 export interface InboundFrame {

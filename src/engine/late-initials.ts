@@ -1,8 +1,8 @@
-import { bytesEqual, retained } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { PayloadHasher } from '../crypto/index.ts';
-import type { MemberEffect } from '../member/index.ts';
-import type { Store } from '../store/index.ts';
+import { bytesEqual, retained } from '../base/bytes.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { PayloadHasher } from '../crypto/digest.ts';
+import type { MemberEffect } from '../member/effect.ts';
+import type { Store } from '../store/store.ts';
 import { run, wait } from './coroutine.ts';
 
 type LateInitial = Extract<MemberEffect, { readonly kind: 'late-initial' }>;

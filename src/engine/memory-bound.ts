@@ -1,17 +1,19 @@
-import { PHASES_AHEAD } from '../agreement/index.ts';
-import { RETAINED_PER_SIXTEEN } from '../base/index.ts';
-import { batchBytesMax, frameBytesMax, VALUE_BYTES_MAX } from '../codec/index.ts';
-import type { Committee, Limits } from '../committee/index.ts';
+import { PHASES_AHEAD } from '../agreement/bracha87/consensus.ts';
+import { RETAINED_PER_SIXTEEN } from '../base/bytes.ts';
+import { VALUE_BYTES_MAX } from '../codec/agreement-frame.ts';
+import { batchBytesMax } from '../codec/batch.ts';
+import { frameBytesMax } from '../codec/message-codec.ts';
+import type { Committee } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
 import {
-  AGREEMENT_PHASES_MAX,
-  LOCAL_VALUE_MEMBERS_MAX,
   OWN_TOPICS_MAX,
   OWN_VALUES_MAX,
   PEER_TOPICS_MAX,
   PEER_VALUES_MAX,
   SETTLED_TOPICS_MAX,
-  senderBytesMax,
-} from '../member/index.ts';
+} from '../member/agreements/agreements.ts';
+import { AGREEMENT_PHASES_MAX, LOCAL_VALUE_MEMBERS_MAX } from '../member/agreements/forms.ts';
+import { senderBytesMax } from '../member/coding.ts';
 import { INBOUND_BYTES_MAX } from './inbound-queue.ts';
 
 /** Bytes of an open instance in addition to its payloads: its objects, and what each member may add to them. */

@@ -1,4 +1,5 @@
-import type { Committee, Limits, NodeId } from '../committee/index.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
 import { TokenBucket } from './token-bucket.ts';
 
 /**

@@ -1,9 +1,11 @@
-import { STALE_LOG_HINT } from '../api/index.ts';
-import { bytesEqual, QuorumcastError } from '../base/index.ts';
-import type { MemberMessage, VoteAt } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { DIGEST_BYTES, type Digest } from '../crypto/index.ts';
-import type { MemberMemory } from '../member/index.ts';
+import { STALE_LOG_HINT } from '../api/health.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { VoteAt } from '../codec/frame-cursor.ts';
+import type { MemberMessage } from '../codec/message.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { DIGEST_BYTES, type Digest } from '../crypto/digest.ts';
+import type { MemberMemory } from '../member/member.ts';
 
 /**
  * Checks whether peers report messages in this member's own stream that it did not send.

@@ -1,6 +1,6 @@
-import { bytesEqual, copyBytes } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { Store } from '../store/index.ts';
+import { bytesEqual, copyBytes } from '../base/bytes.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Store } from '../store/store.ts';
 import type { Clock } from './clock.ts';
 
 /** The verdict on the log position that a peer reports. */

@@ -1,6 +1,7 @@
-import { isBytes, toHex } from '../base/index.ts';
-import type { Digest } from '../crypto/index.ts';
-import type { Loaded, Store } from '../store/index.ts';
+import { toHex } from '../base/bytes.ts';
+import { isBytes } from '../base/realm.ts';
+import type { Digest } from '../crypto/digest.ts';
+import type { Loaded, Store } from '../store/store.ts';
 
 /** Most payloads that are read at a time, and their bytes; a longer payload is read alone. */
 export const READS_MAX = 32;

@@ -1,6 +1,9 @@
-import { encodedBytes, type MemberMessage } from '../codec/index.ts';
-import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import { type MemberEffect, reportedAtOnce } from '../member/index.ts';
+import type { MemberMessage } from '../codec/message.ts';
+import { encodedBytes } from '../codec/message-codec.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import type { MemberEffect } from '../member/effect.ts';
+import { reportedAtOnce } from '../member/member.ts';
 import { TokenBucket } from './token-bucket.ts';
 
 /** Free answers per peer and instance, because links break, and messages that do not fit are dropped. */

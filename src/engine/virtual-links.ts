@@ -1,5 +1,6 @@
-import { FRAME_HEADER_BYTES, type MemberMessage } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
+import { FRAME_HEADER_BYTES } from '../codec/frame.ts';
+import type { MemberMessage } from '../codec/message.ts';
+import type { NodeId } from '../committee/committee.ts';
 
 /** Frames that left together, and are handed over together. */
 export interface Packet {

@@ -1,4 +1,4 @@
-import { onAbort, type Signal } from '../base/index.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
 
 /** Waits so long, or until the signal fires. It never rejects. */
 export function pause(ms: number, signal: Signal): Promise<void> {

@@ -1,23 +1,23 @@
-import { assert, bytesEqual, UsageError } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
 import {
   BATCH_OVERHEAD_BYTES,
   batchBytesMax,
   batchedBytes,
   batchFits,
   copyForBatch,
-  type EncodedMark,
   encodeBatch,
-  encodeEnd,
   encodeGroup,
-  encodeMark,
   GROUP_MAX,
   joinBatches,
   SEAL_BYTES_MAX,
-  type StreamClaim,
-  successorOf,
-} from '../codec/index.ts';
-import type { Limits, NodeId } from '../committee/index.ts';
-import { SIGNATURE_BYTES } from '../crypto/index.ts';
+} from '../codec/batch.ts';
+import { encodeEnd, type StreamClaim, successorOf } from '../codec/end.ts';
+import { type EncodedMark, encodeMark } from '../codec/mark.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import { SIGNATURE_BYTES } from '../crypto/digest.ts';
 import type { MemberMemory } from './member.ts';
 import type { BatchSigner } from './proof.ts';
 

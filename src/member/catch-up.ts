@@ -1,8 +1,10 @@
-import { bytesEqual, copyBytes, retained } from '../base/index.ts';
-import { type CatchUpMessage, RANGE_INSTANCES_MAX } from '../codec/index.ts';
-import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import { copyDigest, DIGEST_BYTES, type Digest, type PayloadHasher } from '../crypto/index.ts';
-import type { Stream, StreamSink } from '../stream/index.ts';
+import { bytesEqual, copyBytes, retained } from '../base/bytes.ts';
+import { RANGE_INSTANCES_MAX } from '../codec/frame.ts';
+import type { CatchUpMessage } from '../codec/message.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import { copyDigest, DIGEST_BYTES, type Digest, type PayloadHasher } from '../crypto/digest.ts';
+import type { Stream, StreamSink } from '../stream/stream.ts';
 import type { Stored } from './coding.ts';
 import type { MemberEffect } from './effect.ts';
 import type { PeerState } from './member.ts';

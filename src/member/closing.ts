@@ -1,5 +1,5 @@
-import type { ClosingMessage } from '../codec/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
+import type { ClosingMessage } from '../codec/message.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
 
 /**
  * Decides when a member sends its END. An END stops its marks and the trimming of its log, so it waits until no correct member

@@ -1,9 +1,15 @@
-import { bytesEqual } from '../base/index.ts';
-import { codingOf, decodingIn, ownShardIn } from '../broadcast/index.ts';
-import { batchBytesMax, type CodedMessage, markPayloadBytesMax } from '../codec/index.ts';
-import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import { DIGEST_BYTES, type Digest, ErasureCode, type GaloisProduct, proofHashes } from '../crypto/index.ts';
-import { earlyBytesMax, type StreamCoding } from '../stream/index.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { codingOf, decodingIn, ownShardIn } from '../broadcast/code-word.ts';
+import { batchBytesMax } from '../codec/batch.ts';
+import { markPayloadBytesMax } from '../codec/mark.ts';
+import type { CodedMessage } from '../codec/message.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import { DIGEST_BYTES, type Digest } from '../crypto/digest.ts';
+import { ErasureCode } from '../crypto/erasure/code.ts';
+import type { GaloisProduct } from '../crypto/erasure/portable.ts';
+import { proofHashes } from '../crypto/merkle.ts';
+import { earlyBytesMax, type StreamCoding } from '../stream/stream.ts';
 import type { MemberOptions } from './member.ts';
 
 /**

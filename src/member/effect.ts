@@ -1,7 +1,7 @@
-import type { MemberMessage } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
-import type { FaultCode } from '../protocol/index.ts';
+import type { MemberMessage } from '../codec/message.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
+import type { FaultCode } from '../protocol/protocol.ts';
 
 /**
  * Effects of a member, to be carried out in order. `keep`, `said`, `deliver`, `skip` and `hashed` are durable, with one sync, before

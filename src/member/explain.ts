@@ -1,7 +1,7 @@
-import { toHex } from '../base/index.ts';
-import type { ValueView } from '../broadcast/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { OpenInstance } from '../stream/index.ts';
+import { toHex } from '../base/bytes.ts';
+import type { ValueView } from '../broadcast/bracha.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { OpenInstance } from '../stream/stream.ts';
 
 /** Context of an explanation. */
 export interface ExplainContext {

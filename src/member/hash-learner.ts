@@ -1,5 +1,5 @@
-import type { Committee, NodeId } from '../committee/index.ts';
-import type { Stream } from '../stream/index.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Stream } from '../stream/stream.ts';
 import type { MemberEffect } from './effect.ts';
 import { HashPoll, vouchableBase } from './hash-poll.ts';
 import type { PeerState } from './member.ts';

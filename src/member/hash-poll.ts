@@ -1,6 +1,6 @@
-import { bytesEqual, copyBytes } from '../base/index.ts';
-import { WIRE_VERSION_HASHES } from '../codec/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
+import { bytesEqual, copyBytes } from '../base/bytes.ts';
+import { WIRE_VERSION_HASHES } from '../codec/frame.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
 import type { MemberEffect } from './effect.ts';
 import type { PeerState } from './member.ts';
 

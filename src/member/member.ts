@@ -1,30 +1,25 @@
-import { assert, UsageError } from '../base/index.ts';
-import { type BroadcastForm, rulesOf } from '../broadcast/index.ts';
+import { assert } from '../base/assert.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import { type BroadcastForm, rulesOf } from '../broadcast/rules.ts';
+import type { StreamClaim } from '../codec/end.ts';
+import { WIRE_VERSION, WIRE_VERSION_CLOSING, WIRE_VERSION_RANGES } from '../codec/frame.ts';
+import type { VoteAt } from '../codec/frame-cursor.ts';
+import type { EncodedMark } from '../codec/mark.ts';
+import type { ClosingMessage, CodedMessage, InstanceMessage, MemberMessage } from '../codec/message.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import type { Digest, PayloadHasher, Sign } from '../crypto/digest.ts';
+import { NOTHING } from '../protocol/protocol.ts';
+import type { Boundary } from '../stream/boundary.ts';
+import type { SinceEnd } from '../stream/final-allowance.ts';
 import {
-  type ClosingMessage,
-  type CodedMessage,
-  type EncodedMark,
-  type InstanceMessage,
-  type MemberMessage,
-  type StreamClaim,
-  type VoteAt,
-  WIRE_VERSION,
-  WIRE_VERSION_CLOSING,
-  WIRE_VERSION_RANGES,
-} from '../codec/index.ts';
-import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import type { Digest, PayloadHasher, Sign } from '../crypto/index.ts';
-import { NOTHING } from '../protocol/index.ts';
-import {
-  type Boundary,
   type Fault,
   type Keep,
   type OpenInstance,
-  type SinceEnd,
   Stream,
   type StreamOutput,
   type StreamSink,
-} from '../stream/index.ts';
+} from '../stream/stream.ts';
 import { Batcher, endsSaid, lengthsInFlight } from './batcher.ts';
 import { CatchUp } from './catch-up.ts';
 import { Closing } from './closing.ts';

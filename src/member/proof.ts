@@ -1,4 +1,4 @@
-import { bytesEqual, copyBytes } from '../base/index.ts';
+import { bytesEqual, copyBytes } from '../base/bytes.ts';
 import {
   type GroupPlace,
   groupPlaceOf,
@@ -7,8 +7,9 @@ import {
   signatureOf,
   unsignedBatch,
   writeGroupSeal,
-} from '../codec/index.ts';
-import { type Digest, merkleTree, type PayloadHasher, provenRoot, type Verify } from '../crypto/index.ts';
+} from '../codec/batch.ts';
+import type { Digest, PayloadHasher, Verify } from '../crypto/digest.ts';
+import { merkleTree, provenRoot } from '../crypto/merkle.ts';
 import type { MemberOptions } from './member.ts';
 
 /** One of two statements of a sender about one instance. */

@@ -1,8 +1,10 @@
-import { bytesEqual, copyBytes } from '../base/index.ts';
-import { type CatchUpMessage, RANGE_INSTANCES_MAX } from '../codec/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import { copyDigest, DIGEST_BYTES, type Digest, HASH_BLOCK_INSTANCES, RunningHash } from '../crypto/index.ts';
-import type { Stream } from '../stream/index.ts';
+import { bytesEqual, copyBytes } from '../base/bytes.ts';
+import { RANGE_INSTANCES_MAX } from '../codec/frame.ts';
+import type { CatchUpMessage } from '../codec/message.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import { copyDigest, DIGEST_BYTES, type Digest } from '../crypto/digest.ts';
+import { HASH_BLOCK_INSTANCES, RunningHash } from '../crypto/running-hash.ts';
+import type { Stream } from '../stream/stream.ts';
 import type { MemberEffect } from './effect.ts';
 import { fetchHashOf, HashPoll, peersAt, vouchableBase, wrongHash } from './hash-poll.ts';
 import type { PeerState } from './member.ts';

@@ -1,6 +1,6 @@
-import type { CatchUpMessage, SkipMessage } from '../codec/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import { DIGEST_BYTES, type Digest } from '../crypto/index.ts';
+import type { CatchUpMessage, SkipMessage } from '../codec/message.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import { DIGEST_BYTES, type Digest } from '../crypto/digest.ts';
 
 /** Ticks that a stream must stall before peers are asked where it can continue: the next messages may be in transit. */
 export const BEYOND_TICKS = 40;

@@ -1,5 +1,5 @@
-import { assert } from '../base/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
+import { assert } from '../base/assert.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
 
 /**
  * The progress of a member, sent in an instance of its own stream. `round` counts up from 1. `seen`: by member, the last

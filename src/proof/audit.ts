@@ -1,5 +1,7 @@
-import { bytesEqual, QuorumcastError, type Signal, toHex, UsageError } from '../base/index.ts';
-import type { ProofCrypto } from '../crypto/index.ts';
+import { bytesEqual, toHex } from '../base/bytes.ts';
+import { QuorumcastError, UsageError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import type { ProofCrypto } from '../crypto/ed25519.ts';
 import {
   formatCheckpoint,
   parseCheckpoint,

@@ -1,7 +1,12 @@
 // Checkpoints and their signatures: c2sp.org/tlog-checkpoint and c2sp.org/tlog-cosignature.
-import { bytesEqual, encodeUtf8, toBase64 } from '../base/index.ts';
-import { ByteReader, ByteWriter } from '../codec/index.ts';
-import { type KeyPair, type ProofCrypto, SIGNATURE_BYTES, type Sign } from '../crypto/index.ts';
+
+import { toBase64 } from '../base/base64.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import { ByteReader } from '../codec/byte-reader.ts';
+import { ByteWriter } from '../codec/byte-writer.ts';
+import { SIGNATURE_BYTES, type Sign } from '../crypto/digest.ts';
+import type { KeyPair, ProofCrypto } from '../crypto/ed25519.ts';
 import { ProofError } from './error.ts';
 import { excerpt, Lines, parseCount, parseHash, type TextInput } from './lines.ts';
 import {

@@ -1,6 +1,9 @@
-import { bytesEqual, concatBytes, encodeUtf8, fromHex, QuorumcastError, toHex } from '../base/index.ts';
-import { Committee, LIMITS_DEFAULT } from '../committee/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
+import { bytesEqual, concatBytes, fromHex, toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import { Committee } from '../committee/committee.ts';
+import { LIMITS_DEFAULT } from '../committee/limits.ts';
+import type { Sha256 } from '../crypto/digest.ts';
 import { type RecoveredRecord, recoveredRecordOf } from './recovery.ts';
 
 /** What a definition says about the record of its cluster. */

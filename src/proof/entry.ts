@@ -1,6 +1,7 @@
-import { assert, decodeUtf8 } from '../base/index.ts';
-import { ByteReader, type Decoded, refuse } from '../codec/index.ts';
-import { DIGEST_BYTES } from '../crypto/index.ts';
+import { assert } from '../base/assert.ts';
+import { decodeUtf8 } from '../base/utf8.ts';
+import { ByteReader, type Decoded, refuse } from '../codec/byte-reader.ts';
+import { DIGEST_BYTES } from '../crypto/digest.ts';
 
 /** What the record keeps of a message. */
 export interface Entry {

@@ -1,5 +1,9 @@
-import { assert, bytesEqual, fromHex, isBytes, toHex, UsageError } from '../base/index.ts';
-import { DIGEST_BYTES, type ProofCrypto } from '../crypto/index.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual, fromHex, toHex } from '../base/bytes.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import { isBytes } from '../base/realm.ts';
+import { DIGEST_BYTES } from '../crypto/digest.ts';
+import type { ProofCrypto } from '../crypto/ed25519.ts';
 import {
   type Policy,
   requireOrigin,

@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../base/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
 
 /** Why a receipt, checkpoint, tile, policy or handover was refused. `docs/receipts.md` explains each. */
 export const PROOF_REASONS = [

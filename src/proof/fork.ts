@@ -1,6 +1,8 @@
 // Evidence that members signed two records which cannot both be true: docs/evidence.md.
-import { bytesEqual, toBase64 } from '../base/index.ts';
-import type { ProofCrypto } from '../crypto/index.ts';
+
+import { toBase64 } from '../base/base64.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import type { ProofCrypto } from '../crypto/ed25519.ts';
 import {
   checkCosignatures,
   formatCheckpoint,

@@ -1,6 +1,10 @@
 // Keys and signature lines: c2sp.org/signed-note.
-import { concatBytes, encodeUtf8, fromBase64, toBase64, toHex } from '../base/index.ts';
-import { KEY_BYTES, type Sha256 } from '../crypto/index.ts';
+
+import { fromBase64, toBase64 } from '../base/base64.ts';
+import { concatBytes, toHex } from '../base/bytes.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import type { Sha256 } from '../crypto/digest.ts';
+import { KEY_BYTES } from '../crypto/ed25519.ts';
 import type { Lines } from './lines.ts';
 
 /** The type of a key that signs the text itself. */

@@ -1,6 +1,7 @@
-import { bytesEqual, encodeUtf8, toHex } from '../base/index.ts';
-import { ByteReader } from '../codec/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
+import { bytesEqual, toHex } from '../base/bytes.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import { ByteReader } from '../codec/byte-reader.ts';
+import type { Sha256 } from '../crypto/digest.ts';
 import { parseCount } from './lines.ts';
 
 /** Splits the origin of an outcome log, `RECORD/state/MACHINE` or `RECORD/state/MACHINE@BEGINNING`; undefined if it is none. */

@@ -1,6 +1,8 @@
 // Receipts: c2sp.org/tlog-proof, with the entry as its extra data.
-import { bytesEqual, fromBase64, toBase64 } from '../base/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
+
+import { fromBase64, toBase64 } from '../base/base64.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import type { Sha256 } from '../crypto/digest.ts';
 import { formatCheckpoint, readCheckpoint, type SignedCheckpoint } from './checkpoint.ts';
 import { ProofError } from './error.ts';
 import { excerpt, Lines, parseCount, parseHash, type TextInput } from './lines.ts';

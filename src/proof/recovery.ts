@@ -1,6 +1,8 @@
 // Where a cluster goes on after it has lost more than f members: docs/protocols/epochs.md, "Recovery".
-import { bytesEqual, fromBase64 } from '../base/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
+
+import { fromBase64 } from '../base/base64.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import type { Sha256 } from '../crypto/digest.ts';
 import type { ReceiptParts } from './receipt.ts';
 import { edgeSubtrees, isCount, leafHash, pathToRoot, TreeEdge, type TreeHead } from './tree.ts';
 

@@ -1,5 +1,5 @@
 // Nobody guards a key once it has left the cluster, so a quorum of such keys may sign anything: docs/receipts.md.
-import { bytesEqual } from '../base/index.ts';
+import { bytesEqual } from '../base/bytes.ts';
 import type { Signer } from './checkpoint.ts';
 import { newestEpoch, type RecordEpoch, type VerifiedEpochs } from './epochs.ts';
 import { ProofError } from './error.ts';

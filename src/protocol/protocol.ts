@@ -1,5 +1,5 @@
-import type { NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
 
 /**
  * A deterministic state machine: the same calls in the same order give the same effects. No clock, no randomness, no I/O.

@@ -1,6 +1,6 @@
-import { BATCH_FIRST_AT, lengthInBatch, nextInBatch } from '../codec/index.ts';
-import { DIGEST_BYTES } from '../crypto/index.ts';
-import { encodeEntry } from '../proof/index.ts';
+import { BATCH_FIRST_AT, lengthInBatch, nextInBatch } from '../codec/batch.ts';
+import { DIGEST_BYTES } from '../crypto/digest.ts';
+import { encodeEntry } from '../proof/entry.ts';
 import { type TextHash, writeHash } from './text-hash.ts';
 
 /** The maximum number of entries that wait for their index. They take about 20 MiB. */

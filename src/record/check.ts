@@ -1,6 +1,6 @@
-import { QuorumcastError } from '../base/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
-import { TILE_WIDTH } from '../proof/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Sha256 } from '../crypto/digest.ts';
+import { TILE_WIDTH } from '../proof/tile.ts';
 import type { Folder } from './folder.ts';
 import { MerkleLog } from './merkle-log.ts';
 import { type LeafRange, withRange } from './ranges.ts';

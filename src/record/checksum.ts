@@ -1,5 +1,6 @@
-import { bytesEqual, concatBytes, encodeUtf8 } from '../base/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
+import { bytesEqual, concatBytes } from '../base/bytes.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import type { Sha256 } from '../crypto/digest.ts';
 
 export const CHECKSUM_BYTES = 8;
 

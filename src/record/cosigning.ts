@@ -1,6 +1,10 @@
-import { abortError } from '../api/index.ts';
-import { assert, bytesEqual, onAbort, QuorumcastError, type Signal } from '../base/index.ts';
-import type { KeyPair, ProofCrypto, Sign } from '../crypto/index.ts';
+import { abortError } from '../api/wait.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
+import type { Sign } from '../crypto/digest.ts';
+import type { KeyPair, ProofCrypto } from '../crypto/ed25519.ts';
 import {
   type Cosignature,
   type Cosigner,
@@ -8,9 +12,9 @@ import {
   type Policy,
   type SignedCheckpoint,
   signedCheckpoint,
-  type TreeHead,
   verifyCosignature,
-} from '../proof/index.ts';
+} from '../proof/checkpoint.ts';
+import type { TreeHead } from '../proof/tree.ts';
 import { SigningPace } from './signing-pace.ts';
 import {
   cosigningTime,

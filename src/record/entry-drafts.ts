@@ -1,5 +1,6 @@
-import { DIGEST_BYTES } from '../crypto/index.ts';
-import { type Subtree, TILE_HEIGHT, TILE_WIDTH } from '../proof/index.ts';
+import { DIGEST_BYTES } from '../crypto/digest.ts';
+import { TILE_HEIGHT, TILE_WIDTH } from '../proof/tile.ts';
+import type { Subtree } from '../proof/tree.ts';
 import { EntryTile } from './entry-tile.ts';
 import { type TextHash, writeHash } from './text-hash.ts';
 

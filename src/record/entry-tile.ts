@@ -1,5 +1,5 @@
-import { DIGEST_BYTES } from '../crypto/index.ts';
-import { decodeBundle, encodeBundle, TILE_WIDTH } from '../proof/index.ts';
+import { DIGEST_BYTES } from '../crypto/digest.ts';
+import { decodeBundle, encodeBundle, TILE_WIDTH } from '../proof/tile.ts';
 import { type TextHash, textOfHash, writeHash } from './text-hash.ts';
 
 export const ENTRY_BYTES_MAX = 1_024;

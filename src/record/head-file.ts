@@ -1,8 +1,10 @@
-import { concatBytes, QuorumcastError } from '../base/index.ts';
-import { ByteReader, ByteWriter } from '../codec/index.ts';
-import { DIGEST_BYTES, type Sha256 } from '../crypto/index.ts';
-import { type Coroutine, wait } from '../engine/index.ts';
-import { edgeSubtrees, type Subtree, TreeEdge } from '../proof/index.ts';
+import { concatBytes } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { ByteReader } from '../codec/byte-reader.ts';
+import { ByteWriter } from '../codec/byte-writer.ts';
+import { DIGEST_BYTES, type Sha256 } from '../crypto/digest.ts';
+import { type Coroutine, wait } from '../engine/coroutine.ts';
+import { edgeSubtrees, type Subtree, TreeEdge } from '../proof/tree.ts';
 import { CHECKSUM_BYTES, checked, withChecksum } from './checksum.ts';
 import { EntryTile } from './entry-tile.ts';
 import type { Folder } from './folder.ts';

@@ -1,22 +1,20 @@
-import { assert, bytesEqual, concatBytes, QuorumcastError } from '../base/index.ts';
-import { DIGEST_BYTES, type Sha256 } from '../crypto/index.ts';
-import { type Coroutine, resultOf, wait } from '../engine/index.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual, concatBytes } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { DIGEST_BYTES, type Sha256 } from '../crypto/digest.ts';
+import { type Coroutine, resultOf, wait } from '../engine/coroutine.ts';
+import { encodeBundle, TILE_HEIGHT, TILE_WIDTH, type Tile, tileAt } from '../proof/tile.ts';
 import {
   consistencyPlan,
   edgeSubtrees,
-  encodeBundle,
   foldSubtrees,
   inclusionPlan,
   isCount,
   nodeHash,
   type ProofPlan,
   type Subtree,
-  TILE_HEIGHT,
-  TILE_WIDTH,
-  type Tile,
   TreeEdge,
-  tileAt,
-} from '../proof/index.ts';
+} from '../proof/tree.ts';
 import { subtreesWithin } from './entry-drafts.ts';
 import { ENTRY_BYTES_MAX, EntryTile } from './entry-tile.ts';
 import type { Folder } from './folder.ts';

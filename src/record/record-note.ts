@@ -1,4 +1,5 @@
-import { decodeUtf8, encodeUtf8, fromHex, toHex } from '../base/index.ts';
+import { fromHex, toHex } from '../base/bytes.ts';
+import { decodeUtf8, encodeUtf8 } from '../base/utf8.ts';
 import type { Certified, Divergence } from './cosigning.ts';
 
 /**

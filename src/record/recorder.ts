@@ -1,31 +1,21 @@
-import {
-  abortError,
-  Condition,
-  type NodeEvents,
-  type Receipt,
-  type RecordView,
-  type StoredDelivery,
-  withSignal,
-} from '../api/index.ts';
-import { assert, bytesEqual, QuorumcastError, type Signal, toHex } from '../base/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
-import {
-  type Clock,
-  type Coroutine,
-  type EpochDefinition,
-  type OrderedStore,
-  type OrderState,
-  wait,
-} from '../engine/index.ts';
-import {
-  decodeEntry,
-  formatReceipt,
-  leafHash,
-  type SignedCheckpoint,
-  type TreeEdge,
-  type TreeHead,
-  verifyInclusion,
-} from '../proof/index.ts';
+import type { StoredDelivery } from '../api/log.ts';
+import type { NodeEvents } from '../api/node.ts';
+import type { Receipt, RecordView } from '../api/record.ts';
+import { abortError, Condition, withSignal } from '../api/wait.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual, toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import type { Sha256 } from '../crypto/digest.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
+import type { Clock } from '../engine/clock.ts';
+import { type Coroutine, wait } from '../engine/coroutine.ts';
+import type { OrderState } from '../engine/ordering/order-log.ts';
+import type { OrderedStore } from '../engine/ordering/ordered-store.ts';
+import type { SignedCheckpoint } from '../proof/checkpoint.ts';
+import { decodeEntry } from '../proof/entry.ts';
+import { formatReceipt } from '../proof/receipt.ts';
+import { leafHash, type TreeEdge, type TreeHead, verifyInclusion } from '../proof/tree.ts';
 import { type Batch, entriesOf, WaitingEntries } from './batch-entries.ts';
 import type { Certified, Cosigning, CosigningOptions } from './cosigning.ts';
 import type { Folder } from './folder.ts';

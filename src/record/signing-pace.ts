@@ -1,4 +1,4 @@
-import type { TreeHead } from '../proof/index.ts';
+import type { TreeHead } from '../proof/tree.ts';
 
 /** A root that nobody waits for is signed after this many ticks of 50 ms, unless a newer root replaces it. */
 const WAIT_TICKS = 4;

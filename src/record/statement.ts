@@ -1,6 +1,8 @@
-import { ByteReader, ByteWriter } from '../codec/index.ts';
-import { DIGEST_BYTES, SIGNATURE_BYTES } from '../crypto/index.ts';
-import type { Cosignature, TreeHead } from '../proof/index.ts';
+import { ByteReader } from '../codec/byte-reader.ts';
+import { ByteWriter } from '../codec/byte-writer.ts';
+import { DIGEST_BYTES, SIGNATURE_BYTES } from '../crypto/digest.ts';
+import type { Cosignature } from '../proof/checkpoint.ts';
+import type { TreeHead } from '../proof/tree.ts';
 
 const VERSION = 1;
 const ASKS = 1;

@@ -1,4 +1,4 @@
-import type { Sha256 } from '../crypto/index.ts';
+import type { Sha256 } from '../crypto/digest.ts';
 
 /**
  * Returns SHA-256 as a string of 32 characters, one per byte. Every message needs three hashes, and allocating and

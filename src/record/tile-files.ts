@@ -1,7 +1,8 @@
-import { concatBytes } from '../base/index.ts';
-import { ByteReader, ByteWriter } from '../codec/index.ts';
-import { DIGEST_BYTES, type Sha256 } from '../crypto/index.ts';
-import { TILE_HEIGHT, TILE_WIDTH } from '../proof/index.ts';
+import { concatBytes } from '../base/bytes.ts';
+import { ByteReader } from '../codec/byte-reader.ts';
+import { ByteWriter } from '../codec/byte-writer.ts';
+import { DIGEST_BYTES, type Sha256 } from '../crypto/digest.ts';
+import { TILE_HEIGHT, TILE_WIDTH } from '../proof/tile.ts';
 import { CHECKSUM_BYTES, checked, withChecksum } from './checksum.ts';
 import { ENTRY_BYTES_MAX } from './entry-tile.ts';
 import type { FilePiece, Folder } from './folder.ts';

@@ -1,7 +1,12 @@
-import { abortError } from '../api/index.ts';
-import { onAbort, QuorumcastError, type Signal, toHex } from '../base/index.ts';
-import type { NodeClock } from '../runtime/index.ts';
-import { type Machine, type Outcome, type PreparedCommand, unconfirmed } from './machine/index.ts';
+import { abortError } from '../api/wait.ts';
+import { toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
+import type { NodeClock } from '../runtime/clock.ts';
+import type { Machine } from './machine/machine.ts';
+import type { PreparedCommand } from './machine/outgoing.ts';
+import { unconfirmed } from './machine/refusal.ts';
+import type { Outcome } from './machine/steps.ts';
 import type { OrderAccess } from './order-access.ts';
 
 /** The size limit of a message of commands. Only a single longer command may exceed it. */

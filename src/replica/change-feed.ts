@@ -1,15 +1,8 @@
-import type { StateChanges } from '../api/index.ts';
-import { fromHex, toHex } from '../base/index.ts';
-import {
-  type ByteString,
-  decodeKey,
-  fromByteString,
-  type StateStore,
-  type StateView,
-  toByteString,
-  USER_SPACE,
-  type Writes,
-} from '../state/index.ts';
+import type { StateChanges } from '../api/feed.ts';
+import { fromHex, toHex } from '../base/bytes.ts';
+import { type ByteString, fromByteString, toByteString } from '../state/byte-string.ts';
+import { decodeKey, USER_SPACE } from '../state/key.ts';
+import type { StateStore, StateView, Writes } from '../state/store.ts';
 
 /** The memory limit for changed keys. A key counts as its length plus `KEY_BYTES`, and a commit as `COMMIT_BYTES`. */
 const KEPT_BYTES_MAX = 67_108_864;

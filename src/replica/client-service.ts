@@ -1,27 +1,25 @@
-import { abortError, ignoreUnhandledClose, noRecord, withSignal } from '../api/index.ts';
-import { assert, checkCall, QuorumcastError, reasonOf, type Signal, toBase64 } from '../base/index.ts';
-import { SIGNATURE_BYTES } from '../crypto/index.ts';
-import { hexField, isCount, type SignedCommand, signedFields } from '../proof/index.ts';
-import {
-  encodeKey,
-  encodeValue,
-  type Key,
-  MACHINE_SPACE,
-  type ProvenValue,
-  proofStaysWithin,
-  type StateReader,
-  USER_SPACE,
-} from '../state/index.ts';
+import { noRecord } from '../api/record.ts';
+import { abortError, ignoreUnhandledClose, withSignal } from '../api/wait.ts';
+import { assert } from '../base/assert.ts';
+import { toBase64 } from '../base/base64.ts';
+import { checkCall } from '../base/call-options.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { reasonOf } from '../base/reason.ts';
+import type { Signal } from '../base/signal.ts';
+import { SIGNATURE_BYTES } from '../crypto/digest.ts';
+import { hexField, type SignedCommand, signedFields } from '../proof/signed-command.ts';
+import { isCount } from '../proof/tree.ts';
+import { encodeKey, type Key, MACHINE_SPACE, USER_SPACE } from '../state/key.ts';
+import { proofStaysWithin } from '../state/proof.ts';
+import type { ProvenValue } from '../state/proven-value.ts';
+import type { StateReader } from '../state/store.ts';
+import { encodeValue } from '../state/value.ts';
 import type { Applier } from './applier.ts';
 import { withEffect } from './calls.ts';
-import {
-  isRefusal,
-  obstacleError,
-  prepareSigned,
-  REFUSED,
-  type SignedPart,
-  untimelyAt,
-} from './machine/index.ts';
+import { obstacleError, untimelyAt } from './machine/client-commands.ts';
+import { prepareSigned } from './machine/outgoing.ts';
+import { isRefusal, REFUSED } from './machine/refusal.ts';
+import type { SignedPart } from './machine/signed-list.ts';
 import type { SealOffer } from './peer-messages.ts';
 import { type Logged, RelayedCommands, type Verdict } from './relayed-commands.ts';
 import type { Replica } from './replica.ts';

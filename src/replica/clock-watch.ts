@@ -1,7 +1,9 @@
-import { CLOCK_HINT, type MachineWait, type NodeEvents } from '../api/index.ts';
-import { durationText } from '../member/index.ts';
-import type { NodeClock } from '../runtime/index.ts';
-import type { EpochMembers, Machine } from './machine/index.ts';
+import { CLOCK_HINT, type MachineWait } from '../api/machines.ts';
+import type { NodeEvents } from '../api/node.ts';
+import { durationText } from '../member/explain.ts';
+import type { NodeClock } from '../runtime/clock.ts';
+import type { Machine } from './machine/machine.ts';
+import type { EpochMembers } from './machine/steps.ts';
 
 /** Clocks that differ by more than this are reported. */
 const TOLERANCE_MS = 30_000;

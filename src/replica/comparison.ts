@@ -1,5 +1,5 @@
-import { toBase64 } from '../base/index.ts';
-import { type NodeClock, within } from '../runtime/index.ts';
+import { toBase64 } from '../base/base64.ts';
+import { type NodeClock, within } from '../runtime/clock.ts';
 import { type PeerMessage, PROBED_MAX } from './peer-messages.ts';
 import type { Peers } from './peers.ts';
 

@@ -1,8 +1,10 @@
-import type { Cancel, Node } from '../runtime/index.ts';
+import type { Cancel } from '../runtime/clock.ts';
+import type { Node } from '../runtime/node.ts';
 import type { Applier } from './applier.ts';
 import { BeginningVoter } from './beginning.ts';
 import type { ControlSender } from './control-sender.ts';
-import type { EpochMembers, MachineMessages } from './machine/index.ts';
+import type { MachineMessages } from './machine/outgoing.ts';
+import type { EpochMembers } from './machine/steps.ts';
 import type { Peers } from './peers.ts';
 import { RevisionTimer } from './revision-timer.ts';
 import type { SealPacer } from './seal-pacer.ts';

@@ -1,4 +1,4 @@
-import type { NodeClock } from '../runtime/index.ts';
+import type { NodeClock } from '../runtime/clock.ts';
 import type { OrderAccess } from './order-access.ts';
 
 const RETRY_MS = 1_000;

@@ -1,5 +1,7 @@
 // Detects at startup that the rules in force were edited since the state was saved.
-import type { CheckedRules, MachinePlatform, RulesWarning } from './machine/index.ts';
+import type { CheckedRules } from './machine/check-rules.ts';
+import type { MachinePlatform } from './machine/platform.ts';
+import type { RulesWarning } from './machine/steps.ts';
 
 const DIGITS = 32;
 

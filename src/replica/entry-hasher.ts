@@ -1,12 +1,12 @@
 import {
   completeDraft,
   type EntryDraft,
-  type HashedEntries,
   packDrafts,
   splitEntries,
   type TextDigest,
-} from '../record/index.ts';
-import type { NodePlatform } from '../runtime/index.ts';
+} from '../record/entry-drafts.ts';
+import type { HashedEntries } from '../record/merkle-log.ts';
+import type { NodePlatform } from '../runtime/ports.ts';
 
 /** Below this many entries, hashing is faster than handing them to another thread. */
 const THREAD_ENTRIES_MIN = 48;

@@ -1,7 +1,7 @@
 // When a member may vote to begin a machine with its initial state: docs/protocols/state.md, "The beginning".
-import { toHex } from '../base/index.ts';
-import type { EpochDefinition } from '../engine/index.ts';
-import type { Node } from '../runtime/index.ts';
+import { toHex } from '../base/bytes.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
+import type { Node } from '../runtime/node.ts';
 import type { Peers } from './peers.ts';
 
 /** Why a member without a state must not assume that the machine is new. */

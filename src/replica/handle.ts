@@ -1,27 +1,22 @@
-import {
-  abortError,
-  ignoreUnhandledClose,
-  type MachineStatus,
-  noRecord,
-  type StateChanges,
-} from '../api/index.ts';
-import {
-  assert,
-  checkCall,
-  onAbort,
-  QuorumcastError,
-  SIGNAL_ONLY,
-  type Signal,
-  toBase64,
-} from '../base/index.ts';
-import { isCount } from '../proof/index.ts';
-import { encodeKey, type Key, type ProvenValue, USER_SPACE } from '../state/index.ts';
+import type { StateChanges } from '../api/feed.ts';
+import type { MachineStatus } from '../api/machines.ts';
+import { noRecord } from '../api/record.ts';
+import { abortError, ignoreUnhandledClose } from '../api/wait.ts';
+import { assert } from '../base/assert.ts';
+import { toBase64 } from '../base/base64.ts';
+import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
+import { isCount } from '../proof/tree.ts';
+import { encodeKey, type Key, USER_SPACE } from '../state/key.ts';
+import type { ProvenValue } from '../state/proven-value.ts';
 import { aborter } from './abort.ts';
 import type { Applier } from './applier.ts';
 import { type Answer, withEffect } from './calls.ts';
 import { ClientService } from './client-service.ts';
 import { differingKeys } from './divergence.ts';
-import type { Machine, RangeOptions, StateEntry } from './machine/index.ts';
+import type { Machine } from './machine/machine.ts';
+import type { RangeOptions, StateEntry } from './machine/rules.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { SealOffer } from './peer-messages.ts';
 import type { Replica } from './replica.ts';

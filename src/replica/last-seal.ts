@@ -1,18 +1,17 @@
 // The last commit of a store is usually a little later than its last seal. On closing, a member writes a file from
 // which that seal can be rebuilt, so that a backup of the data directory has a state that a quorum has signed. See
 // docs/backup.md.
-import { encodeUtf8, fromBase64, toBase64, toHex } from '../base/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
-import type { Files } from '../runtime/index.ts';
-import {
-  type ByteString,
-  checkPiece,
-  fromByteString,
-  type Located,
-  type Path,
-  type StateReader,
-  toByteString,
-} from '../state/index.ts';
+
+import { fromBase64, toBase64 } from '../base/base64.ts';
+import { toHex } from '../base/bytes.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import type { Sha256 } from '../crypto/digest.ts';
+import type { Files } from '../runtime/ports.ts';
+import { type ByteString, fromByteString, toByteString } from '../state/byte-string.ts';
+import type { Path } from '../state/nodes.ts';
+import { checkPiece } from '../state/piece.ts';
+import type { StateReader } from '../state/store.ts';
+import type { Located } from '../state/trie.ts';
 import type { Replica } from './replica.ts';
 import { rootOf } from './seal-store.ts';
 import { type Snapshot, signedOffer, snapshotOf } from './snapshot.ts';

@@ -1,6 +1,6 @@
-import type { StateReader } from '../state/index.ts';
-import { ownKey } from './machine/index.ts';
-import type { Difference } from './transfer/index.ts';
+import type { StateReader } from '../state/store.ts';
+import { ownKey } from './machine/own-keys.ts';
+import type { Difference } from './transfer/walk.ts';
 import type { StateDifference } from './types.ts';
 
 /** A plain object with more pieces than this is not parsed for a report, because parsing would block the node. */

@@ -1,7 +1,11 @@
-import type { Delivery, DeliveryBatch, Members, QuorumcastNode } from '../api/index.ts';
-import { QuorumcastError, type Signal } from '../base/index.ts';
-import { MACHINE_CONSUMER_PREFIX, type Node } from '../runtime/index.ts';
-import type { EpochMembers, MachinePlatform } from './machine/index.ts';
+import type { Members } from '../api/members.ts';
+import type { Delivery, DeliveryBatch, QuorumcastNode } from '../api/node.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import { MACHINE_CONSUMER_PREFIX } from '../runtime/machines.ts';
+import type { Node } from '../runtime/node.ts';
+import type { MachinePlatform } from './machine/platform.ts';
+import type { EpochMembers } from './machine/steps.ts';
 
 /** The calls of a node that carry a machine's messages. */
 export type Messenger = Pick<QuorumcastNode, 'broadcast' | 'ordered'>;

@@ -1,10 +1,12 @@
 // A block is a part of an outcome log, as a backup stores it. Blocks are verified from last to first: each is checked
 // against the tree edge after it, and contains the edge against which the previous block is checked.
-import { bytesEqual } from '../base/index.ts';
-import { ByteReader, ByteWriter } from '../codec/index.ts';
-import { DIGEST_BYTES, type Sha256 } from '../crypto/index.ts';
-import { decodeBundle, edgeSubtrees, leafHash, TreeEdge } from '../proof/index.ts';
-import type { MerkleLog } from '../record/index.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { ByteReader } from '../codec/byte-reader.ts';
+import { ByteWriter } from '../codec/byte-writer.ts';
+import { DIGEST_BYTES, type Sha256 } from '../crypto/digest.ts';
+import { decodeBundle } from '../proof/tile.ts';
+import { edgeSubtrees, leafHash, TreeEdge } from '../proof/tree.ts';
+import type { MerkleLog } from '../record/merkle-log.ts';
 
 /** Every block except the last ends at a multiple of this. */
 export const BLOCK_ENTRIES = 4_096;

@@ -1,30 +1,18 @@
-import {
-  assert,
-  bytesEqual,
-  codeOf,
-  encodeUtf8,
-  fromBase64,
-  QuorumcastError,
-  type Signal,
-  toBase64,
-} from '../base/index.ts';
-import {
-  decodeOutcomeEntry,
-  formatReceipt,
-  leafHash,
-  TreeEdge,
-  type TreeHead,
-  verifyInclusion,
-} from '../proof/index.ts';
-import {
-  type Certified,
-  type Cosigning,
-  type HashedEntries,
-  type LeafRange,
-  MerkleLog,
-} from '../record/index.ts';
-import type { Node } from '../runtime/index.ts';
-import type { StateReader } from '../state/index.ts';
+import { assert } from '../base/assert.ts';
+import { fromBase64, toBase64 } from '../base/base64.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { codeOf } from '../base/realm.ts';
+import type { Signal } from '../base/signal.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import { decodeOutcomeEntry } from '../proof/outcome.ts';
+import { formatReceipt } from '../proof/receipt.ts';
+import { leafHash, TreeEdge, type TreeHead, verifyInclusion } from '../proof/tree.ts';
+import type { Certified, Cosigning } from '../record/cosigning.ts';
+import { type HashedEntries, MerkleLog } from '../record/merkle-log.ts';
+import type { LeafRange } from '../record/ranges.ts';
+import type { Node } from '../runtime/node.ts';
+import type { StateReader } from '../state/store.ts';
 import { DamageReport } from './damage-report.ts';
 import { blockBefore } from './outcome-block.ts';
 import { outcomesOf, type Saved } from './saved.ts';

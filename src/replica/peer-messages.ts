@@ -1,6 +1,6 @@
 // The messages that replicas of one machine send each other directly, outside the order. They have no checksum of their
 // own, because the frame has one. See docs/wire.md.
-import { isCount } from '../proof/index.ts';
+import { isCount } from '../proof/tree.ts';
 
 /** A seal, and all that a member needs to continue after it. Hashes are in base64. */
 export interface SealOffer {

@@ -1,5 +1,6 @@
-import { TokenBucket } from '../engine/index.ts';
-import type { Channel, Node } from '../runtime/index.ts';
+import { TokenBucket } from '../engine/token-bucket.ts';
+import type { Channel } from '../runtime/channels.ts';
+import type { Node } from '../runtime/node.ts';
 import {
   type Began,
   decodePeerMessage,

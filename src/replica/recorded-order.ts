@@ -1,9 +1,11 @@
 // Reads ordered messages from the record when this member's log lacks them. The record verifies each against its entry.
-import type { MachineWait } from '../api/index.ts';
-import { QuorumcastError, type Signal } from '../base/index.ts';
-import { parseHandover } from '../proof/index.ts';
-import { type Node, pause } from '../runtime/index.ts';
-import type { EpochMembers } from './machine/index.ts';
+import type { MachineWait } from '../api/machines.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import { parseHandover } from '../proof/handover.ts';
+import { pause } from '../runtime/clock.ts';
+import type { Node } from '../runtime/node.ts';
+import type { EpochMembers } from './machine/steps.ts';
 import { membersOf, type OrderedRun } from './order-access.ts';
 import type { Peers } from './peers.ts';
 

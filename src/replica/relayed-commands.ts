@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../base/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
 
 /** The memory limit for commands that are waiting to be ordered. */
 const PENDING_BYTES_MAX = 33_554_432;

@@ -1,13 +1,12 @@
-import {
-  abortError,
-  Condition,
-  type Divergence,
-  type FetchProgress,
-  type MachineState,
-  type MachineStatus,
-} from '../api/index.ts';
-import { onAbort, QuorumcastError, reasonOf, type Signal, toHex } from '../base/index.ts';
-import type { Cancel, HostedMachine, Node } from '../runtime/index.ts';
+import type { Divergence, FetchProgress, MachineState, MachineStatus } from '../api/machines.ts';
+import { abortError, Condition } from '../api/wait.ts';
+import { toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { reasonOf } from '../base/reason.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
+import type { Cancel } from '../runtime/clock.ts';
+import type { HostedMachine } from '../runtime/machines.ts';
+import type { Node } from '../runtime/node.ts';
 import { aborter } from './abort.ts';
 import { Applier, type Ending } from './applier.ts';
 import { PendingCalls } from './calls.ts';
@@ -19,14 +18,12 @@ import { divergedError, divergenceText, type Sources } from './divergence.ts';
 import { editedWarning, rulesDigests } from './edited-rules.ts';
 import { noteLastSeal } from './last-seal.ts';
 import { begunAnewAt, continues, type UsedState } from './lineage.ts';
-import {
-  type CheckedRules,
-  type ImportedState,
-  Machine,
-  MachineMessages,
-  type MachinePlatform,
-  type RulesWarning,
-} from './machine/index.ts';
+import type { CheckedRules } from './machine/check-rules.ts';
+import { Machine } from './machine/machine.ts';
+import { MachineMessages } from './machine/outgoing.ts';
+import type { ImportedState } from './machine/plain-object.ts';
+import type { MachinePlatform } from './machine/platform.ts';
+import type { RulesWarning } from './machine/steps.ts';
 import { type Messenger, OrderAccess } from './order-access.ts';
 import { OutcomeLog } from './outcome-log.ts';
 import type { PeerMessage, SealOffer } from './peer-messages.ts';

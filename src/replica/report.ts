@@ -1,10 +1,10 @@
 // Computes the state and the reasons for waiting that a replica shows in `status()`.
-import type { MachineState, MachineWait } from '../api/index.ts';
-import type { QuorumcastError } from '../base/index.ts';
+import type { MachineState, MachineWait } from '../api/machines.ts';
+import type { QuorumcastError } from '../base/quorumcast-error.ts';
 import type { Applier } from './applier.ts';
 import type { ClockWatch } from './clock-watch.ts';
 import { divergenceText } from './divergence.ts';
-import type { EpochMembers } from './machine/index.ts';
+import type { EpochMembers } from './machine/steps.ts';
 import type { Peers } from './peers.ts';
 import type { StateFetcher } from './state-fetcher.ts';
 import { type DivergenceWatch, majorityOf } from './watch.ts';

@@ -1,9 +1,12 @@
 // How a machine continues after a recovery. See docs/protocols/epochs.md, "Recovery".
-import type { MachineWait } from '../api/index.ts';
-import { fromBase64, type Signal, toHex } from '../base/index.ts';
-import type { EpochDefinition } from '../engine/index.ts';
-import type { RecoveredState } from '../proof/index.ts';
-import { type Node, pause } from '../runtime/index.ts';
+import type { MachineWait } from '../api/machines.ts';
+import { fromBase64 } from '../base/base64.ts';
+import { toHex } from '../base/bytes.ts';
+import type { Signal } from '../base/signal.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
+import type { RecoveredState } from '../proof/recovery.ts';
+import { pause } from '../runtime/clock.ts';
+import type { Node } from '../runtime/node.ts';
 import type { OrderedRun } from './order-access.ts';
 import type { Peers } from './peers.ts';
 import { type EarlierMessages, LogGap } from './recorded-order.ts';

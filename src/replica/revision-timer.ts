@@ -1,6 +1,6 @@
-import { WIRE_VERSION_REVISION_2 } from '../codec/index.ts';
-import type { Node } from '../runtime/index.ts';
-import type { EpochMembers } from './machine/index.ts';
+import { WIRE_VERSION_REVISION_2 } from '../codec/frame.ts';
+import type { Node } from '../runtime/node.ts';
+import type { EpochMembers } from './machine/steps.ts';
 
 const HOUR_MS = 3_600_000;
 /** How long the others wait for a member that has not been connected since this node started. */

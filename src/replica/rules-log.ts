@@ -1,6 +1,6 @@
-import { TokenBucket } from '../engine/index.ts';
-import type { Node } from '../runtime/index.ts';
-import type { LoggedLines } from './machine/index.ts';
+import { TokenBucket } from '../engine/token-bucket.ts';
+import type { Node } from '../runtime/node.ts';
+import type { LoggedLines } from './machine/steps.ts';
 
 const LINES_PER_SECOND = 25;
 

@@ -1,11 +1,12 @@
 // The metadata that a replica stores with the keys of its state. See docs/formats.md.
-import type { Divergence } from '../api/index.ts';
-import { QuorumcastError, toHex } from '../base/index.ts';
-import type { EpochDefinition } from '../engine/index.ts';
-import { isCount } from '../proof/index.ts';
-import type { Node } from '../runtime/index.ts';
+import type { Divergence } from '../api/machines.ts';
+import { toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
+import { isCount } from '../proof/tree.ts';
+import type { Node } from '../runtime/node.ts';
 import type { TallyMemory } from './beginning.ts';
-import type { ImportedState } from './machine/index.ts';
+import type { ImportedState } from './machine/plain-object.ts';
 import type { Began, SealOffer } from './peer-messages.ts';
 
 /** An unresolved divergence. The outcome logs differ at `size`. */

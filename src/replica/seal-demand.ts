@@ -1,6 +1,6 @@
-import { onSettled, withSignal } from '../api/index.ts';
-import type { Signal } from '../base/index.ts';
-import type { Cancel } from '../runtime/index.ts';
+import { onSettled, withSignal } from '../api/wait.ts';
+import type { Signal } from '../base/signal.ts';
+import type { Cancel } from '../runtime/clock.ts';
 import type { Replica } from './replica.ts';
 
 /** How often the applied index is compared with those that callers wait for. */

@@ -1,8 +1,10 @@
-import { toBase64, toHex } from '../base/index.ts';
-import type { Node } from '../runtime/index.ts';
-import type { Path } from '../state/index.ts';
+import { toBase64 } from '../base/base64.ts';
+import { toHex } from '../base/bytes.ts';
+import type { Node } from '../runtime/node.ts';
+import type { Path } from '../state/nodes.ts';
 import { piecesLacking, readSealFile, writeSealFile } from './last-seal.ts';
-import type { EpochMembers, MachineMessages } from './machine/index.ts';
+import type { MachineMessages } from './machine/outgoing.ts';
+import type { EpochMembers } from './machine/steps.ts';
 import type { OrderAccess } from './order-access.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { ProvenOffer, SealOffer } from './peer-messages.ts';

@@ -1,8 +1,13 @@
 // How a single member proves that f+1 members vouch for a seal. See docs/protocols/state.md, "One holder is enough".
-import { encodeUtf8, fromBase64, type Signal, toBase64 } from '../base/index.ts';
-import { encodeSealEntry, leafHash, TreeEdge, type TreeHead, verifyCosignature } from '../proof/index.ts';
-import type { Node } from '../runtime/index.ts';
-import type { MachineMessages } from './machine/index.ts';
+
+import { fromBase64, toBase64 } from '../base/base64.ts';
+import type { Signal } from '../base/signal.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import { verifyCosignature } from '../proof/checkpoint.ts';
+import { encodeSealEntry } from '../proof/outcome.ts';
+import { leafHash, TreeEdge, type TreeHead } from '../proof/tree.ts';
+import type { Node } from '../runtime/node.ts';
+import type { MachineMessages } from './machine/outgoing.ts';
 import { outcomeOrigin } from './outcome-log.ts';
 import { OFFERS_MAX, type ProvenOffer, type SealOffer } from './peer-messages.ts';
 import { epochOfIndex, recordedRuns } from './recorded-order.ts';

@@ -1,6 +1,6 @@
-import type { Signal } from '../base/index.ts';
-import type { Node } from '../runtime/index.ts';
-import type { MachineMessages } from './machine/index.ts';
+import type { Signal } from '../base/signal.ts';
+import type { Node } from '../runtime/node.ts';
+import type { MachineMessages } from './machine/outgoing.ts';
 import type { OrderAccess } from './order-access.ts';
 import type { ProvenOffer, SealOffer } from './peer-messages.ts';
 import type { Peers } from './peers.ts';

@@ -1,9 +1,9 @@
-import { fromBase64 } from '../base/index.ts';
-import type { Node } from '../runtime/index.ts';
-import type { StateReader, StateStore } from '../state/index.ts';
+import { fromBase64 } from '../base/base64.ts';
+import type { Node } from '../runtime/node.ts';
+import type { StateReader, StateStore } from '../state/store.ts';
 import { DamageReport } from './damage-report.ts';
 import { OFFERS_MAX, type SealOffer } from './peer-messages.ts';
-import { StateTransfer } from './transfer/index.ts';
+import { StateTransfer } from './transfer/transfer.ts';
 
 /**
  * Owns the state store of one machine, the recent seals that this member offers to peers, and the `StateTransfer` that

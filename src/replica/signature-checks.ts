@@ -1,16 +1,16 @@
-import { Condition, type Delivery, type DeliveryBatch } from '../api/index.ts';
-import { concatBytes, type Signal, toBase64 } from '../base/index.ts';
-import { KEY_BYTES } from '../crypto/index.ts';
-import { commandPrefix } from '../proof/index.ts';
-import type { Node } from '../runtime/index.ts';
+import type { Delivery, DeliveryBatch } from '../api/node.ts';
+import { Condition } from '../api/wait.ts';
+import { toBase64 } from '../base/base64.ts';
+import { concatBytes } from '../base/bytes.ts';
+import type { Signal } from '../base/signal.ts';
+import { KEY_BYTES } from '../crypto/ed25519.ts';
+import { commandPrefix } from '../proof/signed-command.ts';
+import type { Node } from '../runtime/node.ts';
 import { aborter } from './abort.ts';
-import type {
-  CountSigned,
-  EpochMembers,
-  MachineMessages,
-  OrderedMessage,
-  SignedPart,
-} from './machine/index.ts';
+import type { CountSigned } from './machine/client-commands.ts';
+import type { MachineMessages } from './machine/outgoing.ts';
+import type { SignedPart } from './machine/signed-list.ts';
+import type { EpochMembers, OrderedMessage } from './machine/steps.ts';
 import type { OrderAccess, OrderedRun } from './order-access.ts';
 import { outcomeOrigin } from './outcome-log.ts';
 

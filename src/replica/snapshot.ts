@@ -1,7 +1,13 @@
 // Provides the state of one machine to a backup. See docs/backup.md.
-import { QuorumcastError, type Signal, toHex } from '../base/index.ts';
-import type { EpochDefinition } from '../engine/index.ts';
-import { fromByteString, makePiece, type Path, type StateReader } from '../state/index.ts';
+
+import { toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
+import { fromByteString } from '../state/byte-string.ts';
+import type { Path } from '../state/nodes.ts';
+import { makePiece } from '../state/piece.ts';
+import type { StateReader } from '../state/store.ts';
 import { aborter } from './abort.ts';
 import type { SealOffer } from './peer-messages.ts';
 import type { Replica } from './replica.ts';

@@ -1,6 +1,6 @@
-import type { FetchProgress } from '../api/index.ts';
-import type { Signal } from '../base/index.ts';
-import type { Node } from '../runtime/index.ts';
+import type { FetchProgress } from '../api/machines.ts';
+import type { Signal } from '../base/signal.ts';
+import type { Node } from '../runtime/node.ts';
 import { aborter } from './abort.ts';
 import { pinnedBytesMax } from './backpressure.ts';
 import { type BeginningNote, BeginningTally, BeginningVoter, beginningNoteIn } from './beginning.ts';
@@ -8,7 +8,7 @@ import type { RetryingDisk } from './committer.ts';
 import type { ControlSender } from './control-sender.ts';
 import { type Obstacle, obstacleToBeginning } from './first-start.ts';
 import { beganAt } from './lineage.ts';
-import type { MachineMessages } from './machine/index.ts';
+import type { MachineMessages } from './machine/outgoing.ts';
 import { isLostPlace, type OrderAccess } from './order-access.ts';
 import type { Standing } from './peer-messages.ts';
 import type { Peers } from './peers.ts';
@@ -16,7 +16,7 @@ import type { Resumption } from './resumption.ts';
 import { encodeSaved, type Saved } from './saved.ts';
 import type { SealSearch, Vouched } from './seal-search.ts';
 import { rootOf, type SealStore } from './seal-store.ts';
-import type { FetchTarget } from './transfer/index.ts';
+import type { FetchTarget } from './transfer/transfer.ts';
 import { majorityOf } from './watch.ts';
 
 /** How many past messages a newcomer reads to find a vote that is in progress. */

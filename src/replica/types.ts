@@ -1,9 +1,11 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-import type { FetchProgress, MachineStatus } from '../api/index.ts';
-import type { QuorumcastError, Signal } from '../base/index.ts';
-import type { SignedCommand, UnsignedCommand } from '../proof/index.ts';
-import type { Key, ProvenValue } from '../state/index.ts';
-import type { Queries, QueryArguments, QueryResult, RangeOptions, StateEntry } from './machine/index.ts';
+import type { FetchProgress, MachineStatus } from '../api/machines.ts';
+import type { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import type { SignedCommand, UnsignedCommand } from '../proof/signed-command.ts';
+import type { Key } from '../state/key.ts';
+import type { ProvenValue } from '../state/proven-value.ts';
+import type { Queries, QueryArguments, QueryResult, RangeOptions, StateEntry } from './machine/rules.ts';
 
 declare global {
   /** Names the platform's type, so that this compiles without it. */

@@ -1,9 +1,9 @@
-import type { Divergence } from '../api/index.ts';
+import type { Divergence } from '../api/machines.ts';
 import { aborter } from './abort.ts';
 import type { Applier } from './applier.ts';
 import { LogComparison } from './comparison.ts';
 import { investigate, type Sources } from './divergence.ts';
-import type { EpochMembers } from './machine/index.ts';
+import type { EpochMembers } from './machine/steps.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { Peers } from './peers.ts';
 

@@ -1,25 +1,23 @@
+import type {
+  Broadcast,
+  BroadcastManyOptions,
+  BroadcastOptions,
+  BroadcastRange,
+  QuorumcastNode,
+} from '../api/node.ts';
 import {
-  abortError,
-  type Broadcast,
-  type BroadcastManyOptions,
-  type BroadcastOptions,
-  type BroadcastRange,
   checkBroadcast,
   checkBroadcastMany,
-  copyOfMessage,
   messageBytes,
   PENDING_OVERHEAD_BYTES,
-  type QuorumcastNode,
-} from '../api/index.ts';
-import {
-  checkCall,
-  copyBytes,
-  isBytes,
-  onAbort,
-  QuorumcastError,
-  SIGNAL_ONLY,
-  type Signal,
-} from '../base/index.ts';
+} from '../api/publisher.ts';
+import { copyOfMessage } from '../api/reserved.ts';
+import { abortError } from '../api/wait.ts';
+import { copyBytes } from '../base/bytes.ts';
+import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { isBytes } from '../base/realm.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
 
 /** Options of `BroadcastPause`. */
 interface BroadcastPauseOptions {

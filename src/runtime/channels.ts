@@ -1,11 +1,12 @@
-import { assert, encodeUtf8 } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
 import {
   CHANNEL_BODY_BYTES_MAX,
   CHANNEL_TOPIC_BYTES_MAX,
   channelFrame,
   channelMessageIn,
-} from '../codec/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
+} from '../codec/channel-frame.ts';
+import type { Sha256 } from '../crypto/digest.ts';
 
 /** What the user of a channel hears. Neither is called inside a method of `Channel`, nor inside `Channels.open`. */
 export interface ChannelListener {

@@ -1,4 +1,4 @@
-import type { Clock } from '../engine/index.ts';
+import type { Clock } from '../engine/clock.ts';
 
 /** Cancels a timer. */
 export type Cancel = () => void;

@@ -1,14 +1,14 @@
-import { assert } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { Sign } from '../crypto/index.ts';
-import type { EpochDefinition } from '../engine/index.ts';
+import { assert } from '../base/assert.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Sign } from '../crypto/digest.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
 import {
   type Certified,
   Cosigning,
   type CosigningChannel,
   type CosigningEpoch,
   type CosigningOptions,
-} from '../record/index.ts';
+} from '../record/cosigning.ts';
 import type { Channels } from './channels.ts';
 
 /** What all logs of a node share. */

@@ -1,20 +1,18 @@
+import type { RecoveryMark } from '../api/cursors.ts';
 import type {
   EpochLink,
   EpochsView,
-  Evidence,
-  NodeStatus,
   ProposalsView,
   ProposalView,
-  QuorumcastNode,
   RecordedMessage,
-  RecoveryMark,
   SignedRecordKey,
   VoteOptions,
-} from '../api/index.ts';
-import type { QuorumcastError } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { EpochDefinition } from '../engine/index.ts';
-import type { Store } from '../store/index.ts';
+} from '../api/epochs.ts';
+import type { Evidence, NodeStatus, QuorumcastNode } from '../api/node.ts';
+import type { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
+import type { Store } from '../store/store.ts';
 import type { StorageNotices } from './ports.ts';
 
 /** Decides when a node goes from one epoch to the next. A node without it stays in its first epoch. */

@@ -1,13 +1,10 @@
-import {
-  type DeliveryGap,
-  type Evidence,
-  type InstanceView,
-  type Logger,
-  type NodeEvents,
-  NodeEventTarget,
-  type NodeState,
-} from '../api/index.ts';
-import { isError, type QuorumcastError, reasonOf, type Signal } from '../base/index.ts';
+import { NodeEventTarget } from '../api/events.ts';
+import type { Logger } from '../api/logger.ts';
+import type { DeliveryGap, Evidence, InstanceView, NodeEvents, NodeState } from '../api/node.ts';
+import type { QuorumcastError } from '../base/quorumcast-error.ts';
+import { isError } from '../base/realm.ts';
+import { reasonOf } from '../base/reason.ts';
+import type { Signal } from '../base/signal.ts';
 import type { LinkRefusal, NodePlatform } from './ports.ts';
 
 /** Reports what happens to a node, as events and log lines. */

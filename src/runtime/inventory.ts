@@ -1,4 +1,4 @@
-import { decodeUtf8, encodeUtf8 } from '../base/index.ts';
+import { decodeUtf8, encodeUtf8 } from '../base/utf8.ts';
 import type { Channel, Channels } from './channels.ts';
 
 const FORMAT = 1;

@@ -1,4 +1,5 @@
-import { durationText, type StreamStatus } from '../member/index.ts';
+import { durationText } from '../member/explain.ts';
+import type { StreamStatus } from '../member/member.ts';
 
 /** A member that lacks what its peers delivered this long ago is behind: everything younger may be in transit. */
 const LATE_MS = 2_000;

@@ -1,5 +1,5 @@
-import type { MachineStatus } from '../api/index.ts';
-import { QuorumcastError } from '../base/index.ts';
+import type { MachineStatus } from '../api/machines.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { type Holdings, isMachineName } from './inventory.ts';
 
 /** What a message takes in the log besides its payload, roughly. */

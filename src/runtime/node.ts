@@ -1,5 +1,17 @@
+import type { RecoveryMark } from '../api/cursors.ts';
+import type {
+  EpochLink,
+  EpochsView,
+  ProposalsView,
+  ProposalView,
+  RecordedMessage,
+  RecordedOptions,
+  SignedRecordKey,
+  VoteOptions,
+} from '../api/epochs.ts';
+import type { Logger } from '../api/logger.ts';
+import type { Members } from '../api/members.ts';
 import {
-  abortError,
   type Broadcast,
   type BroadcastManyOptions,
   type BroadcastOptions,
@@ -10,52 +22,28 @@ import {
   type DeliveriesOptions,
   type Delivery,
   type DeliveryGap,
-  type EpochLink,
-  type EpochsView,
   type Evidence,
   type InstanceRef,
   type InstanceView,
-  ignoreUnhandledClose,
-  type Logger,
-  type Members,
   type NodeEvents,
   type NodeState,
   type NodeStatus,
-  noRecord,
   type PeerView,
-  type ProposalsView,
-  type ProposalView,
   type QuorumcastNode,
-  type Receipt,
-  type RecordedMessage,
-  type RecordedOptions,
-  type RecoveryMark,
-  type SignedRecordKey,
   skipAfterClose,
-  type VoteOptions,
-  withSignal,
-} from '../api/index.ts';
-import {
-  checkCall,
-  internalError,
-  onAbort,
-  QuorumcastError,
-  SIGNAL_ONLY,
-  type Signal,
-  UsageError,
-} from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import {
-  type Checks,
-  type Coroutine,
-  type EpochDefinition,
-  type MemoryLimits,
-  type OrderLog,
-  resultOf,
-  wait,
-} from '../engine/index.ts';
-import { Recorder } from '../record/index.ts';
-import type { Store } from '../store/index.ts';
+} from '../api/node.ts';
+import { noRecord, type Receipt } from '../api/record.ts';
+import { abortError, ignoreUnhandledClose, withSignal } from '../api/wait.ts';
+import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
+import { internalError, QuorumcastError, UsageError } from '../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Checks, EpochDefinition } from '../engine/assemble.ts';
+import { type Coroutine, resultOf, wait } from '../engine/coroutine.ts';
+import type { MemoryLimits } from '../engine/memory-bound.ts';
+import type { OrderLog } from '../engine/ordering/order-log.ts';
+import { Recorder } from '../record/recorder.ts';
+import type { Store } from '../store/store.ts';
 import { BroadcastPause } from './broadcast-pause.ts';
 import { Channels } from './channels.ts';
 import { within } from './clock.ts';

@@ -1,11 +1,20 @@
-import type { LinkState, NodeEvents, Platform } from '../api/index.ts';
-import type { QuorumcastError } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { PayloadHasher, Sha256 } from '../crypto/index.ts';
-import type { Admission, EpochDefinition, OrderLog, Transport } from '../engine/index.ts';
-import type { CosigningCrypto, Folder, HashedDrafts, PackedDrafts, TextHash } from '../record/index.ts';
-import type { OpenStateOptions, StateStore } from '../state/index.ts';
-import type { LogSummary, Store } from '../store/index.ts';
+import type { Platform } from '../api/members.ts';
+import type { NodeEvents } from '../api/node.ts';
+import type { LinkState } from '../api/status.ts';
+import type { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { PayloadHasher, Sha256 } from '../crypto/digest.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
+import type { Transport } from '../engine/driver.ts';
+import type { OrderLog } from '../engine/ordering/order-log.ts';
+import type { Admission } from '../engine/peer-logs.ts';
+import type { CosigningCrypto } from '../record/cosigning.ts';
+import type { HashedDrafts, PackedDrafts } from '../record/entry-drafts.ts';
+import type { Folder } from '../record/folder.ts';
+import type { TextHash } from '../record/text-hash.ts';
+import type { OpenStateOptions, StateStore } from '../state/store.ts';
+import type { LogSummary } from '../store/log-summary.ts';
+import type { Store } from '../store/store.ts';
 import type { NodeClock } from './clock.ts';
 
 /** All that a node knows of the world. Real nodes, test clusters and the laboratory differ in these alone. */

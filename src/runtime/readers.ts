@@ -1,7 +1,12 @@
-import { Consumers, type DeliveryLog, noOrder, type RecoveryMark } from '../api/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { type EpochDefinition, OrderedStore, type OrderLog } from '../engine/index.ts';
-import type { Store } from '../store/index.ts';
+import { Consumers } from '../api/consumers.ts';
+import type { RecoveryMark } from '../api/cursors.ts';
+import type { DeliveryLog } from '../api/log.ts';
+import { noOrder } from '../api/publisher.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
+import type { OrderLog } from '../engine/ordering/order-log.ts';
+import { OrderedStore } from '../engine/ordering/ordered-store.ts';
+import type { Store } from '../store/store.ts';
 import type { EventReporter } from './event-reporter.ts';
 import type { Ports } from './ports.ts';
 

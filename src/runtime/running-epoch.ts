@@ -1,63 +1,59 @@
+import { AgreementClient } from '../api/agreement-client.ts';
+import { misuseWarning } from '../api/checks.ts';
+import { Health, LimitViolations, StallWatch, violationWarning } from '../api/health.ts';
+import type { Logger } from '../api/logger.ts';
 import {
-  AgreementClient,
   type CloseReport,
   type ClusterInfo,
   cannotSkip,
-  clusterInfo,
   type DeliveryGap,
-  deliveryProblems,
   type Evidence,
-  Health,
-  type Inspectable,
   type InstanceRef,
   type InstanceView,
-  inspectMessage,
-  LimitViolations,
-  type Logger,
-  marginOf,
-  misuseWarning,
   type NodeState,
   type NodeStatus,
   type PeerLimit,
   type PeerView,
-  Publisher,
+  VERSION,
+} from '../api/node.ts';
+import { Publisher } from '../api/publisher.ts';
+import {
+  clusterInfo,
+  deliveryProblems,
+  type Inspectable,
+  inspectMessage,
+  marginOf,
   peerViews,
-  StallWatch,
   streamViews,
   TICK_MS,
-  VERSION,
-  violationWarning,
   workStatus,
-} from '../api/index.ts';
-import { UsageError } from '../base/index.ts';
-import { WIRE_VERSION_CHANNELS } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
+} from '../api/status.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import { WIRE_VERSION_CHANNELS } from '../codec/frame.ts';
+import type { NodeId } from '../committee/committee.ts';
 import {
   assemble,
-  behindBacklog,
   type Checks,
-  type Coroutine,
-  type Driver,
   type Engine,
   type EngineHooks,
   type EngineObserver,
   type EngineOptions,
   type EpochDefinition,
-  type Fault,
-  FaultLog,
-  type MemoryLimits,
-  memoryBoundBytes,
-  type Orderer,
-  OVERWRITTEN,
-  orderProblems,
-  type Transport,
-  wait,
-  withPlace,
-} from '../engine/index.ts';
-import type { Member, MemberEffect } from '../member/index.ts';
-import type { SignedCheckpoint } from '../proof/index.ts';
-import type { CosigningFault, Recorder, RecordStart } from '../record/index.ts';
-import type { LogSummary, Store, StoreMemory } from '../store/index.ts';
+} from '../engine/assemble.ts';
+import { behindBacklog, OVERWRITTEN } from '../engine/catch-up-server.ts';
+import { type Coroutine, wait } from '../engine/coroutine.ts';
+import type { Driver, Transport } from '../engine/driver.ts';
+import { type Fault, FaultLog } from '../engine/fault-log.ts';
+import { type MemoryLimits, memoryBoundBytes } from '../engine/memory-bound.ts';
+import { orderProblems, withPlace } from '../engine/ordering/explain.ts';
+import type { Orderer } from '../engine/ordering/orderer.ts';
+import type { MemberEffect } from '../member/effect.ts';
+import type { Member } from '../member/member.ts';
+import type { SignedCheckpoint } from '../proof/checkpoint.ts';
+import type { CosigningFault } from '../record/cosigning.ts';
+import type { Recorder, RecordStart } from '../record/recorder.ts';
+import type { LogSummary } from '../store/log-summary.ts';
+import type { Store, StoreMemory } from '../store/store.ts';
 import type { Channels } from './channels.ts';
 import { type Cancel, within } from './clock.ts';
 import type { CosigningHook, Cosignings } from './cosignings.ts';

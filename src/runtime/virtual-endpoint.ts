@@ -1,7 +1,10 @@
-import type { LinkState, Members } from '../api/index.ts';
-import { WIRE_VERSION_MAX } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { Admission, PacketFrame, Transport } from '../engine/index.ts';
+import type { Members } from '../api/members.ts';
+import type { LinkState } from '../api/status.ts';
+import { WIRE_VERSION_MAX } from '../codec/frame.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Transport } from '../engine/driver.ts';
+import type { Admission } from '../engine/peer-logs.ts';
+import type { PacketFrame } from '../engine/virtual-links.ts';
 import type { LinkEvents, NodeLinks } from './ports.ts';
 
 /** What a virtual network does for one member. */

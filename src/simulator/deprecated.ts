@@ -1,13 +1,9 @@
-import { type Tamper, TamperingParticipant } from './adversary/index.ts';
+import { type Tamper, TamperingParticipant } from './adversary/adversary.ts';
 import type { RunDecision } from './event.ts';
-import { MessageObserver, type ObservedInstance, ScriptedAttacker } from './strategies/index.ts';
-import {
-  type Attacker,
-  type AttackerContext,
-  type AttackerFactory,
-  HighWaterMarks,
-  MessageIds,
-} from './world/index.ts';
+import { MessageObserver, type ObservedInstance } from './strategies/message-observer.ts';
+import { ScriptedAttacker } from './strategies/scripted-attacker.ts';
+import type { Attacker, AttackerContext, AttackerFactory } from './world/attacker.ts';
+import { HighWaterMarks, MessageIds } from './world/base-world.ts';
 
 // Names of earlier versions, for programs that use them.
 

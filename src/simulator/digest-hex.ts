@@ -1,5 +1,5 @@
-import { bytesEqual, toHex } from '../base/index.ts';
-import { copyDigest, type Digest } from '../crypto/index.ts';
+import { bytesEqual, toHex } from '../base/bytes.ts';
+import { copyDigest, type Digest } from '../crypto/digest.ts';
 
 /** Digests remembered at most: a run has few, every member names each of them, and each with an array of its own. */
 const REMEMBERED_MAX = 1_024;

@@ -1,9 +1,10 @@
-import { assert } from '../base/index.ts';
-import type { MemberMessage } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
-import { CatchUpServer, type CatchUpServerOptions, type RecallEffect } from '../engine/index.ts';
-import { type MemberOptions, storedOf } from '../member/index.ts';
+import { assert } from '../base/assert.ts';
+import type { MemberMessage } from '../codec/message.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
+import { CatchUpServer, type CatchUpServerOptions, type RecallEffect } from '../engine/catch-up-server.ts';
+import { storedOf } from '../member/coding.ts';
+import type { MemberOptions } from '../member/member.ts';
 import type { SimulatedDisk } from './disk.ts';
 
 type CatchUpStore = CatchUpServerOptions['store'];

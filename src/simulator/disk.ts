@@ -1,8 +1,9 @@
-import { assert } from '../base/index.ts';
-import type { InstanceMessage } from '../codec/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
-import type { MemberEffect, MemberMemory, Statement } from '../member/index.ts';
+import { assert } from '../base/assert.ts';
+import type { InstanceMessage } from '../codec/message.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
+import type { MemberEffect, Statement } from '../member/effect.ts';
+import type { MemberMemory } from '../member/member.ts';
 import { hexOf } from './digest-hex.ts';
 
 /** The durable effects of a member. */

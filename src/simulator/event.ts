@@ -1,7 +1,7 @@
-import type { CatchUpMessage, ClosingMessage, CodedMessage, SkipMessage } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { Statement } from '../member/index.ts';
-import type { FaultCode } from '../protocol/index.ts';
+import type { CatchUpMessage, ClosingMessage, CodedMessage, SkipMessage } from '../codec/message.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Statement } from '../member/effect.ts';
+import type { FaultCode } from '../protocol/protocol.ts';
 
 /** Version of the trace format: `docs/trace-format.md`, and the types below. */
 export const TRACE_VERSION = 1;

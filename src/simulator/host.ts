@@ -1,8 +1,13 @@
-import { bytesEqual } from '../base/index.ts';
-import { decodeMessages, FRAME_HEADER_BYTES, FramePacker, type MemberMessage } from '../codec/index.ts';
-import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import { Member, type MemberEffect, type MemberOptions, type Participant } from '../member/index.ts';
-import { StreamHashes } from '../store/index.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { FRAME_HEADER_BYTES } from '../codec/frame.ts';
+import { decodeMessages } from '../codec/frame-cursor.ts';
+import type { MemberMessage } from '../codec/message.ts';
+import { FramePacker } from '../codec/message-codec.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import type { MemberEffect } from '../member/effect.ts';
+import { Member, type MemberOptions, type Participant } from '../member/member.ts';
+import { StreamHashes } from '../store/stream-hashes.ts';
 import { type Delivered, isDurable, SimulatedDisk } from './disk.ts';
 import { DiskAnswers } from './disk-answers.ts';
 

@@ -1,30 +1,21 @@
-export {
-  ADVERSARIES,
-  type Adversary,
-  type AdversaryContext,
-  type AdversaryName,
-  AGREEMENT_LIARS,
-  type AgreementLiar,
-  type AgreementLiarName,
-  type Lie,
-  type Tamper,
-  TamperingParticipant,
-} from './adversary/index.ts';
+export { type AdversaryContext, type Lie, type Tamper, TamperingParticipant } from './adversary/adversary.ts';
+export { AGREEMENT_LIARS, type AgreementLiar, type AgreementLiarName } from './adversary/agreement-liars.ts';
+export { ADVERSARIES, type Adversary, type AdversaryName } from './adversary/index.ts';
 export {
   AGREEMENT_PLANS,
-  type AgreementMachine,
-  type AgreementMaker,
   type AgreementPlan,
-  type AgreementResult,
   type AgreementScenario,
   drawAgreement,
+} from './agreement/plan.ts';
+export {
+  type AgreementMachine,
+  type AgreementMaker,
+  type AgreementResult,
   ROUNDS_LIMIT,
   runAgreement,
-} from './agreement/index.ts';
+} from './agreement/run.ts';
+export { CAMPAIGNS, type Campaign, type CampaignName, runScenario } from './campaign/campaign.ts';
 export {
-  CAMPAIGNS,
-  type Campaign,
-  type CampaignName,
   noCounts,
   PRESETS,
   type Preset,
@@ -32,18 +23,17 @@ export {
   RARE_PATHS,
   RareCounter,
   type RarePath,
-  runScenario,
-} from './campaign/index.ts';
+} from './campaign/preset.ts';
 export {
   type CheckContext,
   Checker,
   type Finding,
-  Judge,
   PROPERTIES,
   type PropertyName,
   Tally,
   type Verdict,
-} from './checker/index.ts';
+} from './checker/checker.ts';
+export { Judge } from './checker/judge.ts';
 export {
   type Bend,
   BendingParticipant,
@@ -61,8 +51,6 @@ export { type Delivered, type Durable, isDurable, SimulatedDisk } from './disk.t
 export type { NodeDecision, RunDecision, Strike } from './event.ts';
 export { type CrashPoint, type MessageLabel, TRACE_VERSION, type TraceEvent } from './event.ts';
 export {
-  countedExplorations,
-  EXPLORATIONS,
   type ExplorationResult,
   type ExplorationViolation,
   type Explored,
@@ -70,25 +58,24 @@ export {
   type ExploreOptions,
   type ExploreProgress,
   explore,
-  type KnownExploration,
   type Model,
   type SearchOptions,
   type SearchProgress,
   search,
-} from './explorer/index.ts';
+} from './explorer/explore.ts';
+export { countedExplorations, EXPLORATIONS, type KnownExploration } from './explorer/known.ts';
 export { Host, type HostOptions, type Sent, type Turn } from './host.ts';
-export { KILLS, type Kill, MUTANTS, type Mutant } from './mutants/index.ts';
+export { MUTANTS } from './mutants/index.ts';
+export { KILLS, type Kill } from './mutants/kills.ts';
+export type { Mutant } from './mutants/mutant.ts';
 export { Network, type Observer } from './network.ts';
-export { ddmin, narrate, type ShrinkingRun, type Shrunk, shrink, shrinking } from './shrink/index.ts';
+export { narrate } from './shrink/narrate.ts';
+export { ddmin, type ShrinkingRun, type Shrunk, shrink, shrinking } from './shrink/shrink.ts';
+export { STRATEGIES, type Strategy } from './strategies/index.ts';
+export { MessageObserver, type ObservedInstance } from './strategies/message-observer.ts';
+export { ScriptedAttacker } from './strategies/scripted-attacker.ts';
+export { checkTraces, type Trace } from './trace/check.ts';
 export {
-  MessageObserver,
-  type ObservedInstance,
-  ScriptedAttacker,
-  STRATEGIES,
-  type Strategy,
-} from './strategies/index.ts';
-export {
-  checkTraces,
   contextOf,
   type NodeHeader,
   type ParsedTrace,
@@ -97,19 +84,14 @@ export {
   parseTraceHeader,
   type SimulatedHeader,
   simulatedHeader,
-  type Trace,
   type TraceHeader,
-} from './trace/index.ts';
+} from './trace/parse.ts';
+export { TRIAL_LIARS, type TrialAttacker, type TrialAttackerContext, type TrialLiar } from './trial/liars.ts';
+export { type ShrunkTrial, shrinkTrial } from './trial/shrink-trial.ts';
 export {
   drawTrial,
   runTrial,
-  type ShrunkTrial,
-  shrinkTrial,
-  TRIAL_LIARS,
-  type TrialAttacker,
-  type TrialAttackerContext,
   type TrialAttackerFactory,
-  type TrialLiar,
   type TrialMember,
   type TrialOptions,
   type TrialOutcome,
@@ -118,37 +100,24 @@ export {
   type TrialScenario,
   type TrialStep,
   type TrialSubject,
-} from './trial/index.ts';
+} from './trial/trial.ts';
+export { type Attacker, type AttackerContext, type AttackerFactory, SilentMember } from './world/attacker.ts';
+export { HighWaterMarks, MessageIds, type WorldOptions } from './world/base-world.ts';
+export { durableEvent, labelOf, orderEvent } from './world/frames.ts';
+export { type Cryptography, cryptographyOf } from './world/hashing.ts';
+export { checkContext, type RunResult } from './world/run.ts';
+export { type RunOptions, run } from './world/run-members.ts';
 export {
-  type Attacker,
-  type AttackerContext,
-  type AttackerFactory,
   type Chaos,
-  type Cryptography,
-  checkContext,
   committeeOf,
-  cryptographyOf,
-  durableEvent,
-  FaultInjector,
-  type FaultyWorld,
-  HighWaterMarks,
-  labelOf,
-  MessageIds,
-  orderEvent,
-  type RunOptions,
-  type RunResult,
-  run,
   SCHEDULE_SUMMARIES,
   SCHEDULES,
   type Scenario,
-  type Schedule,
   type ScheduleName,
-  SilentMember,
   SMALL_LIMITS,
   Submissions,
   scenario,
-  scheduleOf,
   settingsOf,
-  World,
-  type WorldOptions,
-} from './world/index.ts';
+} from './world/scenario.ts';
+export { FaultInjector, type FaultyWorld, type Schedule, scheduleOf } from './world/schedule.ts';
+export { World } from './world/world.ts';

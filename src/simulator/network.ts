@@ -1,8 +1,9 @@
-import { Prng } from '../base/index.ts';
-import { WIRE_VERSION_MAX } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
+import { Prng } from '../base/prng.ts';
+import { WIRE_VERSION_MAX } from '../codec/frame.ts';
+import type { NodeId } from '../committee/committee.ts';
 import type { Host, Turn } from './host.ts';
-import { InFlightMessages, Links } from './world/index.ts';
+import { InFlightMessages } from './world/in-flight-messages.ts';
+import { Links } from './world/links.ts';
 
 /** Called for each turn, in order. */
 export type Observer = (id: NodeId, turn: Turn) => void;

@@ -1,5 +1,5 @@
-import { decodeUtf8, encodeUtf8 } from '../base/index.ts';
-import type { Sha256 } from '../crypto/index.ts';
+import { decodeUtf8, encodeUtf8 } from '../base/utf8.ts';
+import type { Sha256 } from '../crypto/digest.ts';
 
 /**
  * Bytes as a string whose code units are all below 256 (latin1). Unlike arrays, such strings are keys of a `Map`, compare

@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../base/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
 
 /** Why a key or a value cannot be stored. */
 export type StateInputReason = 'invalid-key' | 'key-too-long' | 'invalid-value' | 'value-too-large';

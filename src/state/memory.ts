@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../base/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
 import type { ByteString, HashBytes } from './byte-string.ts';
 import { foreignState } from './errors.ts';
 import type { WritableTable } from './records.ts';

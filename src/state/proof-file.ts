@@ -1,39 +1,27 @@
 // Reads and verifies whatever users save as a proof: a receipt as text, or an outcome, a value or a seal as JSON.
+
+import { toHex } from '../base/bytes.ts';
+import { JsonError, parseExactJson } from '../base/json.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import { reasonOf } from '../base/reason.ts';
+import { decodeText } from '../base/text.ts';
+import { visible } from '../base/visible.ts';
+import type { ProofCrypto } from '../crypto/ed25519.ts';
+import { ProofError } from '../proof/error.ts';
+import { excerpt, isObject, type TextInput, textOf } from '../proof/lines.ts';
+import { type CallEntry, decodeOutcomeEntry, parseOutcomeOrigin, sortedJson } from '../proof/outcome.ts';
+import { parseReceipt } from '../proof/receipt.ts';
+import { commandBytes, hexField, type UnsignedCommand } from '../proof/signed-command.ts';
 import {
-  decodeText,
-  JsonError,
-  parseExactJson,
-  reasonOf,
-  toHex,
-  UsageError,
-  visible,
-} from '../base/index.ts';
-import type { ProofCrypto } from '../crypto/index.ts';
-import {
-  type CallEntry,
-  commandBytes,
-  decodeOutcomeEntry,
-  excerpt,
-  hexField,
-  isObject,
   type MachineTrust,
-  ProofError,
-  parseOutcomeOrigin,
-  parseReceipt,
-  sortedJson,
-  type TextInput,
-  type Trust,
-  textOf,
-  type UnsignedCommand,
   type VerifiedOutcome,
-  type VerifiedReceipt,
   type VerifiedSeal,
   type Vouched,
   verifyOutcomeEntry,
   verifyOutcomeWith,
-  verifyReceiptWith,
   verifySealWith,
-} from '../proof/index.ts';
+} from '../proof/verify-outcome.ts';
+import { type Trust, type VerifiedReceipt, verifyReceiptWith } from '../proof/verify-receipt.ts';
 import { type ProvenValue, verifyValueWith } from './proven-value.ts';
 
 /** A command and its answer fit, even if all their characters are escaped. */

@@ -1,4 +1,4 @@
-import { portableSha256, type Sha256 } from '../crypto/index.ts';
+import { portableSha256, type Sha256 } from '../crypto/digest.ts';
 import type { StoredLeaf } from './bucket.ts';
 import {
   type ByteString,

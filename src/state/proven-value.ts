@@ -1,12 +1,8 @@
-import { fromBase64 } from '../base/index.ts';
-import { type ProofCrypto, portableCrypto } from '../crypto/index.ts';
-import {
-  type MachineTrust,
-  PROOF_BYTES_MAX,
-  ProofError,
-  type Vouched,
-  verifyOutcomeEntry,
-} from '../proof/index.ts';
+import { fromBase64 } from '../base/base64.ts';
+import { type ProofCrypto, portableCrypto } from '../crypto/ed25519.ts';
+import { ProofError } from '../proof/error.ts';
+import { PROOF_BYTES_MAX } from '../proof/lines.ts';
+import { type MachineTrust, type Vouched, verifyOutcomeEntry } from '../proof/verify-outcome.ts';
 import { StateInputError } from './errors.ts';
 import { encodeKey, type Key } from './key.ts';
 import { checkKeyProof } from './proof.ts';

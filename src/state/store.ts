@@ -1,4 +1,5 @@
-import { assert, QuorumcastError } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { type ByteString, fromByteString, type HashBytes, textOf } from './byte-string.ts';
 import { pathOf } from './nodes.ts';
 import { proveKey } from './proof.ts';

@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../base/index.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { BranchCache } from './branch-cache.ts';
 import { type Bucket, findLeaf, leavesOf, type StoredLeaf } from './bucket.ts';
 import { type ByteString, type HashBytes, textOf } from './byte-string.ts';

@@ -1,4 +1,4 @@
-import { utf8Bytes } from '../base/index.ts';
+import { utf8Bytes } from '../base/utf8.ts';
 import { StateInputError } from './errors.ts';
 
 /** Most bytes of an encoded value, in UTF-8. */

@@ -1,13 +1,14 @@
-import { assert, bytesEqual, toHex } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual, toHex } from '../base/bytes.ts';
 import {
   type AgreementMemory,
-  aboutBytes,
   keyOf,
   SETTLED_TOPICS_MAX,
   type Subject,
   sameValue,
   type TopicDecision,
-} from '../member/index.ts';
+} from '../member/agreements/agreements.ts';
+import { aboutBytes } from '../member/agreements/forms.ts';
 import type { StoreRecord } from './store.ts';
 
 type Stated = Extract<StoreRecord, { kind: 'stated' }>;

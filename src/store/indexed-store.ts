@@ -1,7 +1,8 @@
-import type { Gap, StoredDelivery } from '../api/index.ts';
-import { isBytes, QuorumcastError } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
+import type { Gap, StoredDelivery } from '../api/log.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { isBytes } from '../base/realm.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
 import type { LogIndex, Place } from './log-index.ts';
 import type { Loaded, Store } from './store.ts';
 

@@ -1,7 +1,7 @@
-import { bytesEqual } from '../base/index.ts';
-import type { InstanceMessage } from '../codec/index.ts';
-import type { Digest } from '../crypto/index.ts';
-import type { Statement } from '../member/index.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import type { InstanceMessage } from '../codec/message.ts';
+import type { Digest } from '../crypto/digest.ts';
+import type { Statement } from '../member/effect.ts';
 import { copied } from './log-index.ts';
 
 /** This member's statements in an undelivered instance, in order. Digests are copies. */

@@ -1,8 +1,11 @@
-import { type Gap, NAME_BYTES_MAX } from '../api/index.ts';
-import { assert, bytesEqual, UsageError, utf8Bytes } from '../base/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import { asDigest, type Digest } from '../crypto/index.ts';
-import type { Statement } from '../member/index.ts';
+import { type Gap, NAME_BYTES_MAX } from '../api/log.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import { utf8Bytes } from '../base/utf8.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import { asDigest, type Digest } from '../crypto/digest.ts';
+import type { Statement } from '../member/effect.ts';
 import { AgreementIndex } from './agreement-index.ts';
 import { InstanceStatements, repeated } from './instance-statements.ts';
 import { hasSkips, type LogSummary } from './log-summary.ts';

@@ -1,7 +1,8 @@
-import type { Gap } from '../api/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
-import type { AgreementMemory, Statement } from '../member/index.ts';
+import type { Gap } from '../api/log.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
+import type { AgreementMemory } from '../member/agreements/agreements.ts';
+import type { Statement } from '../member/effect.ts';
 import type { StreamMemory } from './store.ts';
 
 /** The state that all earlier segments add up to, without payloads. A segment begins with it, and so can become the first. */

@@ -1,5 +1,5 @@
-import { copyBytes } from '../base/index.ts';
-import { copyDigest } from '../crypto/index.ts';
+import { copyBytes } from '../base/bytes.ts';
+import { copyDigest } from '../crypto/digest.ts';
 import type { StoreRecord } from './store.ts';
 
 /** Holds the records that stores in memory made durable. It outlives them, as a disk outlives a process that is killed. */

@@ -1,7 +1,8 @@
-import type { StoredDelivery } from '../api/index.ts';
-import { assert, QuorumcastError } from '../base/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
+import type { StoredDelivery } from '../api/log.ts';
+import { assert } from '../base/assert.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
 import { closedError, IndexedStore } from './indexed-store.ts';
 import { LogIndex } from './log-index.ts';
 import type { MemoryLog } from './memory-log.ts';

@@ -1,5 +1,5 @@
-import { assert } from '../base/index.ts';
-import { copyDigest, DIGEST_BYTES, type Digest } from '../crypto/index.ts';
+import { assert } from '../base/assert.ts';
+import { copyDigest, DIGEST_BYTES, type Digest } from '../crypto/digest.ts';
 
 /** Where a record is in the log. */
 export interface Location {

@@ -1,9 +1,11 @@
-import type { CallerRecord, Members, NodeLog } from '../api/index.ts';
-import type { QuorumcastError } from '../base/index.ts';
-import type { InstanceMessage } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
-import type { AgreementMemory, MemberEffect, Subject, TopicDecision } from '../member/index.ts';
+import type { CallerRecord, NodeLog } from '../api/log.ts';
+import type { Members } from '../api/members.ts';
+import type { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { InstanceMessage } from '../codec/message.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
+import type { AgreementMemory, Subject, TopicDecision } from '../member/agreements/agreements.ts';
+import type { MemberEffect } from '../member/effect.ts';
 
 /** A payload, or the promise of one that has to be read first. Undefined if there is none. */
 export type Loaded = Uint8Array | undefined | Promise<Uint8Array | undefined>;

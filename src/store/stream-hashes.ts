@@ -1,4 +1,4 @@
-import { HASH_BLOCK_INSTANCES, RunningHash } from '../crypto/index.ts';
+import { HASH_BLOCK_INSTANCES, RunningHash } from '../crypto/running-hash.ts';
 
 /** The running hash before an instance. */
 interface Known {

@@ -1,8 +1,9 @@
-import { toHex } from '../base/index.ts';
-import type { Rules } from '../broadcast/index.ts';
-import { claimsOf, type OpenClaim, type StreamClaim } from '../codec/index.ts';
-import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
+import { toHex } from '../base/bytes.ts';
+import type { Rules } from '../broadcast/rules.ts';
+import { claimsOf, type OpenClaim, type StreamClaim } from '../codec/end.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import type { Digest } from '../crypto/digest.ts';
 
 /** The end of a stream whose sender was given up. */
 export interface Boundary {

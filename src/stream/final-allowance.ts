@@ -1,5 +1,7 @@
-import { batchBytesMax, markPayloadBytesMax } from '../codec/index.ts';
-import type { Committee, Limits } from '../committee/index.ts';
+import { batchBytesMax } from '../codec/batch.ts';
+import { markPayloadBytesMax } from '../codec/mark.ts';
+import type { Committee } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
 
 /** What the log holds of a stream since it stopped shrinking. */
 export interface SinceEnd {

@@ -1,4 +1,4 @@
-import { assert } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
 
 /** Initial number of slots: most streams have few open instances. */
 const PLACES_MIN = 16;

@@ -1,37 +1,24 @@
-import { assert, bytesEqual, copyBytes, retained } from '../base/index.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual, copyBytes, retained } from '../base/bytes.ts';
 import {
   Bracha,
   type BrachaOptions,
   type BrachaOutput,
   type BrachaSnapshot,
   type BroadcastView,
-  Coded,
-  type CodedSnapshot,
-  codingOf,
-  decodingIn,
-  type Rules,
-} from '../broadcast/index.ts';
-import {
-  batchBytesMax,
-  type CodedMessage,
-  countBatch,
-  decodeBatch,
-  endBytesMax,
-  type OpenClaim,
-  type ShardMessage,
-  successorOf,
-  type VoteKind,
-} from '../codec/index.ts';
-import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import {
-  copyDigest,
-  DIGEST_BYTES,
-  type Digest,
-  type ErasureCode,
-  type PayloadHasher,
-  proofHashes,
-} from '../crypto/index.ts';
-import { type Effect, type Effects, NOTHING, type Protocol } from '../protocol/index.ts';
+} from '../broadcast/bracha.ts';
+import { codingOf, decodingIn } from '../broadcast/code-word.ts';
+import { Coded, type CodedSnapshot } from '../broadcast/coded.ts';
+import type { Rules } from '../broadcast/rules.ts';
+import { batchBytesMax, countBatch, decodeBatch } from '../codec/batch.ts';
+import { endBytesMax, type OpenClaim, successorOf } from '../codec/end.ts';
+import type { CodedMessage, ShardMessage, VoteKind } from '../codec/message.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import { copyDigest, DIGEST_BYTES, type Digest, type PayloadHasher } from '../crypto/digest.ts';
+import type { ErasureCode } from '../crypto/erasure/code.ts';
+import { proofHashes } from '../crypto/merkle.ts';
+import { type Effect, type Effects, NOTHING, type Protocol } from '../protocol/protocol.ts';
 import type { Boundary } from './boundary.ts';
 import { FinalAllowance, type SinceEnd } from './final-allowance.ts';
 import { RingBuffer } from './ring-buffer.ts';

@@ -1,19 +1,18 @@
-import {
-  BinaryAgreement,
-  type BinaryAgreementView,
-  Bracha87,
-  type Bracha87View,
-  type Bracha87WireMessage,
-  type Decision,
-  shortSteps,
-} from '../agreement/index.ts';
-import { assert, type Bit, bytesEqual, concatBytes } from '../base/index.ts';
-import { Bracha, type BrachaOutput, type BroadcastForm, rulesOf } from '../broadcast/index.ts';
-import type { AgreementMessage, InstanceMessage } from '../codec/index.ts';
-import { type Coin, type CoinScope, INSTANCE_BYTES_MAX } from '../coin/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import type { Digest } from '../crypto/index.ts';
-import { type Effects, NOTHING } from '../protocol/index.ts';
+import type { Bracha87WireMessage } from '../agreement/bracha87/codec.ts';
+import { Bracha87, type Bracha87View, shortSteps } from '../agreement/bracha87/consensus.ts';
+import { BinaryAgreement, type BinaryAgreementView } from '../agreement/mmr/binary-agreement.ts';
+import type { Decision } from '../agreement/output.ts';
+import { assert } from '../base/assert.ts';
+import type { Bit } from '../base/bit.ts';
+import { bytesEqual, concatBytes } from '../base/bytes.ts';
+import { Bracha, type BrachaOutput } from '../broadcast/bracha.ts';
+import { type BroadcastForm, rulesOf } from '../broadcast/rules.ts';
+import type { AgreementMessage } from '../codec/agreement-message.ts';
+import type { InstanceMessage } from '../codec/message.ts';
+import { type Coin, type CoinScope, INSTANCE_BYTES_MAX } from '../coin/coin.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Digest } from '../crypto/digest.ts';
+import { type Effects, NOTHING } from '../protocol/protocol.ts';
 import type { Child, CommonSubsetOptions } from './common-subset.ts';
 
 /** Options of the broadcasts of a subset. */

@@ -1,14 +1,10 @@
-import { assert } from '../base/index.ts';
-import {
-  ByteReader,
-  ByteWriter,
-  type Decoded,
-  type InstanceMessage,
-  refuse,
-  VALUE_BYTES_MAX,
-} from '../codec/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import { asDigest, DIGEST_BYTES } from '../crypto/index.ts';
+import { assert } from '../base/assert.ts';
+import { VALUE_BYTES_MAX } from '../codec/agreement-frame.ts';
+import { ByteReader, type Decoded, refuse } from '../codec/byte-reader.ts';
+import { ByteWriter } from '../codec/byte-writer.ts';
+import type { InstanceMessage } from '../codec/message.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import { asDigest, DIGEST_BYTES } from '../crypto/digest.ts';
 import type { ValueMessage } from './common-subset.ts';
 
 /** Messages of an agreement on a value over Bracha's broadcast, as encoded on the wire and in the log. */

@@ -1,7 +1,8 @@
-import type { Decision } from '../agreement/index.ts';
-import { type Bit, UsageError } from '../base/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import { type Effect, type Effects, lift, NOTHING, type Protocol } from '../protocol/index.ts';
+import type { Decision } from '../agreement/output.ts';
+import type { Bit } from '../base/bit.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import { type Effect, type Effects, lift, NOTHING, type Protocol } from '../protocol/protocol.ts';
 
 /** Options of one common subset. `B` and `A` are the messages of its broadcasts and agreements. */
 export interface CommonSubsetOptions<B, A> {

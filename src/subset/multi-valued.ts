@@ -1,6 +1,6 @@
-import { toHex } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { type Effects, lift, type Protocol } from '../protocol/index.ts';
+import { toHex } from '../base/bytes.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { type Effects, lift, type Protocol } from '../protocol/protocol.ts';
 import {
   CommonSubset,
   type CommonSubsetOptions,

@@ -1,6 +1,6 @@
-import { bytesEqual, toHex } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { type Effect, type Effects, NOTHING, type Protocol } from '../protocol/index.ts';
+import { bytesEqual, toHex } from '../base/bytes.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { type Effect, type Effects, NOTHING, type Protocol } from '../protocol/protocol.ts';
 import type { CommonSubsetOptions, ValueMessage } from './common-subset.ts';
 import { MultiValuedAgreement } from './multi-valued.ts';
 

@@ -1,6 +1,5 @@
+import type { Agreement, AgreeOptions } from '../api/agreement.ts';
 import type {
-  Agreement,
-  AgreeOptions,
   Broadcast,
   BroadcastManyOptions,
   BroadcastOptions,
@@ -15,7 +14,7 @@ import type {
   NodeState,
   NodeStatus,
   QuorumcastNode,
-} from '../api/index.ts';
+} from '../api/node.ts';
 
 /**
  * A node of a cluster in virtual time: a `QuorumcastNode` whose calls run the cluster while they wait. A call that can no

@@ -1,9 +1,10 @@
-import { clusterInfo, TICK_MS } from '../api/index.ts';
-import { assert, UsageError } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { portableCrypto } from '../crypto/index.ts';
-import { formatPolicy } from '../proof/index.ts';
-import type { Lie } from '../simulator/index.ts';
+import { clusterInfo, TICK_MS } from '../api/status.ts';
+import { assert } from '../base/assert.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { portableCrypto } from '../crypto/ed25519.ts';
+import { formatPolicy } from '../proof/policy.ts';
+import type { Lie } from '../simulator/adversary/adversary.ts';
 import type { TestClusterInfo, TestNode } from './api.ts';
 import { handleOf } from './node.ts';
 import { memberOf, planOf, type TestClusterOptions } from './options.ts';

@@ -1,7 +1,9 @@
-import { type Bit, bytesEqual, Prng } from '../base/index.ts';
-import { type Coin, type CoinId, type CoinInstance, coinName } from '../coin/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import { type Digest, portableSha256 } from '../crypto/index.ts';
+import type { Bit } from '../base/bit.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { Prng } from '../base/prng.ts';
+import { type Coin, type CoinId, type CoinInstance, coinName } from '../coin/coin.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import { type Digest, portableSha256 } from '../crypto/digest.ts';
 
 /** Options of `PredictableCoin`. */
 export interface PredictableCoinOptions {

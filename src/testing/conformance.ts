@@ -1,6 +1,9 @@
-import { bytesEqual, isBytes, Prng, UsageError } from '../base/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import { type Effect, type Effects, NOTHING, type Protocol } from '../protocol/index.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import { Prng } from '../base/prng.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import { isBytes } from '../base/realm.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import { type Effect, type Effects, NOTHING, type Protocol } from '../protocol/protocol.ts';
 
 /** A protocol of one instance as the suite drives it. */
 export interface ConformanceSubject<Input, Message, Output> {

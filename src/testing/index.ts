@@ -1,4 +1,5 @@
-export { QuorumcastError, type QuorumcastErrorCode, type Signal, UsageError } from '../base/index.ts';
+export { QuorumcastError, type QuorumcastErrorCode, UsageError } from '../base/quorumcast-error.ts';
+export type { Signal } from '../base/signal.ts';
 export type {
   TestAgreement,
   TestAgreeOptions,

@@ -1,6 +1,6 @@
-import type { QuorumcastNode } from '../api/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import type { Node } from '../runtime/index.ts';
+import type { QuorumcastNode } from '../api/node.ts';
+import type { NodeId } from '../committee/committee.ts';
+import type { Node } from '../runtime/node.ts';
 import type { TestNode } from './api.ts';
 import type { VirtualWorld } from './world.ts';
 

@@ -1,13 +1,16 @@
-import { type MemberInfo, suggestName } from '../api/index.ts';
-import { UsageError } from '../base/index.ts';
-import type { BroadcastForm } from '../broadcast/index.ts';
-import { markBytes } from '../codec/index.ts';
-import { Committee, faultyMax, LIMITS_DEFAULT, type Limits, type NodeId } from '../committee/index.ts';
-import { DIGEST_BYTES } from '../crypto/index.ts';
-import type { EpochDefinition } from '../engine/index.ts';
-import type { Candidate } from '../member/index.ts';
-import { ORDER_VERSION } from '../order/index.ts';
-import { ADVERSARIES, type AdversaryName } from '../simulator/index.ts';
+import { suggestName } from '../api/events.ts';
+import type { MemberInfo } from '../api/members.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import type { BroadcastForm } from '../broadcast/rules.ts';
+import { markBytes } from '../codec/mark.ts';
+import { Committee, type NodeId } from '../committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../committee/limits.ts';
+import { faultyMax } from '../committee/quorum.ts';
+import { DIGEST_BYTES } from '../crypto/digest.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
+import type { Candidate } from '../member/member.ts';
+import { ORDER_VERSION } from '../order/total-order.ts';
+import { ADVERSARIES, type AdversaryName } from '../simulator/adversary/index.ts';
 import { testRecord } from './record-keys.ts';
 
 /** The only epoch. */

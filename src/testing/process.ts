@@ -1,17 +1,19 @@
-import { assert, type Bit, decodeUtf8, toHex } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../crypto/index.ts';
-import type { EngineObserver } from '../engine/index.ts';
-import type { AgreementParticipant, Agreements } from '../member/index.ts';
-import { textHashWith } from '../record/index.ts';
-import {
-  type EpochHooks,
-  type EventReporter,
-  Node,
-  type NodePlatform,
-  type Ports,
-} from '../runtime/index.ts';
-import { ADVERSARIES, AGREEMENT_LIARS, type AgreementLiarName, type Lie } from '../simulator/index.ts';
+import { assert } from '../base/assert.ts';
+import type { Bit } from '../base/bit.ts';
+import { toHex } from '../base/bytes.ts';
+import { decodeUtf8 } from '../base/utf8.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { PayloadHasher, portableSha256 } from '../crypto/digest.ts';
+import type { EngineObserver } from '../engine/assemble.ts';
+import type { AgreementParticipant, Agreements } from '../member/agreements/agreements.ts';
+import { textHashWith } from '../record/text-hash.ts';
+import type { EventReporter } from '../runtime/event-reporter.ts';
+import { Node } from '../runtime/node.ts';
+import type { NodePlatform, Ports } from '../runtime/ports.ts';
+import type { EpochHooks } from '../runtime/running-epoch.ts';
+import type { Lie } from '../simulator/adversary/adversary.ts';
+import { AGREEMENT_LIARS, type AgreementLiarName } from '../simulator/adversary/agreement-liars.ts';
+import { ADVERSARIES } from '../simulator/adversary/index.ts';
 import type { TestClusterPlan } from './options.ts';
 import { TEST_CRYPTO, testCosigner } from './record-keys.ts';
 

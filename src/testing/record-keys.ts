@@ -1,7 +1,10 @@
-import { assert, bytesEqual, concatBytes, encodeUtf8, toHex } from '../base/index.ts';
-import { type KeyPair, portableCrypto, portableSha256, type Sign } from '../crypto/index.ts';
-import type { RecordDefinition } from '../proof/index.ts';
-import type { CosigningCrypto } from '../record/index.ts';
+import { assert } from '../base/assert.ts';
+import { bytesEqual, concatBytes, toHex } from '../base/bytes.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import { portableSha256, type Sign } from '../crypto/digest.ts';
+import { type KeyPair, portableCrypto } from '../crypto/ed25519.ts';
+import type { RecordDefinition } from '../proof/definition.ts';
+import type { CosigningCrypto } from '../record/cosigning.ts';
 
 /** By member number. All test clusters share these keys, so a process derives each once. They are no secret. */
 const keyPairs: KeyPair[] = [];

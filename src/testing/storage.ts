@@ -1,11 +1,14 @@
-import type { StoredDelivery } from '../api/index.ts';
-import { LOG_ID_BYTES } from '../codec/index.ts';
-import { portableSha256 } from '../crypto/index.ts';
-import { type EpochDefinition, type OrderJournal, OrderLog, type OrderRecord } from '../engine/index.ts';
-import { type Folder, MemoryFolder } from '../record/index.ts';
-import type { StoragePort } from '../runtime/index.ts';
-import { hashBytesWith, MemoryStates } from '../state/index.ts';
-import { MemoryLog, MemoryStore } from '../store/index.ts';
+import type { StoredDelivery } from '../api/log.ts';
+import { LOG_ID_BYTES } from '../codec/handshake.ts';
+import { portableSha256 } from '../crypto/digest.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
+import { type OrderJournal, OrderLog, type OrderRecord } from '../engine/ordering/order-log.ts';
+import { type Folder, MemoryFolder } from '../record/folder.ts';
+import type { StoragePort } from '../runtime/ports.ts';
+import { hashBytesWith } from '../state/byte-string.ts';
+import { MemoryStates } from '../state/memory.ts';
+import { MemoryLog } from '../store/memory-log.ts';
+import { MemoryStore } from '../store/memory-store.ts';
 
 /** Nobody chooses payloads here to slow down a table. */
 const SALT = 1;

@@ -1,17 +1,19 @@
-import { type CloseReport, type Delivery, ignoreUnhandledClose, TICK_MS } from '../api/index.ts';
-import { assert, type Bit, Prng, QuorumcastError } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { framesIn, VirtualLinks } from '../engine/index.ts';
-import {
-  EventReporter,
-  type Node,
-  type NodeClock,
-  type NodePlatform,
-  VirtualEndpoint,
-  VirtualTimers,
-  type VirtualWires,
-} from '../runtime/index.ts';
-import type { Lie } from '../simulator/index.ts';
+import type { CloseReport, Delivery } from '../api/node.ts';
+import { TICK_MS } from '../api/status.ts';
+import { ignoreUnhandledClose } from '../api/wait.ts';
+import { assert } from '../base/assert.ts';
+import type { Bit } from '../base/bit.ts';
+import { Prng } from '../base/prng.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { framesIn, VirtualLinks } from '../engine/virtual-links.ts';
+import type { NodeClock } from '../runtime/clock.ts';
+import { EventReporter } from '../runtime/event-reporter.ts';
+import type { Node } from '../runtime/node.ts';
+import type { NodePlatform } from '../runtime/ports.ts';
+import { VirtualEndpoint, type VirtualWires } from '../runtime/virtual-endpoint.ts';
+import { VirtualTimers } from '../runtime/virtual-timers.ts';
+import type { Lie } from '../simulator/adversary/adversary.ts';
 import { eventLoopTurn } from './event-loop.ts';
 import type { TestClusterPlan } from './options.ts';
 import { startProcess, testPlatform } from './process.ts';

@@ -1,5 +1,6 @@
-import { assert, type Prng } from '../base/index.ts';
-import type { Disk, ReadableFile } from '../node/index.ts';
+import { assert } from '../base/assert.ts';
+import type { Prng } from '../base/prng.ts';
+import type { Disk, ReadableFile } from '../node/storage/disk.ts';
 
 /** What a kernel writes at a time: of a longer write any part can be lost with the power. */
 const PAGE_BYTES = 4_096;

@@ -1,6 +1,6 @@
-import type { Prng } from '../base/index.ts';
-import type { EncodedMark } from '../codec/index.ts';
-import type { OrdererOptions } from '../engine/index.ts';
+import type { Prng } from '../base/prng.ts';
+import type { EncodedMark } from '../codec/mark.ts';
+import type { OrdererOptions } from '../engine/ordering/orderer.ts';
 
 /** Far more than any run has. */
 const MUCH = 999;

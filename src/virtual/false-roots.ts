@@ -1,8 +1,8 @@
-import type { Prng } from '../base/index.ts';
-import { DIGEST_BYTES, SIGNATURE_BYTES, type Sign } from '../crypto/index.ts';
-import { cosign } from '../proof/index.ts';
-import { decodeCosigningMessage, encodeCosigningMessage, type Statement } from '../record/index.ts';
-import type { CosigningHook } from '../runtime/index.ts';
+import type { Prng } from '../base/prng.ts';
+import { DIGEST_BYTES, SIGNATURE_BYTES, type Sign } from '../crypto/digest.ts';
+import { cosign } from '../proof/checkpoint.ts';
+import { decodeCosigningMessage, encodeCosigningMessage, type Statement } from '../record/statement.ts';
+import type { CosigningHook } from '../runtime/cosignings.ts';
 
 /** More than any run has. */
 const FAR = 1_000_000;

@@ -1,6 +1,9 @@
-import { LIMITS_DEFAULT, type NodeId } from '../committee/index.ts';
-import { type RunResult, STRATEGIES, scenario as scenarioOf } from '../simulator/index.ts';
-import { Run } from '../simulator/world/index.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { LIMITS_DEFAULT } from '../committee/limits.ts';
+import { STRATEGIES } from '../simulator/strategies/index.ts';
+import type { RunResult } from '../simulator/world/run.ts';
+import { Run } from '../simulator/world/run.ts';
+import { scenario as scenarioOf } from '../simulator/world/scenario.ts';
 import { NodeWorld } from './world.ts';
 
 const STEP_MS = 10;

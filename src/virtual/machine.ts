@@ -1,26 +1,27 @@
-import { assert, Prng } from '../base/index.ts';
-import type { Committee, Limits, NodeId } from '../committee/index.ts';
-import type { KeyPair, PayloadHasher } from '../crypto/index.ts';
-import type { EngineObserver, EpochDefinition, OrdererOptions } from '../engine/index.ts';
-import type { Member, MemberEffect, MemberOptions, Participant } from '../member/index.ts';
-import {
-  diskStorage,
-  type FileStoreOptions,
-  type Logger,
-  NODE_LIMITS_DEFAULT,
-  NODE_PLATFORM,
-  retentionOf,
-} from '../node/index.ts';
-import { ORDER_VERSION, type OrderCut } from '../order/index.ts';
-import {
-  Node,
-  type NodeClock,
-  type Ports,
-  type RunningEpoch,
-  VirtualEndpoint,
-  VirtualTimers,
-} from '../runtime/index.ts';
-import type { Strike } from '../simulator/index.ts';
+import { assert } from '../base/assert.ts';
+import { Prng } from '../base/prng.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { Limits } from '../committee/limits.ts';
+import type { PayloadHasher } from '../crypto/digest.ts';
+import type { KeyPair } from '../crypto/ed25519.ts';
+import type { EngineObserver, EpochDefinition } from '../engine/assemble.ts';
+import type { OrdererOptions } from '../engine/ordering/orderer.ts';
+import type { MemberEffect } from '../member/effect.ts';
+import type { Member, MemberOptions, Participant } from '../member/member.ts';
+import type { Logger } from '../node/client/api.ts';
+import { NODE_LIMITS_DEFAULT } from '../node/client/options.ts';
+import { retentionOf } from '../node/client/store-notices.ts';
+import { NODE_PLATFORM } from '../node/ports/platform.ts';
+import { diskStorage } from '../node/ports/storage.ts';
+import type { FileStoreOptions } from '../node/storage/file-store.ts';
+import { ORDER_VERSION, type OrderCut } from '../order/total-order.ts';
+import type { NodeClock } from '../runtime/clock.ts';
+import { Node } from '../runtime/node.ts';
+import type { Ports } from '../runtime/ports.ts';
+import type { RunningEpoch } from '../runtime/running-epoch.ts';
+import { VirtualEndpoint } from '../runtime/virtual-endpoint.ts';
+import { VirtualTimers } from '../runtime/virtual-timers.ts';
+import type { Strike } from '../simulator/event.ts';
 import { CRASH_WAYS, type CrashWay, type DiskCalls, VirtualDisk } from './disk.ts';
 import { falseMarks, markingBy } from './false-marks.ts';
 import { falseRoots } from './false-roots.ts';

@@ -1,8 +1,10 @@
-import { bytesEqual, type Prng } from '../base/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { framesIn } from '../engine/index.ts';
-import type { ClusterDefinition } from '../node/index.ts';
-import { type LinkPort, VirtualEndpoint } from '../runtime/index.ts';
+import { bytesEqual } from '../base/bytes.ts';
+import type { Prng } from '../base/prng.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { framesIn } from '../engine/virtual-links.ts';
+import type { ClusterDefinition } from '../node/membership/cluster/definition.ts';
+import type { LinkPort } from '../runtime/ports.ts';
+import { VirtualEndpoint } from '../runtime/virtual-endpoint.ts';
 
 /** The longest time that bytes take from one member to another. */
 const DELAY_MS_MAX = 20;

@@ -1,9 +1,14 @@
-import { QuorumcastError, reasonOf, toHex } from '../base/index.ts';
-import type { EpochDefinition } from '../engine/index.ts';
-import { NODE_PLATFORM } from '../node/index.ts';
-import { decodeEntry, type Policy, parseReceipt, requireIncluded, verifyCheckpoint } from '../proof/index.ts';
-import { decodeCosigningMessage } from '../record/index.ts';
-import type { CosigningHook, Node } from '../runtime/index.ts';
+import { toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { reasonOf } from '../base/reason.ts';
+import type { EpochDefinition } from '../engine/assemble.ts';
+import { NODE_PLATFORM } from '../node/ports/platform.ts';
+import { type Policy, verifyCheckpoint } from '../proof/checkpoint.ts';
+import { decodeEntry } from '../proof/entry.ts';
+import { parseReceipt, requireIncluded } from '../proof/receipt.ts';
+import { decodeCosigningMessage } from '../record/statement.ts';
+import type { CosigningHook } from '../runtime/cosignings.ts';
+import type { Node } from '../runtime/node.ts';
 
 /** What the checker looks at of a node. */
 export type CheckedNode = Pick<Node, 'name' | 'record' | 'evidence' | 'receipt'> & {

@@ -1,16 +1,12 @@
-import type { Prng } from '../base/index.ts';
-import {
-  type AttackerFactory,
-  type CrashPoint,
-  FaultInjector,
-  type RunDecision,
-  type RunOptions,
-  type RunResult,
-  type Scenario,
-  STRATEGIES,
-  type Strike,
-} from '../simulator/index.ts';
-import { PAUSE_TICKS, Run, SKIPPING_TICKS } from '../simulator/world/index.ts';
+import type { Prng } from '../base/prng.ts';
+import type { CrashPoint, RunDecision, Strike } from '../simulator/event.ts';
+import { STRATEGIES } from '../simulator/strategies/index.ts';
+import type { AttackerFactory } from '../simulator/world/attacker.ts';
+import type { RunResult } from '../simulator/world/run.ts';
+import { PAUSE_TICKS, Run, SKIPPING_TICKS } from '../simulator/world/run.ts';
+import type { RunOptions } from '../simulator/world/run-members.ts';
+import type { Scenario } from '../simulator/world/scenario.ts';
+import { FaultInjector } from '../simulator/world/schedule.ts';
 import { type DiskPlan, NodeWorld } from './world.ts';
 
 /** Missing messages have ten minutes to arrive once nothing fails any more. */

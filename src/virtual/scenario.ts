@@ -1,5 +1,5 @@
-import { markBytes } from '../codec/index.ts';
-import type { Scenario } from '../simulator/index.ts';
+import { markBytes } from '../codec/mark.ts';
+import type { Scenario } from '../simulator/world/scenario.ts';
 
 /** One run of so many has long messages. */
 const LONG_EVERY = 4;

@@ -1,6 +1,9 @@
-import type { Prng } from '../base/index.ts';
-import { type ClusterNode, type NodeInternals, type NodeOptions, startNode } from '../node/index.ts';
-import { type NodeClock, VirtualTimers } from '../runtime/index.ts';
+import type { Prng } from '../base/prng.ts';
+import type { NodeOptions } from '../node/client/api.ts';
+import type { ClusterNode, NodeInternals } from '../node/reconfiguration/internals.ts';
+import { startNode } from '../node/reconfiguration/start.ts';
+import type { NodeClock } from '../runtime/clock.ts';
+import { VirtualTimers } from '../runtime/virtual-timers.ts';
 import { type CrashWay, type DiskCalls, VirtualDisk } from './disk.ts';
 import type { VirtualNetwork } from './network.ts';
 

@@ -1,4 +1,5 @@
-import { type Scenario, type Shrunk, shrinking } from '../simulator/index.ts';
+import { type Shrunk, shrinking } from '../simulator/shrink/shrink.ts';
+import type { Scenario } from '../simulator/world/scenario.ts';
 import { type NodesOptions, runNodes } from './run.ts';
 
 /** Runs for each seed at most: each takes as long as many of members alone. */

@@ -1,9 +1,10 @@
-import { bytesEqual, toHex } from '../base/index.ts';
-import { type FrameCursor, markOf } from '../codec/index.ts';
-import type { Committee, NodeId } from '../committee/index.ts';
-import type { PayloadHasher } from '../crypto/index.ts';
-import type { Statement } from '../member/index.ts';
-import type { TraceEvent } from '../simulator/index.ts';
+import { bytesEqual, toHex } from '../base/bytes.ts';
+import type { FrameCursor } from '../codec/frame-cursor.ts';
+import { markOf } from '../codec/mark.ts';
+import type { Committee, NodeId } from '../committee/committee.ts';
+import type { PayloadHasher } from '../crypto/digest.ts';
+import type { Statement } from '../member/effect.ts';
+import type { TraceEvent } from '../simulator/event.ts';
 
 const STATEMENTS: readonly Statement[] = ['initial', 'echo', 'ready'];
 const DIGEST_BYTES = 32;

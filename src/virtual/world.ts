@@ -1,20 +1,23 @@
 import { nextTick } from 'node:process';
-import { assert, fromHex, QuorumcastError, reasonOf, toHex } from '../base/index.ts';
-import { FRAME_KIND, FrameCursor, FramePacker, type MemberMessage, markOf } from '../codec/index.ts';
-import type { NodeId } from '../committee/index.ts';
-import { framesIn, type PacketFrame, VirtualLinks, type Wire } from '../engine/index.ts';
-import type { Member, MemberEffect } from '../member/index.ts';
-import { nativeSha256 } from '../node/index.ts';
-import type { CrashPoint, RunDecision, Strike } from '../simulator/index.ts';
-import {
-  type Attacker,
-  BaseWorld,
-  CLUSTER,
-  durableEvent,
-  orderEvent,
-  TICK_MS,
-  type WorldOptions,
-} from '../simulator/world/index.ts';
+import { assert } from '../base/assert.ts';
+import { fromHex, toHex } from '../base/bytes.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { reasonOf } from '../base/reason.ts';
+import { FRAME_KIND } from '../codec/frame.ts';
+import { FrameCursor } from '../codec/frame-cursor.ts';
+import { markOf } from '../codec/mark.ts';
+import type { MemberMessage } from '../codec/message.ts';
+import { FramePacker } from '../codec/message-codec.ts';
+import type { NodeId } from '../committee/committee.ts';
+import { framesIn, type PacketFrame, VirtualLinks, type Wire } from '../engine/virtual-links.ts';
+import type { MemberEffect } from '../member/effect.ts';
+import type { Member } from '../member/member.ts';
+import { nativeSha256 } from '../node/platform/sha256.ts';
+import type { CrashPoint, RunDecision, Strike } from '../simulator/event.ts';
+import type { Attacker } from '../simulator/world/attacker.ts';
+import { BaseWorld, TICK_MS, type WorldOptions } from '../simulator/world/base-world.ts';
+import { durableEvent, orderEvent } from '../simulator/world/frames.ts';
+import { CLUSTER } from '../simulator/world/hashing.ts';
 import type { CrashWay } from './disk.ts';
 import { EPOCH, Machine, type MachineContext, type Process, STRIKES } from './machine.ts';
 import { RecordChecker } from './record-checker.ts';

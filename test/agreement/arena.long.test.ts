@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { Committee, faultyMax } from '../../src/committee/index.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
 import {
   AGREEMENT_PLANS,
   type AgreementPlan,

@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
-import { BinaryAgreement } from '../../src/agreement/index.ts';
-import type { Bit } from '../../src/base/index.ts';
-import { BlsCoin, blsDeal } from '../../src/bls/index.ts';
-import { type Coin, DealtCoin, dealCoins } from '../../src/coin/index.ts';
-import { Committee, type NodeId } from '../../src/committee/index.ts';
-import { portableSha256 } from '../../src/crypto/index.ts';
+import { BinaryAgreement } from '../../src/agreement/mmr/binary-agreement.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import { BlsCoin } from '../../src/bls/bls-coin.ts';
+import { blsDeal } from '../../src/bls/curve.ts';
+import type { Coin } from '../../src/coin/coin.ts';
+import { DealtCoin, dealCoins } from '../../src/coin/dealt.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { portableSha256 } from '../../src/crypto/digest.ts';
 import { type AgreementMaker, drawAgreement, ROUNDS_LIMIT, runAgreement } from '../../src/simulator/index.ts';
 import { randomOf } from '../coin/kit.ts';
 import { runs } from '../kit/runs.ts';

@@ -1,8 +1,10 @@
 import { describe, test } from 'vitest';
-import type { BinaryAgreement, Decision } from '../../src/agreement/index.ts';
-import type { Bit } from '../../src/base/index.ts';
-import type { AgreementMessage } from '../../src/codec/index.ts';
-import { Committee, faultyMax } from '../../src/committee/index.ts';
+import type { BinaryAgreement } from '../../src/agreement/mmr/binary-agreement.ts';
+import type { Decision } from '../../src/agreement/output.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import type { AgreementMessage } from '../../src/codec/agreement-message.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
 import { CONFORMANCE, type ConformanceSubject } from '../../src/testing/index.ts';
 import { arbitraryMessage, contradicts, makeAgreement } from './subject.ts';
 

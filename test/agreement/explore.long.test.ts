@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { BinaryAgreement } from '../../src/agreement/index.ts';
+import { BinaryAgreement } from '../../src/agreement/mmr/binary-agreement.ts';
 import { copyMutant } from '../../src/cli/sim/mutant.ts';
 import { search } from '../../src/simulator/index.ts';
 import { AgreementModel, explorePastReveal, type MakeMachine } from './model.ts';
@@ -71,9 +71,7 @@ async function withMutant<Result>(name: string, use: (make: MakeMachine) => Resu
   if (mutant === undefined) throw new Error(`no mutant ${name}`);
   const copy = copyMutant(mutant);
   try {
-    const agreements: typeof import('../../src/agreement/index.ts') = await import(
-      new URL('../agreement/index.js', copy.url).href
-    );
+    const agreements: typeof import('../../src/protocols.ts') = await import(copy.protocols);
     return use((options) => new agreements.BinaryAgreement(options));
   } finally {
     copy.remove();

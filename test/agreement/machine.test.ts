@@ -1,10 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { BinaryAgreement } from '../../src/agreement/index.ts';
-import { type Bit, UsageError } from '../../src/base/index.ts';
-import type { AgreementMessage } from '../../src/codec/index.ts';
-import { type Coin, LocalCoin } from '../../src/coin/index.ts';
-import { Committee } from '../../src/committee/index.ts';
-import { NOTHING } from '../../src/protocol/index.ts';
+import { BinaryAgreement } from '../../src/agreement/mmr/binary-agreement.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import { UsageError } from '../../src/base/quorumcast-error.ts';
+import type { AgreementMessage } from '../../src/codec/agreement-message.ts';
+import type { Coin } from '../../src/coin/coin.ts';
+import { LocalCoin } from '../../src/coin/local.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { NOTHING } from '../../src/protocol/protocol.ts';
 import { makeAgreement, SCOPE } from './subject.ts';
 
 const committee = new Committee(4, 1);

@@ -1,9 +1,10 @@
-import type { BinaryAgreement, BinaryAgreementOptions, Decision } from '../../src/agreement/index.ts';
-import type { Bit } from '../../src/base/index.ts';
-import type { AgreementMessage } from '../../src/codec/index.ts';
-import type { Coin } from '../../src/coin/index.ts';
-import { Committee, type NodeId } from '../../src/committee/index.ts';
-import type { Effects } from '../../src/protocol/index.ts';
+import type { BinaryAgreement, BinaryAgreementOptions } from '../../src/agreement/mmr/binary-agreement.ts';
+import type { Decision } from '../../src/agreement/output.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import type { AgreementMessage } from '../../src/codec/agreement-message.ts';
+import type { Coin } from '../../src/coin/coin.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import type { Effects } from '../../src/protocol/protocol.ts';
 import type { Model } from '../../src/simulator/index.ts';
 import { SCOPE } from './subject.ts';
 

@@ -1,10 +1,16 @@
-import { BinaryAgreement, type Decision } from '../../src/agreement/index.ts';
-import type { Prng } from '../../src/base/index.ts';
-import { type Bit, toHex } from '../../src/base/index.ts';
-import { type AgreementMessage, decodeAgreement, encodeAgreement } from '../../src/codec/index.ts';
-import type { CoinScope } from '../../src/coin/index.ts';
-import type { Committee, NodeId } from '../../src/committee/index.ts';
-import { asDigest } from '../../src/crypto/index.ts';
+import { BinaryAgreement } from '../../src/agreement/mmr/binary-agreement.ts';
+import type { Decision } from '../../src/agreement/output.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import type { Prng } from '../../src/base/prng.ts';
+import {
+  type AgreementMessage,
+  decodeAgreement,
+  encodeAgreement,
+} from '../../src/codec/agreement-message.ts';
+import type { CoinScope } from '../../src/coin/coin.ts';
+import type { Committee, NodeId } from '../../src/committee/committee.ts';
+import { asDigest } from '../../src/crypto/digest.ts';
 import type { AgreementMaker, TrialProperty, TrialSubject } from '../../src/simulator/index.ts';
 import { PredictableCoin } from '../../src/testing/index.ts';
 

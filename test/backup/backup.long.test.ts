@@ -1,19 +1,16 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
 import { makeBackup } from '../../src/cli/backup/make.ts';
 import { runningMember } from '../../src/cli/backup/running-member.ts';
 import { NodeClient } from '../../src/cli/http-client.ts';
-import {
-  backupMessages,
-  diskStorage,
-  nativeSha256,
-  openBackup,
-  restoreBackup,
-  verifyBackup,
-} from '../../src/node/index.ts';
-import { MerkleLog } from '../../src/record/index.ts';
+import { openBackup } from '../../src/node/backup/backup.ts';
+import { backupMessages, verifyBackup } from '../../src/node/backup/contents.ts';
+import { restoreBackup } from '../../src/node/backup/restore.ts';
+import { nativeSha256 } from '../../src/node/platform/sha256.ts';
+import { diskStorage } from '../../src/node/ports/storage.ts';
+import { MerkleLog } from '../../src/record/merkle-log.ts';
 import { until } from '../kit/until.ts';
 import { Office } from './kit.ts';
 

@@ -1,14 +1,11 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import {
-  backupOf,
-  formatManifest,
-  makeCard,
-  parseClusterDefinition,
-  serializeCard,
-  signCluster,
-} from '../../src/node/index.ts';
-import { formatContents } from '../../src/proof/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { backupOf } from '../../src/node/backup/backup.ts';
+import { formatManifest } from '../../src/node/backup/layout.ts';
+import { parseClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard, serializeCard } from '../../src/node/membership/identity/card.ts';
+import { formatContents } from '../../src/proof/layout.ts';
 import { quorumcast, temporaryFolder } from '../cli/harness.ts';
 import {
   fetchFrom,

@@ -1,9 +1,11 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
 import { makeBackup } from '../../src/cli/backup/make.ts';
-import { backupMessages, openBackup, openStoppedMember, verifyBackup } from '../../src/node/index.ts';
-import { decodeNote } from '../../src/record/index.ts';
+import { openBackup } from '../../src/node/backup/backup.ts';
+import { backupMessages, verifyBackup } from '../../src/node/backup/contents.ts';
+import { openStoppedMember } from '../../src/node/reconfiguration/stopped-member.ts';
+import { decodeNote } from '../../src/record/record-note.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { bank, counter, Scene } from '../replica/scene.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { remedyOf } from '../../src/base/index.ts';
+import { remedyOf } from '../../src/base/reason.ts';
 
 test('whoever may not read a file is not told to make a new one', () => {
   const failed = (code: string): Error => Object.assign(new Error(code), { code });

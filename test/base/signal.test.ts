@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { expect, test } from 'vitest';
-import { onAbort } from '../../src/base/index.ts';
+import { onAbort } from '../../src/base/signal.ts';
 
 test('a signal gets one listener for all, and none once all are gone', () => {
   const { signal } = new AbortController();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { decodeText } from '../../src/base/index.ts';
+import { decodeText } from '../../src/base/text.ts';
 
 const TEXT = '{ "name": "Zoë 🍕" }\r\n';
 const utf16 = Buffer.from(TEXT, 'utf16le');

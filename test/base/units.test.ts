@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { expandHome, parseBytes, parseDurationMs } from '../../src/base/index.ts';
+import { expandHome } from '../../src/base/home.ts';
+import { parseBytes, parseDurationMs } from '../../src/base/text.ts';
 
 test.each([
   ['4096', 4_096],

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { decodeUtf8, encodeUtf8, utf8Bytes } from '../../src/base/index.ts';
+import { decodeUtf8, encodeUtf8, utf8Bytes } from '../../src/base/utf8.ts';
 import { runs } from '../kit/runs.ts';
 
 const platformDecoder = new TextDecoder('utf-8', { ignoreBOM: true });

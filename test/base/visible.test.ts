@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { visible, visibleParts } from '../../src/base/index.ts';
+import { visible, visibleParts } from '../../src/base/visible.ts';
 
 const HOSTILE = [
   ['a\nb\tc\rd', 'a\\nb\\tc\\u000dd'],

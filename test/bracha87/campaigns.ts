@@ -1,6 +1,6 @@
-import { Prng } from '../../src/base/index.ts';
-import { Committee } from '../../src/committee/index.ts';
-import { idealSteps } from '../../src/simulator/agreement/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { idealSteps } from '../../src/simulator/agreement/lockstep.ts';
 import { drawTrial, runTrial, type TrialScenario } from '../../src/simulator/index.ts';
 import { farBehind } from './far-behind.ts';
 import { type InStepOptions, playInStep } from './phases.ts';

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import * as agreement from '../../src/agreement/index.ts';
-import { Bracha87, type Bracha87Message, type Decision, shortSteps } from '../../src/agreement/index.ts';
-import type { Bit } from '../../src/base/index.ts';
-import * as committees from '../../src/committee/index.ts';
-import { Committee, type NodeId } from '../../src/committee/index.ts';
-import { type Effects, NOTHING } from '../../src/protocol/index.ts';
+import { Bracha87, shortSteps } from '../../src/agreement/bracha87/consensus.ts';
+import type { Bracha87Message } from '../../src/agreement/bracha87/message.ts';
+import type { Decision } from '../../src/agreement/output.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { type Effects, NOTHING } from '../../src/protocol/protocol.ts';
 import {
   type IdealMessage,
   idealSteps,
   measureLockstep,
   modelled,
-} from '../../src/simulator/agreement/index.ts';
+} from '../../src/simulator/agreement/lockstep.ts';
 import { drawTrial, runTrial, TRIAL_LIARS } from '../../src/simulator/index.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { farBehind } from './far-behind.ts';
@@ -41,7 +41,10 @@ describe('under every liar, schedule and restart', () => {
 
   test('a member that receives nothing for some phases catches up by requesting what it dropped', () => {
     for (const seed of [6, 7, 12]) {
-      const { undecided, asked, phases } = farBehind({ agreement, committee: committees }, seed);
+      const { undecided, asked, phases } = farBehind(
+        { agreement: { Bracha87, shortSteps }, committee: { Committee } },
+        seed,
+      );
       expect(undecided).toEqual([]);
       expect(phases).toBeGreaterThan(3);
       expect(asked).toBeGreaterThan(0);

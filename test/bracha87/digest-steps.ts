@@ -1,10 +1,11 @@
-import type { StepBroadcast, StepBroadcastFactory } from '../../src/agreement/index.ts';
-import { bytesEqual } from '../../src/base/index.ts';
-import { Bracha, rulesOf } from '../../src/broadcast/index.ts';
-import type { InstanceMessage } from '../../src/codec/index.ts';
-import type { Committee, NodeId } from '../../src/committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { type Effect, type Effects, NOTHING } from '../../src/protocol/index.ts';
+import type { StepBroadcast, StepBroadcastFactory } from '../../src/agreement/bracha87/message.ts';
+import { bytesEqual } from '../../src/base/bytes.ts';
+import { Bracha } from '../../src/broadcast/bracha.ts';
+import { rulesOf } from '../../src/broadcast/rules.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
+import type { Committee, NodeId } from '../../src/committee/committee.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { type Effect, type Effects, NOTHING } from '../../src/protocol/protocol.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));
 

@@ -1,8 +1,10 @@
-import type { Bracha87, Bracha87WireMessage, Decision } from '../../src/agreement/index.ts';
-import { Prng } from '../../src/base/index.ts';
-import { Committee, type NodeId } from '../../src/committee/index.ts';
-import type { Effects } from '../../src/protocol/index.ts';
-import { type InFlightMessage, InFlightMessages } from '../../src/simulator/world/index.ts';
+import type { Bracha87WireMessage } from '../../src/agreement/bracha87/codec.ts';
+import type { Bracha87 } from '../../src/agreement/bracha87/consensus.ts';
+import type { Decision } from '../../src/agreement/output.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import type { Effects } from '../../src/protocol/protocol.ts';
+import { type InFlightMessage, InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
 import { type Code, randomBit } from './subject.ts';
 
 type Body = Extract<Bracha87WireMessage, { readonly kind: 'step' }>['body'];

@@ -29,12 +29,11 @@ export async function copyOf(
       );
     }
     const load = (path: string) => import(pathToFileURL(join(folder, path)).href);
-    const [agreement, committee, validation] = await Promise.all([
-      load('agreement/index.js'),
-      load('committee/index.js'),
+    const [agreement, committee] = await Promise.all([
       load('agreement/bracha87/consensus.js'),
+      load('committee/committee.js'),
     ]);
-    return { code: { agreement, committee, validation }, remove };
+    return { code: { agreement, committee, validation: agreement }, remove };
   } catch (error) {
     remove();
     throw error;

@@ -7,8 +7,8 @@ import {
   type StepValue,
   total,
 } from '../../src/agreement/bracha87/consensus.ts';
-import type { Bit } from '../../src/base/index.ts';
-import type { Committee } from '../../src/committee/index.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import type { Committee } from '../../src/committee/committee.ts';
 
 /** The closed forms of what is valid. */
 export type Validation = typeof validation;

@@ -1,14 +1,14 @@
-import * as agreement from '../../src/agreement/index.ts';
 import {
-  type Bracha87,
   type Bracha87WireMessage,
-  type Decision,
   decodeBracha87,
   encodeBracha87,
-  type Step,
-} from '../../src/agreement/index.ts';
-import type { Bit, Prng } from '../../src/base/index.ts';
-import { Committee, type NodeId } from '../../src/committee/index.ts';
+} from '../../src/agreement/bracha87/codec.ts';
+import type { Bracha87, Step } from '../../src/agreement/bracha87/consensus.ts';
+import * as agreement from '../../src/agreement/bracha87/consensus.ts';
+import type { Decision } from '../../src/agreement/output.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import type { Prng } from '../../src/base/prng.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
 import type { TrialProperty, TrialSubject } from '../../src/simulator/index.ts';
 
 /** No run may take longer. */

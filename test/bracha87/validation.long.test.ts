@@ -7,8 +7,9 @@ import {
   bitOf,
   isFlagged,
 } from '../../src/agreement/bracha87/consensus.ts';
-import type { Bit } from '../../src/base/index.ts';
-import { Committee, faultyMax } from '../../src/committee/index.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
 import { BITS, counts, disagreement, fillings } from './sets.ts';
 
 const { validInNextStep1, validInStep2, validInStep3 } = validation;

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { NOTHING } from '../../src/protocol/index.ts';
+import { NOTHING } from '../../src/protocol/protocol.ts';
 import { BAD, digestOf, kinds, machineOf, PAYLOAD_BYTES_MAX, p, votes, X, Y } from './kit.ts';
 
 const initial = (payload: Uint8Array) => ({ kind: 'initial', payload }) as const;

@@ -1,6 +1,8 @@
-import { Bracha, type BroadcastForm, rulesOf } from '../../src/broadcast/index.ts';
-import { Committee, faultyMax, type NodeId } from '../../src/committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
+import { Bracha } from '../../src/broadcast/bracha.ts';
+import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));
 

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { Bracha, rulesOf } from '../../src/broadcast/index.ts';
-import { Committee } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
+import { Bracha } from '../../src/broadcast/bracha.ts';
+import { rulesOf } from '../../src/broadcast/rules.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
 
 const committee = new Committee(4, 1);
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { UsageError } from '../../src/base/index.ts';
+import { UsageError } from '../../src/base/quorumcast-error.ts';
 import { digestOf, machineOf, PAYLOAD_BYTES_MAX, p, X, Y } from './kit.ts';
 
 test('a payload is stored before it is sent', () => {

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { Bracha, rulesOf } from '../../src/broadcast/index.ts';
-import { Committee } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { NOTHING } from '../../src/protocol/index.ts';
+import { Bracha } from '../../src/broadcast/bracha.ts';
+import { rulesOf } from '../../src/broadcast/rules.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { NOTHING } from '../../src/protocol/protocol.ts';
 import { digestOf, kinds, machineOf, p, votes, X, Y } from './kit.ts';
 
 const committee = new Committee(7, 2);

@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
-import { AssertionError, UsageError } from '../../src/base/index.ts';
-import { Bracha, type BroadcastForm, rulesOf } from '../../src/broadcast/index.ts';
-import type { InstanceMessage } from '../../src/codec/index.ts';
-import { Committee } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { NOTHING } from '../../src/protocol/index.ts';
+import { AssertionError } from '../../src/base/assert.ts';
+import { UsageError } from '../../src/base/quorumcast-error.ts';
+import { Bracha } from '../../src/broadcast/bracha.ts';
+import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { NOTHING } from '../../src/protocol/protocol.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));
 const payload = Uint8Array.of(1, 2, 3);

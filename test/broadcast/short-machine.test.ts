@@ -1,8 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { AssertionError, UsageError } from '../../src/base/index.ts';
-import { type BroadcastForm, rulesOf, ShortBroadcast, type ShortMessage } from '../../src/broadcast/index.ts';
-import { Committee, faultyMax } from '../../src/committee/index.ts';
-import { NOTHING } from '../../src/protocol/index.ts';
+import { AssertionError } from '../../src/base/assert.ts';
+import { UsageError } from '../../src/base/quorumcast-error.ts';
+import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
+import { ShortBroadcast, type ShortMessage } from '../../src/broadcast/short.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { NOTHING } from '../../src/protocol/protocol.ts';
 import { p } from './kit.ts';
 
 /** Member `self` of `n` in an instance of member 0, of four values. */

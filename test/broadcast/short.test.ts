@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { Prng } from '../../src/base/index.ts';
-import { type Rules, rulesOf, ShortBroadcast, type ShortMessage } from '../../src/broadcast/index.ts';
-import { Committee, faultyMax, type NodeId } from '../../src/committee/index.ts';
+import type { Prng } from '../../src/base/prng.ts';
+import { type Rules, rulesOf } from '../../src/broadcast/rules.ts';
+import { ShortBroadcast, type ShortMessage } from '../../src/broadcast/short.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
 import { drawTrial, runTrial, type TrialProperty, type TrialSubject } from '../../src/simulator/index.ts';
 import { CONFORMANCE, type ConformanceSubject } from '../../src/testing/index.ts';
 import { runs } from '../kit/runs.ts';

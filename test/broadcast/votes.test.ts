@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { NOTHING } from '../../src/protocol/index.ts';
+import { NOTHING } from '../../src/protocol/protocol.ts';
 import { digestOf, kinds, machineOf, p, votes, X, Y } from './kit.ts';
 
 describe('a member votes once', () => {

@@ -1,7 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { Bracha, BroadcastForm } from '../../src/broadcast/index.ts';
-import type { InstanceMessage } from '../../src/codec/index.ts';
-import { Committee, faultyMax } from '../../src/committee/index.ts';
+import type { Bracha } from '../../src/broadcast/bracha.ts';
+import type { BroadcastForm } from '../../src/broadcast/rules.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
 import { Machines } from '../kit/machines.ts';
 import { BAD, digestOf, kinds, machineOf, p, votes, X, Y } from './kit.ts';
 

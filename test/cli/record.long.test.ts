@@ -2,8 +2,8 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import { encodePayloads } from '../../src/proof/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { encodePayloads } from '../../src/proof/layout.ts';
 import { firstEpoch, flipped, namesOf, nextEpoch, SampleRecord, textOf, writeFiles } from '../proof/kit.ts';
 import { begin, jsonLines, quorumcast, temporaryFolder, until } from './harness.ts';
 

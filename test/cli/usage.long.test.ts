@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { buildProgram } from '../../src/cli/program.ts';
-import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../src/codec/index.ts';
+import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
 import { jsonLines, quorumcast, spawned, temporaryFolder } from './harness.ts';
 
 const dir = temporaryFolder();

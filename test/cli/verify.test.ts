@@ -2,11 +2,19 @@ import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync }
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { toBase64, toHex } from '../../src/base/index.ts';
-import { blockPath, formatManifest, recoverCluster } from '../../src/node/index.ts';
-import { commandBytes, encodeSealEntry, formatContents, leafHash, TreeEdge } from '../../src/proof/index.ts';
-import { encodeBlock } from '../../src/replica/index.ts';
-import { encodeKey, encodeValue, hashBytesWith, MemoryStates, utf8Of } from '../../src/state/index.ts';
+import { toBase64 } from '../../src/base/base64.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { blockPath, formatManifest } from '../../src/node/backup/layout.ts';
+import { recoverCluster } from '../../src/node/backup/recover.ts';
+import { formatContents } from '../../src/proof/layout.ts';
+import { encodeSealEntry } from '../../src/proof/outcome.ts';
+import { commandBytes } from '../../src/proof/signed-command.ts';
+import { leafHash, TreeEdge } from '../../src/proof/tree.ts';
+import { encodeBlock } from '../../src/replica/outcome-block.ts';
+import { hashBytesWith, utf8Of } from '../../src/state/byte-string.ts';
+import { encodeKey } from '../../src/state/key.ts';
+import { MemoryStates } from '../../src/state/memory.ts';
+import { encodeValue } from '../../src/state/value.ts';
 import {
   firstEpoch,
   identity,

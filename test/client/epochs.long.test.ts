@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
 import { EpochCluster, freePorts, NAMES } from '../epochs/kit.ts';
 import { until } from '../kit/until.ts';
 import { openToPublic, user } from './kit.ts';

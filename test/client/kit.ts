@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
 import { freePorts } from '../../src/cli/ports.ts';
 import { type ClientOptions, createClient, type Fault, generateKey } from '../../src/client.ts';
 import {

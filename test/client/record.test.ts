@@ -1,6 +1,6 @@
 // Members that are only files, so that their records and epochs can be wrong in every way.
 import { expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
 import { ForkError, type OrderedMessage } from '../../src/client.ts';
 import { firstEpoch, flipped, namesOf, nextEpoch, SampleRecord, textOf } from '../proof/kit.ts';
 import { notFound, rejection, user } from './kit.ts';

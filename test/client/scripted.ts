@@ -1,7 +1,10 @@
 // Members that are functions behind the client's `fetch`. They sign whatever a test tells them, with the keys of any epoch.
-import { toBase64, toHex } from '../../src/base/index.ts';
-import { encodeSealEntry, sortedJson } from '../../src/proof/index.ts';
-import { encodeKey, hashBytesWith, MemoryStates } from '../../src/state/index.ts';
+import { toBase64 } from '../../src/base/base64.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { encodeSealEntry, sortedJson } from '../../src/proof/outcome.ts';
+import { hashBytesWith } from '../../src/state/byte-string.ts';
+import { encodeKey } from '../../src/state/key.ts';
+import { MemoryStates } from '../../src/state/memory.ts';
 import { firstEpoch, namesOf, SampleRecord, sha256 } from '../proof/kit.ts';
 import { notFound, user } from './kit.ts';
 

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
 import { formatMemory, type Memory } from '../../src/client/memory.ts';
 import { followEpochs } from '../../src/verify.ts';
 import { firstEpoch, namesOf, nextEpoch, SampleRecord, textOf } from '../proof/kit.ts';

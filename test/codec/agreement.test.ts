@@ -1,18 +1,21 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { type Bracha87WireMessage, decodeBracha87, encodeBracha87 } from '../../src/agreement/index.ts';
-import { bytesEqual, Prng, toHex } from '../../src/base/index.ts';
+import {
+  type Bracha87WireMessage,
+  decodeBracha87,
+  encodeBracha87,
+} from '../../src/agreement/bracha87/codec.ts';
+import { bytesEqual, toHex } from '../../src/base/bytes.ts';
+import { Prng } from '../../src/base/prng.ts';
 import {
   AGREEMENT_FORMS,
   decodeAgreementFrame,
   encodeAgreementFrames,
-  FRAME_HEADER_BYTES,
-  FRAME_KIND,
   type TopicMessage,
-  WIRE_VERSION,
-} from '../../src/codec/index.ts';
-import { asDigest } from '../../src/crypto/index.ts';
-import { decodeValueMessage, encodeValueMessage, type ValueWireMessage } from '../../src/subset/index.ts';
+} from '../../src/codec/agreement-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION } from '../../src/codec/frame.ts';
+import { asDigest } from '../../src/crypto/digest.ts';
+import { decodeValueMessage, encodeValueMessage, type ValueWireMessage } from '../../src/subset/codec.ts';
 import { BOUNDS, hex } from './vectors.ts';
 
 // The vectors of docs/wire.md for agreements. `REWRITE=1` writes down what is encoded now.

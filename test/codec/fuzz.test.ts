@@ -1,23 +1,23 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { bytesEqual, Prng } from '../../src/base/index.ts';
+import { bytesEqual } from '../../src/base/bytes.ts';
+import { Prng } from '../../src/base/prng.ts';
 import {
   batchBytesMax,
   decodeBatch,
-  decodeMessages,
   encodeBatch,
-  encodedBytes,
-  FRAME_HEADER_BYTES,
-  FramePacker,
-  frameBytesMax,
   groupSealBytes,
-  type MemberMessage,
-  type ShardMessage,
   sealOf,
   writeGroupSeal,
-} from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT, MEMBERS_MAX } from '../../src/committee/index.ts';
-import { asDigest, type Digest, proofHashes } from '../../src/crypto/index.ts';
+} from '../../src/codec/batch.ts';
+import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
+import { decodeMessages } from '../../src/codec/frame-cursor.ts';
+import type { MemberMessage, ShardMessage } from '../../src/codec/message.ts';
+import { encodedBytes, FramePacker, frameBytesMax } from '../../src/codec/message-codec.ts';
+import { Committee, MEMBERS_MAX } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { asDigest, type Digest } from '../../src/crypto/digest.ts';
+import { proofHashes } from '../../src/crypto/merkle.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { BOUNDS, bodyOf, frameOf, VECTORS } from './vectors.ts';
 

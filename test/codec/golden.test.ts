@@ -1,19 +1,19 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import { TAG } from '../../src/codec/frame.ts';
+import { toHex } from '../../src/base/bytes.ts';
 import {
   batchBytesMax,
   countBatch,
   decodeBatch,
-  decodeMessages,
   encodeBatch,
-  FRAME_KIND,
-  frameBytesMax,
   groupSealBytes,
-  WIRE_VERSION,
-} from '../../src/codec/index.ts';
-import { ErasureCode, merkleTree, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
+} from '../../src/codec/batch.ts';
+import { FRAME_KIND, TAG, WIRE_VERSION } from '../../src/codec/frame.ts';
+import { decodeMessages } from '../../src/codec/frame-cursor.ts';
+import { frameBytesMax } from '../../src/codec/message-codec.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { ErasureCode } from '../../src/crypto/erasure/code.ts';
+import { merkleTree } from '../../src/crypto/merkle.ts';
 import { batchSigner } from '../../src/member/proof.ts';
 import { BOUNDS, bodyOf, digest, frameOf, hex, shown, VECTORS } from './vectors.ts';
 

@@ -1,12 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import {
-  copyForBatch,
-  encodeBatch,
-  encodeFrame,
-  FramePacker,
-  type MemberMessage,
-} from '../../src/codec/index.ts';
-import { Committee } from '../../src/committee/index.ts';
+import { copyForBatch, encodeBatch } from '../../src/codec/batch.ts';
+import type { MemberMessage } from '../../src/codec/message.ts';
+import { encodeFrame, FramePacker } from '../../src/codec/message-codec.ts';
+import { Committee } from '../../src/committee/committee.ts';
 
 const sender = new Committee(4, 1).member(2);
 

@@ -1,13 +1,11 @@
-import { fromHex, toHex } from '../../src/base/index.ts';
-import {
-  encodeBatch,
-  FRAME_HEADER_BYTES,
-  FramePacker,
-  type MemberMessage,
-  type VoteKind,
-} from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { asDigest, type Digest } from '../../src/crypto/index.ts';
+import { fromHex, toHex } from '../../src/base/bytes.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
+import type { MemberMessage, VoteKind } from '../../src/codec/message.ts';
+import { FramePacker } from '../../src/codec/message-codec.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { asDigest, type Digest } from '../../src/crypto/digest.ts';
 
 /** The cluster that the vectors are about. */
 export const BOUNDS = {

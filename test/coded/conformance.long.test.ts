@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { bytesEqual } from '../../src/base/index.ts';
-import { type BroadcastForm, Coded, type CodedOutput, rulesOf } from '../../src/broadcast/index.ts';
-import type { CodedMessage } from '../../src/codec/index.ts';
-import { Committee, faultyMax } from '../../src/committee/index.ts';
+import { bytesEqual } from '../../src/base/bytes.ts';
+import { Coded, type CodedOutput } from '../../src/broadcast/coded.ts';
+import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
+import type { CodedMessage } from '../../src/codec/message.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
 import { CONFORMANCE, type ConformanceSubject } from '../../src/testing/index.ts';
 import { arbitraryCoded, codingOf, digestOf, PAYLOAD_BYTES_MAX, payloadOf } from './subject.ts';
 

@@ -1,22 +1,16 @@
-import { bytesEqual, concatBytes, type Prng, toHex } from '../../src/base/index.ts';
-import {
-  badEncodingProof,
-  Coded,
-  type CodedOutput,
-  type CodeWord,
-  Coding,
-  type Rules,
-  rulesOf,
-} from '../../src/broadcast/index.ts';
-import { type CodedMessage, decodeMessages, encodeFrame, type ShardMessage } from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import {
-  type Digest,
-  ErasureCode,
-  merkleTree,
-  PayloadHasher,
-  portableSha256,
-} from '../../src/crypto/index.ts';
+import { bytesEqual, concatBytes, toHex } from '../../src/base/bytes.ts';
+import type { Prng } from '../../src/base/prng.ts';
+import { badEncodingProof, type CodeWord, Coding } from '../../src/broadcast/code-word.ts';
+import { Coded, type CodedOutput } from '../../src/broadcast/coded.ts';
+import { type Rules, rulesOf } from '../../src/broadcast/rules.ts';
+import { decodeMessages } from '../../src/codec/frame-cursor.ts';
+import type { CodedMessage, ShardMessage } from '../../src/codec/message.ts';
+import { encodeFrame } from '../../src/codec/message-codec.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { ErasureCode } from '../../src/crypto/erasure/code.ts';
+import { merkleTree } from '../../src/crypto/merkle.ts';
 import type { TrialProperty, TrialSubject } from '../../src/simulator/index.ts';
 
 export const PAYLOAD_BYTES_MAX = 48;

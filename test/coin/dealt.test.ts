@@ -1,16 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { UsageError } from '../../src/base/index.ts';
-import {
-  type CoinShares,
-  DealtCoin,
-  dealCoins,
-  dealDigest,
-  decodeCoinShares,
-  encodeCoinShares,
-} from '../../src/coin/index.ts';
-import { Committee } from '../../src/committee/index.ts';
-import { portableSha256, shamirCombine, shamirDeal } from '../../src/crypto/index.ts';
+import { UsageError } from '../../src/base/quorumcast-error.ts';
+import { decodeCoinShares, encodeCoinShares } from '../../src/coin/coin-shares.ts';
+import { type CoinShares, DealtCoin, dealCoins, dealDigest } from '../../src/coin/dealt.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { portableSha256 } from '../../src/crypto/digest.ts';
+import { shamirCombine, shamirDeal } from '../../src/crypto/shamir.ts';
 import { runs } from '../kit/runs.ts';
 import { COMMITTEES, id, randomOf } from './kit.ts';
 

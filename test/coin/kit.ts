@@ -1,7 +1,8 @@
-import { Prng } from '../../src/base/index.ts';
-import type { CoinId } from '../../src/coin/index.ts';
-import { Committee, faultyMax } from '../../src/committee/index.ts';
-import { asDigest, type Digest } from '../../src/crypto/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import type { CoinId } from '../../src/coin/coin.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { asDigest, type Digest } from '../../src/crypto/digest.ts';
 
 /** 32 equal bytes. */
 export function digest(fill: number): Digest {

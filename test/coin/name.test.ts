@@ -1,8 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import { type CoinId, coinName, LocalCoin } from '../../src/coin/index.ts';
-import { asDigest, type Digest, portableSha256 } from '../../src/crypto/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { type CoinId, coinName } from '../../src/coin/coin.ts';
+import { LocalCoin } from '../../src/coin/local.ts';
+import { asDigest, type Digest, portableSha256 } from '../../src/crypto/digest.ts';
 
 const nameOf = (id: CoinId): string => toHex(coinName(portableSha256, id));
 

@@ -1,8 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Committee, faultyMax, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256, type Sha256, type Sha256Begin } from '../../src/crypto/index.ts';
-import { Member } from '../../src/member/index.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { PayloadHasher, portableSha256, type Sha256, type Sha256Begin } from '../../src/crypto/digest.ts';
+import { Member } from '../../src/member/member.ts';
 import { nativeSha256, nativeSha256Begin } from '../../src/node/platform/sha256.ts';
 
 const CLUSTER = new Uint8Array(32).fill(3);

@@ -1,14 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
-import {
-  ErasureCode,
-  fastProduct,
-  type GaloisProduct,
-  portableProduct,
-  type Shard,
-  type WebAssemblyLike,
-} from '../../src/crypto/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { ErasureCode, type Shard } from '../../src/crypto/erasure/code.ts';
+import { fastProduct, type WebAssemblyLike } from '../../src/crypto/erasure/kernel.ts';
+import { type GaloisProduct, portableProduct } from '../../src/crypto/erasure/portable.ts';
 import { runs } from '../kit/runs.ts';
 
 const engine = (globalThis as { readonly WebAssembly?: WebAssemblyLike }).WebAssembly;

@@ -1,14 +1,16 @@
 import { expect, test } from 'vitest';
-import { encodeUtf8 } from '../../src/base/index.ts';
-import { WIRE_VERSION_MAX } from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
+import { encodeUtf8 } from '../../src/base/utf8.ts';
+import { WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
 import { BacklogLimiter } from '../../src/engine/backlog/backlog-limiter.ts';
+import { backlogLimits } from '../../src/engine/backlog/limits.ts';
 import { OwnBacklog } from '../../src/engine/backlog/own-backlog.ts';
-import { backlogLimits, framesIn } from '../../src/engine/index.ts';
 import { PeerReports } from '../../src/engine/ordering/peer-reports.ts';
-import { Member } from '../../src/member/index.ts';
-import { openMemoryStore } from '../../src/node/storage/index.ts';
+import { framesIn } from '../../src/engine/virtual-links.ts';
+import { Member } from '../../src/member/member.ts';
+import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
 
 const committee = new Committee(4, 1);
 const limits = { ...LIMITS_DEFAULT, ordered: true };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Committee } from '../../src/committee/index.ts';
+import { Committee } from '../../src/committee/committee.ts';
 import { DeferredMarks } from '../../src/engine/ordering/deferred-marks.ts';
 
 const committee = new Committee(4, 1);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { CodedMessage, MemberMessage } from '../../src/codec/index.ts';
-import { Committee, type NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
+import type { CodedMessage, MemberMessage } from '../../src/codec/message.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
 import { DeferredPulls } from '../../src/engine/driver.ts';
 
 const [self, alice, bob, carol] = new Committee(4, 1).ids as [NodeId, NodeId, NodeId, NodeId];

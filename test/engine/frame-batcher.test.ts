@@ -1,14 +1,13 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import {
-  decodeMessages,
-  encodeBatch,
-  FRAME_HEADER_BYTES,
-  type MemberMessage,
-} from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT, type NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
+import { decodeMessages } from '../../src/codec/frame-cursor.ts';
+import type { MemberMessage } from '../../src/codec/message.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
 import { FrameBatcher } from '../../src/engine/driver.ts';
 import { runs } from '../kit/runs.ts';
 

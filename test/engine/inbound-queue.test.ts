@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Committee, type NodeId } from '../../src/committee/index.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
 import { FRAME_COST_BYTES, INBOUND_BYTES_MAX, InboundQueue } from '../../src/engine/inbound-queue.ts';
 
 const KIB = 1_024;

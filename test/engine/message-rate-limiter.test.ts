@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { Committee, faultyMax, LIMITS_DEFAULT, type NodeId } from '../../src/committee/index.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
 import { MessageRateLimiter } from '../../src/engine/message-rate-limiter.ts';
 
 const LIMITS = { ...LIMITS_DEFAULT, window: 64 };

@@ -1,12 +1,16 @@
 import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
-import { encodeBatch, encodedBytes, type MemberMessage } from '../../src/codec/index.ts';
-import { Committee, faultyMax, LIMITS_DEFAULT, type NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import type { MemberMessage } from '../../src/codec/message.ts';
+import { encodedBytes } from '../../src/codec/message-codec.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
 import { CatchUpServer } from '../../src/engine/catch-up-server.ts';
 import { RequestRateLimiter } from '../../src/engine/request-rate-limiter.ts';
 import { CLOCK } from '../../src/node/platform/clock.ts';
-import type { Store } from '../../src/store/index.ts';
+import type { Store } from '../../src/store/store.ts';
 
 const HASHER = new PayloadHasher(portableSha256, new Uint8Array(32));
 const DIGEST = HASHER.digest(0, 1, new Uint8Array(0));

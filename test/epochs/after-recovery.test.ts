@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { cursorOf, positionOf } from '../../src/api/index.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/index.ts';
+import { cursorOf, positionOf } from '../../src/api/cursors.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/frame.ts';
 import { ChainStore } from '../../src/node/reconfiguration/record/chain-store.ts';
-import { checksummedJson } from '../../src/node/storage/index.ts';
+import { checksummedJson } from '../../src/node/storage/json-checksum.ts';
 import { counter } from '../replica/scene.ts';
 import { Bank } from './recovery-kit.ts';
 

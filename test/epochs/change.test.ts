@@ -1,9 +1,11 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { examineRunningEpoch, examineStoppedEpoch } from '../../src/cli/doctor/epochs.ts';
-import type { ClusterDefinition } from '../../src/node/membership/cluster/index.ts';
-import { generateIdentity, makeCard } from '../../src/node/membership/identity/index.ts';
-import { type ClusterNode, readEpochsOnDisk } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
+import { readEpochsOnDisk } from '../../src/node/reconfiguration/epochs-on-disk.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { errorOf, take, until } from '../node/kit.ts';
 import { EpochCluster, freePorts } from './kit.ts';
 

@@ -1,4 +1,4 @@
-import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 
 /** Lets `node` hear this from each of `speakers`, which did not say it. */
 export function hearClosing(

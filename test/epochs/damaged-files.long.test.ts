@@ -1,10 +1,14 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import { writeIdentity } from '../../src/node/membership/identity/index.ts';
-import { historyFolder, readStarts, saveStarts } from '../../src/node/reconfiguration/history/index.ts';
-import { DISK } from '../../src/node/storage/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { writeIdentity } from '../../src/node/membership/identity/identity.ts';
+import {
+  historyFolder,
+  readStarts,
+  saveStarts,
+} from '../../src/node/reconfiguration/history/history-download.ts';
+import { DISK } from '../../src/node/storage/disk.ts';
 import { until } from '../kit/until.ts';
 import { TestCluster } from '../node/kit.ts';
 import { EpochCluster, freePorts, NAMES } from './kit.ts';

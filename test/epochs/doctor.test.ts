@@ -4,8 +4,9 @@ import { expect, test } from 'vitest';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/node/membership/cluster/index.ts';
-import { makeCard, writeIdentity } from '../../src/node/membership/identity/index.ts';
+} from '../../src/node/membership/cluster/definition.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { writeIdentity } from '../../src/node/membership/identity/identity.ts';
 import { serveHttp } from '../../src/node/server/serve.ts';
 import { quorumcast } from '../cli/harness.ts';
 import { until } from '../node/kit.ts';

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { UsageError } from '../../src/base/index.ts';
-import { countBatch, decodeBatch, encodeEnd, messagesOf, successorOf } from '../../src/codec/index.ts';
-import { faultyMax } from '../../src/committee/index.ts';
+import { UsageError } from '../../src/base/quorumcast-error.ts';
+import { countBatch, decodeBatch, messagesOf } from '../../src/codec/batch.ts';
+import { encodeEnd, successorOf } from '../../src/codec/end.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
 import { runs } from '../kit/runs.ts';
 import { EpochSimulation, LIMITS } from './epoch-simulation.ts';
 

@@ -1,18 +1,16 @@
-import { Prng } from '../../src/base/index.ts';
-import { type BroadcastForm, rulesOf } from '../../src/broadcast/index.ts';
-import {
-  claimsOf,
-  encodeEnd,
-  type MemberMessage,
-  type StreamClaim,
-  successorOf,
-} from '../../src/codec/index.ts';
-import { Committee, faultyMax, LIMITS_DEFAULT, type Limits, type NodeId } from '../../src/committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import type { Member, MemberEffect, Participant } from '../../src/member/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
+import { claimsOf, encodeEnd, type StreamClaim, successorOf } from '../../src/codec/end.ts';
+import type { MemberMessage } from '../../src/codec/message.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../src/committee/limits.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import type { MemberEffect } from '../../src/member/effect.ts';
+import type { Member, Participant } from '../../src/member/member.ts';
 import { Host, type Turn } from '../../src/simulator/index.ts';
-import { InFlightMessages } from '../../src/simulator/world/index.ts';
-import { boundariesOf } from '../../src/stream/index.ts';
+import { InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
+import { boundariesOf } from '../../src/stream/boundary.ts';
 
 export const LIMITS: Limits = { ...LIMITS_DEFAULT, window: 6, messagesPerInstance: 2, payloadBytes: 8_192 };
 

@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { Condition } from '../../src/api/index.ts';
+import { Condition } from '../../src/api/wait.ts';
 import type { Delivery } from '../../src/node/client/api.ts';
-import { serveHttp } from '../../src/node/index.ts';
-import type { ClusterDefinition } from '../../src/node/membership/cluster/index.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import { serveHttp } from '../../src/node/server/serve.ts';
 import { DISK, type Disk } from '../../src/node/storage/disk.ts';
 import { until } from '../node/kit.ts';
 import { EpochCluster, freePorts, moved, NAMES } from './kit.ts';

@@ -1,14 +1,15 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { initCluster } from '../../src/node/membership/cluster/index.ts';
-import { generateIdentity, makeCard } from '../../src/node/membership/identity/index.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
 import {
   type HistoryDownload,
   historyFolder,
   readStarts,
   saveStarts,
-} from '../../src/node/reconfiguration/history/index.ts';
+} from '../../src/node/reconfiguration/history/history-download.ts';
 import type { HistoryAnswer } from '../../src/node/reconfiguration/history/messages.ts';
 import type { ClosedEpoch } from '../../src/node/reconfiguration/multi-epoch-store.ts';
 import { DISK, type Disk } from '../../src/node/storage/disk.ts';

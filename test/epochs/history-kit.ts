@@ -1,14 +1,12 @@
 import { onTestFinished } from 'vitest';
-import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/codec/index.ts';
-import type { NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher } from '../../src/crypto/index.ts';
-import type { ClusterDefinition } from '../../src/node/membership/cluster/index.ts';
+import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
+import type { NodeId } from '../../src/committee/committee.ts';
+import { PayloadHasher } from '../../src/crypto/digest.ts';
+import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import {
-  HistoryClient,
-  HistoryDownload,
-  HistoryServer,
-} from '../../src/node/reconfiguration/history/index.ts';
+import { HistoryClient } from '../../src/node/reconfiguration/history/history-client.ts';
+import { HistoryDownload } from '../../src/node/reconfiguration/history/history-download.ts';
+import { HistoryServer } from '../../src/node/reconfiguration/history/history-server.ts';
 import {
   answerFrame,
   answerIn,
@@ -16,8 +14,9 @@ import {
 } from '../../src/node/reconfiguration/history/messages.ts';
 import { HOST } from '../../src/node/reconfiguration/internals.ts';
 import type { ClosedEpoch } from '../../src/node/reconfiguration/multi-epoch-store.ts';
-import { type Disk, openMemoryStore } from '../../src/node/storage/index.ts';
-import type { Store } from '../../src/store/index.ts';
+import type { Disk } from '../../src/node/storage/disk.ts';
+import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
+import type { Store } from '../../src/store/store.ts';
 import { temporaryDirectory } from '../store/kit.ts';
 import { EpochCluster } from './kit.ts';
 

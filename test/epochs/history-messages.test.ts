@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { FRAME_HEADER_BYTES } from '../../src/codec/index.ts';
+import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
 import {
   type HistoryQuestion,
   PAYLOADS_MAX,

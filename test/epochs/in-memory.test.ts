@@ -1,7 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { serializeClusterDefinition, writeIdentity } from '../../src/node/index.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { writeIdentity } from '../../src/node/membership/identity/identity.ts';
 import { quorumcast } from '../cli/harness.ts';
 import { EpochCluster, freePorts, NAMES } from './kit.ts';
 

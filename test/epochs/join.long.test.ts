@@ -1,21 +1,19 @@
 import { expect, test } from 'vitest';
-import {
-  decodeMessages,
-  encodeFrame,
-  FRAME_KIND,
-  frameBytesMax,
-  type MemberMessage,
-} from '../../src/codec/index.ts';
-import type { NodeId } from '../../src/committee/index.ts';
+import { FRAME_KIND } from '../../src/codec/frame.ts';
+import { decodeMessages } from '../../src/codec/frame-cursor.ts';
+import type { MemberMessage } from '../../src/codec/message.ts';
+import { encodeFrame, frameBytesMax } from '../../src/codec/message-codec.ts';
+import type { NodeId } from '../../src/committee/committee.ts';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/node/membership/cluster/index.ts';
-import type { Identity } from '../../src/node/membership/identity/index.ts';
-import { type ClusterNode, startNode } from '../../src/node/reconfiguration/index.ts';
-import { startHttp } from '../../src/node/server/http/index.ts';
-import { createMetrics } from '../../src/node/server/metrics/index.ts';
-import { Links } from '../../src/node/transport/index.ts';
+} from '../../src/node/membership/cluster/definition.ts';
+import type { Identity } from '../../src/node/membership/identity/identity.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import { startNode } from '../../src/node/reconfiguration/start.ts';
+import { startHttp } from '../../src/node/server/http/server.ts';
+import { createMetrics } from '../../src/node/server/metrics/metrics.ts';
+import { Links } from '../../src/node/transport/links.ts';
 import { afterwards, errorOf, until } from '../node/kit.ts';
 import { EpochCluster, freePorts, LINK_TIMES } from './kit.ts';
 

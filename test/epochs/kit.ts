@@ -2,18 +2,16 @@ import { join } from 'node:path';
 import { afterEach } from 'vitest';
 import { freePorts } from '../../src/cli/ports.ts';
 import type { NodeOptions } from '../../src/node/client/api.ts';
-import type { NodeInternals } from '../../src/node/index.ts';
-import {
-  approveCluster,
-  type ClusterDefinition,
-  initCluster,
-  type NextClusterOptions,
-  nextCluster,
-  signCluster,
-} from '../../src/node/membership/cluster/index.ts';
-import { generateIdentity, type Identity, makeCard } from '../../src/node/membership/identity/index.ts';
-import { type ClusterNode, startNode } from '../../src/node/reconfiguration/index.ts';
-import { ORDER_VERSION, type OrderVersion } from '../../src/order/index.ts';
+import { approveCluster } from '../../src/node/membership/cluster/approvals.ts';
+import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { type NextClusterOptions, nextCluster } from '../../src/node/membership/cluster/next.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity, type Identity } from '../../src/node/membership/identity/identity.ts';
+import type { ClusterNode, NodeInternals } from '../../src/node/reconfiguration/internals.ts';
+import { startNode } from '../../src/node/reconfiguration/start.ts';
+import { ORDER_VERSION, type OrderVersion } from '../../src/order/total-order.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { until } from '../kit/until.ts';
 import { withOrderVersion } from '../node/kit.ts';

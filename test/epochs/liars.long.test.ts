@@ -1,23 +1,17 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import {
-  ByteWriter,
-  encodeBatch,
-  encodeFrame,
-  FRAME_HEADER_BYTES,
-  FRAME_KIND,
-  frameBytesMax,
-  signatureOf,
-  unsignedBatch,
-  WIRE_VERSION,
-} from '../../src/codec/index.ts';
-import { PayloadHasher } from '../../src/crypto/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { encodeBatch, signatureOf, unsignedBatch } from '../../src/codec/batch.ts';
+import { ByteWriter } from '../../src/codec/byte-writer.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION } from '../../src/codec/frame.ts';
+import { encodeFrame, frameBytesMax } from '../../src/codec/message-codec.ts';
+import { PayloadHasher } from '../../src/crypto/digest.ts';
 import { batchSigner, equivocationProof } from '../../src/member/proof.ts';
-import { serializeClusterDefinition } from '../../src/node/membership/cluster/index.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
 import { checkProof, memberVerify } from '../../src/node/membership/document.ts';
-import { generateIdentity, makeCard } from '../../src/node/membership/identity/index.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { until } from '../node/kit.ts';
 import { endAlone } from './closing-lies.ts';
 import { EpochCluster, freePorts, moved, scene } from './kit.ts';

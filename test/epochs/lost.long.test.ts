@@ -1,16 +1,17 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { encodeBatch, encodeEnd, encodeFrame, frameBytesMax } from '../../src/codec/index.ts';
-import {
-  nextCluster,
-  parseClusterDefinition,
-  requireSuccessor,
-  supersedes,
-} from '../../src/node/membership/cluster/index.ts';
-import { generateIdentity, type Identity, makeCard } from '../../src/node/membership/identity/index.ts';
-import { type ClusterNode, readEpochsOnDisk } from '../../src/node/reconfiguration/index.ts';
-import { Links } from '../../src/node/transport/index.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import { encodeEnd } from '../../src/codec/end.ts';
+import { encodeFrame, frameBytesMax } from '../../src/codec/message-codec.ts';
+import { requireSuccessor } from '../../src/node/membership/cluster/approvals.ts';
+import { parseClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { nextCluster, supersedes } from '../../src/node/membership/cluster/next.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity, type Identity } from '../../src/node/membership/identity/identity.ts';
+import { readEpochsOnDisk } from '../../src/node/reconfiguration/epochs-on-disk.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import { Links } from '../../src/node/transport/links.ts';
 import { errorOf, until } from '../node/kit.ts';
 import { hearClosing } from './closing-lies.ts';
 import { addressesOf, EpochCluster, LINK_TIMES, moved, NAMES, scene } from './kit.ts';

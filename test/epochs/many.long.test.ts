@@ -1,9 +1,9 @@
 import { queryObjects } from 'node:v8';
 import { expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
-import { replicate } from '../../src/node/index.ts';
-import { ClusterDefinition } from '../../src/node/membership/cluster/index.ts';
-import { FileStore } from '../../src/node/storage/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
+import { FileStore } from '../../src/node/storage/file-store.ts';
 import { RunningEpoch } from '../../src/runtime/running-epoch.ts';
 import { runs } from '../kit/runs.ts';
 import { logsOf, readAll, SHORT, turn } from './past-kit.ts';

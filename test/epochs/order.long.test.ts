@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { replicate } from '../../src/node/replicate/index.ts';
 import { until } from '../node/kit.ts';
 import { EpochCluster, freePorts, moved } from './kit.ts';

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
-import { initCluster, nextCluster } from '../../src/node/membership/cluster/index.ts';
-import { generateIdentity, makeCard } from '../../src/node/membership/identity/index.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
 import { reasonsOf } from '../../src/node/reconfiguration/epoch-transition.ts';
 
 const names = ['p0', 'p1', 'p2', 'p3'];

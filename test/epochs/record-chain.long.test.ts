@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import { serializeClusterDefinition } from '../../src/node/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
 import { REFUSED } from '../../src/node/reconfiguration/history/messages.ts';
-import { epochEndBytes, formatHandover, parseHandover } from '../../src/proof/index.ts';
+import { epochEndBytes, formatHandover, parseHandover } from '../../src/proof/handover.ts';
 import { CRASH_WAYS } from '../../src/virtual/disk.ts';
 import { overwrite, VirtualEpochs } from './virtual-kit.ts';
 

@@ -1,16 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { channelFrame, FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/index.ts';
+import { channelFrame } from '../../src/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/frame.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import { questionFrame, REFUSED } from '../../src/node/reconfiguration/history/messages.ts';
-import {
-  encodePayloads,
-  formatCheckpoint,
-  longPayloadPath,
-  payloadsPath,
-  tileLevels,
-  tilePath,
-  tilesAdded,
-} from '../../src/proof/index.ts';
+import { formatCheckpoint } from '../../src/proof/checkpoint.ts';
+import { encodePayloads, longPayloadPath, payloadsPath } from '../../src/proof/layout.ts';
+import { tileLevels, tilePath, tilesAdded } from '../../src/proof/tile.ts';
 import { overwrite, VirtualEpochs } from './virtual-kit.ts';
 
 const ALL = Number.POSITIVE_INFINITY;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseHandover } from '../../src/proof/index.ts';
+import { parseHandover } from '../../src/proof/handover.ts';
 import { VirtualEpochs } from './virtual-kit.ts';
 
 test('a member that joins begins at the handover, cosigns, and gives receipts for the time before it', async () => {

@@ -1,13 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { channelFrame } from '../../src/codec/index.ts';
-import {
-  initCluster,
-  serializeClusterDefinition,
-  signCluster,
-} from '../../src/node/membership/cluster/index.ts';
-import { signRecordKey, writeIdentity } from '../../src/node/membership/identity/index.ts';
+import { channelFrame } from '../../src/codec/channel-frame.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { writeIdentity } from '../../src/node/membership/identity/identity.ts';
+import { signRecordKey } from '../../src/node/membership/identity/record-key.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import { jsonLines, quorumcast } from '../cli/harness.ts';
 import { until } from '../kit/until.ts';

@@ -4,7 +4,7 @@ import { Writable } from 'node:stream';
 import { expect, test } from 'vitest';
 import { runCli } from '../../src/cli/program.ts';
 import { recordNode } from '../../src/cli/sim/recorder.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { until } from '../node/kit.ts';
 import { EpochCluster, moved, NAMES } from './kit.ts';
 

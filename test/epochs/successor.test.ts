@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
+import { approveCluster, requireSuccessor } from '../../src/node/membership/cluster/approvals.ts';
 import {
-  approveCluster,
   type ClusterDefinition,
-  initCluster,
-  nextCluster,
   parseClusterDefinition,
-  requireSuccessor,
   serializeClusterDefinition,
-  signCluster,
-} from '../../src/node/membership/cluster/index.ts';
-import { generateIdentity, type Identity, makeCard } from '../../src/node/membership/identity/index.ts';
+} from '../../src/node/membership/cluster/definition.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity, type Identity } from '../../src/node/membership/identity/identity.ts';
 import { errorOf } from '../node/kit.ts';
 
 interface Setting {

@@ -1,12 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import type { NodeId } from '../../src/committee/index.ts';
+import type { NodeId } from '../../src/committee/committee.ts';
 import {
   type ClusterDefinition,
-  initCluster,
-  nextCluster,
   parseClusterDefinition,
-} from '../../src/node/membership/cluster/index.ts';
-import { generateIdentity, makeCard } from '../../src/node/membership/identity/index.ts';
+} from '../../src/node/membership/cluster/definition.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
 import {
   dueOf,
   EpochTransition,

@@ -1,17 +1,17 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Prng } from '../../src/base/index.ts';
-import { channelFrame, channelMessageIn, FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/index.ts';
-import {
-  approveCluster,
-  initCluster,
-  nextCluster,
-  serializeClusterDefinition,
-  signCluster,
-} from '../../src/node/membership/cluster/index.ts';
-import { Identity, makeCard } from '../../src/node/membership/identity/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { channelFrame, channelMessageIn } from '../../src/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/frame.ts';
+import { approveCluster } from '../../src/node/membership/cluster/approvals.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { Identity } from '../../src/node/membership/identity/identity.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import { answerFrame, answerIn, questionIn } from '../../src/node/reconfiguration/history/messages.ts';
-import { VirtualTimers } from '../../src/runtime/index.ts';
+import { VirtualTimers } from '../../src/runtime/virtual-timers.ts';
 import { followEpochs, verifyReceipt } from '../../src/verify.ts';
 import { VirtualNetwork } from '../../src/virtual/network.ts';
 import { VirtualServer } from '../../src/virtual/server.ts';

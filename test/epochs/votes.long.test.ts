@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { allowReserved, decisionMessage } from '../../src/api/index.ts';
-import { fromHex, Prng, toHex } from '../../src/base/index.ts';
-import { nextCluster } from '../../src/node/membership/cluster/index.ts';
-import { Identity } from '../../src/node/membership/identity/index.ts';
+import { allowReserved, decisionMessage } from '../../src/api/reserved.ts';
+import { fromHex, toHex } from '../../src/base/bytes.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
+import { Identity } from '../../src/node/membership/identity/identity.ts';
 import { runs } from '../kit/runs.ts';
 import { overwrite, VirtualEpochs } from './virtual-kit.ts';
 import { bendStances, elect, inForce, knock, propose, shown, stanceFrame, vote } from './votes-kit.ts';

@@ -1,9 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import { nextCluster, noteApproval, noteVote, signBallot } from '../../src/node/membership/cluster/index.ts';
-import { Identity } from '../../src/node/membership/identity/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { noteApproval, noteVote } from '../../src/node/membership/cluster/approved.ts';
+import { signBallot } from '../../src/node/membership/cluster/ballot.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
+import { Identity } from '../../src/node/membership/identity/identity.ts';
 import { Claims } from '../../src/node/reconfiguration/votes/claims.ts';
 import { FairRate } from '../../src/node/reconfiguration/votes/fair-rate.ts';
 import { proposalNamed, ShownDigests } from '../../src/node/reconfiguration/votes/short-digests.ts';

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { rulesOf } from '../../src/broadcast/index.ts';
+import { rulesOf } from '../../src/broadcast/rules.ts';
 import { copyMutant, type SimulatorModule } from '../../src/cli/sim/mutant.ts';
-import { Committee, faultyMax } from '../../src/committee/index.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
 import { countModelOf } from '../../src/simulator/explorer/counts/index.ts';
 import type { SkipRules } from '../../src/simulator/explorer/counts/skip-rules.ts';
 import { settingOf } from '../../src/simulator/explorer/explore.ts';

@@ -1,6 +1,6 @@
-import { type Rules, rulesOf } from '../../src/broadcast/index.ts';
-import { Committee } from '../../src/committee/index.ts';
-import { CODED_MEMBERS_MIN } from '../../src/member/index.ts';
+import { type Rules, rulesOf } from '../../src/broadcast/rules.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { CODED_MEMBERS_MIN } from '../../src/member/coding.ts';
 import type { CountModel } from '../../src/simulator/explorer/counts/count-model.ts';
 import { countModelOf } from '../../src/simulator/explorer/counts/index.ts';
 import { DROPPED, SKIPPED } from '../../src/simulator/explorer/counts/skip-rules.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
+import { Prng } from '../../src/base/prng.ts';
 import { NO_STATE, StateTable } from '../../src/simulator/explorer/explore.ts';
 
 /** States of this many words, each word one of a few, so that most come again and some are zeros only. */

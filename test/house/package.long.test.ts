@@ -222,7 +222,7 @@ main();
   });
 
   test('cannot reach into its files', () => {
-    const program = "await import('quorumcast/dist/base/index.js');";
+    const program = "await import('quorumcast/dist/base/bytes.js');";
     const { status, text } = runNode(consumer, ['--input-type=module', '--eval', program]);
     expect(text).toContain('ERR_PACKAGE_PATH_NOT_EXPORTED');
     expect(status).not.toBe(0);

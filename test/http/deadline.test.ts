@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events';
 import { expect, test } from 'vitest';
-import { withSignal } from '../../src/api/index.ts';
+import { withSignal } from '../../src/api/wait.ts';
 import { Deadline, Trigger } from '../../src/node/server/http/deadline.ts';
 
 const never = new Promise(() => undefined);

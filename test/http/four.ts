@@ -1,7 +1,9 @@
 import type { QuorumcastNode } from '../../src/node/client/api.ts';
-import { startNode } from '../../src/node/index.ts';
-import { initCluster, signCluster } from '../../src/node/membership/cluster/index.ts';
-import { generateIdentity, makeCard } from '../../src/node/membership/identity/index.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
+import { startNode } from '../../src/node/reconfiguration/start.ts';
 import { afterwards, until } from './harness.ts';
 
 /** Four members in one process, connected over loopback, in memory. They end after the test. */

@@ -3,15 +3,17 @@ import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:ht
 import { connect, type Socket } from 'node:net';
 import * as v from 'valibot';
 import { afterEach, expect } from 'vitest';
-import type { QuorumcastNode } from '../../src/node/client/api.ts';
-import { createNode, type NodeOptions } from '../../src/node/index.ts';
-import { initCluster, signCluster } from '../../src/node/membership/cluster/index.ts';
-import { generateIdentity, makeCard } from '../../src/node/membership/identity/index.ts';
-import { type HttpOptions, type HttpServer, startHttp } from '../../src/node/server/http/index.ts';
+import type { NodeOptions, QuorumcastNode } from '../../src/node/client/api.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
+import { createNode } from '../../src/node/reconfiguration/start.ts';
 import { describeApi } from '../../src/node/server/http/openapi.ts';
 import { ROUTES } from '../../src/node/server/http/routes/index.ts';
 import { SCHEMAS, type SchemaName } from '../../src/node/server/http/schemas.ts';
-import { createMetrics } from '../../src/node/server/metrics/index.ts';
+import { type HttpOptions, type HttpServer, startHttp } from '../../src/node/server/http/server.ts';
+import { createMetrics } from '../../src/node/server/metrics/metrics.ts';
 
 export { until } from '../kit/until.ts';
 

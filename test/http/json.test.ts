@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
 import { createClient, generateKey } from '../../src/client.ts';
 import { replicate, servePublic } from '../../src/index.ts';
 import { quorumcast } from '../cli/harness.ts';

@@ -1,5 +1,7 @@
 import { onTestFinished } from 'vitest';
-import { replicate, serializeClusterDefinition, servePublic } from '../../src/node/index.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
+import { servePublic } from '../../src/node/server/serve.ts';
 import { TestCluster } from '../node/kit.ts';
 import { ledger } from '../replica/signing.ts';
 

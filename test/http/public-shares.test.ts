@@ -2,14 +2,15 @@
 import { EventEmitter, once } from 'node:events';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { serveHttp } from '../../src/node/index.ts';
 import { FairPool } from '../../src/node/server/http/fair-pool.ts';
-import { startPublic } from '../../src/node/server/http/index.ts';
 import { SharedAllowance } from '../../src/node/server/http/public/allowance.ts';
 import { Connections } from '../../src/node/server/http/public/connections.ts';
 import { idPrice } from '../../src/node/server/http/public/id-price.ts';
 import { MemoryQueue } from '../../src/node/server/http/public/memory-queue.ts';
-import { createMetrics, publicCountsOf } from '../../src/node/server/metrics/index.ts';
+import { startPublic } from '../../src/node/server/http/public/server.ts';
+import { createMetrics } from '../../src/node/server/metrics/metrics.ts';
+import { publicCountsOf } from '../../src/node/server/metrics/public.ts';
+import { serveHttp } from '../../src/node/server/serve.ts';
 import { until } from '../node/kit.ts';
 import { newClient } from '../replica/signing.ts';
 import { COMMANDS, listen, members, PAY } from './public-kit.ts';

@@ -1,10 +1,11 @@
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { replicate, serializeClusterDefinition, serveHttp, servePublic } from '../../src/node/index.ts';
-import { hostMachine } from '../../src/node/replicate/index.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { hostMachine, replicate } from '../../src/node/replicate/index.ts';
 import { Allowance } from '../../src/node/server/http/public/allowance.ts';
 import { ClientAddresses } from '../../src/node/server/http/public/client-address.ts';
-import { checkRules } from '../../src/replica/index.ts';
+import { serveHttp, servePublic } from '../../src/node/server/serve.ts';
+import { checkRules } from '../../src/replica/machine/check-rules.ts';
 import { audit, verifyOutcome, verifySeal, verifyValue } from '../../src/verify.ts';
 import { TestCluster, until } from '../node/kit.ts';
 import { ledger, newClient } from '../replica/signing.ts';

@@ -3,7 +3,7 @@ import { createServer as createHttpServer, type ServerResponse } from 'node:http
 import { createServer } from 'node:net';
 import { Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
-import { HTTP_LIMITS_DEFAULT } from '../../src/node/server/http/index.ts';
+import { HTTP_LIMITS_DEFAULT } from '../../src/node/server/http/limits.ts';
 import { ResponseBudget } from '../../src/node/server/http/response-budget.ts';
 import { StuckReaders } from '../../src/node/server/http/server.ts';
 import { afterwards, ask, dial, oneOf, openEvents, serve, stand, until } from './harness.ts';

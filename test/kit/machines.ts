@@ -1,6 +1,6 @@
-import type { Committee, NodeId } from '../../src/committee/index.ts';
-import type { Effect, Effects, Protocol } from '../../src/protocol/index.ts';
-import { type InFlightMessage, InFlightMessages } from '../../src/simulator/world/index.ts';
+import type { Committee, NodeId } from '../../src/committee/committee.ts';
+import type { Effect, Effects, Protocol } from '../../src/protocol/protocol.ts';
+import { type InFlightMessage, InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
 
 /**
  * Machines of one protocol. What they say to each other is in flight until `run`, and arrives in the order in which it was sent; their

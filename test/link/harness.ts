@@ -1,20 +1,21 @@
 import { once } from 'node:events';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import { afterEach } from 'vitest';
+import { FRAME_HEADER_BYTES, FRAME_KIND, versionOf, WIRE_VERSION } from '../../src/codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
-  FRAME_HEADER_BYTES,
-  FRAME_KIND,
   type HandshakeMessage,
   type Hello,
-  versionOf,
-  WIRE_VERSION,
-} from '../../src/codec/index.ts';
-import type { NodeId } from '../../src/committee/index.ts';
-import { type ClusterDefinition, initCluster, signCluster } from '../../src/node/membership/cluster/index.ts';
-import { generateIdentity, type Identity, makeCard } from '../../src/node/membership/identity/index.ts';
-import { Links, type LinksOptions, type Refusal } from '../../src/node/transport/index.ts';
+} from '../../src/codec/handshake.ts';
+import type { NodeId } from '../../src/committee/committee.ts';
+import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity, type Identity } from '../../src/node/membership/identity/identity.ts';
+import { Links } from '../../src/node/transport/links.ts';
+import type { LinksOptions, Refusal } from '../../src/node/transport/options.ts';
 import { until } from '../kit/until.ts';
 
 export { until };

@@ -1,7 +1,8 @@
 import { connect as connectPlain, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
-import { encodeHandshake, FRAME_KIND, WIRE_VERSION } from '../../src/codec/index.ts';
-import type { LinksOptions } from '../../src/node/transport/index.ts';
+import { FRAME_KIND, WIRE_VERSION } from '../../src/codec/frame.ts';
+import { encodeHandshake } from '../../src/codec/handshake.ts';
+import type { LinksOptions } from '../../src/node/transport/options.ts';
 import {
   frame,
   helloOf,

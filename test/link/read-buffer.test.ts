@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, Socket } from 'node:net';
 import { connect, createServer, TLSSocket } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { generateIdentity } from '../../src/node/membership/identity/index.ts';
+import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
 import { readSocket } from '../../src/node/transport/connection.ts';
 import { tlsOptions } from '../../src/node/transport/tls.ts';
 import { until } from './harness.ts';

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { FRAME_KIND, HANDSHAKE_FRAME_BYTES_MAX } from '../../src/codec/index.ts';
+import { FRAME_KIND } from '../../src/codec/frame.ts';
+import { HANDSHAKE_FRAME_BYTES_MAX } from '../../src/codec/handshake.ts';
 import { FrameReader } from '../../src/node/transport/frame-reader.ts';
 import { SendQueue, WRITE_BYTES_MAX } from '../../src/node/transport/send-queue.ts';
 import { runs } from '../kit/runs.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type ClosableLogger, createLogger, type LoggerOptions } from '../../src/node/client/log/index.ts';
+import { type ClosableLogger, createLogger, type LoggerOptions } from '../../src/node/client/log/logger.ts';
 import { QuorumcastError } from '../../src/node/platform/errors.ts';
 import { until } from '../http/harness.ts';
 

@@ -1,25 +1,28 @@
-import { type Bit, Prng, toHex } from '../../src/base/index.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { Prng } from '../../src/base/prng.ts';
 import {
   type AgreementForm,
   decodeAgreementFrame,
   encodeAgreementFrames,
-  FRAME_HEADER_BYTES,
-} from '../../src/codec/index.ts';
-import { Committee, faultyMax, type NodeId } from '../../src/committee/index.ts';
-import { asDigest, type Digest, portableSha256 } from '../../src/crypto/index.ts';
+} from '../../src/codec/agreement-frame.ts';
+import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { asDigest, type Digest, portableSha256 } from '../../src/crypto/digest.ts';
 import {
   type AgreementEffect,
   type AgreementParticipant,
   Agreements,
   type AgreementsOptions,
-  aboutBytes,
   keyOf,
   type Subject,
   type TopicDecision,
   type TopicValue,
-} from '../../src/member/index.ts';
+} from '../../src/member/agreements/agreements.ts';
+import { aboutBytes } from '../../src/member/agreements/forms.ts';
 import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator/index.ts';
-import { InFlightMessages } from '../../src/simulator/world/index.ts';
+import { InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
 import { PredictableCoin } from '../../src/testing/index.ts';
 
 export const bit = (prng: Prng): Bit => (prng.below(2) === 0 ? 0 : 1);

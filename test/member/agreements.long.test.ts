@@ -1,8 +1,13 @@
 import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
-import { AGREEMENT_FORMS } from '../../src/codec/index.ts';
-import { Committee, faultyMax } from '../../src/committee/index.ts';
-import { Agreements, type AgreementsOptions, type TopicValue } from '../../src/member/index.ts';
+import { AGREEMENT_FORMS } from '../../src/codec/agreement-frame.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import {
+  Agreements,
+  type AgreementsOptions,
+  type TopicValue,
+} from '../../src/member/agreements/agreements.ts';
 import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator/index.ts';
 import { PredictableCoin } from '../../src/testing/index.ts';
 import { runs } from '../kit/runs.ts';

@@ -1,10 +1,13 @@
-import { Prng } from '../../src/base/index.ts';
-import type { MemberMessage, SkipMessage } from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT, type Limits, type NodeId } from '../../src/committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import type { Member, MemberEffect } from '../../src/member/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import type { MemberMessage, SkipMessage } from '../../src/codec/message.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../src/committee/limits.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import type { MemberEffect } from '../../src/member/effect.ts';
+import type { Member } from '../../src/member/member.ts';
 import { Host, isDurable } from '../../src/simulator/index.ts';
-import { InFlightMessages, Links } from '../../src/simulator/world/index.ts';
+import { InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
+import { Links } from '../../src/simulator/world/links.ts';
 
 export const LIMITS: Limits = { ...LIMITS_DEFAULT, window: 6, messagesPerInstance: 2, payloadBytes: 64 };
 

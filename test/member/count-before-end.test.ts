@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
-import { encodeBatch, encodeEnd } from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { Member } from '../../src/member/index.ts';
-import { NOTHING } from '../../src/protocol/index.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import { encodeEnd } from '../../src/codec/end.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { Member } from '../../src/member/member.ts';
+import { NOTHING } from '../../src/protocol/protocol.ts';
 
 const committee = new Committee(4, 1);
 const sender = committee.member(0);

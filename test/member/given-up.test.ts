@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
-import { claimsOf, encodeBatch, type MemberMessage, successorOf } from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT, type NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import type { Participant } from '../../src/member/index.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import { claimsOf, successorOf } from '../../src/codec/end.ts';
+import type { MemberMessage } from '../../src/codec/message.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import type { Participant } from '../../src/member/member.ts';
 import { Host, type Turn } from '../../src/simulator/index.ts';
 
 // What p0 says of p3, which is given up.

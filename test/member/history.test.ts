@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Committee, type NodeId } from '../../src/committee/index.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
 import {
   ASK_TICKS,
   BEYOND_TICKS,

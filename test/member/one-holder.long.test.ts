@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type MemberMessage, WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/codec/index.ts';
+import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
+import type { MemberMessage } from '../../src/codec/message.ts';
 import { HOLDER_TICKS } from '../../src/member/skip-ahead.ts';
 import {
   ALL,

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_MAX } from '../../src/codec/index.ts';
-import { Committee } from '../../src/committee/index.ts';
+import { WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
+import { Committee } from '../../src/committee/committee.ts';
 import { PeerState } from '../../src/member/member.ts';
 import { ProvenDigests } from '../../src/member/proven-digests.ts';
-import { StreamHashes } from '../../src/store/index.ts';
+import { StreamHashes } from '../../src/store/stream-hashes.ts';
 
 const COUNT = 30_000;
 const all = new Uint8Array(32 * COUNT);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { bytesEqual } from '../../src/base/index.ts';
+import { bytesEqual } from '../../src/base/bytes.ts';
 import {
   BATCH_OVERHEAD_BYTES,
   batchBytesMax,
@@ -8,18 +8,17 @@ import {
   countBatch,
   decodeBatch,
   encodeBatch,
-  encodeEnd,
   GROUP_MAX,
   groupPlaceOf,
   sealOf,
   signatureOf,
   unsignedBatch,
-} from '../../src/codec/index.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256, type Sign, type Verify } from '../../src/crypto/index.ts';
+} from '../../src/codec/batch.ts';
+import { encodeEnd } from '../../src/codec/end.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { PayloadHasher, portableSha256, type Sign, type Verify } from '../../src/crypto/digest.ts';
 import { type Batch, type Draft, sealed } from '../../src/member/batcher.ts';
-import { equivocationProof, proves } from '../../src/member/index.ts';
-import { batchSigner } from '../../src/member/proof.ts';
+import { batchSigner, equivocationProof, proves } from '../../src/member/proof.ts';
 import { runs } from '../kit/runs.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32).fill(9));

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { Committee, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { Member } from '../../src/member/index.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { Member } from '../../src/member/member.ts';
 
 const committee = new Committee(4, 1);
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

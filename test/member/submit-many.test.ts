@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { UsageError } from '../../src/base/index.ts';
-import { decodeBatch, encodeBatch } from '../../src/codec/index.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/index.ts';
+import { UsageError } from '../../src/base/quorumcast-error.ts';
+import { decodeBatch, encodeBatch } from '../../src/codec/batch.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
 import { Batcher } from '../../src/member/batcher.ts';
 import { runs } from '../kit/runs.ts';
 

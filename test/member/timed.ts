@@ -1,15 +1,15 @@
-import { type MemberMessage, WIRE_VERSION_MAX } from '../../src/codec/index.ts';
-import { Committee, faultyMax, LIMITS_DEFAULT, type Limits, type NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import type {
-  Member,
-  MemberCoding,
-  MemberEffect,
-  MemberOptions,
-  Participant,
-} from '../../src/member/index.ts';
+import { WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
+import type { MemberMessage } from '../../src/codec/message.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../src/committee/limits.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import type { MemberCoding } from '../../src/member/coding.ts';
+import type { MemberEffect } from '../../src/member/effect.ts';
+import type { Member, MemberOptions, Participant } from '../../src/member/member.ts';
 import { Host, type Turn } from '../../src/simulator/index.ts';
-import { InFlightMessages, Links } from '../../src/simulator/world/index.ts';
+import { InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
+import { Links } from '../../src/simulator/world/links.ts';
 
 const TICK_MS = 50;
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

@@ -1,9 +1,13 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { encodeBatch, type MemberMessage, type VoteKind } from '../../src/codec/index.ts';
-import { Committee, faultyMax, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { Member, type MemberEffect, type MemberOptions } from '../../src/member/index.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import type { MemberMessage, VoteKind } from '../../src/codec/message.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import type { MemberEffect } from '../../src/member/effect.ts';
+import { Member, type MemberOptions } from '../../src/member/member.ts';
 import { runs } from '../kit/runs.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

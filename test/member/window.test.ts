@@ -1,8 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { encodeBatch, WIRE_VERSION_RANGES } from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT, type Limits, type NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { Member, type MemberEffect, type MemberOptions } from '../../src/member/index.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import { WIRE_VERSION_RANGES } from '../../src/codec/frame.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../src/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import type { MemberEffect } from '../../src/member/effect.ts';
+import { Member, type MemberOptions } from '../../src/member/member.ts';
 import { Host } from '../../src/simulator/index.ts';
 
 const committee = new Committee(4, 1);

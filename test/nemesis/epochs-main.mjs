@@ -8,18 +8,16 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { Prng } from '../../dist/base/index.js';
+import { Prng } from '../../dist/base/prng.js';
 import { freeRow } from '../../dist/cli/ports.js';
+import { approveCluster } from '../../dist/node/membership/cluster/approvals.js';
 import {
-  approveCluster,
-  generateIdentity,
   loadClusterDefinition,
-  makeCard,
   serializeClusterDefinition,
-  signCluster,
-  writeCard,
-  writeIdentity,
-} from '../../dist/node/index.js';
+} from '../../dist/node/membership/cluster/definition.js';
+import { signCluster } from '../../dist/node/membership/cluster/signatures.js';
+import { makeCard, writeCard } from '../../dist/node/membership/identity/card.js';
+import { generateIdentity, writeIdentity } from '../../dist/node/membership/identity/identity.js';
 import { command, judge, Member, PROGRAM, until } from './operator.mjs';
 
 const MEMBERS = 4;
@@ -47,7 +45,7 @@ if (!Number.isInteger(changes) || changes < 1 || changes > 1_000 || !Number.isIn
 
 const startedMs = performance.now();
 const prng = new Prng(seed);
-/** @type {Map<string, import('../../dist/node/index.js').Identity>} */
+/** @type {Map<string, import('../../dist/node/membership/identity/identity.js').Identity>} */
 const keys = new Map();
 const dir = mkdtempSync(join(tmpdir(), 'quorumcast-epochs-'));
 

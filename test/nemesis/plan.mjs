@@ -1,5 +1,5 @@
 // What the nemesis will do, drawn from a seed: the same seed, the same plan.
-import { Prng } from '../../dist/base/index.js';
+import { Prng } from '../../dist/base/prng.js';
 import { ADVERSARIES } from '../../dist/simulator/index.js';
 
 /** @import { Act, Fault, FaultKind } from './types.ts' */

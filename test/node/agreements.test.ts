@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Agreement, ClusterNode } from '../../src/node/index.ts';
+import type { Agreement } from '../../src/node/client/api.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator/index.ts';
 import { alone, errorOf, TestCluster, until } from './kit.ts';
 

@@ -1,12 +1,13 @@
 import assert from 'node:assert';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { deliveryProblems, LimitViolations } from '../../src/api/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { Member } from '../../src/member/index.ts';
-import type { DeliveryGap, NodeOptions } from '../../src/node/index.ts';
+import { LimitViolations } from '../../src/api/health.ts';
+import { deliveryProblems } from '../../src/api/status.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { Member } from '../../src/member/member.ts';
+import type { DeliveryGap, NodeOptions } from '../../src/node/client/api.ts';
 import { serveHttp } from '../../src/node/server/serve.ts';
-import { openMemoryStore } from '../../src/node/storage/index.ts';
+import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
 import { quorumcast } from '../cli/harness.ts';
 import { errorOf, TestCluster, take, until } from './kit.ts';
 

@@ -1,18 +1,14 @@
 import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
-import {
-  deliveryProblems,
-  type Inspectable,
-  inspectMessage,
-  LimitViolations,
-  StallWatch,
-  workStatus,
-} from '../../src/api/index.ts';
-import { encodeBatch, type InstanceMessage } from '../../src/codec/index.ts';
-import type { NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { Member, type MemberEffect } from '../../src/member/index.ts';
-import { openMemoryStore } from '../../src/node/storage/index.ts';
+import { LimitViolations, StallWatch } from '../../src/api/health.ts';
+import { deliveryProblems, type Inspectable, inspectMessage, workStatus } from '../../src/api/status.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
+import type { NodeId } from '../../src/committee/committee.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import type { MemberEffect } from '../../src/member/effect.ts';
+import { Member } from '../../src/member/member.ts';
+import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
 import { TestCluster } from './kit.ts';
 
 /** Twenty seconds: four times as long as a stream may stand still. */

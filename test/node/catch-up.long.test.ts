@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { encodeBatch, type MemberMessage } from '../../src/codec/index.ts';
-import { Committee } from '../../src/committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import type { MemberMessage } from '../../src/codec/message.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
 import { CatchUpServer } from '../../src/engine/catch-up-server.ts';
 import { CLOCK } from '../../src/node/platform/clock.ts';
-import type { Store } from '../../src/store/index.ts';
+import type { Store } from '../../src/store/store.ts';
 import { TestCluster, until } from './kit.ts';
 
 const HASHER = new PayloadHasher(portableSha256, new Uint8Array(32));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { portableSha256 } from '../../src/crypto/index.ts';
+import { portableSha256 } from '../../src/crypto/digest.ts';
 import { Checkpoints } from '../../src/engine/ordering/checkpoints.ts';
 import { TestCluster } from './kit.ts';
 

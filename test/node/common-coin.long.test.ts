@@ -2,13 +2,13 @@ import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { createNode } from '../../src/index.ts';
-import type { ClusterNode } from '../../src/node/index.ts';
 import {
-  nextCluster,
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/node/membership/cluster/index.ts';
-import { dealCoin } from '../../src/node/membership/coin/index.ts';
+} from '../../src/node/membership/cluster/definition.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
+import { dealCoin } from '../../src/node/membership/coin/share.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { AGREEMENT_LIARS } from '../../src/simulator/index.ts';
 import { errorOf, TestCluster, until } from './kit.ts';
 

@@ -6,9 +6,13 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { freePorts } from '../../src/cli/ports.ts';
-import { createNode, ERROR_CODES, type NodeOptions } from '../../src/node/index.ts';
-import { initCluster, signCluster } from '../../src/node/membership/cluster/index.ts';
-import { generateIdentity, makeCard } from '../../src/node/membership/identity/index.ts';
+import type { NodeOptions } from '../../src/node/client/api.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
+import { ERROR_CODES } from '../../src/node/platform/errors.ts';
+import { createNode } from '../../src/node/reconfiguration/start.ts';
 import { afterwards, errorOf, openFilesIn, TestCluster, turns, watchProcess } from './kit.ts';
 
 /** What a caller without types may pass. */

@@ -3,16 +3,14 @@ import { basename, join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { examineStates } from '../../src/cli/doctor/local.ts';
 import { machineFinding } from '../../src/cli/doctor/machines.ts';
-import {
-  approveCluster,
-  createNode,
-  generateIdentity,
-  initCluster,
-  makeCard,
-  nextCluster,
-  replicate,
-  signCluster,
-} from '../../src/node/index.ts';
+import { approveCluster } from '../../src/node/membership/cluster/approvals.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
+import { createNode } from '../../src/node/reconfiguration/start.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
 import { MACHINES } from '../../src/node/server/metrics/machines.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { until } from '../kit/until.ts';

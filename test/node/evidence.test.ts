@@ -3,25 +3,17 @@ import { join } from 'node:path';
 import { Writable } from 'node:stream';
 import { assert, describe, expect, test } from 'vitest';
 import { runCli } from '../../src/cli/program.ts';
-import { encodeBatch, groupSealBytes, signatureOf } from '../../src/codec/index.ts';
-import type { NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher } from '../../src/crypto/index.ts';
-import {
-  equivocationProof,
-  type Member,
-  type MemberEffect,
-  type Participant,
-} from '../../src/member/index.ts';
-import { batchSigner } from '../../src/member/proof.ts';
-import {
-  type ClusterNode,
-  checkProof,
-  parseProof,
-  serializeClusterDefinition,
-} from '../../src/node/index.ts';
-import { memberVerify, proofDocument } from '../../src/node/membership/document.ts';
-import type { Identity } from '../../src/node/membership/identity/index.ts';
+import { encodeBatch, groupSealBytes, signatureOf } from '../../src/codec/batch.ts';
+import type { NodeId } from '../../src/committee/committee.ts';
+import { PayloadHasher } from '../../src/crypto/digest.ts';
+import type { MemberEffect } from '../../src/member/effect.ts';
+import type { Member, Participant } from '../../src/member/member.ts';
+import { batchSigner, equivocationProof } from '../../src/member/proof.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { checkProof, memberVerify, parseProof, proofDocument } from '../../src/node/membership/document.ts';
+import type { Identity } from '../../src/node/membership/identity/identity.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { ADVERSARIES } from '../../src/simulator/index.ts';
 import { connected, TestCluster, temporaryFolder, until } from './kit.ts';
 

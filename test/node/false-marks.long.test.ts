@@ -1,9 +1,11 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { codingOf } from '../../src/broadcast/index.ts';
-import { type CodedMessage, type EncodedMark, encodeMark } from '../../src/codec/index.ts';
-import { ErasureCode, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import type { ClusterNode } from '../../src/node/index.ts';
+import { codingOf } from '../../src/broadcast/code-word.ts';
+import { type EncodedMark, encodeMark } from '../../src/codec/mark.ts';
+import type { CodedMessage } from '../../src/codec/message.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { ErasureCode } from '../../src/crypto/erasure/code.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { TestCluster, until } from './kit.ts';
 
 // Logs keep all that is unordered. One faulty member tries to leave instances of its stream so.

@@ -1,27 +1,27 @@
 import { readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect } from 'vitest';
-import { QuorumcastError } from '../../src/base/index.ts';
-import { frameBytesMax } from '../../src/codec/index.ts';
-import type { Limits } from '../../src/committee/index.ts';
+import { QuorumcastError } from '../../src/base/quorumcast-error.ts';
+import { frameBytesMax } from '../../src/codec/message-codec.ts';
+import type { Limits } from '../../src/committee/limits.ts';
 import type { NodeOptions } from '../../src/node/client/api.ts';
-import type { ClusterNode } from '../../src/node/index.ts';
-import { type NodeInternals, startNode } from '../../src/node/index.ts';
 import {
   type ClusterDefinition,
-  initCluster,
   parseClusterDefinition,
   serializeClusterDefinition,
-  signCluster,
-} from '../../src/node/membership/cluster/index.ts';
-import { dealCoin, writeCoinKeyShare } from '../../src/node/membership/coin/index.ts';
+} from '../../src/node/membership/cluster/definition.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { dealCoin, writeCoinKeyShare } from '../../src/node/membership/coin/share.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
 import {
   generateIdentity,
   type Identity,
-  makeCard,
   writeIdentity,
-} from '../../src/node/membership/identity/index.ts';
-import { Links } from '../../src/node/transport/index.ts';
+} from '../../src/node/membership/identity/identity.ts';
+import type { ClusterNode, NodeInternals } from '../../src/node/reconfiguration/internals.ts';
+import { startNode } from '../../src/node/reconfiguration/start.ts';
+import { Links } from '../../src/node/transport/links.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { until } from '../kit/until.ts';
 

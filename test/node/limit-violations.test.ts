@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { beginFrame, encodeFrame, FRAME_KIND } from '../../src/codec/index.ts';
-import { createMetrics } from '../../src/node/server/metrics/index.ts';
+import { FRAME_KIND } from '../../src/codec/frame.ts';
+import { beginFrame, encodeFrame } from '../../src/codec/message-codec.ts';
+import { createMetrics } from '../../src/node/server/metrics/metrics.ts';
 import { stranger, TestCluster, until } from './kit.ts';
 
 test('a member that floods others with short messages is reported by all of them, and only that one', async () => {

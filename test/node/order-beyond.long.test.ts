@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { NodeOptions } from '../../src/node/index.ts';
-import { replicate, type StateMachine } from '../../src/node/index.ts';
+import type { NodeOptions } from '../../src/node/client/api.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
+import type { StateMachine } from '../../src/replica/machine/rules.ts';
 import { errorOf, TestCluster, until } from './kit.ts';
 
 const LONG = 'x'.repeat(900_000);

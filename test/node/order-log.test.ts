@@ -2,8 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { OrderLog, type OrderState } from '../../src/engine/index.ts';
-import { DISK, lastOrderedEpoch, openOrderLog } from '../../src/node/storage/index.ts';
+import { OrderLog, type OrderState } from '../../src/engine/ordering/order-log.ts';
+import { DISK } from '../../src/node/storage/disk.ts';
+import { lastOrderedEpoch, openOrderLog } from '../../src/node/storage/order-file.ts';
 import { decodeOrder } from '../../src/node/storage/order-format.ts';
 import { errorOf, temporaryFolder } from './kit.ts';
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { recordNode } from '../../src/cli/sim/recorder.ts';
-import type { ClusterNode } from '../../src/node/index.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { checkTraces, parseTrace, type Trace, type TraceEvent } from '../../src/simulator/index.ts';
 import { TestCluster } from './kit.ts';
 

@@ -1,11 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { encodeMark } from '../../src/codec/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { Orderer, OrderLog, type OrderRecord } from '../../src/engine/index.ts';
+import { encodeMark } from '../../src/codec/mark.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
 import type { OrderedCheckpoint } from '../../src/engine/ordering/checkpoints.ts';
-import { Member } from '../../src/member/index.ts';
-import { openMemoryStore } from '../../src/node/storage/index.ts';
-import { MemoryLog } from '../../src/store/index.ts';
+import { OrderLog, type OrderRecord } from '../../src/engine/ordering/order-log.ts';
+import { Orderer } from '../../src/engine/ordering/orderer.ts';
+import { Member } from '../../src/member/member.ts';
+import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
+import { MemoryLog } from '../../src/store/memory-log.ts';
 import { payloadOf, sha256 } from '../store/kit.ts';
 import { TestCluster, turns } from './kit.ts';
 

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { replicate, type StateMachine } from '../../src/node/index.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
+import type { StateMachine } from '../../src/replica/machine/rules.ts';
 import { errorOf, TestCluster, turns, until, watchProcess } from './kit.ts';
 
 interface Transfer {

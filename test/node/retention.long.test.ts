@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { type ClusterNode, type NodeEvents, serveHttp } from '../../src/node/index.ts';
+import type { NodeEvents } from '../../src/node/client/api.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import { serveHttp } from '../../src/node/server/serve.ts';
 import { alone, errorOf, TestCluster, temporaryFolder, until } from './kit.ts';
 
 const PAYLOAD = Buffer.alloc(900_000, 'x');

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
+import { Prng } from '../../src/base/prng.ts';
 import { type Scenario, SMALL_LIMITS, type Strike, scenario } from '../../src/simulator/index.ts';
-import { type NodesOptions, runNodes, STRIKES } from '../../src/virtual/index.ts';
+import { STRIKES } from '../../src/virtual/machine.ts';
+import { type NodesOptions, runNodes } from '../../src/virtual/run.ts';
 
 // A process that ends at the k-th call to its disk, for every k of a run, in every way a call can end.
 

@@ -4,27 +4,24 @@ import { join } from 'node:path';
 import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, hexToBytes, numberToBytesLE } from '@noble/curves/utils.js';
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import { isWeakKey, isWeakSignature, portableCrypto } from '../../src/crypto/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { isWeakKey, isWeakSignature, portableCrypto } from '../../src/crypto/ed25519.ts';
 import { createNode } from '../../src/index.ts';
 import {
-  initCluster,
   parseClusterDefinition,
-  requireSignatures,
   serializeClusterDefinition,
+} from '../../src/node/membership/cluster/definition.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import {
+  requireSignatures,
   signCluster,
   verifySignatures,
   withoutWeakSignatures,
-} from '../../src/node/membership/cluster/index.ts';
-import {
-  Identity,
-  makeCard,
-  nativeCrypto,
-  parseCard,
-  serializeCard,
-} from '../../src/node/membership/identity/index.ts';
+} from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard, parseCard, serializeCard } from '../../src/node/membership/identity/card.ts';
+import { Identity } from '../../src/node/membership/identity/identity.ts';
 import { hasPrimeOrder } from '../../src/node/membership/identity/prime-order.ts';
-import { verifyInPool } from '../../src/node/membership/identity/signature.ts';
+import { nativeCrypto, verifyInPool } from '../../src/node/membership/identity/signature.ts';
 import { temporaryFolder } from '../cli/harness.ts';
 
 // The vectors are of the kinds in "Taming the many EdDSAs" (Chalkias, Garillot and Nikolaenko, 2020).

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { PayloadHasher } from '../../src/crypto/index.ts';
-import type { ClusterNode, NodeOptions } from '../../src/node/index.ts';
+import { PayloadHasher } from '../../src/crypto/digest.ts';
+import type { NodeOptions } from '../../src/node/client/api.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { ADVERSARIES } from '../../src/simulator/index.ts';
 import { alone, errorOf, TestCluster, until } from './kit.ts';
 

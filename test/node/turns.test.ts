@@ -1,20 +1,21 @@
 import { expect, test } from 'vitest';
-import {
-  decodeMessages,
-  encodeFrame,
-  FRAME_HEADER_BYTES,
-  type MemberMessage,
-} from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT, type NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher } from '../../src/crypto/index.ts';
+import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
+import { decodeMessages } from '../../src/codec/frame-cursor.ts';
+import type { MemberMessage } from '../../src/codec/message.ts';
+import { encodeFrame } from '../../src/codec/message-codec.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { PayloadHasher } from '../../src/crypto/digest.ts';
 import { Driver, WRITTEN_BYTES_MAX } from '../../src/engine/driver.ts';
 import { OwnStream } from '../../src/engine/own-stream.ts';
 import { PeerLogs } from '../../src/engine/peer-logs.ts';
-import { Member, storedOf } from '../../src/member/index.ts';
+import { storedOf } from '../../src/member/coding.ts';
+import { Member } from '../../src/member/member.ts';
 import { CLOCK } from '../../src/node/platform/clock.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
+import type { Disk } from '../../src/node/storage/disk.ts';
 import { DISK } from '../../src/node/storage/disk.ts';
-import { type Disk, FileStore } from '../../src/node/storage/index.ts';
+import { FileStore } from '../../src/node/storage/file-store.ts';
 import { afterwards, temporaryFolder } from './kit.ts';
 
 // What a member says and tells while its disk takes its time. Each sync ends when the test says so.

@@ -1,9 +1,10 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { encodeFrame, type MemberMessage, type VoteKind } from '../../src/codec/index.ts';
-import { asDigest } from '../../src/crypto/index.ts';
-import type { ClusterNode } from '../../src/node/index.ts';
+import type { MemberMessage, VoteKind } from '../../src/codec/message.ts';
+import { encodeFrame } from '../../src/codec/message-codec.ts';
+import { asDigest } from '../../src/crypto/digest.ts';
+import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
 import { stranger, TestCluster, until } from './kit.ts';
 
 /** Addresses at which nobody listens. */

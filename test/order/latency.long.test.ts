@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
+import { Prng } from '../../src/base/prng.ts';
 import { ADVERSARIES } from '../../src/simulator/index.ts';
 import { FULL_SIZE } from '../kit/runs.ts';
 import { TimedCluster } from './timed-cluster.ts';

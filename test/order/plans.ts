@@ -1,6 +1,6 @@
-import type { Prng } from '../../src/base/index.ts';
-import type { Committee, NodeId } from '../../src/committee/index.ts';
-import type { Mark } from '../../src/order/index.ts';
+import type { Prng } from '../../src/base/prng.ts';
+import type { Committee, NodeId } from '../../src/committee/committee.ts';
+import type { Mark } from '../../src/order/total-order.ts';
 
 /** What a liar knows when it is to mark a round. */
 export interface Situation {

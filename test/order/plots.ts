@@ -1,5 +1,5 @@
-import { Committee, type NodeId } from '../../src/committee/index.ts';
-import { type Mark, type OrderCut, type OrderOptions, TotalOrder } from '../../src/order/index.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { type Mark, type OrderCut, type OrderOptions, TotalOrder } from '../../src/order/total-order.ts';
 
 /** Makes the order, which may have a bug in it. */
 type Make = (options: OrderOptions) => TotalOrder;

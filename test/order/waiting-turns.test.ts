@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { Committee, faultyMax } from '../../src/committee/index.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
 import { canWait, deliversWithoutReady } from '../../src/engine/can-wait.ts';
 import { TimedCluster } from './timed-cluster.ts';
 

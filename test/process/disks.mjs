@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { DISK } from '../../dist/node/storage/disk.js';
 
-/** @import { Disk } from '../../dist/node/storage/index.js' */
+/** @import { Disk } from '../../dist/node/storage/disk.js' */
 
 /** How long a sync of the volatile disk takes besides. */
 const SYNC_MS = 5;

@@ -5,16 +5,16 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, onTestFinished } from 'vitest';
 import { freePorts } from '../../src/cli/ports.ts';
-import type { Limits } from '../../src/committee/index.ts';
+import type { Limits } from '../../src/committee/limits.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
 import {
   generateIdentity,
   type Identity,
-  initCluster,
-  makeCard,
-  serializeClusterDefinition,
-  signCluster,
   writeIdentity,
-} from '../../src/node/index.ts';
+} from '../../src/node/membership/identity/identity.ts';
 import { Member } from './member.ts';
 import type { Setup } from './orders.ts';
 

@@ -1,22 +1,24 @@
 // One member in a process of its own, on the orders of the test that forked it; orders.ts says which. Ends with it.
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { PayloadHasher } from '../../dist/crypto/index.js';
-import { startNode } from '../../dist/node/index.js';
+import { PayloadHasher } from '../../dist/crypto/digest.js';
 // Not all of the node's index: tests start more than a hundred of these, and most of it is for people.
-import { loadClusterDefinition } from '../../dist/node/membership/cluster/index.js';
+import { loadClusterDefinition } from '../../dist/node/membership/cluster/definition.js';
 import { QuorumcastError } from '../../dist/node/platform/errors.js';
 import { nativeSha256 } from '../../dist/node/platform/sha256.js';
+import { startNode } from '../../dist/node/reconfiguration/start.js';
 import { DISK } from '../../dist/node/storage/disk.js';
 import { FailingDisk, lyingDisk, volatileDisk } from './disks.mjs';
 
 /** @import { DiskName, Order, Orders, Setup, Event, Telling, PlainError, PlainReport } from './orders.ts' */
-/** @import { Participant, Member } from '../../dist/member/index.js' */
-/** @import { MemberMessage } from '../../dist/codec/index.js' */
-/** @import { Disk } from '../../dist/node/storage/index.js' */
-/** @import { NodeInternals } from '../../dist/node/index.js' */
-/** @import { NodeId } from '../../dist/committee/index.js' */
-/** @import { ClusterNode, CloseReport, ClusterDefinition } from '../../dist/node/index.js' */
+/** @import { Participant, Member } from '../../dist/member/member.js' */
+/** @import { MemberMessage } from '../../dist/codec/message.js' */
+/** @import { Disk } from '../../dist/node/storage/disk.js' */
+/** @import { NodeInternals } from '../../dist/node/reconfiguration/internals.js' */
+/** @import { NodeId } from '../../dist/committee/committee.js' */
+/** @import { ClusterNode } from '../../dist/node/reconfiguration/internals.js' */
+/** @import { CloseReport } from '../../dist/node/client/api.js' */
+/** @import { ClusterDefinition } from '../../dist/node/membership/cluster/definition.js' */
 
 /** As in the field, but for waits that add up when members are killed again and again. */
 const LINK_TIMES = { backoffMaxMs: 500 };
@@ -153,8 +155,8 @@ function watch(running) {
 /** Answers over HTTP as `quorumcast run` does; says where. @param {ClusterNode} running @param {ClusterDefinition} cluster */
 async function serve(running, { limits }) {
   const [{ startHttp }, { createMetrics }] = await Promise.all([
-    import('../../dist/node/server/http/index.js'),
-    import('../../dist/node/server/metrics/index.js'),
+    import('../../dist/node/server/http/server.js'),
+    import('../../dist/node/server/metrics/metrics.js'),
   ]);
   const quiet = () => undefined;
   const { address } = await startHttp({

@@ -1,4 +1,10 @@
-import type { Broadcast, CloseReport, InstanceView, NodeLimits, NodeStatus } from '../../dist/node/index.js';
+import type {
+  Broadcast,
+  CloseReport,
+  InstanceView,
+  NodeLimits,
+  NodeStatus,
+} from '../../dist/node/client/api.js';
 import type { AdversaryName } from '../../dist/simulator/index.js';
 import type { Operation } from './history.ts';
 

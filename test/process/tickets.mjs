@@ -2,8 +2,8 @@
 import { hrtime } from 'node:process';
 import { replicate } from '../../dist/node/replicate/index.js';
 
-/** @import { ClusterNode } from '../../dist/node/index.js' */
-/** @import { StateMachine } from '../../dist/node/index.js' */
+/** @import { ClusterNode } from '../../dist/node/reconfiguration/internals.js' */
+/** @import { StateMachine } from '../../dist/replica/machine/rules.js' */
 /** @import { Operation } from './history.ts' */
 
 /** @type {StateMachine<string[], string, number>} */

@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { nativeCrypto } from '../../src/node/index.ts';
-import { auditWith, forkDocument, judgeFork, parseFork, policyOf } from '../../src/proof/index.ts';
+import { nativeCrypto } from '../../src/node/membership/identity/signature.ts';
+import { auditWith } from '../../src/proof/audit.ts';
+import { policyOf } from '../../src/proof/epochs.ts';
+import { forkDocument, judgeFork, parseFork } from '../../src/proof/fork.ts';
 import { audit, ForkError } from '../../src/verify.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { fetchFrom, firstEpoch, flipped, namesOf, nextEpoch, SampleRecord, textOf, verdict } from './kit.ts';

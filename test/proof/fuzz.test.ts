@@ -1,30 +1,19 @@
 // Whatever is done to a file, it is refused with a reason, or proves exactly what the original does.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { QuorumcastError, visible } from '../../src/base/index.ts';
-import { nativeCrypto as crypto } from '../../src/node/index.ts';
-import {
-  decodeBundle,
-  decodeEntry,
-  decodePayloads,
-  EpochChain,
-  encodeBundle,
-  encodeEntry,
-  encodePayloads,
-  forkDocument,
-  formatCheckpoint,
-  formatPolicy,
-  judgeFork,
-  PROOF_BYTES_MAX,
-  parseCheckpoint,
-  parseDefinition,
-  parseFork,
-  parseHandover,
-  parsePolicy,
-  policyOf,
-  verifyCheckpoint,
-  verifyReceiptWith,
-} from '../../src/proof/index.ts';
+import { QuorumcastError } from '../../src/base/quorumcast-error.ts';
+import { visible } from '../../src/base/visible.ts';
+import { nativeCrypto as crypto } from '../../src/node/membership/identity/signature.ts';
+import { formatCheckpoint, parseCheckpoint, verifyCheckpoint } from '../../src/proof/checkpoint.ts';
+import { decodeEntry, encodeEntry } from '../../src/proof/entry.ts';
+import { EpochChain, parseDefinition, policyOf } from '../../src/proof/epochs.ts';
+import { forkDocument, judgeFork, parseFork } from '../../src/proof/fork.ts';
+import { parseHandover } from '../../src/proof/handover.ts';
+import { decodePayloads, encodePayloads } from '../../src/proof/layout.ts';
+import { PROOF_BYTES_MAX } from '../../src/proof/lines.ts';
+import { formatPolicy, parsePolicy } from '../../src/proof/policy.ts';
+import { decodeBundle, encodeBundle } from '../../src/proof/tile.ts';
+import { verifyReceiptWith } from '../../src/proof/verify-receipt.ts';
 import { runs } from '../kit/runs.ts';
 import { firstEpoch, namesOf, nextEpoch, SampleRecord, textOf } from './kit.ts';
 

@@ -2,35 +2,31 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { approveCluster } from '../../src/node/membership/cluster/approvals.ts';
 import {
-  approveCluster,
-  Identity,
-  initCluster,
-  makeCard,
-  nativeCrypto,
-  nextCluster,
   parseClusterDefinition,
   serializeClusterDefinition,
-  signCluster,
-} from '../../src/node/index.ts';
+} from '../../src/node/membership/cluster/definition.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { Identity } from '../../src/node/membership/identity/identity.ts';
+import { nativeCrypto } from '../../src/node/membership/identity/signature.ts';
+import { cosign, formatCheckpoint, signedCheckpoint } from '../../src/proof/checkpoint.ts';
+import { encodeEntry } from '../../src/proof/entry.ts';
+import { ProofError } from '../../src/proof/error.ts';
+import { epochEndBytes, formatHandover } from '../../src/proof/handover.ts';
 import {
   BUNDLED_BYTES_MAX,
-  cosign,
-  edgeSubtrees,
-  encodeBundle,
-  encodeEntry,
   encodePayloads,
-  epochEndBytes,
-  formatCheckpoint,
   formatContents,
-  formatHandover,
-  formatReceipt,
   longPayloadPath,
-  ProofError,
   payloadsPath,
-  signedCheckpoint,
-  tilePath,
-} from '../../src/proof/index.ts';
+} from '../../src/proof/layout.ts';
+import { formatReceipt } from '../../src/proof/receipt.ts';
+import { encodeBundle, tilePath } from '../../src/proof/tile.ts';
+import { edgeSubtrees } from '../../src/proof/tree.ts';
 
 export const sha256 = (...parts) =>
   parts.reduce((hash, part) => hash.update(part), createHash('sha256')).digest();

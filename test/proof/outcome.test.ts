@@ -1,9 +1,14 @@
 import { expect, test } from 'vitest';
-import { toBase64, toHex } from '../../src/base/index.ts';
+import { toBase64 } from '../../src/base/base64.ts';
+import { toHex } from '../../src/base/bytes.ts';
 import { MACHINE_PLATFORM } from '../../src/node/platform/machine.ts';
-import { encodeSealEntry } from '../../src/proof/index.ts';
-import { checkRules, Machine, Refusal } from '../../src/replica/machine/index.ts';
-import { encodeKey, hashBytesWith, MemoryStates } from '../../src/state/index.ts';
+import { encodeSealEntry } from '../../src/proof/outcome.ts';
+import { checkRules } from '../../src/replica/machine/check-rules.ts';
+import { Machine } from '../../src/replica/machine/machine.ts';
+import { Refusal } from '../../src/replica/machine/refusal.ts';
+import { hashBytesWith } from '../../src/state/byte-string.ts';
+import { encodeKey } from '../../src/state/key.ts';
+import { MemoryStates } from '../../src/state/memory.ts';
 import { followEpochs, verifyOutcome, verifyReceipt, verifySeal, verifyValue } from '../../src/verify.ts';
 import { entryOf } from '../replica/machine/kit.ts';
 import { firstEpoch, namesOf, nextEpoch, SampleRecord, sha256, textOf, verdict } from './kit.ts';

@@ -1,14 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import { nativeCrypto } from '../../src/node/index.ts';
-import {
-  formatCheckpoint,
-  formatPolicy,
-  parseCheckpoint,
-  parsePolicy,
-  policyOf,
-  verifyReceiptWith,
-} from '../../src/proof/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { nativeCrypto } from '../../src/node/membership/identity/signature.ts';
+import { formatCheckpoint, parseCheckpoint } from '../../src/proof/checkpoint.ts';
+import { policyOf } from '../../src/proof/epochs.ts';
+import { formatPolicy, parsePolicy } from '../../src/proof/policy.ts';
+import { verifyReceiptWith } from '../../src/proof/verify-receipt.ts';
 import { followEpochs, UsageError, verifyReceipt } from '../../src/verify.ts';
 import {
   firstEpoch,

@@ -1,7 +1,12 @@
 import { expect, test } from 'vitest';
-import { approveCluster, Identity, nativeCrypto, requireSuccessor } from '../../src/node/index.ts';
+import { approveCluster, requireSuccessor } from '../../src/node/membership/cluster/approvals.ts';
+import { Identity } from '../../src/node/membership/identity/identity.ts';
+import { nativeCrypto } from '../../src/node/membership/identity/signature.ts';
+import { auditWith } from '../../src/proof/audit.ts';
 import { auditReceiptWith } from '../../src/proof/audit-receipt.ts';
-import { approvedBytes, auditWith, followEpochs, verifyReceiptWith } from '../../src/proof/index.ts';
+import { approvedBytes } from '../../src/proof/definition.ts';
+import { followEpochs } from '../../src/proof/portable.ts';
+import { verifyReceiptWith } from '../../src/proof/verify-receipt.ts';
 import {
   fetchFrom,
   firstEpoch,

@@ -1,15 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import { nativeCrypto } from '../../src/node/index.ts';
-import { auditReceiptWith } from '../../src/proof/audit-receipt.ts';
-import {
-  allEpochs,
-  auditWith,
-  checkedLinks,
-  followEpochs,
-  formatContents,
-  verifyReceiptWith,
-} from '../../src/proof/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { nativeCrypto } from '../../src/node/membership/identity/signature.ts';
+import { auditWith } from '../../src/proof/audit.ts';
+import { allEpochs, auditReceiptWith } from '../../src/proof/audit-receipt.ts';
+import { formatContents } from '../../src/proof/layout.ts';
+import { checkedLinks } from '../../src/proof/links.ts';
+import { followEpochs } from '../../src/proof/portable.ts';
+import { verifyReceiptWith } from '../../src/proof/verify-receipt.ts';
 import { fetchFrom, firstEpoch, namesOf, nextEpoch, SampleRecord, textOf, verdict } from './kit.ts';
 
 const NAMES = Array.from({ length: 12 }, (_, at) => `p${at}`);

@@ -1,27 +1,24 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { fromBase64, fromHex, toBase64, toHex } from '../../src/base/index.ts';
-import { nativeSha256 as sha256 } from '../../src/node/index.ts';
+import { fromBase64, toBase64 } from '../../src/base/base64.ts';
+import { fromHex, toHex } from '../../src/base/bytes.ts';
+import { nativeSha256 as sha256 } from '../../src/node/platform/sha256.ts';
+import { decodeEntry, encodeEntry } from '../../src/proof/entry.ts';
+import { longPayloadPath, parseLongPayloadPath } from '../../src/proof/layout.ts';
+import { parseTilePath, tilePath, tilesAdded } from '../../src/proof/tile.ts';
 import {
   consistencyPlan,
-  decodeEntry,
   edgeSubtrees,
-  encodeEntry,
   foldSubtrees,
   inclusionPlan,
   leafHash,
-  longPayloadPath,
   makeProof,
   nodeHash,
-  parseLongPayloadPath,
-  parseTilePath,
   TreeEdge,
-  tilePath,
-  tilesAdded,
   verifyConsistency,
   verifyInclusion,
-} from '../../src/proof/index.ts';
+} from '../../src/proof/tree.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { flipped, SampleRecord } from './kit.ts';
 

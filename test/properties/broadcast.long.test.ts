@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type BroadcastForm, type Rules, rulesOf } from '../../src/broadcast/index.ts';
-import { Committee, faultyMax, type NodeId } from '../../src/committee/index.ts';
+import { type BroadcastForm, type Rules, rulesOf } from '../../src/broadcast/rules.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
 import { drawTrial, runTrial } from '../../src/simulator/index.ts';
 import { runs } from '../kit/runs.ts';
 import { brachaSubject } from '../simulator/bracha-subject.ts';

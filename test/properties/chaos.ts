@@ -1,8 +1,10 @@
-import type { Prng } from '../../src/base/index.ts';
-import { type CodedMessage, encodeBatch, type MemberMessage } from '../../src/codec/index.ts';
-import type { Committee, NodeId } from '../../src/committee/index.ts';
-import type { PayloadHasher } from '../../src/crypto/index.ts';
-import type { Member, MemberEffect, MemberMemory, Participant } from '../../src/member/index.ts';
+import type { Prng } from '../../src/base/prng.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import type { CodedMessage, MemberMessage } from '../../src/codec/message.ts';
+import type { Committee, NodeId } from '../../src/committee/committee.ts';
+import type { PayloadHasher } from '../../src/crypto/digest.ts';
+import type { MemberEffect } from '../../src/member/effect.ts';
+import type { Member, MemberMemory, Participant } from '../../src/member/member.ts';
 
 /** What a chaotic member works with. */
 export interface ChaosOptions {

@@ -1,5 +1,5 @@
-import type { BrachaOutput } from '../../src/broadcast/index.ts';
-import type { InstanceMessage } from '../../src/codec/index.ts';
+import type { BrachaOutput } from '../../src/broadcast/bracha.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
 import type { TrialAttackerFactory } from '../../src/simulator/index.ts';
 import { digestOf } from '../simulator/bracha-subject.ts';
 

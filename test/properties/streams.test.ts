@@ -1,8 +1,9 @@
 import assert from 'node:assert';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { faultyMax, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { portableSha256 } from '../../src/crypto/index.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { portableSha256 } from '../../src/crypto/digest.ts';
 import { type AttackerFactory, run, type Scenario, STRATEGIES, scenario } from '../../src/simulator/index.ts';
 import { runs } from '../kit/runs.ts';
 import { Chaos } from './chaos.ts';

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { nativeSha256, nativeTextHash } from '../../src/node/platform/sha256.ts';
-import { MemoryFolder, MerkleLog } from '../../src/record/index.ts';
+import { MemoryFolder } from '../../src/record/folder.ts';
+import { MerkleLog } from '../../src/record/merkle-log.ts';
 
 export const sha256 = nativeSha256;
 export const textHash = nativeTextHash;

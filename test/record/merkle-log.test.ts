@@ -1,10 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
-import { DISK, DiskFolder } from '../../src/node/storage/index.ts';
-import { leafHash, verifyConsistency, verifyInclusion } from '../../src/proof/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { DISK } from '../../src/node/storage/disk.ts';
+import { DiskFolder } from '../../src/node/storage/disk-folder.ts';
+import { leafHash, verifyConsistency, verifyInclusion } from '../../src/proof/tree.ts';
 import { withChecksum } from '../../src/record/checksum.ts';
-import { MemoryFolder } from '../../src/record/index.ts';
+import { MemoryFolder } from '../../src/record/folder.ts';
 import { CRASH_WAYS, VirtualDisk } from '../../src/virtual/disk.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { entryAt, grow, hex, openLog, plainRoot, sha256 } from './kit.ts';

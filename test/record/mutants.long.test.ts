@@ -1,9 +1,9 @@
 import { afterEach, expect, test, vi } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
-import { Orderer } from '../../src/engine/index.ts';
-import { leafHash, TreeEdge } from '../../src/proof/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { Orderer } from '../../src/engine/ordering/orderer.ts';
+import { leafHash, TreeEdge } from '../../src/proof/tree.ts';
 import { entriesOf } from '../../src/record/batch-entries.ts';
-import { Cosigning } from '../../src/record/index.ts';
+import { Cosigning } from '../../src/record/cosigning.ts';
 import { Cosignings } from '../../src/runtime/cosignings.ts';
 import { falseRoots } from '../../src/virtual/false-roots.ts';
 import { RecordChecker } from '../../src/virtual/record-checker.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
+import { Prng } from '../../src/base/prng.ts';
 import { Backpressure } from '../../src/replica/backpressure.ts';
 import { BeginningTally, beginningNoteIn } from '../../src/replica/beginning.ts';
 import { runs } from '../kit/runs.ts';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { Prng, QuorumcastError } from '../../src/base/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { QuorumcastError } from '../../src/base/quorumcast-error.ts';
 import { PendingCalls } from '../../src/replica/calls.ts';
 import { alone } from './machine/kit.ts';
 

@@ -1,6 +1,7 @@
 // What clients can make a member order and seal. Whole nodes in virtual time.
 import { expect, test } from 'vitest';
-import { replicate, serializeClusterDefinition } from '../../src/node/index.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
 import { RelayedCommands } from '../../src/replica/relayed-commands.ts';
 import { verifyOutcome, verifySeal } from '../../src/verify.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';

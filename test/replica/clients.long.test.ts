@@ -1,7 +1,9 @@
 // Whole nodes in virtual time. The member p3 relays for clients, and lies.
 import { expect, onTestFinished, test } from 'vitest';
-import { QuorumcastError, replicate, serializeClusterDefinition } from '../../src/node/index.ts';
-import { COMMAND_GRACE_MS } from '../../src/proof/index.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { QuorumcastError } from '../../src/node/platform/errors.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
+import { COMMAND_GRACE_MS } from '../../src/proof/signed-command.ts';
 import { verifyOutcome, verifySeal, verifyValue } from '../../src/verify.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
 import { Scene } from './scene.ts';

@@ -1,8 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { channelMessageIn, FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/index.ts';
-import { replicate } from '../../src/node/index.ts';
-import { nextCluster, parseClusterDefinition, signBallot } from '../../src/node/membership/cluster/index.ts';
+import { channelMessageIn } from '../../src/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/frame.ts';
+import { signBallot } from '../../src/node/membership/cluster/ballot.ts';
+import { parseClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
 import { elect, propose, vote } from '../epochs/votes-kit.ts';
 import { counter } from './scene.ts';

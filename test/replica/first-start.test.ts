@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nextCluster } from '../../src/node/membership/cluster/index.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
 import { hasSameWitnesses } from '../../src/replica/first-start.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { replicate } from '../../src/node/index.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
 import { TestCluster } from '../node/kit.ts';
 import { counter, Scene } from './scene.ts';
 

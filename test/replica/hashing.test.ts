@@ -1,7 +1,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
-import { MACHINE_PLATFORM } from '../../src/node/index.ts';
-import { Cosigning, hashDrafts } from '../../src/record/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { MACHINE_PLATFORM } from '../../src/node/platform/machine.ts';
+import { Cosigning } from '../../src/record/cosigning.ts';
+import { hashDrafts } from '../../src/record/entry-drafts.ts';
 import { pause } from '../../src/runtime/clock.ts';
 import { verifyOutcome } from '../../src/verify.ts';
 import { bank, Scene } from './scene.ts';

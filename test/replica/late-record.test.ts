@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { replicate, serializeClusterDefinition } from '../../src/node/index.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
 import { verifyOutcome } from '../../src/verify.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
 import { bank } from './scene.ts';

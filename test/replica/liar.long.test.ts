@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { replicate } from '../../src/node/index.ts';
 import { MACHINE_PLATFORM } from '../../src/node/platform/machine.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
 import { BinaryMessages } from '../../src/replica/machine/messages.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
 import { counter, Scene } from './scene.ts';

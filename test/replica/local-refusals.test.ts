@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Refusal } from '../../src/node/index.ts';
 import { problemOfRules } from '../../src/node/server/http/machine-access.ts';
+import { Refusal } from '../../src/replica/machine/refusal.ts';
 import { alone } from './machine/kit.ts';
 import { Scene } from './scene.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { replicate } from '../../src/node/index.ts';
-import { cosign } from '../../src/proof/index.ts';
-import { decodePeerMessage, encodePeerMessage } from '../../src/replica/index.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
+import { cosign } from '../../src/proof/checkpoint.ts';
+import { decodePeerMessage, encodePeerMessage } from '../../src/replica/peer-messages.ts';
 import { headOf } from '../../src/replica/seal-proof.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
 import { bank, Scene } from './scene.ts';

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { QuorumcastError, toBase64 } from '../../src/base/index.ts';
-import { MemoryFolder } from '../../src/record/index.ts';
-import { blockBefore, checkBlock } from '../../src/replica/index.ts';
+import { toBase64 } from '../../src/base/base64.ts';
+import { QuorumcastError } from '../../src/base/quorumcast-error.ts';
+import { MemoryFolder } from '../../src/record/folder.ts';
+import { blockBefore, checkBlock } from '../../src/replica/outcome-block.ts';
 import { OutcomeLog } from '../../src/replica/outcome-log.ts';
 import { entryAt, grow, hex, openLog, sha256 } from '../record/kit.ts';
 import { Scene } from './scene.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { QuorumcastError } from '../../src/base/index.ts';
-import { machinesOf, replicate } from '../../src/node/index.ts';
+import { QuorumcastError } from '../../src/base/quorumcast-error.ts';
+import { machinesOf, replicate } from '../../src/node/replicate/index.ts';
 import { createTestCluster } from '../../src/testing/index.ts';
 import { verifyOutcome, verifyValue } from '../../src/verify.ts';
 import { watchProcess } from '../node/kit.ts';

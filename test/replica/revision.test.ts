@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_CHANNELS, WIRE_VERSION_MAX } from '../../src/codec/index.ts';
+import { WIRE_VERSION_CHANNELS, WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
 import { RevisionTimer } from '../../src/replica/revision-timer.ts';
 import { epochOf } from './machine/kit.ts';
 import { Scene } from './scene.ts';

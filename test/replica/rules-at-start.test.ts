@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { replicate, runnableRules } from '../../src/node/index.ts';
+import { replicate, runnableRules } from '../../src/node/replicate/index.ts';
 import { createTestCluster } from '../../src/testing/index.ts';
 import { thrownBy } from './machine/kit.ts';
 

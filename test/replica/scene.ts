@@ -1,5 +1,7 @@
 import { onTestFinished } from 'vitest';
-import { Refusal, replicate, serializeClusterDefinition } from '../../src/node/index.ts';
+import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
+import { Refusal } from '../../src/replica/machine/refusal.ts';
 import { Servers } from '../virtual/servers.ts';
 
 /** `wrong` is what a broken member adds to an amount of 7. */

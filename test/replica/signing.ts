@@ -1,8 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { fromHex, toHex } from '../../src/base/index.ts';
-import { MACHINE_PLATFORM, NODE_PLATFORM, Refusal } from '../../src/node/index.ts';
-import { commandBytes, signedFields, sortedJson } from '../../src/proof/index.ts';
+import { fromHex, toHex } from '../../src/base/bytes.ts';
+import { MACHINE_PLATFORM } from '../../src/node/platform/machine.ts';
+import { NODE_PLATFORM } from '../../src/node/ports/platform.ts';
+import { sortedJson } from '../../src/proof/outcome.ts';
+import { commandBytes, signedFields } from '../../src/proof/signed-command.ts';
 import { BinaryMessages } from '../../src/replica/machine/messages.ts';
+import { Refusal } from '../../src/replica/machine/refusal.ts';
 import { encodeSignedPart } from '../../src/replica/machine/signed-list.ts';
 
 const { keyPair, sha256 } = NODE_PLATFORM.crypto;

@@ -1,10 +1,11 @@
 import { setImmediate } from 'node:timers/promises';
-import { FRAME_HEADER_BYTES } from '../../dist/codec/index.js';
+import { FRAME_HEADER_BYTES } from '../../dist/codec/frame.js';
 import { nativeHashBytes, nativeSha256 } from '../../dist/node/platform/sha256.js';
 import { decodeMessage, encodeMessage } from '../../dist/replica/transfer/messages.js';
 import { StateTransfer } from '../../dist/replica/transfer/transfer.js';
-import { Channels } from '../../dist/runtime/index.js';
-import { encodeKey, MemoryStates } from '../../dist/state/index.js';
+import { Channels } from '../../dist/runtime/channels.js';
+import { encodeKey } from '../../dist/state/key.js';
+import { MemoryStates } from '../../dist/state/memory.js';
 
 const LATENCY_MS = 2;
 

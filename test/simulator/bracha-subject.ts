@@ -1,14 +1,12 @@
-import { bytesEqual, toHex } from '../../src/base/index.ts';
-import {
-  Bracha,
-  type BrachaOutput,
-  type BroadcastForm,
-  type Rules,
-  rulesOf,
-} from '../../src/broadcast/index.ts';
-import { decodeMessages, encodeFrame, type InstanceMessage } from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
+import { bytesEqual, toHex } from '../../src/base/bytes.ts';
+import { Bracha, type BrachaOutput } from '../../src/broadcast/bracha.ts';
+import { type BroadcastForm, type Rules, rulesOf } from '../../src/broadcast/rules.ts';
+import { decodeMessages } from '../../src/codec/frame-cursor.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
+import { encodeFrame } from '../../src/codec/message-codec.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
 import type { TrialProperty, TrialSubject } from '../../src/simulator/index.ts';
 
 const LIMITS = { ...LIMITS_DEFAULT, payloadBytes: 8 };

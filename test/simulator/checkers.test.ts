@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { Committee } from '../../src/committee/index.ts';
+import { Committee } from '../../src/committee/committee.ts';
 import { Judge, PROPERTIES, type PropertyName, type TraceEvent } from '../../src/simulator/index.ts';
 
 const { ids } = new Committee(4, 1);

@@ -7,7 +7,7 @@
  */
 import { createHash } from 'node:crypto';
 import { importSimulator } from '../../dist/cli/sim/selection.js';
-import { nativeSha256 } from '../../dist/node/index.js';
+import { nativeSha256 } from '../../dist/node/platform/sha256.js';
 import * as simulator from '../../dist/simulator/index.js';
 import { findKill } from '../../scripts/kill-search.mjs';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { portableSha256 } from '../../src/crypto/index.ts';
+import { portableSha256 } from '../../src/crypto/digest.ts';
 import { run, scenario } from '../../src/simulator/index.ts';
 import { runs } from '../kit/runs.ts';
 import { halfReady } from './own-strategy.ts';

@@ -4,10 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type RecordedCluster, Recorder } from '../../src/cli/sim/recorder.ts';
-import { Committee, LIMITS_DEFAULT, type NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher } from '../../src/crypto/index.ts';
-import { Member, type MemberOptions } from '../../src/member/index.ts';
-import { nativeSha256 } from '../../src/node/index.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { PayloadHasher } from '../../src/crypto/digest.ts';
+import { Member, type MemberOptions } from '../../src/member/member.ts';
+import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import {
   checkTraces,
   Host,

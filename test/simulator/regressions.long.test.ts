@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nativeSha256 } from '../../src/node/index.ts';
+import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import { TamperingParticipant } from '../../src/simulator/adversary/adversary.ts';
 import { type AttackerFactory, run, SMALL_LIMITS, scenario } from '../../src/simulator/index.ts';
 

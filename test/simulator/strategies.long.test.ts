@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { portableSha256 } from '../../src/crypto/index.ts';
+import { portableSha256 } from '../../src/crypto/digest.ts';
 import { runScenario, SCHEDULES, type Scenario, STRATEGIES, scenario } from '../../src/simulator/index.ts';
 
 const SIZES = [4, 5, 6, 7, 10];

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { traceText } from '../../src/cli/sim/trace-file.ts';
-import { portableSha256 } from '../../src/crypto/index.ts';
+import { portableSha256 } from '../../src/crypto/digest.ts';
 import {
   CAMPAIGNS,
   checkTraces,

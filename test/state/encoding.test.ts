@@ -1,7 +1,8 @@
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodeKey, encodeKey, encodeValue, MACHINE_SPACE } from '../../dist/state/index.js';
+import { decodeKey, encodeKey, MACHINE_SPACE } from '../../dist/state/key.js';
+import { encodeValue } from '../../dist/state/value.js';
 import { runs } from '../kit/runs.ts';
 
 const refused = (reason, message = '') =>

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Prng } from '../../dist/base/index.js';
+import { Prng } from '../../dist/base/prng.js';
 import { openDiskState } from '../../dist/node/state/open.js';
 import { VirtualDisk } from '../../dist/virtual/disk.js';
 import { runs, seeds } from '../kit/runs.ts';

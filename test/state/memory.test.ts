@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nativeHashBytes } from '../../dist/node/platform/sha256.js';
-import { MemoryBackend, MemoryStates, TrieStore } from '../../dist/state/index.js';
+import { MemoryBackend, MemoryStates } from '../../dist/state/memory.js';
+import { TrieStore } from '../../dist/state/store.js';
 import { runs } from '../kit/runs.ts';
 import { expectContents, histories, playAgainstModel } from './model.ts';
 

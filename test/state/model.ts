@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { expect } from 'vitest';
 import { nativeSha256 } from '../../dist/node/platform/sha256.js';
-import { checkKeyProof } from '../../dist/state/index.js';
+import { checkKeyProof } from '../../dist/state/proof.js';
 
 const sha = (...parts) => createHash('sha256').update(Buffer.concat(parts)).digest();
 const bytes = (text) => Buffer.from(text, 'latin1');

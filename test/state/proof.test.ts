@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { nativeHashBytes, nativeSha256 } from '../../dist/node/platform/sha256.js';
-import { checkKeyProof, checkTrie, MemoryBackend, TrieStore } from '../../dist/state/index.js';
+import { checkTrie } from '../../dist/state/check.js';
+import { MemoryBackend } from '../../dist/state/memory.js';
+import { checkKeyProof } from '../../dist/state/proof.js';
+import { TrieStore } from '../../dist/state/store.js';
 
 /** The even numbers below 100 have a value. */
 async function evens() {

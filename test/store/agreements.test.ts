@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
-import { AssertionError, Prng } from '../../src/base/index.ts';
-import type { TopicDecision } from '../../src/member/index.ts';
-import type { FileStore } from '../../src/node/storage/index.ts';
-import { openMemoryStore } from '../../src/node/storage/index.ts';
+import { AssertionError } from '../../src/base/assert.ts';
+import { Prng } from '../../src/base/prng.ts';
+import type { TopicDecision } from '../../src/member/agreements/agreements.ts';
+import type { FileStore } from '../../src/node/storage/file-store.ts';
+import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
 import { KEEP_ALL } from '../../src/node/storage/retention.ts';
-import type { Store, StoreRecord } from '../../src/store/index.ts';
+import type { Store, StoreRecord } from '../../src/store/store.ts';
 import { HASTY_DISK } from './images.ts';
 import { COMMITTEE, openStore, payloadOf, SELF, sha256, temporaryDirectory } from './kit.ts';
 

@@ -1,9 +1,9 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
+import { Prng } from '../../src/base/prng.ts';
 import { KEEP_ALL } from '../../src/node/storage/retention.ts';
-import type { StoreRecord } from '../../src/store/index.ts';
+import type { StoreRecord } from '../../src/store/store.ts';
 import { DumbStore } from './dumb-store.ts';
 import { type DiskEvent, HASTY_DISK, type Image, lay, overwrite, RecordingDisk } from './images.ts';
 import { legible, openStore, Script, type Step, temporaryDirectory, told } from './kit.ts';

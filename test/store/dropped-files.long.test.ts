@@ -1,10 +1,11 @@
 import { copyFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
-import type { Disk, FileStore } from '../../src/node/storage/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import type { Disk } from '../../src/node/storage/disk.ts';
+import type { FileStore } from '../../src/node/storage/file-store.ts';
 import { KEEP_ALL } from '../../src/node/storage/retention.ts';
-import type { StoreRecord } from '../../src/store/index.ts';
+import type { StoreRecord } from '../../src/store/store.ts';
 import { HASTY_DISK } from './images.ts';
 import { COMMITTEE, openStore, payloadOf, sha256, temporaryDirectory } from './kit.ts';
 

@@ -3,11 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { assert } from '../../src/base/index.ts';
-import { Committee, type NodeId } from '../../src/committee/index.ts';
-import { asDigest, type Digest } from '../../src/crypto/index.ts';
-import { FileStore, type FileStoreOptions } from '../../src/node/storage/index.ts';
-import type { Store, StoreRecord } from '../../src/store/index.ts';
+import { assert } from '../../src/base/assert.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { asDigest, type Digest } from '../../src/crypto/digest.ts';
+import { FileStore, type FileStoreOptions } from '../../src/node/storage/file-store.ts';
+import type { Store, StoreRecord } from '../../src/store/store.ts';
 
 export const COMMITTEE = new Committee(4, 1);
 export const SELF = COMMITTEE.member(0);

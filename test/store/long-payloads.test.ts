@@ -2,7 +2,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { PayloadHasher } from '../../src/crypto/index.ts';
+import { PayloadHasher } from '../../src/crypto/digest.ts';
 import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import { chainOn } from '../../src/node/storage/commit-group.ts';
 import {
@@ -14,8 +14,8 @@ import {
   writeHead,
 } from '../../src/node/storage/record.ts';
 import { recover } from '../../src/node/storage/recovery.ts';
-import type { StoreRecord } from '../../src/store/index.ts';
 import { LogIndex } from '../../src/store/log-index.ts';
+import type { StoreRecord } from '../../src/store/store.ts';
 import { undump } from './golden/dump.ts';
 import { crashImage } from './images.ts';
 import { CLUSTER, COMMITTEE, openStore, payloadOf, SELF, sha256, temporaryDirectory } from './kit.ts';

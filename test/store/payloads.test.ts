@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { asDigest, type Digest } from '../../src/crypto/index.ts';
+import { asDigest, type Digest } from '../../src/crypto/digest.ts';
 import { MemoryPayloads } from '../../src/store/memory-store.ts';
 import { PayloadTable } from '../../src/store/payload-table.ts';
 

@@ -1,10 +1,12 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
-import type { Disk, FileStore, StoreNotice } from '../../src/node/storage/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import type { Disk } from '../../src/node/storage/disk.ts';
+import type { FileStore } from '../../src/node/storage/file-store.ts';
+import type { StoreNotice } from '../../src/node/storage/open-log.ts';
 import { KEEP_ALL, type Retention } from '../../src/node/storage/retention.ts';
-import type { StoreRecord } from '../../src/store/index.ts';
+import type { StoreRecord } from '../../src/store/store.ts';
 import { DumbStore } from './dumb-store.ts';
 import { HASTY_DISK } from './images.ts';
 import {

@@ -1,13 +1,15 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
-import { LIMITS_DEFAULT, type NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher } from '../../src/crypto/index.ts';
-import type { Member, MemberEffect, MemberMemory, Participant } from '../../src/member/index.ts';
-import { nativeSha256 } from '../../src/node/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import type { NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { PayloadHasher } from '../../src/crypto/digest.ts';
+import type { MemberEffect } from '../../src/member/effect.ts';
+import type { Member, MemberMemory, Participant } from '../../src/member/member.ts';
+import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import { type Durable, isDurable, SimulatedDisk } from '../../src/simulator/disk.ts';
 import { Host, Network } from '../../src/simulator/index.ts';
-import type { StoreMemory, StoreRecord } from '../../src/store/index.ts';
+import type { StoreMemory, StoreRecord } from '../../src/store/store.ts';
 import { crashImage, HASTY_DISK, lay } from './images.ts';
 import { CLUSTER, COMMITTEE, legible, openStore, SELF, temporaryDirectory } from './kit.ts';
 

@@ -1,19 +1,20 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { rulesOf } from '../../src/broadcast/index.ts';
+import { rulesOf } from '../../src/broadcast/rules.ts';
+import { countBatch, decodeBatch } from '../../src/codec/batch.ts';
 import {
   claimsOf,
-  countBatch,
-  decodeBatch,
   encodeEnd,
   endBytesMax,
   type OpenClaim,
   type StreamClaim,
   successorOf,
-} from '../../src/codec/index.ts';
-import { Committee, faultyMax, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { boundariesOf, boundaryOf } from '../../src/stream/index.ts';
+} from '../../src/codec/end.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { boundariesOf, boundaryOf } from '../../src/stream/boundary.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));
 const digestOf = (value: number): Digest => hasher.digest(0, 1, Uint8Array.of(value));

@@ -1,8 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { type BroadcastForm, badEncodingProof, codingOf, rulesOf } from '../../src/broadcast/index.ts';
-import { batchBytesMax, type CodedMessage, encodeBatch } from '../../src/codec/index.ts';
-import { Committee, faultyMax, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { type Digest, ErasureCode, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
+import { badEncodingProof, codingOf } from '../../src/broadcast/code-word.ts';
+import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
+import { batchBytesMax, encodeBatch } from '../../src/codec/batch.ts';
+import type { CodedMessage } from '../../src/codec/message.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { ErasureCode } from '../../src/crypto/erasure/code.ts';
 import { createInstance, HeldAnswers, validIn } from '../../src/stream/stream.ts';
 import { crooked } from '../coded/subject.ts';
 

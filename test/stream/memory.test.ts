@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { AssertionError } from '../../src/base/index.ts';
-import { rulesOf } from '../../src/broadcast/index.ts';
-import { encodeBatch } from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256, SIGNATURE_BYTES } from '../../src/crypto/index.ts';
+import { AssertionError } from '../../src/base/assert.ts';
+import { rulesOf } from '../../src/broadcast/rules.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { PayloadHasher, portableSha256, SIGNATURE_BYTES } from '../../src/crypto/digest.ts';
 import { ByteBudget, FifoOutput } from '../../src/stream/stream.ts';
 import { ListedStream } from './listed.ts';
 

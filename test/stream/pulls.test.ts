@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
-import { rulesOf } from '../../src/broadcast/index.ts';
-import { encodeBatch } from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { NOTHING } from '../../src/protocol/index.ts';
+import { rulesOf } from '../../src/broadcast/rules.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { NOTHING } from '../../src/protocol/protocol.ts';
 import { ListedStream } from './listed.ts';
 
 const committee = new Committee(4, 1);

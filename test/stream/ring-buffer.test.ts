@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { AssertionError } from '../../src/base/index.ts';
+import { AssertionError } from '../../src/base/assert.ts';
 import { RingBuffer } from '../../src/stream/ring-buffer.ts';
 
 const PLACES_MIN = 16;

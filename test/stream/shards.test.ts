@@ -1,21 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { codingOf, rulesOf } from '../../src/broadcast/index.ts';
-import {
-  batchBytesMax,
-  type CodedMessage,
-  encodeBatch,
-  STORED_SHARDS_HEAD_BYTES,
-} from '../../src/codec/index.ts';
-import { Committee, faultyMax, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import {
-  type Digest,
-  ErasureCode,
-  PayloadHasher,
-  portableSha256,
-  SIGNATURE_BYTES,
-} from '../../src/crypto/index.ts';
-import { NOTHING } from '../../src/protocol/index.ts';
-import { earlyBytesMax } from '../../src/stream/index.ts';
+import { codingOf } from '../../src/broadcast/code-word.ts';
+import { rulesOf } from '../../src/broadcast/rules.ts';
+import { batchBytesMax, encodeBatch } from '../../src/codec/batch.ts';
+import { STORED_SHARDS_HEAD_BYTES } from '../../src/codec/coded-codec.ts';
+import type { CodedMessage } from '../../src/codec/message.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256, SIGNATURE_BYTES } from '../../src/crypto/digest.ts';
+import { ErasureCode } from '../../src/crypto/erasure/code.ts';
+import { NOTHING } from '../../src/protocol/protocol.ts';
+import { earlyBytesMax } from '../../src/stream/stream.ts';
 import { ListedStream } from './listed.ts';
 
 const SIZES = [7, 8, 9] as const;

@@ -1,10 +1,13 @@
 import { describe, expect, test } from 'vitest';
-import { AssertionError, UsageError } from '../../src/base/index.ts';
-import { rulesOf } from '../../src/broadcast/index.ts';
-import { encodeBatch, type InstanceMessage } from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT } from '../../src/committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import { NOTHING } from '../../src/protocol/index.ts';
+import { AssertionError } from '../../src/base/assert.ts';
+import { UsageError } from '../../src/base/quorumcast-error.ts';
+import { rulesOf } from '../../src/broadcast/rules.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
+import { Committee } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { NOTHING } from '../../src/protocol/protocol.ts';
 import { ListedStream } from './listed.ts';
 
 const committee = new Committee(4, 1);

@@ -1,8 +1,10 @@
-import type { Bracha87WireMessage } from '../../src/agreement/index.ts';
-import { type Prng, toHex } from '../../src/base/index.ts';
-import type { AgreementMessage, InstanceMessage } from '../../src/codec/index.ts';
-import type { NodeId } from '../../src/committee/index.ts';
-import type { Effects } from '../../src/protocol/index.ts';
+import type { Bracha87WireMessage } from '../../src/agreement/bracha87/codec.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import type { Prng } from '../../src/base/prng.ts';
+import type { AgreementMessage } from '../../src/codec/agreement-message.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
+import type { NodeId } from '../../src/committee/committee.ts';
+import type { Effects } from '../../src/protocol/protocol.ts';
 import {
   drawTrial,
   runTrial,
@@ -11,7 +13,8 @@ import {
   type TrialScenario,
   type TrialSubject,
 } from '../../src/simulator/index.ts';
-import type { Proposal, ValueDecision, ValueMessage } from '../../src/subset/index.ts';
+import type { Proposal, ValueMessage } from '../../src/subset/common-subset.ts';
+import type { ValueDecision } from '../../src/subset/value-agreement.ts';
 import { arbitrary as arbitraryStep, randomBit } from '../bracha87/subject.ts';
 import { brokenLinks, choice, coinNames, inputs, lateMember, refused, type SubsetCode } from './played.ts';
 import {

@@ -1,20 +1,25 @@
-import { type Bit, toHex } from '../../src/base/index.ts';
-import type { AgreementMessage, InstanceMessage } from '../../src/codec/index.ts';
-import { Committee, type NodeId } from '../../src/committee/index.ts';
-import { type Effect, NOTHING } from '../../src/protocol/index.ts';
-import type { InFlightMessage } from '../../src/simulator/world/index.ts';
-import type * as subset from '../../src/subset/index.ts';
-import type { Child, ValueDecision, ValueMessage } from '../../src/subset/index.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import type { AgreementMessage } from '../../src/codec/agreement-message.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { type Effect, NOTHING } from '../../src/protocol/protocol.ts';
+import type { InFlightMessage } from '../../src/simulator/world/in-flight-messages.ts';
+import { brachaSubset, localSubset } from '../../src/subset/children.ts';
+import type { Child, ValueMessage } from '../../src/subset/common-subset.ts';
+import { CommonSubset } from '../../src/subset/common-subset.ts';
+import { choose } from '../../src/subset/multi-valued.ts';
+import type { ValueDecision } from '../../src/subset/value-agreement.ts';
+import { ValueAgreement } from '../../src/subset/value-agreement.ts';
 import { Machines } from '../kit/machines.ts';
 import { brachaOptions, REFUSED } from './subject.ts';
 
 // Runs without chance, each for one kind of bug. They give what is wrong, or undefined.
 
 /** Built code: this program's own, or a copy of it with a bug. */
-export type SubsetCode = Pick<
-  typeof subset,
-  'brachaSubset' | 'choose' | 'CommonSubset' | 'localSubset' | 'ValueAgreement'
->;
+export type SubsetCode = typeof OWN_CODE;
+
+export const OWN_CODE = { brachaSubset, choose, CommonSubset, localSubset, ValueAgreement };
 
 type Message = ValueMessage<InstanceMessage, AgreementMessage>;
 

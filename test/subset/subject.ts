@@ -1,23 +1,24 @@
-import { concatBytes, type Prng, toHex } from '../../src/base/index.ts';
+import { concatBytes, toHex } from '../../src/base/bytes.ts';
+import type { Prng } from '../../src/base/prng.ts';
 import {
   type AgreementMessage,
   decodeAgreement,
-  decodeMessages,
   encodeAgreement,
-  encodeFrame,
-  type InstanceMessage,
-} from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT, type NodeId } from '../../src/committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import type { Effect } from '../../src/protocol/index.ts';
+} from '../../src/codec/agreement-message.ts';
+import { decodeMessages } from '../../src/codec/frame-cursor.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
+import { encodeFrame } from '../../src/codec/message-codec.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import type { Effect } from '../../src/protocol/protocol.ts';
+import { type BrachaSubsetOptions, brachaSubset } from '../../src/subset/children.ts';
 import {
-  type BrachaSubsetOptions,
-  brachaSubset,
   CommonSubset,
   type CommonSubsetOptions,
-  MultiValuedAgreement,
   type SubsetMessage,
-} from '../../src/subset/index.ts';
+} from '../../src/subset/common-subset.ts';
+import { MultiValuedAgreement } from '../../src/subset/multi-valued.ts';
 import { PredictableCoin } from '../../src/testing/index.ts';
 import { contradicts as agreementContradicts, arbitraryMessage, SCOPE } from '../agreement/subject.ts';
 

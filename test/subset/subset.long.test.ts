@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { toHex } from '../../src/base/index.ts';
-import { Committee, faultyMax, type NodeId } from '../../src/committee/index.ts';
-import type { Effects } from '../../src/protocol/index.ts';
+import { toHex } from '../../src/base/bytes.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import type { Effects } from '../../src/protocol/protocol.ts';
 import {
   drawTrial,
   runTrial,
@@ -9,7 +10,8 @@ import {
   type TrialProperty,
   type TrialSubject,
 } from '../../src/simulator/index.ts';
-import { type Choice, choose, type Proposal } from '../../src/subset/index.ts';
+import type { Proposal } from '../../src/subset/common-subset.ts';
+import { type Choice, choose } from '../../src/subset/multi-valued.ts';
 import { CONFORMANCE, type ConformanceSubject } from '../../src/testing/index.ts';
 import { Machines } from '../kit/machines.ts';
 import { runs } from '../kit/runs.ts';

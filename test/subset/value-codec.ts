@@ -1,18 +1,18 @@
-import { type Bracha87WireMessage, decodeBracha87, encodeBracha87 } from '../../src/agreement/index.ts';
-import type { Prng } from '../../src/base/index.ts';
+import {
+  type Bracha87WireMessage,
+  decodeBracha87,
+  encodeBracha87,
+} from '../../src/agreement/bracha87/codec.ts';
+import type { Prng } from '../../src/base/prng.ts';
 import {
   type AgreementMessage,
   decodeAgreement,
   encodeAgreement,
-  type InstanceMessage,
-} from '../../src/codec/index.ts';
-import type { Committee } from '../../src/committee/index.ts';
-import {
-  type AgreementCodec,
-  decodeValueMessage,
-  encodeValueMessage,
-  type ValueMessage,
-} from '../../src/subset/index.ts';
+} from '../../src/codec/agreement-message.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
+import type { Committee } from '../../src/committee/committee.ts';
+import { type AgreementCodec, decodeValueMessage, encodeValueMessage } from '../../src/subset/codec.ts';
+import type { ValueMessage } from '../../src/subset/common-subset.ts';
 import { arbitraryMessage } from '../agreement/subject.ts';
 import { arbitraryBroadcast } from './subject.ts';
 

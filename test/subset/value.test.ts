@@ -1,13 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import type { AgreementMessage, InstanceMessage } from '../../src/codec/index.ts';
-import { Committee, faultyMax, type NodeId } from '../../src/committee/index.ts';
-import type { Effect } from '../../src/protocol/index.ts';
-import * as subset from '../../src/subset/index.ts';
-import { ValueAgreement, type ValueDecision, type ValueMessage } from '../../src/subset/index.ts';
+import type { AgreementMessage } from '../../src/codec/agreement-message.ts';
+import type { InstanceMessage } from '../../src/codec/message.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { faultyMax } from '../../src/committee/quorum.ts';
+import type { Effect } from '../../src/protocol/protocol.ts';
+import type { ValueMessage } from '../../src/subset/common-subset.ts';
+import { ValueAgreement, type ValueDecision } from '../../src/subset/value-agreement.ts';
 import { CONFORMANCE, type ConformanceSubject } from '../../src/testing/index.ts';
 import { Machines } from '../kit/machines.ts';
 import { runs } from '../kit/runs.ts';
 import { CAMPAIGNS, type SubsetCampaign } from './campaigns.ts';
+import { OWN_CODE } from './played.ts';
 import { contradicts, optionsOf } from './subject.ts';
 import { VALUE_CODEC } from './value-codec.ts';
 
@@ -67,6 +70,6 @@ describe('an agreement on a value', () => {
 
   test.each(Object.entries(SEEDS))('holds in %s', (name, seeds) => {
     for (let seed = 1; seed <= runs(seeds); seed += 1)
-      expect(CAMPAIGNS[name as SubsetCampaign](subset, seed), `seed ${seed}`).toBeUndefined();
+      expect(CAMPAIGNS[name as SubsetCampaign](OWN_CODE, seed), `seed ${seed}`).toBeUndefined();
   });
 });

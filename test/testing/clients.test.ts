@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { replicate } from '../../src/node/index.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
 import { createTestCluster } from '../../src/testing/index.ts';
 import { ledger, newClient } from '../replica/signing.ts';
 

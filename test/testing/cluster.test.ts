@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { QuorumcastNode } from '../../src/node/index.ts';
+import type { QuorumcastNode } from '../../src/node/client/api.ts';
 import { createTestCluster, QuorumcastError, type TestNode } from '../../src/testing/index.ts';
 
 /** Compiles as long as a test node can stand wherever a node is expected. */

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { createNode, type QuorumcastNode } from '../../src/node/index.ts';
+import type { QuorumcastNode } from '../../src/node/client/api.ts';
+import { createNode } from '../../src/node/reconfiguration/start.ts';
 import { createTestCluster } from '../../src/testing/index.ts';
 import { TestCluster } from '../node/kit.ts';
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { replicate, type StateMachine } from '../../src/node/index.ts';
+import { replicate } from '../../src/node/replicate/index.ts';
+import type { StateMachine } from '../../src/replica/machine/rules.ts';
 import { createTestCluster, type TestCluster, type TestNode } from '../../src/testing/index.ts';
 
 /** The order as this node has it so far. */

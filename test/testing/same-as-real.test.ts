@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { isError } from '../../src/base/index.ts';
-import type { QuorumcastNode } from '../../src/node/index.ts';
+import { isError } from '../../src/base/realm.ts';
+import type { QuorumcastNode } from '../../src/node/client/api.ts';
 import { createTestCluster } from '../../src/testing/index.ts';
 import { until } from '../kit/until.ts';
 import { TestCluster } from '../node/kit.ts';

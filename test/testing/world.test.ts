@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { FRAME_HEADER_BYTES, FramePacker } from '../../src/codec/index.ts';
+import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
+import { FramePacker } from '../../src/codec/message-codec.ts';
 import { createTestCluster } from '../../src/testing/index.ts';
 import { EPOCH, planOf } from '../../src/testing/options.ts';
 import { VirtualWorld } from '../../src/testing/world.ts';

@@ -1,14 +1,11 @@
-import { bytesEqual } from '../../src/base/index.ts';
-import type { CodeWord } from '../../src/broadcast/index.ts';
-import { type CodedMessage, encodeBatch, type MemberMessage } from '../../src/codec/index.ts';
-import type { Committee } from '../../src/committee/index.ts';
-import {
-  type Digest,
-  ErasureCode,
-  merkleTree,
-  type PayloadHasher,
-  portableSha256,
-} from '../../src/crypto/index.ts';
+import { bytesEqual } from '../../src/base/bytes.ts';
+import type { CodeWord } from '../../src/broadcast/code-word.ts';
+import { encodeBatch } from '../../src/codec/batch.ts';
+import type { CodedMessage, MemberMessage } from '../../src/codec/message.ts';
+import type { Committee } from '../../src/committee/committee.ts';
+import { type Digest, type PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { ErasureCode } from '../../src/crypto/erasure/code.ts';
+import { merkleTree } from '../../src/crypto/merkle.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

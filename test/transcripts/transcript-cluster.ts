@@ -1,8 +1,11 @@
-import { type BroadcastForm, rulesOf } from '../../src/broadcast/index.ts';
-import { type InstanceMessage, type MemberMessage, messagesOf } from '../../src/codec/index.ts';
-import { Committee, LIMITS_DEFAULT, type Limits, type NodeId } from '../../src/committee/index.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/index.ts';
-import type { MemberEffect, Participant } from '../../src/member/index.ts';
+import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
+import { messagesOf } from '../../src/codec/batch.ts';
+import type { InstanceMessage, MemberMessage } from '../../src/codec/message.ts';
+import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../src/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import type { MemberEffect } from '../../src/member/effect.ts';
+import type { Participant } from '../../src/member/member.ts';
 import { Host, type Turn } from '../../src/simulator/index.ts';
 import { Names } from './names.ts';
 

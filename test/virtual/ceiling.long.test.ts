@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { batchBytesMax, encodeBatch } from '../../src/codec/index.ts';
-import { PayloadHasher } from '../../src/crypto/index.ts';
-import { backlogLimits } from '../../src/engine/index.ts';
-import { Member } from '../../src/member/index.ts';
-import { nativeSha256 } from '../../src/node/index.ts';
+import { batchBytesMax, encodeBatch } from '../../src/codec/batch.ts';
+import { PayloadHasher } from '../../src/crypto/digest.ts';
+import { backlogLimits } from '../../src/engine/backlog/limits.ts';
+import { Member } from '../../src/member/member.ts';
+import { nativeSha256 } from '../../src/node/platform/sha256.ts';
 import { markingBy } from '../../src/virtual/false-marks.ts';
 import { hearClosing } from '../epochs/closing-lies.ts';
 import { LIMITS, Servers } from './servers.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Prng } from '../../src/base/index.ts';
-import { Member } from '../../src/member/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { Member } from '../../src/member/member.ts';
 import { CRASH_WAYS } from '../../src/virtual/disk.ts';
 import { hearClosing } from '../epochs/closing-lies.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';

@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { CAMPAIGNS, STRATEGIES } from '../../src/simulator/index.ts';
-import { measureLatency, nodesScenario, runNodes } from '../../src/virtual/index.ts';
+import { measureLatency } from '../../src/virtual/latency.ts';
+import { runNodes } from '../../src/virtual/run.ts';
+import { nodesScenario } from '../../src/virtual/scenario.ts';
 import { runs } from '../kit/runs.ts';
 
 const COMMANDS = 80;

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
-import { SITUATIONS } from '../../src/virtual/index.ts';
+import { SITUATIONS } from '../../src/virtual/ledger/plan.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Most runs of these plans expose their bug, so one of so many seeds does. */
@@ -118,7 +118,7 @@ function laboratoryWith({ file, find, replace }) {
   const parts = readFileSync(path, 'utf8').split(find);
   expect(parts, `the place of the bug in ${file}`).toHaveLength(2);
   writeFileSync(path, parts.join(replace));
-  return import(pathToFileURL(join(folder, 'dist/virtual/index.js')).href);
+  return import(pathToFileURL(join(folder, 'dist/virtual/ledger/run.js')).href);
 }
 
 test.each(MUTANTS)('the ledger finds out that $name', async (mutant) => {

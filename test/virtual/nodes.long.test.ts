@@ -7,7 +7,9 @@ import {
   scenario,
   type TraceEvent,
 } from '../../src/simulator/index.ts';
-import { nodesScenario, runNodes, shrinkNodes } from '../../src/virtual/index.ts';
+import { runNodes } from '../../src/virtual/run.ts';
+import { nodesScenario } from '../../src/virtual/scenario.ts';
+import { shrinkNodes } from '../../src/virtual/shrink.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';
 
 // The engine and the log of a node, several of them, in virtual time.

@@ -8,7 +8,8 @@ import {
   scenario,
   type TraceEvent,
 } from '../../src/simulator/index.ts';
-import { type NodesOptions, nodesScenario, runNodes } from '../../src/virtual/index.ts';
+import { type NodesOptions, runNodes } from '../../src/virtual/run.ts';
+import { nodesScenario } from '../../src/virtual/scenario.ts';
 import { findSeed } from '../kit/search.mjs';
 
 // Each test asserts that its rare path was taken, so none goes stale when schedules change.

@@ -1,14 +1,12 @@
 import { nextTick } from 'node:process';
-import { Prng } from '../../src/base/index.ts';
-import {
-  approveCluster,
-  Identity,
-  initCluster,
-  makeCard,
-  nextCluster,
-  signCluster,
-} from '../../src/node/index.ts';
-import { ORDER_VERSION } from '../../src/order/index.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { approveCluster } from '../../src/node/membership/cluster/approvals.ts';
+import { initCluster } from '../../src/node/membership/cluster/init.ts';
+import { nextCluster } from '../../src/node/membership/cluster/next.ts';
+import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
+import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { Identity } from '../../src/node/membership/identity/identity.ts';
+import { ORDER_VERSION } from '../../src/order/total-order.ts';
 import { VirtualNetwork } from '../../src/virtual/network.ts';
 import { VirtualServer } from '../../src/virtual/server.ts';
 import { withOrderVersion } from '../node/kit.ts';

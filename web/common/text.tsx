@@ -1,4 +1,4 @@
-import { type TextPart, visibleParts } from '../../src/base/index.ts';
+import { type TextPart, visibleParts } from '../../src/base/visible.ts';
 
 /** Beyond this many parts, an element for each would make the page slow. */
 const STYLED_PARTS_MAX = 1_000;

@@ -1,4 +1,4 @@
-import { Endpoint, HttpError } from '../../src/http/index.ts';
+import { Endpoint, HttpError } from '../../src/http/endpoint.ts';
 import type { JsonOf, SchemaName } from '../../src/node/server/http/schemas.ts';
 
 /** The paths that this page reads, and what each gives. */

@@ -1,4 +1,4 @@
-import { pause } from '../../src/http/index.ts';
+import { pause } from '../../src/http/pause.ts';
 import type { JsonOf } from '../../src/node/server/http/schemas.ts';
 import { NO_MESSAGES, type Recent, readOn } from './recent.ts';
 import { read, statusOf } from './server.ts';

@@ -1,4 +1,4 @@
-import { visible } from '../../src/base/index.ts';
+import { visible } from '../../src/base/visible.ts';
 import type { Arrow, Deed, Scene } from './engine/scene.ts';
 
 /** How large everything is, in pixels. */

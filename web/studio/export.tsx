@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { visible } from '../../src/base/index.ts';
+import { visible } from '../../src/base/visible.ts';
 import { save } from '../common/save.ts';
 import theme from '../common/theme.css?raw';
 import diagram from './diagram.css?raw';

@@ -1,6 +1,7 @@
-import type { ShortMessage } from '../../broadcast/index.ts';
-import { ByteReader, ByteWriter, type Decoded, refuse } from '../../codec/index.ts';
-import type { Committee } from '../../committee/index.ts';
+import type { ShortMessage } from '../../broadcast/short.ts';
+import { ByteReader, type Decoded, refuse } from '../../codec/byte-reader.ts';
+import { ByteWriter } from '../../codec/byte-writer.ts';
+import type { Committee } from '../../committee/committee.ts';
 import { STEPS, type Step, valuesOf } from './consensus.ts';
 import type { Bracha87Message } from './message.ts';
 

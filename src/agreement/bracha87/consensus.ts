@@ -1,7 +1,10 @@
-import { assert, type Bit, UsageError } from '../../base/index.ts';
-import { rulesOf, ShortBroadcast, type ShortMessage } from '../../broadcast/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
-import { type Effect, type Effects, lift, NOTHING, type Protocol } from '../../protocol/index.ts';
+import { assert } from '../../base/assert.ts';
+import type { Bit } from '../../base/bit.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import { rulesOf } from '../../broadcast/rules.ts';
+import { ShortBroadcast, type ShortMessage } from '../../broadcast/short.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import { type Effect, type Effects, lift, NOTHING, type Protocol } from '../../protocol/protocol.ts';
 import type { Decision } from '../output.ts';
 import type { Bracha87Message, StepBroadcastFactory } from './message.ts';
 import { PhaseBroadcasts } from './phase-broadcasts.ts';

@@ -1,6 +1,6 @@
-import type { Bit } from '../../base/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Protocol } from '../../protocol/index.ts';
+import type { Bit } from '../../base/bit.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Protocol } from '../../protocol/protocol.ts';
 import type { Step } from './consensus.ts';
 
 /** Messages of one agreement. `Body`: the messages of one broadcast. */

@@ -1,6 +1,6 @@
-import { assert } from '../../base/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Effects } from '../../protocol/index.ts';
+import { assert } from '../../base/assert.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Effects } from '../../protocol/protocol.ts';
 import { STEPS, type Step, valuesOf } from './consensus.ts';
 import type { Bracha87Message, StepBroadcast, StepBroadcastFactory } from './message.ts';
 

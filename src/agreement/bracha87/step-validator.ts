@@ -1,5 +1,5 @@
-import type { Bit } from '../../base/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
+import type { Bit } from '../../base/bit.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
 import {
   bitOf,
   type Counts,

@@ -1,8 +1,17 @@
-import { assert, type Bit, UsageError } from '../../base/index.ts';
-import type { AgreementMessage, Bits } from '../../codec/index.ts';
-import type { Coin, CoinInstance, CoinScope } from '../../coin/index.ts';
-import type { Committee, NodeId, Quorums } from '../../committee/index.ts';
-import { type Effect, type Effects, type FaultCode, NOTHING, type Protocol } from '../../protocol/index.ts';
+import { assert } from '../../base/assert.ts';
+import type { Bit } from '../../base/bit.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import type { AgreementMessage, Bits } from '../../codec/agreement-message.ts';
+import type { Coin, CoinInstance, CoinScope } from '../../coin/coin.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import type { Quorums } from '../../committee/quorum.ts';
+import {
+  type Effect,
+  type Effects,
+  type FaultCode,
+  NOTHING,
+  type Protocol,
+} from '../../protocol/protocol.ts';
 import type { Decision } from '../output.ts';
 import { only, Round } from './round.ts';
 

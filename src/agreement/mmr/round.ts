@@ -1,7 +1,7 @@
-import type { Bit } from '../../base/index.ts';
-import type { AgreementMessage, Bits } from '../../codec/index.ts';
-import type { CoinInstance } from '../../coin/index.ts';
-import type { NodeId } from '../../committee/index.ts';
+import type { Bit } from '../../base/bit.ts';
+import type { AgreementMessage, Bits } from '../../codec/agreement-message.ts';
+import type { CoinInstance } from '../../coin/coin.ts';
+import type { NodeId } from '../../committee/committee.ts';
 
 /** The result of a vote: counted, a repetition, or in conflict with an earlier vote of its sender. */
 export type VoteResult = 'counted' | 'repeated' | 'conflicting';

@@ -1,42 +1,30 @@
 import { join } from 'node:path';
-import { codeOf, isError, toHex } from '../../base/index.ts';
-import { pause } from '../../http/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { codeOf, isError } from '../../base/realm.ts';
+import { pause } from '../../http/pause.ts';
+import { type Backup, backupOf } from '../../node/backup/backup.ts';
+import { type BackupWork, checkRecord, reportProgress } from '../../node/backup/contents.ts';
 import {
-  type Backup,
-  type BackupSource,
-  type BackupWork,
-  backupOf,
-  checkRecord,
-  DISK,
   formatManifest,
   type ListedState,
   listState,
   MANIFEST_PATH,
-  type MachineSource,
   type Manifest,
-  makeFolder,
-  nativeSha256,
   parseManifest,
   REPAIR_HINT,
-  reportProgress,
-} from '../../node/index.ts';
-import {
-  CHECKPOINT_PATH,
-  edgeSubtrees,
-  type FetchPath,
-  foldSubtrees,
-  newestEpoch,
-  type OpenRecord,
-  ProofError,
-  parseCheckpoint,
-  RecordReader,
-  rootOver,
-  spanOf,
-  splitHashes,
-  type TreeHead,
-  tileAt,
-  tilePath,
-} from '../../proof/index.ts';
+} from '../../node/backup/layout.ts';
+import type { BackupSource, MachineSource } from '../../node/backup/source.ts';
+import { makeFolder } from '../../node/platform/durable-file.ts';
+import { nativeSha256 } from '../../node/platform/sha256.ts';
+import { DISK } from '../../node/storage/disk.ts';
+import type { OpenRecord } from '../../proof/audit.ts';
+import { parseCheckpoint } from '../../proof/checkpoint.ts';
+import { newestEpoch } from '../../proof/epochs.ts';
+import { ProofError } from '../../proof/error.ts';
+import { CHECKPOINT_PATH } from '../../proof/layout.ts';
+import { type FetchPath, RecordReader } from '../../proof/reader.ts';
+import { rootOver, spanOf, tileAt, tilePath } from '../../proof/tile.ts';
+import { edgeSubtrees, foldSubtrees, splitHashes, type TreeHead } from '../../proof/tree.ts';
 import { CommandError, describeError } from '../command-error.ts';
 import { copyTree, exportOnce, type Pass } from '../record/export.ts';
 import { ExportFolder } from '../record/folder.ts';

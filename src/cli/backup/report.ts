@@ -1,7 +1,8 @@
 // How the commands under `quorumcast backup` show their work.
-import type { Backup, BackupWork } from '../../node/index.ts';
-import { REPAIR_HINT } from '../../node/index.ts';
-import { ProofError } from '../../proof/index.ts';
+import type { Backup } from '../../node/backup/backup.ts';
+import type { BackupWork } from '../../node/backup/contents.ts';
+import { REPAIR_HINT } from '../../node/backup/layout.ts';
+import { ProofError } from '../../proof/error.ts';
 import { signersText } from '../record/passes.ts';
 import { StatusLine } from '../sim/progress.ts';
 import type { Terminal } from '../terminal.ts';

@@ -1,22 +1,15 @@
 // Copies the state of one machine into a backup, and removes what no state needs any more.
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { fromBase64 } from '../../base/index.ts';
-import {
-  type BackupWork,
-  blockPath,
-  hasLink,
-  type ListedState,
-  type MachineSource,
-  nativeSha256,
-  pieceIn,
-  piecePath,
-  piecesFolder,
-  reportProgress,
-  walkState,
-} from '../../node/index.ts';
-import { ProofError, TreeEdge } from '../../proof/index.ts';
-import { BLOCK_ENTRIES, checkBlock, encodeBlock, type OutcomeBlock } from '../../replica/index.ts';
+import { fromBase64 } from '../../base/base64.ts';
+import { type BackupWork, pieceIn, reportProgress, walkState } from '../../node/backup/contents.ts';
+import { hasLink } from '../../node/backup/folder-source.ts';
+import { blockPath, type ListedState, piecePath, piecesFolder } from '../../node/backup/layout.ts';
+import type { MachineSource } from '../../node/backup/source.ts';
+import { nativeSha256 } from '../../node/platform/sha256.ts';
+import { ProofError } from '../../proof/error.ts';
+import { TreeEdge } from '../../proof/tree.ts';
+import { BLOCK_ENTRIES, checkBlock, encodeBlock, type OutcomeBlock } from '../../replica/outcome-block.ts';
 import { CommandError } from '../command-error.ts';
 import type { ExportFolder } from '../record/folder.ts';
 

@@ -1,6 +1,7 @@
-import { visible } from '../../base/index.ts';
-import { openBackup, verifyBackup } from '../../node/index.ts';
-import { ProofError } from '../../proof/index.ts';
+import { visible } from '../../base/visible.ts';
+import { openBackup } from '../../node/backup/backup.ts';
+import { verifyBackup } from '../../node/backup/contents.ts';
+import { ProofError } from '../../proof/error.ts';
 import { backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
 import type { Cli } from '../cli.ts';
 import { usage } from '../command-error.ts';

@@ -1,4 +1,4 @@
-import { pause } from '../../http/index.ts';
+import { pause } from '../../http/pause.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,12 +1,11 @@
 import { join } from 'node:path';
-import { reasonOf } from '../../base/index.ts';
+import { reasonOf } from '../../base/reason.ts';
 import {
-  dealCoin,
   loadClusterDefinition,
-  makeFolder,
   serializeClusterDefinition,
-  writeCoinKeyShare,
-} from '../../node/index.ts';
+} from '../../node/membership/cluster/definition.ts';
+import { dealCoin, writeCoinKeyShare } from '../../node/membership/coin/share.ts';
+import { makeFolder } from '../../node/platform/durable-file.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject, describeCluster } from '../cluster-text.ts';
 import { CommandError } from '../command-error.ts';

@@ -1,4 +1,5 @@
-import { diffClusters, loadClusterDefinition } from '../../node/index.ts';
+import { loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { diffClusters } from '../../node/membership/cluster/next.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';

@@ -1,5 +1,8 @@
-import { visible } from '../../base/index.ts';
-import { loadClusterDefinition, serializeClusterDefinition } from '../../node/index.ts';
+import { visible } from '../../base/visible.ts';
+import {
+  loadClusterDefinition,
+  serializeClusterDefinition,
+} from '../../node/membership/cluster/definition.ts';
 import { presentAt } from '../ballots.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject } from '../cluster-text.ts';

@@ -1,10 +1,10 @@
 import {
-  type Card,
   type ClusterDefinition,
-  initCluster,
-  QuorumcastError,
   serializeClusterDefinition,
-} from '../../node/index.ts';
+} from '../../node/membership/cluster/definition.ts';
+import { initCluster } from '../../node/membership/cluster/init.ts';
+import type { Card } from '../../node/membership/identity/card.ts';
+import { QuorumcastError } from '../../node/platform/errors.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import { requireConsentToBeginAnew } from '../begin-anew.ts';
 import type { Cli } from '../cli.ts';

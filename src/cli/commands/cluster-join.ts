@@ -1,4 +1,8 @@
-import { joinCluster, loadClusterDefinition, serializeClusterDefinition } from '../../node/index.ts';
+import {
+  loadClusterDefinition,
+  serializeClusterDefinition,
+} from '../../node/membership/cluster/definition.ts';
+import { joinCluster } from '../../node/membership/cluster/next.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject, describeCluster, loadCards, remarkOnRecord } from '../cluster-text.ts';

@@ -1,10 +1,10 @@
 import {
   type ClusterDefinition,
-  diffClusters,
   loadClusterDefinition,
   serializeClusterDefinition,
-  verifySignatures,
-} from '../../node/index.ts';
+} from '../../node/membership/cluster/definition.ts';
+import { diffClusters } from '../../node/membership/cluster/next.ts';
+import { verifySignatures } from '../../node/membership/cluster/signatures.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject, signatureLine } from '../cluster-text.ts';
 import { CommandError } from '../command-error.ts';

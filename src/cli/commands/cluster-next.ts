@@ -1,14 +1,16 @@
+import { describeChanges } from '../../node/membership/cluster/changes.ts';
 import {
   type ClusterDefinition,
-  describeChanges,
-  type EpochsOnDisk,
   loadClusterDefinition,
+  serializeClusterDefinition,
+} from '../../node/membership/cluster/definition.ts';
+import {
   missingRecordKeys,
   type NextClusterOptions,
   nextCluster,
-  readRecordKeys,
-  serializeClusterDefinition,
-} from '../../node/index.ts';
+} from '../../node/membership/cluster/next.ts';
+import type { EpochsOnDisk } from '../../node/reconfiguration/epochs-on-disk.ts';
+import { readRecordKeys } from '../../node/reconfiguration/record/record-keys.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject, describeCluster } from '../cluster-text.ts';

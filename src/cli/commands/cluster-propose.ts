@@ -1,11 +1,7 @@
-import { toHex } from '../../base/index.ts';
-import {
-  type KnownMachines,
-  machinesToName,
-  missingRecordKeys,
-  nextCluster,
-  noteVote,
-} from '../../node/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { noteVote } from '../../node/membership/cluster/approved.ts';
+import { missingRecordKeys, nextCluster } from '../../node/membership/cluster/next.ts';
+import { type KnownMachines, machinesToName } from '../../node/reconfiguration/votes/machine-list.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import { type BallotOptions, Voter } from '../ballots.ts';
 import type { Cli } from '../cli.ts';

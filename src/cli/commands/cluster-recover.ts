@@ -1,17 +1,15 @@
 import { stat } from 'node:fs/promises';
 import { basename, relative } from 'node:path';
-import { visible } from '../../base/index.ts';
+import { visible } from '../../base/visible.ts';
+import type { BackupWork } from '../../node/backup/contents.ts';
+import { MANIFEST_PATH } from '../../node/backup/layout.ts';
+import { type RecoveredCluster, type RecoverySource, recoverCluster } from '../../node/backup/recover.ts';
 import {
-  type BackupWork,
   loadClusterDefinition,
-  MANIFEST_PATH,
-  openStoppedMember,
-  type RecoveredCluster,
-  type RecoverySource,
-  readEpochsOnDisk,
-  recoverCluster,
   serializeClusterDefinition,
-} from '../../node/index.ts';
+} from '../../node/membership/cluster/definition.ts';
+import { readEpochsOnDisk } from '../../node/reconfiguration/epochs-on-disk.ts';
+import { openStoppedMember } from '../../node/reconfiguration/stopped-member.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import { makeBackup } from '../backup/make.ts';
 import { withProgress } from '../backup/report.ts';

@@ -1,20 +1,16 @@
 import { dirname, join } from 'node:path';
-import { toHex } from '../../base/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { approveCluster, verifyApprovals } from '../../node/membership/cluster/approvals.ts';
+import { noteApproval } from '../../node/membership/cluster/approved.ts';
 import {
-  approveCluster,
   type ClusterDefinition,
-  follows,
-  type Identity,
-  loadCard,
   loadClusterDefinition,
-  loadIdentity,
-  noteApproval,
-  requireMember,
   serializeClusterDefinition,
-  signCluster,
-  verifyApprovals,
-  verifySignatures,
-} from '../../node/index.ts';
+} from '../../node/membership/cluster/definition.ts';
+import { requireMember, signCluster, verifySignatures } from '../../node/membership/cluster/signatures.ts';
+import { loadCard } from '../../node/membership/identity/card.ts';
+import { type Identity, loadIdentity } from '../../node/membership/identity/identity.ts';
+import { follows } from '../../proof/definition.ts';
 import { requireConsentToBeginAnew } from '../begin-anew.ts';
 import type { Cli } from '../cli.ts';
 import { approvalLine, clusterObject, describeCluster, signatureLine } from '../cluster-text.ts';

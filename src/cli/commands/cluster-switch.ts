@@ -1,5 +1,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { type EpochsView, loadClusterDefinition, serializeClusterDefinition } from '../../node/index.ts';
+import {
+  loadClusterDefinition,
+  serializeClusterDefinition,
+} from '../../node/membership/cluster/definition.ts';
+import type { EpochsView } from '../../node/reconfiguration/api.ts';
 import type { Cli } from '../cli.ts';
 import { requireDigest } from '../digest-check.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

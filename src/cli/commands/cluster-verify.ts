@@ -1,10 +1,7 @@
-import {
-  follows,
-  loadClusterDefinition,
-  requireSuccessor,
-  verifyApprovals,
-  verifySignatures,
-} from '../../node/index.ts';
+import { requireSuccessor, verifyApprovals } from '../../node/membership/cluster/approvals.ts';
+import { loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { verifySignatures } from '../../node/membership/cluster/signatures.ts';
+import { follows } from '../../proof/definition.ts';
 import type { Cli } from '../cli.ts';
 import { approvalLine, clusterObject, signatureLine } from '../cluster-text.ts';
 import { requireDigest } from '../digest-check.ts';

@@ -1,13 +1,10 @@
-import { fromHex } from '../../base/index.ts';
-import { pause } from '../../http/index.ts';
-import {
-  namesDigest,
-  noteVote,
-  plainDigest,
-  proposalNamed,
-  shortDigest,
-  unknownProposal,
-} from '../../node/index.ts';
+import { fromHex } from '../../base/bytes.ts';
+import { pause } from '../../http/pause.ts';
+import { noteVote } from '../../node/membership/cluster/approved.ts';
+import { namesDigest, plainDigest } from '../../node/membership/cluster/ballot.ts';
+import { shortDigest } from '../../node/membership/cluster/definition.ts';
+import { unknownProposal } from '../../node/reconfiguration/votes/explain.ts';
+import { proposalNamed } from '../../node/reconfiguration/votes/short-digests.ts';
 import { type BallotOptions, POLL_MS, Voter } from '../ballots.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

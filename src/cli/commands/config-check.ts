@@ -1,24 +1,21 @@
 import { constants } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { reasonOf } from '../../base/index.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { type ClusterDefinition, loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { requireMember, requireSignatures } from '../../node/membership/cluster/signatures.ts';
+import { openCoin } from '../../node/membership/coin/share.ts';
+import { type Identity, loadIdentity } from '../../node/membership/identity/identity.ts';
+import { parseAddress } from '../../node/platform/address.ts';
+import { checkDataDir } from '../../node/reconfiguration/epochs-on-disk.ts';
+import { refuseJoiningInMemory } from '../../node/reconfiguration/refusals.ts';
 import {
-  type ClusterDefinition,
   type Config,
-  checkDataDir,
-  type Identity,
   type LoadedConfig,
-  loadClusterDefinition,
   loadConfig,
-  loadIdentity,
-  openCoin,
-  parseAddress,
-  readToken,
-  refuseJoiningInMemory,
   requireIdentity,
-  requireMember,
-  requireSignatures,
-} from '../../node/index.ts';
+} from '../../node/server/config/load.ts';
+import { readToken } from '../../node/server/token.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, describeError } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,4 +1,5 @@
-import { loadConfig, SETTINGS } from '../../node/index.ts';
+import { loadConfig } from '../../node/server/config/load.ts';
+import { SETTINGS } from '../../node/server/config/settings.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 

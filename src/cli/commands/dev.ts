@@ -1,7 +1,7 @@
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { faultyMax, quorums } from '../../committee/index.ts';
+import { faultyMax, quorums } from '../../committee/quorum.ts';
 import { openBrowser } from '../browser.ts';
 import type { Cli } from '../cli.ts';
 import { type ClusterFolder, makeClusterFolder, openClusterFolder } from '../cluster-folder.ts';

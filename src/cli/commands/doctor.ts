@@ -1,23 +1,19 @@
+import type { NodeStatus, PeerView } from '../../node/client/api.ts';
+import { type ClusterDefinition, loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { openCoin } from '../../node/membership/coin/share.ts';
+import { loadIdentity } from '../../node/membership/identity/identity.ts';
+import { formatAddress } from '../../node/platform/address.ts';
+import { listenAddress } from '../../node/ports/links.ts';
+import type { EpochsView } from '../../node/reconfiguration/api.ts';
 import {
-  type ClusterDefinition,
-  type EpochsView,
-  formatAddress,
-  JOIN_HINT,
-  type LoadedConfig,
-  listenAddress,
-  loadClusterDefinition,
-  loadConfig,
-  loadIdentity,
-  type NodeStatus,
-  openCoin,
-  type PeerView,
   readEpochsOnDisk,
-  readToken,
-  refuseJoiningInMemory,
-  requireIdentity,
   type StartingMember,
   startingMember,
-} from '../../node/index.ts';
+} from '../../node/reconfiguration/epochs-on-disk.ts';
+import { JOIN_HINT } from '../../node/reconfiguration/joining-node.ts';
+import { refuseJoiningInMemory } from '../../node/reconfiguration/refusals.ts';
+import { type LoadedConfig, loadConfig, requireIdentity } from '../../node/server/config/load.ts';
+import { readToken } from '../../node/server/token.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';
 import { refuseRootIn } from '../data-owner.ts';

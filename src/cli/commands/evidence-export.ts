@@ -1,8 +1,8 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { reasonOf } from '../../base/index.ts';
-import type { Evidence } from '../../node/index.ts';
-import { parseCheckpoint } from '../../proof/index.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { Evidence } from '../../node/client/api.ts';
+import { parseCheckpoint } from '../../proof/checkpoint.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,13 +1,11 @@
-import { visible } from '../../base/index.ts';
-import {
-  type ClusterDefinition,
-  checkProof,
-  loadClusterDefinition,
-  nativeCrypto,
-  parseProof,
-  verifySignatures,
-} from '../../node/index.ts';
-import { judgeFork, ProofError, parseFork, policyOf } from '../../proof/index.ts';
+import { visible } from '../../base/visible.ts';
+import { type ClusterDefinition, loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { verifySignatures } from '../../node/membership/cluster/signatures.ts';
+import { checkProof, parseProof } from '../../node/membership/document.ts';
+import { nativeCrypto } from '../../node/membership/identity/signature.ts';
+import { policyOf } from '../../proof/epochs.ts';
+import { ProofError } from '../../proof/error.ts';
+import { judgeFork, parseFork } from '../../proof/fork.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom, readText } from '../files.ts';

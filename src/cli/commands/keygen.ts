@@ -1,7 +1,10 @@
 import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { reasonOf, toHex } from '../../base/index.ts';
-import { generateIdentity, makeCard, makeFolder, writeCard, writeIdentity } from '../../node/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { makeCard, writeCard } from '../../node/membership/identity/card.ts';
+import { generateIdentity, writeIdentity } from '../../node/membership/identity/identity.ts';
+import { makeFolder } from '../../node/platform/durable-file.ts';
 import { remarkOnReach, requireAddress } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';

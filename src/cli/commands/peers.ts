@@ -1,5 +1,5 @@
-import { violationsOf } from '../../api/index.ts';
-import type { PeerView } from '../../node/index.ts';
+import { violationsOf } from '../../api/health.ts';
+import type { PeerView } from '../../node/client/api.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { NodeClient } from '../http-client.ts';

@@ -1,13 +1,10 @@
 import { basename } from 'node:path';
-import { toHex } from '../../base/index.ts';
-import { nativeCrypto, shortDigest } from '../../node/index.ts';
-import {
-  type AuditReport,
-  auditWith,
-  firstDefinition,
-  ProofError,
-  parseCheckpoint,
-} from '../../proof/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { shortDigest } from '../../node/membership/cluster/definition.ts';
+import { nativeCrypto } from '../../node/membership/identity/signature.ts';
+import { type AuditReport, auditWith, firstDefinition } from '../../proof/audit.ts';
+import { parseCheckpoint } from '../../proof/checkpoint.ts';
+import { ProofError } from '../../proof/error.ts';
 import type { Cli } from '../cli.ts';
 import type { ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';

@@ -1,4 +1,4 @@
-import { visible } from '../../base/index.ts';
+import { visible } from '../../base/visible.ts';
 import type { Cli } from '../cli.ts';
 import type { ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';

@@ -20,8 +20,11 @@ export async function run(cli: Cli, _args: readonly string[], options: PolicyOpt
 
 async function policyIn(path: string): Promise<string> {
   // These are loaded late: asking a node needs neither, and starts much faster without them.
-  const { loadClusterDefinition, nativeCrypto } = await import('../../node/index.ts');
-  const { EpochChain, formatPolicy, newestEpoch } = await import('../../proof/index.ts');
+  const { loadClusterDefinition } = await import('../../node/membership/cluster/definition.ts');
+  const { nativeCrypto } = await import('../../node/membership/identity/signature.ts');
+  const { EpochChain } = await import('../../proof/epochs.ts');
+  const { formatPolicy } = await import('../../proof/policy.ts');
+  const { newestEpoch } = await import('../../proof/epochs.ts');
   const epochs = new EpochChain(nativeCrypto, await loadClusterDefinition(path));
   return formatPolicy(nativeCrypto, newestEpoch(epochs).policy);
 }

@@ -1,22 +1,15 @@
-import {
-  type ClosableLogger,
-  type ClusterDefinition,
-  type ClusterNode,
-  type Config,
-  type HttpServer,
-  hostMachine,
-  type LoadedConfig,
-  loadClusterDefinition,
-  loadConfig,
-  loadIdentity,
-  loadNodeService,
-  type NodeInternals,
-  type NodeService,
-  type PublicServer,
-  QuorumcastError,
-  readToken,
-  startNode,
-} from '../../node/index.ts';
+import type { ClosableLogger } from '../../node/client/log/logger.ts';
+import { type ClusterDefinition, loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { loadIdentity } from '../../node/membership/identity/identity.ts';
+import { QuorumcastError } from '../../node/platform/errors.ts';
+import type { ClusterNode, NodeInternals } from '../../node/reconfiguration/internals.ts';
+import { startNode } from '../../node/reconfiguration/start.ts';
+import { hostMachine } from '../../node/replicate/index.ts';
+import { type Config, type LoadedConfig, loadConfig } from '../../node/server/config/load.ts';
+import type { PublicServer } from '../../node/server/http/public/server.ts';
+import type { HttpServer } from '../../node/server/http/server.ts';
+import { loadNodeService, type NodeService } from '../../node/server/service.ts';
+import { readToken } from '../../node/server/token.ts';
 import { type JoinOptions, joinIfAsked } from '../admission.ts';
 import type { Cli } from '../cli.ts';
 import { quorumText } from '../cluster-text.ts';

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { loadNodeService } from '../../node/index.ts';
+import { loadNodeService } from '../../node/server/service.ts';
 import { openBrowser } from '../browser.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,5 +1,5 @@
-import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../codec/index.ts';
-import { VERSION } from '../../node/index.ts';
+import { VERSION } from '../../api/node.ts';
+import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../codec/frame.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 

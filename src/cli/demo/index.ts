@@ -1,11 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { SingleBar } from 'cli-progress';
-import { copyBytes } from '../../base/index.ts';
-import { decodeBatch } from '../../codec/index.ts';
-import { LIMITS_DEFAULT } from '../../committee/index.ts';
-import { FileStore, QuorumcastError } from '../../node/index.ts';
-import { ADVERSARIES } from '../../simulator/index.ts';
+import { copyBytes } from '../../base/bytes.ts';
+import { decodeBatch } from '../../codec/batch.ts';
+import { LIMITS_DEFAULT } from '../../committee/limits.ts';
+import { QuorumcastError } from '../../node/platform/errors.ts';
+import { FileStore } from '../../node/storage/file-store.ts';
+import { ADVERSARIES } from '../../simulator/adversary/index.ts';
 import type { Cli } from '../cli.ts';
 import { type ClusterFolder, makeClusterFolder } from '../cluster-folder.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,23 +1,21 @@
 // The process of one member in any of the demos. The demo that forked it controls it, and it ends with that demo.
 
-import { reasonOf } from '../../base/index.ts';
-import { PayloadHasher } from '../../crypto/index.ts';
-import type { Member, Participant } from '../../member/index.ts';
-import {
-  type Agreement,
-  type ClusterDefinition,
-  type ClusterNode,
-  coinToss,
-  loadClusterDefinition,
-  nativeSha256,
-  QuorumcastError,
-  Refusal,
-  type ReplicatedKeys,
-  replicate,
-  type StateView,
-  startNode,
-} from '../../node/index.ts';
-import { ADVERSARIES, type AdversaryName, AGREEMENT_LIARS } from '../../simulator/index.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { PayloadHasher } from '../../crypto/digest.ts';
+import type { Member, Participant } from '../../member/member.ts';
+import type { Agreement } from '../../node/client/api.ts';
+import { type ClusterDefinition, loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { QuorumcastError } from '../../node/platform/errors.ts';
+import { nativeSha256 } from '../../node/platform/sha256.ts';
+import { coinToss } from '../../node/ports/platform.ts';
+import type { ClusterNode } from '../../node/reconfiguration/internals.ts';
+import { startNode } from '../../node/reconfiguration/start.ts';
+import { replicate } from '../../node/replicate/index.ts';
+import { Refusal } from '../../replica/machine/refusal.ts';
+import type { StateView } from '../../replica/machine/rules.ts';
+import type { ReplicatedKeys } from '../../replica/types.ts';
+import { AGREEMENT_LIARS } from '../../simulator/adversary/agreement-liars.ts';
+import { ADVERSARIES, type AdversaryName } from '../../simulator/adversary/index.ts';
 import { AgreementStory, type PhaseStory } from './agree/index.ts';
 import { asDelivered, type Books, firstReceipt, ledgerAt, type PaymentReceipt } from './ledger/books.ts';
 import type { Accounts, Payment } from './ledger/rules.ts';

@@ -1,8 +1,8 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { QuorumcastError } from '../../node/index.ts';
-import type { AdversaryName } from '../../simulator/index.ts';
+import { QuorumcastError } from '../../node/platform/errors.ts';
+import type { AdversaryName } from '../../simulator/adversary/index.ts';
 import { track } from '../children.ts';
 import type { ClusterFolder } from '../cluster-folder.ts';
 import type { MemberMethods } from './member-process.ts';

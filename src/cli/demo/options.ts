@@ -1,5 +1,5 @@
-import { faultyMax } from '../../committee/index.ts';
-import { ADVERSARIES, type AdversaryName } from '../../simulator/index.ts';
+import { faultyMax } from '../../committee/quorum.ts';
+import { ADVERSARIES, type AdversaryName } from '../../simulator/adversary/index.ts';
 import { usage } from '../command-error.ts';
 
 /** The options of `quorumcast demo`, as on the command line. */

@@ -1,5 +1,6 @@
-import type { QuorumcastErrorCode } from '../../node/index.ts';
-import type { AdversaryName, AgreementLiarName } from '../../simulator/index.ts';
+import type { QuorumcastErrorCode } from '../../node/platform/errors.ts';
+import type { AgreementLiarName } from '../../simulator/adversary/agreement-liars.ts';
+import type { AdversaryName } from '../../simulator/adversary/index.ts';
 
 /** The configuration of a member's process. */
 export interface MemberSetup {

@@ -1,11 +1,9 @@
-import {
-  type ClusterDefinition,
-  type Config,
-  type EpochsOnDisk,
-  type EpochsView,
-  JOIN_HINT,
-  type NodeStatus,
-} from '../../node/index.ts';
+import type { NodeStatus } from '../../node/client/api.ts';
+import type { ClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import type { EpochsView } from '../../node/reconfiguration/api.ts';
+import type { EpochsOnDisk } from '../../node/reconfiguration/epochs-on-disk.ts';
+import { JOIN_HINT } from '../../node/reconfiguration/joining-node.ts';
+import type { Config } from '../../node/server/config/load.ts';
 import { formatBytes } from '../terminal.ts';
 import { type DoctorFinding, fail, ok, warn } from './finding.ts';
 

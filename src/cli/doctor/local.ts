@@ -1,25 +1,21 @@
 import { constants } from 'node:fs';
 import { access, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { QuorumcastError, reasonOf } from '../../base/index.ts';
-import {
-  type ClusterDefinition,
-  type Config,
-  checkLogs,
-  checkState,
-  diskBoundOf,
-  indexBoundBytes,
-  keepsAll,
-  memoryBoundBytes,
-  NODE_LIMITS_DEFAULT,
-  parseAddress,
-  retentionOf,
-  storedMachines,
-  syncData,
-  verifySignatures,
-} from '../../node/index.ts';
-import { storedEntryBytes } from '../../record/index.ts';
-import { outcomesOf } from '../../replica/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { memoryBoundBytes } from '../../engine/memory-bound.ts';
+import { NODE_LIMITS_DEFAULT } from '../../node/client/options.ts';
+import { indexBoundBytes, keepsAll, retentionOf } from '../../node/client/store-notices.ts';
+import type { ClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { verifySignatures } from '../../node/membership/cluster/signatures.ts';
+import { parseAddress } from '../../node/platform/address.ts';
+import { syncData } from '../../node/platform/durable-file.ts';
+import { diskBoundOf } from '../../node/ports/storage.ts';
+import { checkLogs } from '../../node/reconfiguration/epochs-on-disk.ts';
+import type { Config } from '../../node/server/config/load.ts';
+import { checkState, storedMachines } from '../../node/state/check.ts';
+import { storedEntryBytes } from '../../record/recorder.ts';
+import { outcomesOf } from '../../replica/saved.ts';
 import { signatureLine } from '../cluster-text.ts';
 import { exists } from '../files.ts';
 import { listenError } from '../ports.ts';

@@ -1,6 +1,6 @@
-import { CLOCK_HINT } from '../../api/index.ts';
-import { visible } from '../../base/index.ts';
-import type { MachineStatus } from '../../node/index.ts';
+import { CLOCK_HINT } from '../../api/machines.ts';
+import { visible } from '../../base/visible.ts';
+import type { MachineStatus } from '../../node/client/api.ts';
 import { machineText } from '../machine-text.ts';
 import { type DoctorFinding, fail, ok, warn } from './finding.ts';
 

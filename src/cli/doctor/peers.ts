@@ -1,12 +1,9 @@
-import { describeSlowLink, violationsOf } from '../../api/index.ts';
-import {
-  type ClusterMember,
-  type PeerProbe,
-  type PeerView,
-  probePeer,
-  requireMember,
-  type StartingMember,
-} from '../../node/index.ts';
+import { describeSlowLink, violationsOf } from '../../api/health.ts';
+import type { PeerView } from '../../node/client/api.ts';
+import type { ClusterMember } from '../../node/membership/cluster/definition.ts';
+import { requireMember } from '../../node/membership/cluster/signatures.ts';
+import type { StartingMember } from '../../node/reconfiguration/epochs-on-disk.ts';
+import { type PeerProbe, probePeer } from '../../node/transport/probe.ts';
 import { formatDuration } from '../terminal.ts';
 import { type DoctorFinding, fail, ok, warn } from './finding.ts';
 

@@ -1,7 +1,9 @@
 // The file of `record audit --state`.
-import { toHex } from '../../base/index.ts';
-import { nativeSha256 } from '../../node/index.ts';
-import { type AuditMemory, PROOF_BYTES_MAX, ProofError, parseObject } from '../../proof/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { nativeSha256 } from '../../node/platform/sha256.ts';
+import type { AuditMemory } from '../../proof/audit.ts';
+import { ProofError } from '../../proof/error.ts';
+import { PROOF_BYTES_MAX, parseObject } from '../../proof/lines.ts';
 import { CommandError } from '../command-error.ts';
 import { exists, replaceFile } from '../files.ts';
 import { readInput } from './sources.ts';

@@ -1,45 +1,43 @@
 // An export is an audit that keeps what it has verified.
-import { concatBytes } from '../../base/index.ts';
-import { nativeCrypto } from '../../node/index.ts';
+import { concatBytes } from '../../base/bytes.ts';
+import { nativeCrypto } from '../../node/membership/identity/signature.ts';
 import {
   type AuditMemory,
-  CHECKPOINT_PATH,
   type CheckedBundle,
-  CONTENTS_PATH,
   checkedBundles,
-  checkedLinks,
-  encodeBundle,
-  encodePayloads,
-  epochPath,
-  type FetchPath,
   fetchEpochs,
   firstDefinition,
-  formatCheckpoint,
-  formatContents,
-  formatPolicy,
-  type Link,
-  longPayloadPath,
-  missing,
-  newestEpoch,
   type OpenRecord,
   openRecord,
   ownDefinition,
-  ProofError,
-  type ProofReason,
-  parseCheckpoint,
+  requireInForce,
+} from '../../proof/audit.ts';
+import { formatCheckpoint, parseCheckpoint } from '../../proof/checkpoint.ts';
+import { newestEpoch, type VerifiedEpochs, verifyInEpochs } from '../../proof/epochs.ts';
+import { ProofError, type ProofReason } from '../../proof/error.ts';
+import {
+  CHECKPOINT_PATH,
+  CONTENTS_PATH,
+  encodePayloads,
+  epochPath,
+  formatContents,
+  longPayloadPath,
   parseContents,
   parsePayloadsPath,
-  parseTilePath,
   payloadsPath,
-  requireInForce,
+} from '../../proof/layout.ts';
+import { checkedLinks, type Link } from '../../proof/links.ts';
+import { formatPolicy } from '../../proof/policy.ts';
+import { type FetchPath, missing } from '../../proof/reader.ts';
+import {
+  encodeBundle,
+  parseTilePath,
   TILE_WIDTH,
   type Tile,
   tileLevels,
   tilePath,
   tilesAdded,
-  type VerifiedEpochs,
-  verifyInEpochs,
-} from '../../proof/index.ts';
+} from '../../proof/tile.ts';
 import type { ExportFolder } from './folder.ts';
 import type { ShowProgress } from './passes.ts';
 

@@ -1,17 +1,15 @@
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { bytesEqual, reasonOf } from '../../base/index.ts';
-import { folderSource, hasLink, makeFolder, nativeSha256, syncFolder } from '../../node/index.ts';
-import {
-  type BundledPayload,
-  type CheckedBundle,
-  CONTENTS_PATH,
-  decodePayloads,
-  type FetchPath,
-  ProofError,
-  payloadsPath,
-  TILE_WIDTH,
-} from '../../proof/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { folderSource, hasLink } from '../../node/backup/folder-source.ts';
+import { makeFolder, syncFolder } from '../../node/platform/durable-file.ts';
+import { nativeSha256 } from '../../node/platform/sha256.ts';
+import type { CheckedBundle } from '../../proof/audit.ts';
+import { ProofError } from '../../proof/error.ts';
+import { type BundledPayload, CONTENTS_PATH, decodePayloads, payloadsPath } from '../../proof/layout.ts';
+import type { FetchPath } from '../../proof/reader.ts';
+import { TILE_WIDTH } from '../../proof/tile.ts';
 import { CommandError } from '../command-error.ts';
 import { replaceFile } from '../files.ts';
 

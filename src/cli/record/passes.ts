@@ -1,7 +1,9 @@
-import { toHex } from '../../base/index.ts';
-import { pause } from '../../http/index.ts';
-import { nativeSha256 } from '../../node/index.ts';
-import { ForkError, ProofError, type Signer } from '../../proof/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { pause } from '../../http/pause.ts';
+import { nativeSha256 } from '../../node/platform/sha256.ts';
+import type { Signer } from '../../proof/checkpoint.ts';
+import { ProofError } from '../../proof/error.ts';
+import { ForkError } from '../../proof/fork.ts';
 import type { Cli } from '../cli.ts';
 import { describeError } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,7 +1,9 @@
 import { createReadStream } from 'node:fs';
-import { reasonOf } from '../../base/index.ts';
-import { folderSource } from '../../node/index.ts';
-import { type FetchPath, fileBytesMax, ProofError } from '../../proof/index.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { folderSource } from '../../node/backup/folder-source.ts';
+import { ProofError } from '../../proof/error.ts';
+import { fileBytesMax } from '../../proof/layout.ts';
+import type { FetchPath } from '../../proof/reader.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';
 import { pathFrom } from '../files.ts';

@@ -1,7 +1,11 @@
 // What the commands share that check a proof without a node.
-import { toHex } from '../../base/index.ts';
-import { loadClusterDefinition, serializeClusterDefinition } from '../../node/index.ts';
-import { breakText, type ChainBreak, ProofError } from '../../proof/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import {
+  loadClusterDefinition,
+  serializeClusterDefinition,
+} from '../../node/membership/cluster/definition.ts';
+import { ProofError } from '../../proof/error.ts';
+import { breakText, type ChainBreak } from '../../proof/recovery.ts';
 import type { Cli } from '../cli.ts';
 import { usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,33 +1,25 @@
 // What `verify`, `record verify` and `state verify` do.
 import { stat } from 'node:fs/promises';
-import { bytesEqual } from '../../base/index.ts';
-import {
-  certifiedOutcome,
-  MANIFEST_PATH,
-  nativeCrypto,
-  openBackup,
-  parseClusterDefinition,
-} from '../../node/index.ts';
-import {
-  allEpochs,
-  EpochChain,
-  epochPath,
-  type FetchPath,
-  newestEpoch,
-  PAYLOAD_BYTES_MAX,
-  PROOF_BYTES_MAX,
-  ProofError,
-  parseReceipt,
-  requireInRecord,
-  type VerifiedEpochs,
-} from '../../proof/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { openBackup } from '../../node/backup/backup.ts';
+import { certifiedOutcome } from '../../node/backup/contents.ts';
+import { MANIFEST_PATH } from '../../node/backup/layout.ts';
+import { parseClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { nativeCrypto } from '../../node/membership/identity/signature.ts';
+import { allEpochs, requireInRecord } from '../../proof/audit-receipt.ts';
+import { EpochChain, newestEpoch, type VerifiedEpochs } from '../../proof/epochs.ts';
+import { ProofError } from '../../proof/error.ts';
+import { epochPath, PAYLOAD_BYTES_MAX } from '../../proof/layout.ts';
+import { PROOF_BYTES_MAX } from '../../proof/lines.ts';
+import type { FetchPath } from '../../proof/reader.ts';
+import { parseReceipt } from '../../proof/receipt.ts';
 import {
   PROOF_FILE_BYTES_MAX,
   type ProofFile,
   parseProofFile,
   type VerifiedFile,
   verifyProofFile,
-} from '../../state/index.ts';
+} from '../../state/proof-file.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

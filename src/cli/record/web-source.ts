@@ -1,13 +1,12 @@
 // Reads a record over HTTP, from a member or from any host of static files.
-import { bytesEqual, reasonOf, visible } from '../../base/index.ts';
-import { Endpoint, HttpError, pause } from '../../http/index.ts';
-import {
-  CONTENTS_PATH,
-  type FetchPath,
-  fileBytesMax,
-  ProofError,
-  parseLongPayloadPath,
-} from '../../proof/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { visible } from '../../base/visible.ts';
+import { Endpoint, HttpError } from '../../http/endpoint.ts';
+import { pause } from '../../http/pause.ts';
+import { ProofError } from '../../proof/error.ts';
+import { CONTENTS_PATH, fileBytesMax, parseLongPayloadPath } from '../../proof/layout.ts';
+import type { FetchPath } from '../../proof/reader.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { interrupted } from '../http-client.ts';
 

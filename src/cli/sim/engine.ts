@@ -1,13 +1,11 @@
-import { nativeSha256 } from '../../node/index.ts';
-import type {
-  CampaignName,
-  PropertyName,
-  RunOptions,
-  RunResult,
-  Scenario,
-  Shrunk,
-} from '../../simulator/index.ts';
-import { nodesScenario } from '../../virtual/index.ts';
+import { nativeSha256 } from '../../node/platform/sha256.ts';
+import type { CampaignName } from '../../simulator/campaign/campaign.ts';
+import type { PropertyName } from '../../simulator/checker/checker.ts';
+import type { Shrunk } from '../../simulator/shrink/shrink.ts';
+import type { RunResult } from '../../simulator/world/run.ts';
+import type { RunOptions } from '../../simulator/world/run-members.ts';
+import type { Scenario } from '../../simulator/world/scenario.ts';
+import { nodesScenario } from '../../virtual/scenario.ts';
 import type { SimulatorModule } from './mutant.ts';
 
 /** Which runs, and of what. Plain data: workers get it. */
@@ -37,13 +35,15 @@ export async function importEngine(url: string, nodes: boolean | undefined): Pro
       shrink: async (scenario) => simulator.shrink(scenario, nativeSha256),
     };
   }
-  const virtual: typeof import('../../virtual/index.ts') = await import(
-    new URL('../virtual/index.js', url).href
+  const beside = (path: string): string => new URL(path, url).href;
+  const { runNodes }: typeof import('../../virtual/run.ts') = await import(beside('../virtual/run.js'));
+  const { shrinkNodes }: typeof import('../../virtual/shrink.ts') = await import(
+    beside('../virtual/shrink.js')
   );
   return {
     simulator,
-    run: (scenario, more) => virtual.runNodes({ scenario, ...more }),
-    shrink: (scenario) => virtual.shrinkNodes(scenario),
+    run: (scenario, more) => runNodes({ scenario, ...more }),
+    shrink: (scenario) => shrinkNodes(scenario),
   };
 }
 

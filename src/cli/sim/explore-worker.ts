@@ -1,5 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import type { Explored, ExploreOptions, ExploreProgress } from '../../simulator/index.ts';
+import type { Explored, ExploreOptions, ExploreProgress } from '../../simulator/explorer/explore.ts';
 import type { SimulatorModule } from './mutant.ts';
 
 /** The task of a worker. */

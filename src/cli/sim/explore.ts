@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import type { Explored, ExploreOptions, ExploreProgress } from '../../simulator/index.ts';
+import type { Explored, ExploreOptions, ExploreProgress } from '../../simulator/explorer/explore.ts';
 import { usage } from '../command-error.ts';
 import type { ExploreAnswer, ExploreWorkerData } from './explore-worker.ts';
 

@@ -3,7 +3,8 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { MUTANTS, type Mutant } from '../../simulator/index.ts';
+import { MUTANTS } from '../../simulator/mutants/index.ts';
+import type { Mutant } from '../../simulator/mutants/mutant.ts';
 import { usage } from '../command-error.ts';
 
 /** The simulator as a module: the normal one, or a mutant. */

@@ -1,21 +1,20 @@
-import { reasonOf, toHex } from '../../base/index.ts';
-import type { MemberMessage } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import { PayloadHasher } from '../../crypto/index.ts';
-import { type Member, type MemberEffect, type Participant, senderBytesMax } from '../../member/index.ts';
-import { type ClusterDefinition, type NodeInternals, nativeSha256 } from '../../node/index.ts';
-import type { OrderCut } from '../../order/index.ts';
-import {
-  durableEvent,
-  HighWaterMarks,
-  isDurable,
-  labelOf,
-  MessageIds,
-  type NodeHeader,
-  orderEvent,
-  TRACE_VERSION,
-  type TraceEvent,
-} from '../../simulator/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { MemberMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { PayloadHasher } from '../../crypto/digest.ts';
+import { senderBytesMax } from '../../member/coding.ts';
+import type { MemberEffect } from '../../member/effect.ts';
+import type { Member, Participant } from '../../member/member.ts';
+import type { ClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { nativeSha256 } from '../../node/platform/sha256.ts';
+import type { NodeInternals } from '../../node/reconfiguration/internals.ts';
+import type { OrderCut } from '../../order/total-order.ts';
+import { isDurable } from '../../simulator/disk.ts';
+import { TRACE_VERSION, type TraceEvent } from '../../simulator/event.ts';
+import type { NodeHeader } from '../../simulator/trace/parse.ts';
+import { HighWaterMarks, MessageIds } from '../../simulator/world/base-world.ts';
+import { durableEvent, labelOf, orderEvent } from '../../simulator/world/frames.ts';
 import { TraceWriter } from './trace-writer.ts';
 
 /** The part of a cluster that a recorder uses. */

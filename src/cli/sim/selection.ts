@@ -1,19 +1,16 @@
-import { faultyMax } from '../../committee/index.ts';
+import { faultyMax } from '../../committee/quorum.ts';
+import { CAMPAIGNS, type CampaignName } from '../../simulator/campaign/campaign.ts';
+import { PRESETS, type Preset } from '../../simulator/campaign/preset.ts';
+import type { RunDecision } from '../../simulator/event.ts';
+import { STRATEGIES } from '../../simulator/strategies/index.ts';
+import { type SimulatedHeader, simulatedHeader } from '../../simulator/trace/parse.ts';
 import {
-  CAMPAIGNS,
-  type CampaignName,
   type Chaos,
-  PRESETS,
-  type Preset,
-  type RunDecision,
   SCHEDULES,
   type Scenario,
   type ScheduleName,
-  type SimulatedHeader,
-  STRATEGIES,
   scenario,
-  simulatedHeader,
-} from '../../simulator/index.ts';
+} from '../../simulator/world/scenario.ts';
 import { usage } from '../command-error.ts';
 import { type Drawing, type Engine, importEngine } from './engine.ts';
 import { copyMutant, requireMutant, type SimulatorModule } from './mutant.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { deflateRawSync } from 'node:zlib';
-import type { Trace } from '../../simulator/index.ts';
+import type { Trace } from '../../simulator/trace/check.ts';
 import { traceText } from './trace-file.ts';
 
 /** The studio works without a server. This file may run from source. */

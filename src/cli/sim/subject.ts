@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import type { TrialSubject } from '../../simulator/index.ts';
+import type { TrialSubject } from '../../simulator/trial/trial.ts';
 import { usage } from '../command-error.ts';
 import { pathFrom } from '../files.ts';
 

@@ -1,13 +1,10 @@
 import { createHash } from 'node:crypto';
 import { closeSync, openSync, readSync } from 'node:fs';
-import { reasonOf, startOfText } from '../../base/index.ts';
-import {
-  parseTraceEvent,
-  parseTraceHeader,
-  type Trace,
-  type TraceEvent,
-  type TraceHeader,
-} from '../../simulator/index.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { startOfText } from '../../base/text.ts';
+import type { TraceEvent } from '../../simulator/event.ts';
+import type { Trace } from '../../simulator/trace/check.ts';
+import { parseTraceEvent, parseTraceHeader, type TraceHeader } from '../../simulator/trace/parse.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';
 import { pathFrom } from '../files.ts';

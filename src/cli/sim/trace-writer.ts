@@ -1,6 +1,7 @@
 import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeSync } from 'node:fs';
-import { reasonOf, toHex } from '../../base/index.ts';
-import { type NodeHeader, parseTraceHeader, type TraceHeader } from '../../simulator/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { type NodeHeader, parseTraceHeader, type TraceHeader } from '../../simulator/trace/parse.ts';
 import { CommandError } from '../command-error.ts';
 
 /** Longest first line, bytes. A header has about two hundred. */

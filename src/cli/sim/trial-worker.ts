@@ -1,5 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import { drawTrial, runTrial, type TrialScenario } from '../../simulator/index.ts';
+import { drawTrial, runTrial, type TrialScenario } from '../../simulator/trial/trial.ts';
 import { type AnySubject, loadSubject } from './subject.ts';
 import type { Failure, Seeds } from './worker.ts';
 

@@ -1,12 +1,8 @@
-import { faultyMax } from '../../committee/index.ts';
-import {
-  drawTrial,
-  runTrial,
-  SCHEDULES,
-  shrinkTrial,
-  TRIAL_LIARS,
-  type TrialScenario,
-} from '../../simulator/index.ts';
+import { faultyMax } from '../../committee/quorum.ts';
+import { TRIAL_LIARS } from '../../simulator/trial/liars.ts';
+import { shrinkTrial } from '../../simulator/trial/shrink-trial.ts';
+import { drawTrial, runTrial, type TrialScenario } from '../../simulator/trial/trial.ts';
+import { SCHEDULES } from '../../simulator/world/scenario.ts';
 import type { Cli } from '../cli.ts';
 import { usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

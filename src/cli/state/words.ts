@@ -1,5 +1,6 @@
 // Keys, arguments and values on the command line.
-import { JsonError, parseExactJson, visible } from '../../base/index.ts';
+import { JsonError, parseExactJson } from '../../base/json.ts';
+import { visible } from '../../base/visible.ts';
 import { usage } from '../command-error.ts';
 
 /** No machine takes more. The node applies the limit of the one that is meant. */

@@ -1,4 +1,4 @@
-import { assert } from '../../base/index.ts';
+import { assert } from '../../base/assert.ts';
 import { type Matrix, parityRows, recoveryRows } from './matrix.ts';
 import { type GaloisProduct, portableProduct } from './portable.ts';
 

@@ -1,7 +1,10 @@
-import { batchBytesMax, type CodedMessage } from '../../codec/index.ts';
-import type { Committee, Limits, NodeId } from '../../committee/index.ts';
-import type { Member, MemberEffect } from '../../member/index.ts';
-import type { Store } from '../../store/index.ts';
+import { batchBytesMax } from '../../codec/batch.ts';
+import type { CodedMessage } from '../../codec/message.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import type { Limits } from '../../committee/limits.ts';
+import type { MemberEffect } from '../../member/effect.ts';
+import type { Member } from '../../member/member.ts';
+import type { Store } from '../../store/store.ts';
 import { type BacklogLimits, backlogLimits } from './limits.ts';
 import { StreamBytes } from './stream-bytes.ts';
 

@@ -1,7 +1,7 @@
-import { bytesEqual } from '../../base/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Store, StoreMemory } from '../../store/index.ts';
-import type { SinceEnd } from '../../stream/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Store, StoreMemory } from '../../store/store.ts';
+import type { SinceEnd } from '../../stream/final-allowance.ts';
 
 /**
  * The payload bytes that a delivered instance takes in the log; undefined for any other. A faulty sender can make that far more

@@ -1,4 +1,5 @@
-import type { Committee, Limits } from '../../committee/index.ts';
+import type { Committee } from '../../committee/committee.ts';
+import type { Limits } from '../../committee/limits.ts';
 import { type BacklogLimits, backlogLimits, SPARE_INSTANCES } from './limits.ts';
 import { StreamBytes } from './stream-bytes.ts';
 

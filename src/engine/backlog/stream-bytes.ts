@@ -1,5 +1,6 @@
-import type { NodeId } from '../../committee/index.ts';
-import { Column, type Store } from '../../store/index.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { Column } from '../../store/payload-table.ts';
+import type { Store } from '../../store/store.ts';
 import { loggedBytes } from './logged-bytes.ts';
 
 /** Sums the bytes of a stream's instances, and forgets those that have left its backlog. */

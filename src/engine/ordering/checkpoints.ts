@@ -1,8 +1,11 @@
-import { decodeUtf8, encodeUtf8, toHex } from '../../base/index.ts';
-import { FRAME_KIND, textFrame } from '../../codec/index.ts';
-import type { Committee, Limits, NodeId } from '../../committee/index.ts';
-import type { Sha256 } from '../../crypto/index.ts';
-import type { OrderCheckpoint, OrderVersion } from '../../order/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
+import { FRAME_KIND } from '../../codec/frame.ts';
+import { textFrame } from '../../codec/message-codec.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import type { Limits } from '../../committee/limits.ts';
+import type { Sha256 } from '../../crypto/digest.ts';
+import type { OrderCheckpoint, OrderVersion } from '../../order/total-order.ts';
 
 /** The order right after a cut, and how many messages are ordered by then. Every correct member has the same. */
 export interface OrderedCheckpoint {

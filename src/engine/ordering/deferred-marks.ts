@@ -1,5 +1,5 @@
-import { copyBytes } from '../../base/index.ts';
-import type { NodeId } from '../../committee/index.ts';
+import { copyBytes } from '../../base/bytes.ts';
+import type { NodeId } from '../../committee/committee.ts';
 
 /** The INITIAL of a mark. */
 export interface DeferredMark {

@@ -1,6 +1,6 @@
-import type { InstanceRef, InstanceView, OrderView, OrderWait } from '../../api/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { TotalOrder } from '../../order/index.ts';
+import type { InstanceRef, InstanceView, OrderView, OrderWait } from '../../api/node.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { TotalOrder } from '../../order/total-order.ts';
 import type { OrderedCluster } from './checkpoints.ts';
 import type { OrderedStore } from './ordered-store.ts';
 import type { Orderer } from './orderer.ts';

@@ -1,5 +1,5 @@
-import type { Committee, NodeId } from '../../committee/index.ts';
-import type { OrderCut } from '../../order/index.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import type { OrderCut } from '../../order/total-order.ts';
 import type { OrderedCheckpoint } from './checkpoints.ts';
 import type { OrderedInstance } from './order-log.ts';
 

@@ -1,5 +1,5 @@
-import type { OrderCheckpoint } from '../../order/index.ts';
-import { Column } from '../../store/index.ts';
+import type { OrderCheckpoint } from '../../order/total-order.ts';
+import { Column } from '../../store/payload-table.ts';
 
 /** An instance that is ordered: the local delivery number of its first message, and how many it has. */
 export interface OrderedInstance {

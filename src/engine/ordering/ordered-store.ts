@@ -1,13 +1,8 @@
-import {
-  type CallerRecord,
-  type DeliveryLog,
-  ORDERED_PREFIX,
-  type StoredDelivery,
-  whyNotKept,
-} from '../../api/index.ts';
-import { QuorumcastError } from '../../base/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Store } from '../../store/index.ts';
+import { ORDERED_PREFIX, whyNotKept } from '../../api/deliveries.ts';
+import type { CallerRecord, DeliveryLog, StoredDelivery } from '../../api/log.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Store } from '../../store/store.ts';
 import type { OrderedPlace, OrderLog } from './order-log.ts';
 
 const PAGE_BYTES_MAX = 16_777_216;

@@ -1,5 +1,5 @@
-import type { NodeId } from '../../committee/index.ts';
-import type { TotalOrder } from '../../order/index.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { TotalOrder } from '../../order/total-order.ts';
 
 const TICK_MS = 50;
 /** Versions 1 and 2 wait this long for a connected leader. Version 3 does until it has timed a mark. */

@@ -1,7 +1,9 @@
-import { decodeUtf8, encodeUtf8, toHex } from '../../base/index.ts';
-import { FRAME_KIND, textFrame } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Sha256 } from '../../crypto/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
+import { FRAME_KIND } from '../../codec/frame.ts';
+import { textFrame } from '../../codec/message-codec.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Sha256 } from '../../crypto/digest.ts';
 import type { OrderedCluster } from './checkpoints.ts';
 
 const FORMAT_VERSION = 1;

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../committee/index.ts';
+import type { NodeId } from '../../committee/committee.ts';
 import type { OrderedCheckpoint } from './checkpoints.ts';
 
 /** How far this member is. */

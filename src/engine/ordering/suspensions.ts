@@ -1,5 +1,5 @@
-import type { OrderView } from '../../api/index.ts';
-import type { OrderCheckpoint } from '../../order/index.ts';
+import type { OrderView } from '../../api/node.ts';
+import type { OrderCheckpoint } from '../../order/total-order.ts';
 import type { OrderedCluster } from './checkpoints.ts';
 
 /** Counts how often each member was suspended as a leader since this member began the epoch or restarted. */

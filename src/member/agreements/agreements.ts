@@ -1,12 +1,15 @@
-import { type Bit, bytesEqual, encodeUtf8, UsageError } from '../../base/index.ts';
+import type { Bit } from '../../base/bit.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
 import {
   AGREEMENT_FORMS,
   type AgreementForm,
   TOPIC_BYTES_MAX,
   type TopicMessage,
-} from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import { type FaultCode, NOTHING } from '../../protocol/index.ts';
+} from '../../codec/agreement-frame.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { type FaultCode, NOTHING } from '../../protocol/protocol.ts';
 import { canRun, decideMessage, type FormOptions } from './forms.ts';
 import type { TopicState } from './machine.ts';
 import { SYNC, Topic } from './topic.ts';

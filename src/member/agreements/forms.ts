@@ -1,40 +1,35 @@
+import { type Bracha87WireMessage, decodeBracha87, encodeBracha87 } from '../../agreement/bracha87/codec.ts';
+import { Bracha87, type Bracha87View, shortSteps } from '../../agreement/bracha87/consensus.ts';
 import {
   BinaryAgreement,
-  Bracha87,
-  type Bracha87View,
-  type Bracha87WireMessage,
-  decodeBracha87,
-  encodeBracha87,
   type BinaryAgreementView as MmrView,
-  shortSteps,
-} from '../../agreement/index.ts';
-import { assert, type Bit, concatBytes, encodeUtf8, UsageError } from '../../base/index.ts';
+} from '../../agreement/mmr/binary-agreement.ts';
+import { assert } from '../../base/assert.ts';
+import type { Bit } from '../../base/bit.ts';
+import { concatBytes } from '../../base/bytes.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { type AgreementForm, agreementFormNumber, VALUE_BYTES_MAX } from '../../codec/agreement-frame.ts';
+import { type AgreementMessage, decodeAgreement, encodeAgreement } from '../../codec/agreement-message.ts';
+import type { Decoded } from '../../codec/byte-reader.ts';
+import type { InstanceMessage } from '../../codec/message.ts';
+import type { Coin, CoinScope } from '../../coin/coin.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import { asDigest, type Digest, type Sha256 } from '../../crypto/digest.ts';
 import {
-  type AgreementForm,
-  type AgreementMessage,
-  agreementFormNumber,
-  type Decoded,
-  decodeAgreement,
-  encodeAgreement,
-  type InstanceMessage,
-  VALUE_BYTES_MAX,
-} from '../../codec/index.ts';
-import type { Coin, CoinScope } from '../../coin/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
-import { asDigest, type Digest, type Sha256 } from '../../crypto/index.ts';
-import {
-  type AgreementCodec,
   brachaSubset,
-  decodeValueMessage,
-  encodeValueMessage,
   type InspectableSubset,
   localSubset,
   type ProposalOptions,
-  ValueAgreement,
-  type ValueDecision,
-  type ValueMessage,
+} from '../../subset/children.ts';
+import {
+  type AgreementCodec,
+  decodeValueMessage,
+  encodeValueMessage,
   valueAboutBytes,
-} from '../../subset/index.ts';
+} from '../../subset/codec.ts';
+import type { ValueMessage } from '../../subset/common-subset.ts';
+import { ValueAgreement, type ValueDecision } from '../../subset/value-agreement.ts';
 import type { TopicDecision, TopicValue } from './agreements.ts';
 import { type TopicMachine, WrappedMachine } from './machine.ts';
 

@@ -1,7 +1,8 @@
-import type { Bracha87View, BinaryAgreementView as MmrView } from '../../agreement/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import { type Effects, lift, type Protocol } from '../../protocol/index.ts';
-import type { ValueAgreementView } from '../../subset/index.ts';
+import type { Bracha87View } from '../../agreement/bracha87/consensus.ts';
+import type { BinaryAgreementView as MmrView } from '../../agreement/mmr/binary-agreement.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { type Effects, lift, type Protocol } from '../../protocol/protocol.ts';
+import type { ValueAgreementView } from '../../subset/value-agreement.ts';
 import type { TopicDecision, TopicValue } from './agreements.ts';
 
 /** The state of one agreement, as its state machine reports it. */

@@ -1,6 +1,6 @@
-import type { AgreementForm } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import { type Effects, NOTHING } from '../../protocol/index.ts';
+import type { AgreementForm } from '../../codec/agreement-frame.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { type Effects, NOTHING } from '../../protocol/protocol.ts';
 import type { AgreementEffect, TopicDecision, TopicValue } from './agreements.ts';
 import { createTopicMachine, type FormOptions } from './forms.ts';
 import type { TopicMachine, TopicState } from './machine.ts';

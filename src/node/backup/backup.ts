@@ -1,38 +1,30 @@
-import { bytesEqual, encodeUtf8, fromBase64, fromHex, toHex } from '../../base/index.ts';
+import { fromBase64 } from '../../base/base64.ts';
+import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { firstDefinition, type OpenRecord, openRecord } from '../../proof/audit.ts';
+import type { SignedCheckpoint, Signer } from '../../proof/checkpoint.ts';
+import { type SignedDefinition, whyNotNext } from '../../proof/definition.ts';
+import { parseDefinition, type VerifiedEpochs } from '../../proof/epochs.ts';
+import { ProofError } from '../../proof/error.ts';
+import { parseHandover } from '../../proof/handover.ts';
 import {
   CHECKPOINT_PATH,
   CONTENTS_PATH,
-  checkedLinks,
-  edgeSubtrees,
-  encodeSealEntry,
   epochPath,
-  type FetchPath,
-  firstDefinition,
   formatContents,
-  inclusionPlan,
-  type Link,
-  type OpenRecord,
-  openRecord,
-  ProofError,
   parseContents,
-  parseDefinition,
-  parseHandover,
-  parseReceipt,
-  RecordReader,
-  type SignedCheckpoint,
-  type SignedDefinition,
-  type Signer,
-  type TextInput,
-  TreeEdge,
-  type TreeHead,
-  type VerifiedEpochs,
-  verifyOutcomeEntry,
-  whyNotNext,
-} from '../../proof/index.ts';
-import { type ClusterDefinition, parseClusterDefinition } from '../membership/cluster/index.ts';
-import { nativeCrypto } from '../membership/identity/index.ts';
+} from '../../proof/layout.ts';
+import type { TextInput } from '../../proof/lines.ts';
+import { checkedLinks, type Link } from '../../proof/links.ts';
+import { encodeSealEntry } from '../../proof/outcome.ts';
+import { type FetchPath, RecordReader } from '../../proof/reader.ts';
+import { parseReceipt } from '../../proof/receipt.ts';
+import { edgeSubtrees, inclusionPlan, TreeEdge, type TreeHead } from '../../proof/tree.ts';
+import { verifyOutcomeEntry } from '../../proof/verify-outcome.ts';
+import { type ClusterDefinition, parseClusterDefinition } from '../membership/cluster/definition.ts';
+import { nativeCrypto } from '../membership/identity/signature.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
-import type { Disk } from '../storage/index.ts';
+import type { Disk } from '../storage/disk.ts';
 import { folderSource } from './folder-source.ts';
 import {
   absent,

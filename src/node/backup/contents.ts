@@ -1,16 +1,18 @@
 // Reads what a backup holds, and checks each part against the roots that `openBackup` has verified.
-import type { RecordedMessage } from '../../api/index.ts';
-import { assert, fromHex, type Signal } from '../../base/index.ts';
-import {
-  checkedBundles,
-  decodeEntry,
-  ProofError,
-  parseReceipt,
-  TILE_WIDTH,
-  type TreeEdge,
-} from '../../proof/index.ts';
-import { checkBlock, type OutcomeBlock } from '../../replica/index.ts';
-import { type ByteString, checkPiece, type Located, type Piece, toByteString } from '../../state/index.ts';
+import type { RecordedMessage } from '../../api/epochs.ts';
+import { assert } from '../../base/assert.ts';
+import { fromHex } from '../../base/bytes.ts';
+import type { Signal } from '../../base/signal.ts';
+import { checkedBundles } from '../../proof/audit.ts';
+import { decodeEntry } from '../../proof/entry.ts';
+import { ProofError } from '../../proof/error.ts';
+import { parseReceipt } from '../../proof/receipt.ts';
+import { TILE_WIDTH } from '../../proof/tile.ts';
+import type { TreeEdge } from '../../proof/tree.ts';
+import { checkBlock, type OutcomeBlock } from '../../replica/outcome-block.ts';
+import { type ByteString, toByteString } from '../../state/byte-string.ts';
+import { checkPiece, type Piece } from '../../state/piece.ts';
+import type { Located } from '../../state/trie.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { nativeHashBytes, nativeSha256 } from '../platform/sha256.ts';
 import type { Backup, BackupState } from './backup.ts';

@@ -1,9 +1,13 @@
 import { lstat, readFile, realpath, stat } from 'node:fs/promises';
 import { isAbsolute, join, relative, sep } from 'node:path';
-import { codeOf, reasonOf } from '../../base/index.ts';
-import { type FetchPath, fileBytesMax, ProofError } from '../../proof/index.ts';
+import { codeOf } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { ProofError } from '../../proof/error.ts';
+import { fileBytesMax } from '../../proof/layout.ts';
+import type { FetchPath } from '../../proof/reader.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { DISK, type Disk, readIfThere } from '../storage/index.ts';
+import { DISK, type Disk } from '../storage/disk.ts';
+import { readIfThere } from '../storage/files.ts';
 
 /** The files of an exported record or a backup, which may be a stranger's. Its symbolic links must stay inside it. */
 export function folderSource(dir: string, disk: Disk = DISK): FetchPath {

@@ -1,9 +1,11 @@
 // What a backup holds beside an exported record: docs/backup.md.
 import * as v from 'valibot';
-import { encodeUtf8, toHex } from '../../base/index.ts';
-import { ProofError, parseObject } from '../../proof/index.ts';
-import type { Snapshot } from '../../replica/index.ts';
-import { type ByteString, fromByteString } from '../../state/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { ProofError } from '../../proof/error.ts';
+import { parseObject } from '../../proof/lines.ts';
+import type { Snapshot } from '../../replica/snapshot.ts';
+import { type ByteString, fromByteString } from '../../state/byte-string.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 
 /** This file is written last, and names all that belongs to the backup. Nothing is believed on its word. */

@@ -1,23 +1,21 @@
 // Makes the definition with which a cluster goes on after it has lost more than f members: docs/protocols/epochs.md, "Recovery".
-import { bytesEqual, fromHex, toBase64, toHex } from '../../base/index.ts';
-import {
-  checkedBundles,
-  decodeEntry,
-  edgeSubtrees,
-  ProofError,
-  type RecoveredState,
-  rootOver,
-  spanOf,
-  TILE_WIDTH,
-} from '../../proof/index.ts';
-import { machineNamedIn } from '../../replica/index.ts';
+
+import { toBase64 } from '../../base/base64.ts';
+import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
+import { checkedBundles } from '../../proof/audit.ts';
+import { decodeEntry } from '../../proof/entry.ts';
+import { ProofError } from '../../proof/error.ts';
+import type { RecoveredState } from '../../proof/recovery.ts';
+import { rootOver, spanOf, TILE_WIDTH } from '../../proof/tile.ts';
+import { edgeSubtrees } from '../../proof/tree.ts';
+import { machineNamedIn } from '../../replica/machine/describe.ts';
 import {
   type ClusterDefinition,
-  nextCluster,
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../membership/cluster/index.ts';
-import type { Card } from '../membership/identity/index.ts';
+} from '../membership/cluster/definition.ts';
+import { nextCluster } from '../membership/cluster/next.ts';
+import type { Card } from '../membership/identity/card.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import { type Backup, openBackup } from './backup.ts';

@@ -1,11 +1,16 @@
 // Fills a data directory from a backup. Nothing here binds a member, so it cannot come to contradict itself.
-import { encodeUtf8 } from '../../base/index.ts';
-import type { EpochDefinition } from '../../engine/index.ts';
-import { checkedBundles, TILE_WIDTH } from '../../proof/index.ts';
-import { encodeNote, MerkleLog } from '../../record/index.ts';
-import { loadState, noteOf, ownerOfStates } from '../../replica/index.ts';
-import type { StoragePort } from '../../runtime/index.ts';
-import { type StateStore, toByteString } from '../../state/index.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import type { EpochDefinition } from '../../engine/assemble.ts';
+import { checkedBundles } from '../../proof/audit.ts';
+import { TILE_WIDTH } from '../../proof/tile.ts';
+import { MerkleLog } from '../../record/merkle-log.ts';
+import { encodeNote } from '../../record/record-note.ts';
+import { ownerOfStates } from '../../replica/seal-store.ts';
+import { noteOf } from '../../replica/snapshot.ts';
+import { loadState } from '../../replica/transfer/load.ts';
+import type { StoragePort } from '../../runtime/ports.ts';
+import { toByteString } from '../../state/byte-string.ts';
+import type { StateStore } from '../../state/store.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import type { Backup, BackupState } from './backup.ts';
 import { type BackupWork, outcomeEdges, readBlock, readPiece, reportProgress, rootOf } from './contents.ts';

@@ -1,4 +1,4 @@
-import type { FetchPath } from '../../proof/index.ts';
+import type { FetchPath } from '../../proof/reader.ts';
 
 /** A member as a backup reads it. All that it gives is checked. */
 export interface BackupSource {

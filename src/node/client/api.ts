@@ -1,13 +1,13 @@
+import type { AgreeOptions as AnyAgreeOptions } from '../../api/agreement.ts';
+import type { Logger } from '../../api/logger.ts';
 import type {
-  AgreeOptions as AnyAgreeOptions,
   BroadcastManyOptions as AnyBroadcastManyOptions,
   BroadcastOptions as AnyBroadcastOptions,
   DeliveriesOptions as AnyDeliveriesOptions,
-  Logger,
-} from '../../api/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
-import type { Identity } from '../membership/identity/index.ts';
+} from '../../api/node.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
+import type { Identity } from '../membership/identity/identity.ts';
 
 export type {
   AgreeingNode,
@@ -17,6 +17,10 @@ export type {
   AgreementValue,
   AgreementView,
   AnyAgreement,
+} from '../../api/agreement.ts';
+export type { Logger } from '../../api/logger.ts';
+export type { Divergence, MachineState, MachineStatus, MachineWait } from '../../api/machines.ts';
+export type {
   Broadcast,
   BroadcastRange,
   CloseReport,
@@ -26,14 +30,9 @@ export type {
   Delivery,
   DeliveryBatch,
   DeliveryGap,
-  Divergence,
   Evidence,
   InstanceRef,
   InstanceView,
-  Logger,
-  MachineState,
-  MachineStatus,
-  MachineWait,
   NodeEvents,
   NodeState,
   NodeStatus,
@@ -44,9 +43,8 @@ export type {
   PeerView,
   ProofDocument,
   QuorumcastNode,
-  Receipt,
-  RecordView,
-} from '../../api/index.ts';
+} from '../../api/node.ts';
+export type { Receipt, RecordView } from '../../api/record.ts';
 
 export interface BroadcastOptions extends AnyBroadcastOptions {
   readonly signal?: AbortSignal;

@@ -1,9 +1,9 @@
 import { fileURLToPath } from 'node:url';
 import * as v from 'valibot';
-import { suggestName } from '../../api/index.ts';
-import { parseBytes } from '../../base/index.ts';
-import { ClusterDefinition } from '../membership/cluster/index.ts';
-import { Identity, nameField } from '../membership/identity/index.ts';
+import { suggestName } from '../../api/events.ts';
+import { parseBytes } from '../../base/text.ts';
+import { ClusterDefinition } from '../membership/cluster/definition.ts';
+import { Identity, nameField } from '../membership/identity/identity.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { Logger, NodeLimits, NodeOptions } from './api.ts';
 import { RETENTION_DEFAULT } from './store-notices.ts';

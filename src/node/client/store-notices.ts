@@ -1,8 +1,10 @@
-import { ORDERED_PREFIX } from '../../api/index.ts';
-import { parseBytes, parseDurationMs } from '../../base/index.ts';
-import type { StorageNotices } from '../../runtime/index.ts';
+import { ORDERED_PREFIX } from '../../api/deliveries.ts';
+import { parseBytes, parseDurationMs } from '../../base/text.ts';
+import type { StorageNotices } from '../../runtime/ports.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { KNOWN_SEGMENTS, type Retention, type StoreNotice } from '../storage/index.ts';
+import type { StoreNotice } from '../storage/open-log.ts';
+import type { Retention } from '../storage/retention.ts';
+import { KNOWN_SEGMENTS } from '../storage/trimmer.ts';
 import type { Logger, NodeOptions, RetentionLimits } from './api.ts';
 
 /** The default retention of a node. */

@@ -1,24 +1,20 @@
 import { basename, join } from 'node:path';
-import type { ProofDocument } from '../../api/index.ts';
-import { codeOf } from '../../base/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { PayloadHasher } from '../../crypto/index.ts';
-import { type Fault, FaultLog } from '../../engine/index.ts';
-import { equivocationProof } from '../../member/index.ts';
-import {
-  type Fork,
-  forkDocument,
-  judgeFork,
-  ProofError,
-  parseFork,
-  parseObject,
-  policyOf,
-  type SignedCheckpoint,
-} from '../../proof/index.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
+import type { ProofDocument } from '../../api/node.ts';
+import { codeOf } from '../../base/realm.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { PayloadHasher } from '../../crypto/digest.ts';
+import { type Fault, FaultLog } from '../../engine/fault-log.ts';
+import { equivocationProof } from '../../member/proof.ts';
+import type { SignedCheckpoint } from '../../proof/checkpoint.ts';
+import { policyOf } from '../../proof/epochs.ts';
+import { ProofError } from '../../proof/error.ts';
+import { type Fork, forkDocument, judgeFork, parseFork } from '../../proof/fork.ts';
+import { parseObject } from '../../proof/lines.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
 import { checkProof, memberVerify, parseProof, proofDocument } from '../membership/document.ts';
-import { nativeCrypto } from '../membership/identity/index.ts';
-import { type Disk, filesIn } from '../storage/index.ts';
+import { nativeCrypto } from '../membership/identity/signature.ts';
+import type { Disk } from '../storage/disk.ts';
+import { filesIn } from '../storage/files.ts';
 
 /** Pairs of signatures checked per member: limits the work that bad signatures cause. */
 const ATTEMPTS_PER_MEMBER = 64;

@@ -1,13 +1,14 @@
 import * as v from 'valibot';
-import type { ProofDocument } from '../../api/index.ts';
-import { fromHex, toHex } from '../../base/index.ts';
-import { GROUP_MAX } from '../../codec/index.ts';
-import { asDigest, PayloadHasher, type Verify } from '../../crypto/index.ts';
-import { type EquivocationProof, proves } from '../../member/index.ts';
+import type { ProofDocument } from '../../api/node.ts';
+import { fromHex, toHex } from '../../base/bytes.ts';
+import { GROUP_MAX } from '../../codec/batch.ts';
+import { asDigest, PayloadHasher, type Verify } from '../../crypto/digest.ts';
+import { type EquivocationProof, proves } from '../../member/proof.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import { parseStrictJson } from '../platform/strict-json.ts';
-import type { ClusterDefinition } from './cluster/index.ts';
-import { fileKind, keyField, nameField, signatureField, verifyBytes } from './identity/index.ts';
+import type { ClusterDefinition } from './cluster/definition.ts';
+import { fileKind, keyField, nameField, signatureField } from './identity/identity.ts';
+import { verifyBytes } from './identity/signature.ts';
 
 const digestField = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/, 'must be 64 digits of lower-case hex'));
 const groupField = v.object({

@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 import { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from 'node:timers';
-import type { NodeClock } from '../../runtime/index.ts';
+import type { NodeClock } from '../../runtime/clock.ts';
 
 /** Longest time that a timer can wait for. */
 const TIMER_MS_MAX = 2_147_483_647;

@@ -2,7 +2,7 @@ import { close, fdatasync, fsync, open as openDescriptor } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
-import { reasonOf } from '../../base/index.ts';
+import { reasonOf } from '../../base/reason.ts';
 import { QuorumcastError } from './errors.ts';
 
 /** The error for a file of the data directory that could not be written. */

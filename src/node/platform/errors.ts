@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../../base/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
 
 export {
   ERROR_CODES,
@@ -6,7 +6,7 @@ export {
   internalError,
   QuorumcastError,
   type QuorumcastErrorCode,
-} from '../../base/index.ts';
+} from '../../base/quorumcast-error.ts';
 
 /** The error of a member that waits for its first epoch. */
 export function notBegun([reason = '']: readonly string[]): QuorumcastError {

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { decodeText } from '../../base/index.ts';
+import { decodeText } from '../../base/text.ts';
 
 /** The kinds of files of this project, by their first key. `settings` files have no such key. */
 export type FileKind = 'key' | 'card' | 'cluster' | 'coin' | 'evidence' | 'settings';

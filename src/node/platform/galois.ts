@@ -1,9 +1,5 @@
-import {
-  fastProduct,
-  type GaloisProduct,
-  portableProduct,
-  type WebAssemblyLike,
-} from '../../crypto/index.ts';
+import { fastProduct, type WebAssemblyLike } from '../../crypto/erasure/kernel.ts';
+import { type GaloisProduct, portableProduct } from '../../crypto/erasure/portable.ts';
 
 let made: GaloisProduct | undefined;
 

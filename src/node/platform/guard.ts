@@ -1,6 +1,6 @@
 import { types } from 'node:util';
-import { QuorumcastError } from '../../base/index.ts';
-import type { Guard } from '../../replica/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Guard } from '../../replica/machine/platform.ts';
 import { isPortableDate, isPortableUrl } from './portable-text.ts';
 
 type Callable = (...args: unknown[]) => unknown;

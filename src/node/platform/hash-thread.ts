@@ -1,6 +1,6 @@
 import { availableParallelism } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import type { HashedDrafts, PackedDrafts } from '../../record/index.ts';
+import type { HashedDrafts, PackedDrafts } from '../../record/entry-drafts.ts';
 import { workerScript } from './worker-script.ts';
 
 /** A thread that is so far behind has no core of its own, and gets no more until it has caught up. */

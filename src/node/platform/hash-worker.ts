@@ -1,6 +1,6 @@
 // The thread of `hash-thread.ts`. It answers its messages in their order.
 import { parentPort } from 'node:worker_threads';
-import { hashDrafts, type PackedDrafts } from '../../record/index.ts';
+import { hashDrafts, type PackedDrafts } from '../../record/entry-drafts.ts';
 import { nativeTextDigest, nativeTextHash } from './sha256.ts';
 
 parentPort?.on('message', (packed: PackedDrafts) => {

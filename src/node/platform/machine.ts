@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import type { MachinePlatform } from '../../replica/index.ts';
+import type { MachinePlatform } from '../../replica/machine/platform.ts';
 import { GUARD } from './guard.ts';
 import { nativeTextDigest } from './sha256.ts';
 

@@ -1,7 +1,7 @@
 import { createHash, hash } from 'node:crypto';
-import type { Platform } from '../../api/index.ts';
-import type { Sha256, Sha256Begin } from '../../crypto/index.ts';
-import type { HashBytes } from '../../state/index.ts';
+import type { Platform } from '../../api/members.ts';
+import type { Sha256, Sha256Begin } from '../../crypto/digest.ts';
+import type { HashBytes } from '../../state/byte-string.ts';
 
 /** Up to this length copying into one buffer for a one-shot hash is cheaper than a streaming hash object. */
 const ONE_SHOT_BYTES_MAX = 16_384;

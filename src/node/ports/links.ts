@@ -1,18 +1,15 @@
-import { batchBytesMax, frameBytesMax } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { LinkPort } from '../../runtime/index.ts';
+import { batchBytesMax } from '../../codec/batch.ts';
+import { frameBytesMax } from '../../codec/message-codec.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { LinkPort } from '../../runtime/ports.ts';
 import type { Logger } from '../client/api.ts';
-import { type ClusterDefinition, requireMember } from '../membership/cluster/index.ts';
-import type { Identity } from '../membership/identity/index.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
+import { requireMember } from '../membership/cluster/signatures.ts';
+import type { Identity } from '../membership/identity/identity.ts';
 import { type Address, EVERY_HOST, formatAddress, parseAddress } from '../platform/address.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import {
-  busyBytesOf,
-  LINK_LIMITS_DEFAULT,
-  Links,
-  type LinksOptions,
-  type LinkTimes,
-} from '../transport/index.ts';
+import { Links } from '../transport/links.ts';
+import { busyBytesOf, LINK_LIMITS_DEFAULT, type LinksOptions, type LinkTimes } from '../transport/options.ts';
 
 /** Options of `tlsLinks`. */
 export interface TlsLinksOptions {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
-import { isError } from '../../base/index.ts';
-import type { NodePlatform } from '../../runtime/index.ts';
+import { isError } from '../../base/realm.ts';
+import type { NodePlatform } from '../../runtime/ports.ts';
 import { nativeCrypto } from '../membership/identity/signature.ts';
 import { nativeSha256, nativeTextHash, PLATFORM } from '../platform/sha256.ts';
 import { tolerateClosed } from '../platform/wait.ts';

@@ -1,34 +1,27 @@
 import { setImmediate } from 'node:timers/promises';
-import { bytesEqual } from '../../base/index.ts';
-import { batchBytesMax } from '../../codec/index.ts';
-import {
-  backlogsBytesMax,
-  type EpochDefinition,
-  INBOUND_BYTES_MAX,
-  OrderLog,
-  WRITTEN_BYTES_MAX,
-} from '../../engine/index.ts';
-import { MemoryFolder } from '../../record/index.ts';
-import type { NodeClock, NodePlatform, StoragePort } from '../../runtime/index.ts';
-import { MemoryStates } from '../../state/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { batchBytesMax } from '../../codec/batch.ts';
+import type { EpochDefinition } from '../../engine/assemble.ts';
+import { backlogsBytesMax } from '../../engine/backlog/limits.ts';
+import { WRITTEN_BYTES_MAX } from '../../engine/driver.ts';
+import { INBOUND_BYTES_MAX } from '../../engine/inbound-queue.ts';
+import { OrderLog } from '../../engine/ordering/order-log.ts';
+import { MemoryFolder } from '../../record/folder.ts';
+import type { NodeClock } from '../../runtime/clock.ts';
+import type { NodePlatform, StoragePort } from '../../runtime/ports.ts';
+import { MemoryStates } from '../../state/memory.ts';
 import type { Logger, NodeLimits, RetentionLimits } from '../client/api.ts';
 import { diskBoundBytes, passNotice, storeRetention } from '../client/store-notices.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
 import { openDiskState } from '../state/open.ts';
-import {
-  DISK,
-  type Disk,
-  DiskFolder,
-  FileStore,
-  type FileStoreOptions,
-  filesIn,
-  markStaleLog,
-  type NewLogIdentity,
-  newLogIdentity,
-  openMemoryStore,
-  openOrderLog,
-  refuseStaleLog,
-} from '../storage/index.ts';
+import { DISK, type Disk } from '../storage/disk.ts';
+import { DiskFolder } from '../storage/disk-folder.ts';
+import { FileStore, type FileStoreOptions } from '../storage/file-store.ts';
+import { filesIn } from '../storage/files.ts';
+import { openMemoryStore } from '../storage/memory-store.ts';
+import { type NewLogIdentity, newLogIdentity } from '../storage/open-log.ts';
+import { openOrderLog } from '../storage/order-file.ts';
+import { markStaleLog, refuseStaleLog } from '../storage/stale-log.ts';
 
 const ORDER_REPAIRED =
   'a crash or damage has cut this file short: what followed is derived again from the log or the peers';

@@ -7,8 +7,9 @@ import type {
   RecordedOptions,
   SignedRecordKey,
   VoteOptions,
-} from '../../api/index.ts';
-import type { ClusterDefinition, NextClusterOptions } from '../membership/cluster/index.ts';
+} from '../../api/epochs.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
+import type { NextClusterOptions } from '../membership/cluster/next.ts';
 
 export type {
   EpochLink,
@@ -19,7 +20,7 @@ export type {
   RecordedMessage,
   RecordedOptions,
   VoteOptions,
-} from '../../api/index.ts';
+} from '../../api/epochs.ts';
 
 /** The part of a node that changes epochs. */
 export interface ChangingNode {

@@ -1,9 +1,12 @@
-import type { LinkState } from '../../api/index.ts';
-import { decodeMessages, encodeFrame, FRAME_KIND, WIRE_VERSION_CHANNELS } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Channels, LinkRefusal, NodeLinks, Ports } from '../../runtime/index.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
-import { HistoryClient } from './history/index.ts';
+import type { LinkState } from '../../api/status.ts';
+import { FRAME_KIND, WIRE_VERSION_CHANNELS } from '../../codec/frame.ts';
+import { decodeMessages } from '../../codec/frame-cursor.ts';
+import { encodeFrame } from '../../codec/message-codec.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Channels } from '../../runtime/channels.ts';
+import type { LinkRefusal, NodeLinks, Ports } from '../../runtime/ports.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
+import { HistoryClient } from './history/history-client.ts';
 
 /** Options of `BootstrapSession`. */
 export interface BootstrapSessionOptions {

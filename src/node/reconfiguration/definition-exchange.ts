@@ -1,13 +1,15 @@
-import { bytesEqual } from '../../base/index.ts';
-import { FRAME_KIND, textFrame } from '../../codec/index.ts';
-import type { Limits, NodeId } from '../../committee/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { FRAME_KIND } from '../../codec/frame.ts';
+import { textFrame } from '../../codec/message-codec.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Limits } from '../../committee/limits.ts';
 import type { Logger } from '../client/api.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
   requireClusterBytes,
   serializeClusterDefinition,
-} from '../membership/cluster/index.ts';
+} from '../membership/cluster/definition.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 
 /** Options of `DefinitionExchange`. */

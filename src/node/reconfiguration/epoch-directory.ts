@@ -1,27 +1,23 @@
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { bytesEqual, codeOf, fromHex, reasonOf, toHex } from '../../base/index.ts';
-import { LOG_ID_BYTES } from '../../codec/index.ts';
+import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
+import { codeOf } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { LOG_ID_BYTES } from '../../codec/handshake.ts';
+import { follows } from '../../proof/definition.ts';
 import {
   type ClusterDefinition,
-  follows,
   parseClusterDefinition,
   serializeClusterDefinition,
-  withoutWeakSignatures,
-} from '../membership/cluster/index.ts';
-import { fileKind } from '../membership/identity/index.ts';
+} from '../membership/cluster/definition.ts';
+import { withoutWeakSignatures } from '../membership/cluster/signatures.ts';
+import { fileKind } from '../membership/identity/identity.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { parseStrictJson } from '../platform/strict-json.ts';
-import {
-  checksumField,
-  checksummedJson,
-  type Disk,
-  filesIn,
-  matchesChecksum,
-  newLogIdentity,
-  readIfThere,
-  readNowIfThere,
-} from '../storage/index.ts';
+import type { Disk } from '../storage/disk.ts';
+import { filesIn, readIfThere, readNowIfThere } from '../storage/files.ts';
+import { checksumField, checksummedJson, matchesChecksum } from '../storage/json-checksum.ts';
+import { newLogIdentity } from '../storage/open-log.ts';
 import { HOST, type Host } from './internals.ts';
 
 /** One epoch in a data directory. */

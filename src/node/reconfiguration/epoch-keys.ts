@@ -1,9 +1,10 @@
 import { access } from 'node:fs/promises';
-import { bytesEqual } from '../../base/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
 import type { NodeOptions } from '../client/api.ts';
 import { pathOf } from '../client/options.ts';
-import { type ClusterDefinition, notAMember } from '../membership/cluster/index.ts';
-import { aboutKey, Identity, loadIdentity } from '../membership/identity/index.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
+import { notAMember } from '../membership/cluster/signatures.ts';
+import { aboutKey, Identity, loadIdentity } from '../membership/identity/identity.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 
 /** Appended to the path of the present key file to get that of the next epoch's key. */

@@ -1,44 +1,39 @@
-import { type EpochLink, noRecord, type RecordedMessage, type RecoveryMark } from '../../api/index.ts';
-import { bytesEqual, isError, toHex } from '../../base/index.ts';
-import { WIRE_VERSION_LIMITS } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import { PayloadHasher } from '../../crypto/index.ts';
-import { CODED_MEMBERS_MIN } from '../../member/index.ts';
-import type {
-  AnswerLinks,
-  Cancel,
-  EpochStart,
-  Epochs,
-  RunningEpoch,
-  StorageNotices,
-} from '../../runtime/index.ts';
-import type { LogSummary, Store } from '../../store/index.ts';
+import type { RecoveryMark } from '../../api/cursors.ts';
+import type { EpochLink, RecordedMessage, SignedRecordKey } from '../../api/epochs.ts';
+import { noRecord } from '../../api/record.ts';
+import { bytesEqual, toHex } from '../../base/bytes.ts';
+import { isError } from '../../base/realm.ts';
+import { WIRE_VERSION_LIMITS } from '../../codec/frame.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { PayloadHasher } from '../../crypto/digest.ts';
+import { CODED_MEMBERS_MIN } from '../../member/coding.ts';
+import { follows } from '../../proof/definition.ts';
+import type { Cancel } from '../../runtime/clock.ts';
+import type { AnswerLinks, Epochs } from '../../runtime/epochs.ts';
+import type { StorageNotices } from '../../runtime/ports.ts';
+import type { EpochStart, RunningEpoch } from '../../runtime/running-epoch.ts';
+import type { LogSummary } from '../../store/log-summary.ts';
+import type { Store } from '../../store/store.ts';
 import type { Evidence, Logger, NodeOptions } from '../client/api.ts';
 import { loggerOf, pathOf } from '../client/options.ts';
 import { passNotice, retentionOf, storeRetention } from '../client/store-notices.ts';
-import { EvidenceBook, ProofFolder } from '../evidence/index.ts';
-import {
-  type ClusterDefinition,
-  changesLimits,
-  follows,
-  requireMember,
-  requireSignatures,
-  requireSuccessor,
-  supersedes,
-} from '../membership/cluster/index.ts';
-import { openCoin } from '../membership/coin/index.ts';
-import type { SignedRecordKey } from '../membership/identity/index.ts';
+import { EvidenceBook, ProofFolder } from '../evidence/book.ts';
+import { requireSuccessor } from '../membership/cluster/approvals.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
+import { changesLimits, supersedes } from '../membership/cluster/next.ts';
+import { requireMember, requireSignatures } from '../membership/cluster/signatures.ts';
+import { openCoin } from '../membership/coin/share.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { nativeProduct } from '../platform/galois.ts';
 import { nativeSha256, nativeSha256Begin } from '../platform/sha256.ts';
-import type { StoreNotice } from '../storage/index.ts';
+import type { StoreNotice } from '../storage/open-log.ts';
 import type { EpochsView } from './api.ts';
 import { BootstrapSession } from './bootstrap-session.ts';
 import { DefinitionExchange, fileFrame } from './definition-exchange.ts';
 import type { EpochDirectory, EpochRecord } from './epoch-directory.ts';
 import type { EpochKeys } from './epoch-keys.ts';
 import { dueOf, EpochTransition } from './epoch-transition.ts';
-import { HistoryServer } from './history/index.ts';
+import { HistoryServer } from './history/history-server.ts';
 import { type ClusterNode, HOST, type NodeInternals } from './internals.ts';
 import type { JoiningNode } from './joining-node.ts';
 import { MultiEpochStore } from './multi-epoch-store.ts';
@@ -48,7 +43,7 @@ import { RecordKeyExchange } from './record/record-keys.ts';
 import { RecordServer } from './record/record-server.ts';
 import { chainIn, RecordSync } from './record/record-sync.ts';
 import { alreadySwitchingError, givenUpError, notUpgraded } from './refusals.ts';
-import { Governance } from './votes/index.ts';
+import { Governance } from './votes/governance.ts';
 
 /** How often the progress of a change is checked. */
 const POLL_MS = 50;

@@ -1,11 +1,11 @@
-import { bytesEqual } from '../../base/index.ts';
-import { rulesOf } from '../../broadcast/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { StreamStatus } from '../../member/index.ts';
-import type { RunningEpoch } from '../../runtime/index.ts';
-import { type Boundary, boundariesOf } from '../../stream/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { rulesOf } from '../../broadcast/rules.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { StreamStatus } from '../../member/member.ts';
+import type { RunningEpoch } from '../../runtime/running-epoch.ts';
+import { type Boundary, boundariesOf } from '../../stream/boundary.ts';
 import type { PeerView } from '../client/api.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
 import type { EpochMemberView, EpochsView } from './api.ts';
 import type { EpochRecord } from './epoch-directory.ts';
 

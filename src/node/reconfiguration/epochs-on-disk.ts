@@ -1,11 +1,13 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
-import type { Identity } from '../membership/identity/index.ts';
-import { checkLog, filesIn, type LogProgress, refuseForeignLog } from '../storage/index.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
+import type { Identity } from '../membership/identity/identity.ts';
+import { checkLog, type LogProgress } from '../storage/check-log.ts';
+import { filesIn } from '../storage/files.ts';
+import { refuseForeignLog } from '../storage/recovery.ts';
 import { EpochDirectory, SEGMENT } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
-import { historyFolder } from './history/index.ts';
+import { historyFolder } from './history/history-download.ts';
 import { HOST } from './internals.ts';
 import { checkPast, findPastLogs } from './past-epochs.ts';
 import { readPastIndex } from './past-index.ts';

@@ -1,10 +1,11 @@
-import { toHex } from '../../base/index.ts';
-import { ProofError } from '../../proof/index.ts';
-import type { Ports } from '../../runtime/index.ts';
-import { type Backup, openBackup, type RestoreOptions, seedStates } from '../backup/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { ProofError } from '../../proof/error.ts';
+import type { Ports } from '../../runtime/ports.ts';
+import { type Backup, openBackup } from '../backup/backup.ts';
+import { type RestoreOptions, seedStates } from '../backup/restore.ts';
 import type { NodeOptions } from '../client/api.ts';
 import { loggerOf, pathOf } from '../client/options.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { EpochDirectory } from './epoch-directory.ts';
 import type { Host } from './internals.ts';

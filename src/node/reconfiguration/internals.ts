@@ -1,10 +1,14 @@
-import type { Member, Participant } from '../../member/index.ts';
-import type { EpochHooks, LinkPort, Node, NodeClock, NodePlatform } from '../../runtime/index.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
+import type { Member, Participant } from '../../member/member.ts';
+import type { NodeClock } from '../../runtime/clock.ts';
+import type { Node } from '../../runtime/node.ts';
+import type { LinkPort, NodePlatform } from '../../runtime/ports.ts';
+import type { EpochHooks } from '../../runtime/running-epoch.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
 import { CLOCK } from '../platform/clock.ts';
 import { NODE_PLATFORM } from '../ports/platform.ts';
-import { DISK, type Disk, type FileStoreOptions } from '../storage/index.ts';
-import type { LinkTimes } from '../transport/index.ts';
+import { DISK, type Disk } from '../storage/disk.ts';
+import type { FileStoreOptions } from '../storage/file-store.ts';
+import type { LinkTimes } from '../transport/options.ts';
 
 /** A node of a cluster with a signed definition. */
 export type ClusterNode = Node<ClusterDefinition>;

@@ -1,11 +1,12 @@
-import { clusterInfo, peerView, VERSION } from '../../api/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import { memoryBoundBytes } from '../../engine/index.ts';
-import type { StatusSource } from '../../runtime/index.ts';
+import { VERSION } from '../../api/node.ts';
+import { clusterInfo, peerView } from '../../api/status.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { memoryBoundBytes } from '../../engine/memory-bound.ts';
+import type { StatusSource } from '../../runtime/epochs.ts';
 import type { NodeOptions, NodeStatus, PeerView } from '../client/api.ts';
 import { limitsOf } from '../client/options.ts';
 import { retentionOf } from '../client/store-notices.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
 import { notBegun, type QuorumcastError } from '../platform/errors.ts';
 import { diskBoundOf } from '../ports/storage.ts';
 import type { BootstrapSession } from './bootstrap-session.ts';

@@ -1,10 +1,11 @@
 // An epoch that has begun has two parts in a data directory: its file `epoch-N.json`, and its log. These functions
 // detect the loss of either. Without them, a start would mistake such an epoch for one that has not begun.
 import { join } from 'node:path';
-import { bytesEqual } from '../../base/index.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { identityOfLog, lastOrderedEpoch } from '../storage/index.ts';
+import { lastOrderedEpoch } from '../storage/order-file.ts';
+import { identityOfLog } from '../storage/recovery.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
 import type { Host } from './internals.ts';
 

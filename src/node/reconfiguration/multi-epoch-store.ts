@@ -1,10 +1,12 @@
-import type { Gap, StoredDelivery } from '../../api/index.ts';
-import { toHex } from '../../base/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Digest } from '../../crypto/index.ts';
-import { retentionError, type Store, type StoreRecord } from '../../store/index.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
-import type { Retention, StoreNotice } from '../storage/index.ts';
+import type { Gap, StoredDelivery } from '../../api/log.ts';
+import { toHex } from '../../base/bytes.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Digest } from '../../crypto/digest.ts';
+import { retentionError } from '../../store/indexed-store.ts';
+import type { Store, StoreRecord } from '../../store/store.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
+import type { StoreNotice } from '../storage/open-log.ts';
+import type { Retention } from '../storage/retention.ts';
 import { lastSeqIn, type PastRow, planPastDrop } from './past-index.ts';
 import type { PastLogStore } from './past-log-store.ts';
 

@@ -1,9 +1,12 @@
-import type { NodeId } from '../../committee/index.ts';
-import { type ClusterDefinition, follows } from '../membership/cluster/index.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { follows } from '../../proof/definition.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
 import { QuorumcastError } from '../platform/errors.ts';
-import { checkLog, deliveredBefore, FileStore, type LogProgress } from '../storage/index.ts';
+import { checkLog, type LogProgress } from '../storage/check-log.ts';
+import { FileStore } from '../storage/file-store.ts';
+import { deliveredBefore } from '../storage/recovery.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
-import { historyFolder, ownerOf } from './history/index.ts';
+import { historyFolder, ownerOf } from './history/history-download.ts';
 import { HOST, type Host } from './internals.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
 

@@ -1,7 +1,8 @@
 import * as v from 'valibot';
-import { toHex } from '../../base/index.ts';
-import type { Files } from '../../runtime/index.ts';
-import { checksummedJson, matchesChecksum, type Retention } from '../storage/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import type { Files } from '../../runtime/ports.ts';
+import { checksummedJson, matchesChecksum } from '../storage/json-checksum.ts';
+import type { Retention } from '../storage/retention.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
 
 export const PAST_INDEX_FILE = 'past.json';

@@ -1,14 +1,19 @@
 import { join, relative } from 'node:path';
-import type { Gap } from '../../api/index.ts';
-import { fromHex, QuorumcastError, reasonOf, toHex } from '../../base/index.ts';
-import { asDigest } from '../../crypto/index.ts';
-import type { Files } from '../../runtime/index.ts';
-import type { Store } from '../../store/index.ts';
+import type { Gap } from '../../api/log.ts';
+import { fromHex, toHex } from '../../base/bytes.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { asDigest } from '../../crypto/digest.ts';
+import { follows } from '../../proof/definition.ts';
+import type { Files } from '../../runtime/ports.ts';
+import type { Store } from '../../store/store.ts';
 import type { Logger } from '../client/api.ts';
-import { type ClusterDefinition, follows } from '../membership/cluster/index.ts';
-import { filesIn, type HeldDirectory, lockDirectory, removeLog } from '../storage/index.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
+import type { HeldDirectory } from '../storage/disk.ts';
+import { filesIn } from '../storage/files.ts';
+import { lockDirectory, removeLog } from '../storage/open-log.ts';
 import { EpochDirectory, type EpochRecord } from './epoch-directory.ts';
-import { historyFolder, ownerOf } from './history/index.ts';
+import { historyFolder, ownerOf } from './history/history-download.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
 import { openPast, pastLogOf } from './past-epochs.ts';
 import {

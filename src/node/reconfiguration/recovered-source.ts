@@ -1,24 +1,18 @@
 // Restores a member of a recovered epoch from the backup that the recovery was made from (its source):
 // docs/protocols/epochs.md, "Recovery".
-import { bytesEqual, fromHex, toBase64 } from '../../base/index.ts';
-import {
-  canonicalDocument,
-  handoverSigners,
-  ProofError,
-  parseHandover,
-  RecordReader,
-  type Recovery,
-} from '../../proof/index.ts';
-import { ownerOfStates } from '../../replica/index.ts';
-import {
-  type Backup,
-  type BackupState,
-  type RestoreOptions,
-  restoreBackup,
-  restoreState,
-} from '../backup/index.ts';
-import { parseClusterDefinition } from '../membership/cluster/index.ts';
-import { verifyBytes } from '../membership/identity/index.ts';
+
+import { toBase64 } from '../../base/base64.ts';
+import { bytesEqual, fromHex } from '../../base/bytes.ts';
+import { canonicalDocument } from '../../proof/definition.ts';
+import { ProofError } from '../../proof/error.ts';
+import { handoverSigners, parseHandover } from '../../proof/handover.ts';
+import { RecordReader } from '../../proof/reader.ts';
+import type { Recovery } from '../../proof/recovery.ts';
+import { ownerOfStates } from '../../replica/seal-store.ts';
+import type { Backup, BackupState } from '../backup/backup.ts';
+import { type RestoreOptions, restoreBackup, restoreState } from '../backup/restore.ts';
+import { parseClusterDefinition } from '../membership/cluster/definition.ts';
+import { verifyBytes } from '../membership/identity/signature.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import type { EpochDirectory } from './epoch-directory.ts';
 import { chainIn } from './record/record-sync.ts';

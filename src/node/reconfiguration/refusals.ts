@@ -1,4 +1,4 @@
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 
 /** The error for a second definition that may not replace the first. */

@@ -1,18 +1,16 @@
-import { abortError } from '../../api/index.ts';
-import { assert } from '../../base/index.ts';
-import { Node, type Ports, pause } from '../../runtime/index.ts';
+import { abortError } from '../../api/wait.ts';
+import { assert } from '../../base/assert.ts';
+import { follows } from '../../proof/definition.ts';
+import { pause } from '../../runtime/clock.ts';
+import { Node } from '../../runtime/node.ts';
+import type { Ports } from '../../runtime/ports.ts';
 import { agreementJson } from '../client/agreement-json.ts';
 import type { NodeOptions, QuorumcastNode } from '../client/api.ts';
 import { checkOptions, limitsOf, loggerOf, pathOf } from '../client/options.ts';
 import { retentionOf } from '../client/store-notices.ts';
-import {
-  ClusterDefinition,
-  follows,
-  loadClusterDefinition,
-  requireMember,
-  requireSignatures,
-  supersedes,
-} from '../membership/cluster/index.ts';
+import { ClusterDefinition, loadClusterDefinition } from '../membership/cluster/definition.ts';
+import { supersedes } from '../membership/cluster/next.ts';
+import { requireMember, requireSignatures } from '../membership/cluster/signatures.ts';
 import { verifyInPool } from '../membership/identity/signature.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { hashInThread } from '../platform/hash-thread.ts';
@@ -25,7 +23,13 @@ import type { EpochDirectory, EpochRecord } from './epoch-directory.ts';
 import { EpochKeys } from './epoch-keys.ts';
 import { EpochManager, type EpochManagerOptions, firstLogStart, isSameDefinition } from './epoch-manager.ts';
 import { startFromBackup } from './from-backup.ts';
-import { HistoryDownload, hasHistory, logStartBehind, readStarts, saveStarts } from './history/index.ts';
+import {
+  HistoryDownload,
+  hasHistory,
+  logStartBehind,
+  readStarts,
+  saveStarts,
+} from './history/history-download.ts';
 import { type ClusterNode, HOST, type Host, type NodeInternals } from './internals.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
 import { openAndRepair, refuseMissingFiles } from './missing-files.ts';
@@ -33,7 +37,7 @@ import type { ClosedEpoch } from './multi-epoch-store.ts';
 import { PastLogStore } from './past-log-store.ts';
 import type { RecordSync } from './record/record-sync.ts';
 import { alreadyJoined, givenUpError, refuseJoiningInMemory, usedBeforeRecovery } from './refusals.ts';
-import type { Governance } from './votes/index.ts';
+import type { Governance } from './votes/governance.ts';
 
 /** Interval of requests while a member joins. */
 const ASK_MS = 500;

@@ -1,7 +1,8 @@
 // Reads the data directory of a stopped member as the source of a backup. This needs no key and no network.
-import { encodeUtf8 } from '../../base/index.ts';
-import { deliveredMessages } from '../../codec/index.ts';
-import { OrderedStore } from '../../engine/index.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { deliveredMessages } from '../../codec/batch.ts';
+import { OrderedStore } from '../../engine/ordering/ordered-store.ts';
+import { formatCheckpoint, signedCheckpoint } from '../../proof/checkpoint.ts';
 import {
   BUNDLED_BYTES_MAX,
   type BundledPayload,
@@ -9,25 +10,32 @@ import {
   CONTENTS_PATH,
   encodePayloads,
   epochPath,
-  type FetchPath,
-  formatCheckpoint,
   formatContents,
   parseLongPayloadPath,
   parsePayloadsPath,
-  parseTilePath,
-  signedCheckpoint,
-  TILE_WIDTH,
-} from '../../proof/index.ts';
-import { decodeNote, entriesOf, type Folder, MemoryFolder, MerkleLog } from '../../record/index.ts';
-import { blockBefore, type LastSeal, lastCommit, readLastSeal } from '../../replica/index.ts';
-import { fromByteString, makePiece, type StateStore } from '../../state/index.ts';
-import type { BackupSource, MachineSource } from '../backup/index.ts';
-import { type ClusterDefinition, serializeClusterDefinition } from '../membership/cluster/index.ts';
-import { nativeCrypto } from '../membership/identity/index.ts';
+} from '../../proof/layout.ts';
+import type { FetchPath } from '../../proof/reader.ts';
+import { parseTilePath, TILE_WIDTH } from '../../proof/tile.ts';
+import { entriesOf } from '../../record/batch-entries.ts';
+import { type Folder, MemoryFolder } from '../../record/folder.ts';
+import { MerkleLog } from '../../record/merkle-log.ts';
+import { decodeNote } from '../../record/record-note.ts';
+import { type LastSeal, readLastSeal } from '../../replica/last-seal.ts';
+import { blockBefore } from '../../replica/outcome-block.ts';
+import { lastCommit } from '../../replica/snapshot.ts';
+import { fromByteString } from '../../state/byte-string.ts';
+import { makePiece } from '../../state/piece.ts';
+import type { StateStore } from '../../state/store.ts';
+import type { BackupSource, MachineSource } from '../backup/source.ts';
+import { type ClusterDefinition, serializeClusterDefinition } from '../membership/cluster/definition.ts';
+import { nativeCrypto } from '../membership/identity/signature.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { nativeSha256, nativeTextHash } from '../platform/sha256.ts';
 import { readState, storedMachines } from '../state/check.ts';
-import { DiskFolder, FileStore, filesIn, readOrderLog } from '../storage/index.ts';
+import { DiskFolder } from '../storage/disk-folder.ts';
+import { FileStore } from '../storage/file-store.ts';
+import { filesIn } from '../storage/files.ts';
+import { readOrderLog } from '../storage/order-file.ts';
 import { EpochDirectory } from './epoch-directory.ts';
 import { HOST, type Host } from './internals.ts';
 import { MultiEpochStore } from './multi-epoch-store.ts';

@@ -1,25 +1,22 @@
-import { abortError, noOrder, withSignal } from '../../api/index.ts';
-import { checkCall } from '../../base/index.ts';
-import {
-  type CheckedRules,
-  type CommandOf,
-  checkRules,
-  MachineHandle,
-  type Queries,
-  type QueriesOf,
-  Replica,
-  type ReplicaPlatform,
-  type ReplicatedKeys,
-  type ReplicatedMachine,
-  type ReplicateOptions,
-  type ResultOf,
-  type RulesVersion,
-  type StateMachine,
-  type TransactRules,
-  trySchema,
-  type VersionedRules,
-} from '../../replica/index.ts';
-import { type Node, nodeBehind } from '../../runtime/index.ts';
+import { noOrder } from '../../api/publisher.ts';
+import { abortError, withSignal } from '../../api/wait.ts';
+import { checkCall } from '../../base/call-options.ts';
+import { MachineHandle } from '../../replica/handle.ts';
+import { type CheckedRules, checkRules } from '../../replica/machine/check-rules.ts';
+import type {
+  CommandOf,
+  Queries,
+  QueriesOf,
+  ResultOf,
+  RulesVersion,
+  StateMachine,
+  TransactRules,
+  VersionedRules,
+} from '../../replica/machine/rules.ts';
+import { trySchema } from '../../replica/machine/try-schema.ts';
+import { Replica, type ReplicaPlatform } from '../../replica/replica.ts';
+import type { ReplicatedKeys, ReplicatedMachine, ReplicateOptions } from '../../replica/types.ts';
+import { type Node, nodeBehind } from '../../runtime/node.ts';
 import type { QuorumcastNode } from '../client/api.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { MACHINE_PLATFORM } from '../platform/machine.ts';

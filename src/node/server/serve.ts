@@ -1,8 +1,9 @@
-import { onSettled } from '../../api/index.ts';
-import { checkCall } from '../../base/index.ts';
+import { onSettled } from '../../api/wait.ts';
+import { checkCall } from '../../base/call-options.ts';
 import type { Logger, QuorumcastNode } from '../client/api.ts';
-import type { HttpServer, PublicServer } from './http/index.ts';
+import type { PublicServer } from './http/public/server.ts';
 import { PUBLIC_DEFAULT, type PublicSettings } from './http/public/settings.ts';
+import type { HttpServer } from './http/server.ts';
 
 /** Options of `serveHttp`. */
 export interface ServeHttpOptions {
@@ -26,8 +27,8 @@ export async function serveHttp(node: QuorumcastNode, options: ServeHttpOptions 
   const { listen = '127.0.0.1:7480', token, allowedHosts = [], logger = SILENT } = options;
   // Not the logger: programs have their own, and this one's package cannot be bundled as an ES module.
   const [{ startHttp }, { createMetrics }] = await Promise.all([
-    import('./http/index.ts'),
-    import('./metrics/index.ts'),
+    import('./http/server.ts'),
+    import('./metrics/metrics.ts'),
   ]);
   const server = await startHttp({
     node,
@@ -65,8 +66,8 @@ export async function servePublic(
   const { listen = '127.0.0.1:7580', logger = SILENT, origins = [], values = false } = options;
   const shown = { origins: origins === '*' ? [origins] : origins, values: values === '*' || values };
   const [{ startPublic }, { createMetrics }] = await Promise.all([
-    import('./http/index.ts'),
-    import('./metrics/index.ts'),
+    import('./http/public/server.ts'),
+    import('./metrics/metrics.ts'),
   ]);
   return endingWith(
     node,

@@ -1,6 +1,8 @@
-import type { createLogger } from '../client/log/index.ts';
-import type { startHttp, startPublic, startStudio } from './http/index.ts';
-import type { createMetrics } from './metrics/index.ts';
+import type { createLogger } from '../client/log/logger.ts';
+import type { startPublic } from './http/public/server.ts';
+import type { startHttp } from './http/server.ts';
+import type { startStudio } from './http/studio-server.ts';
+import type { createMetrics } from './metrics/metrics.ts';
 
 /** The services of a node that runs as a separate program. */
 export interface NodeService {
@@ -13,16 +15,13 @@ export interface NodeService {
 
 /** Loads them lazily, so that programs that only use the library need neither the time nor the memory. */
 export async function loadNodeService(): Promise<NodeService> {
-  const [http, log, metrics] = await Promise.all([
-    import('./http/index.ts'),
-    import('../client/log/index.ts'),
-    import('./metrics/index.ts'),
-  ]);
-  return {
-    createLogger: log.createLogger,
-    createMetrics: metrics.createMetrics,
-    startHttp: http.startHttp,
-    startPublic: http.startPublic,
-    startStudio: http.startStudio,
-  };
+  const [{ startHttp }, { startPublic }, { startStudio }, { createLogger }, { createMetrics }] =
+    await Promise.all([
+      import('./http/server.ts'),
+      import('./http/public/server.ts'),
+      import('./http/studio-server.ts'),
+      import('../client/log/logger.ts'),
+      import('./metrics/metrics.ts'),
+    ]);
+  return { createLogger, createMetrics, startHttp, startPublic, startStudio };
 }

@@ -1,4 +1,4 @@
-import { reasonOf, remedyOf } from '../../base/index.ts';
+import { reasonOf, remedyOf } from '../../base/reason.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { readTextFile } from '../platform/file-kind.ts';
 

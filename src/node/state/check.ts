@@ -1,7 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { checkTrie, damagedState, type StateStore, TrieStore } from '../../state/index.ts';
+import { checkTrie } from '../../state/check.ts';
+import { damagedState } from '../../state/errors.ts';
+import { type StateStore, TrieStore } from '../../state/store.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
 import { DISK, type Disk } from '../storage/disk.ts';
 import { openJournalState } from './journal.ts';

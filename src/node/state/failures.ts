@@ -1,4 +1,6 @@
-import { codeOf, QuorumcastError, reasonOf } from '../../base/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { codeOf } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
 
 /** The error of a commit that the disk has refused. */
 export function cannotCommit(place: string, cause: unknown): QuorumcastError {

@@ -1,14 +1,11 @@
 // A state that is held in memory and written to one file. It is lmdb's twin on a simulated disk, and takes its place where its
 // native part cannot be loaded. docs/formats.md describes the file.
-import { QuorumcastError, reasonOf } from '../../base/index.ts';
-import {
-  type ByteString,
-  damagedState,
-  MemoryBackend,
-  type RecordChanges,
-  type StateStore,
-  TrieStore,
-} from '../../state/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { ByteString } from '../../state/byte-string.ts';
+import { damagedState } from '../../state/errors.ts';
+import { MemoryBackend, type RecordChanges } from '../../state/memory.ts';
+import { type StateStore, TrieStore } from '../../state/store.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
 import { crc32 } from '../storage/crc32.ts';
 import type { Disk } from '../storage/disk.ts';

@@ -1,12 +1,7 @@
-import { QuorumcastError } from '../../base/index.ts';
-import {
-  type ByteString,
-  damagedState,
-  foreignState,
-  type Table,
-  textOf,
-  utf8Of,
-} from '../../state/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { type ByteString, textOf, utf8Of } from '../../state/byte-string.ts';
+import { damagedState, foreignState } from '../../state/errors.ts';
+import type { Table } from '../../state/records.ts';
 
 /** The version of the records of a stored state. */
 const FORMAT = 1;

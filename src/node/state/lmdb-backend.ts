@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { internalError, QuorumcastError } from '../../base/index.ts';
-import { type Backend, type Snapshot, type StateStore, TrieStore, type Writes } from '../../state/index.ts';
+import { internalError, QuorumcastError } from '../../base/quorumcast-error.ts';
+import { type Backend, type Snapshot, type StateStore, TrieStore, type Writes } from '../../state/store.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
 import { dropGate, openGate } from './exit-gate.ts';
 import { PAGE_BYTES } from './lmdb-pages.ts';

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { setImmediate } from 'node:timers/promises';
-import type { ByteString, Snapshot } from '../../state/index.ts';
+import type { ByteString } from '../../state/byte-string.ts';
+import type { Snapshot } from '../../state/store.ts';
 import type { LmdbSnapshot, LmdbTable } from './lmdb-table.ts';
 
 /**

@@ -1,7 +1,8 @@
 // The thread that writes one state. It opens it at once, and answers that and every request but `writes` with a reply.
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
-import { internalError, QuorumcastError, type QuorumcastErrorCode } from '../../base/index.ts';
-import type { ByteString, Writes } from '../../state/index.ts';
+import { internalError, QuorumcastError, type QuorumcastErrorCode } from '../../base/quorumcast-error.ts';
+import type { ByteString } from '../../state/byte-string.ts';
+import type { Writes } from '../../state/store.ts';
 import { type ExitGate, throughGate } from './exit-gate.ts';
 import { cannotCommit, notPermitted } from './failures.ts';
 import type { Label } from './label.ts';

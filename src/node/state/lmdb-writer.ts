@@ -1,7 +1,9 @@
 import { existsSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { QuorumcastError } from '../../base/index.ts';
-import { damagedState, sortWrites, TrieWriter, type Writes } from '../../state/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { damagedState } from '../../state/errors.ts';
+import type { Writes } from '../../state/store.ts';
+import { sortWrites, TrieWriter } from '../../state/update.ts';
 import { syncFolder } from '../platform/durable-file.ts';
 import { nativeHashBytes } from '../platform/sha256.ts';
 import { cannotCommit, needsRestart } from './failures.ts';

@@ -1,4 +1,4 @@
-import { LogIndex } from '../../store/index.ts';
+import { LogIndex } from '../../store/log-index.ts';
 import { DISK } from './disk.ts';
 import { unusable } from './open-log.ts';
 import { type Owner, recover } from './recovery.ts';

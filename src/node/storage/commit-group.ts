@@ -1,5 +1,5 @@
-import type { PayloadPlace } from '../../crypto/index.ts';
-import type { StoreRecord } from '../../store/index.ts';
+import type { PayloadPlace } from '../../crypto/digest.ts';
+import type { StoreRecord } from '../../store/store.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import {
   bodyOffset,

@@ -1,6 +1,8 @@
 import { dirname, join } from 'node:path';
-import { codeOf, QuorumcastError, reasonOf } from '../../base/index.ts';
-import type { FilePiece, Folder } from '../../record/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { codeOf } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { FilePiece, Folder } from '../../record/folder.ts';
 import { cannotWrite } from '../platform/durable-file.ts';
 import type { Disk } from './disk.ts';
 

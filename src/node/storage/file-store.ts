@@ -1,21 +1,13 @@
 import { resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
-import { assert, isError } from '../../base/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
-import { DIGEST_BYTES, type Digest, type PayloadHasher } from '../../crypto/index.ts';
-import {
-  closedError,
-  hasSkips,
-  IndexedStore,
-  type Loaded,
-  LogIndex,
-  type LogSummary,
-  type Store,
-  type StoreMemory,
-  type StoreRecord,
-  type StoreStats,
-  type Watermark,
-} from '../../store/index.ts';
+import { assert } from '../../base/assert.ts';
+import { isError } from '../../base/realm.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import { DIGEST_BYTES, type Digest, type PayloadHasher } from '../../crypto/digest.ts';
+import { closedError, IndexedStore } from '../../store/indexed-store.ts';
+import { LogIndex, type Watermark } from '../../store/log-index.ts';
+import { hasSkips, type LogSummary } from '../../store/log-summary.ts';
+import type { Loaded, Store, StoreMemory, StoreRecord, StoreStats } from '../../store/store.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { CommitGroup } from './commit-group.ts';
 import { type Disk, type HeldDirectory, LOG_DISK } from './disk.ts';

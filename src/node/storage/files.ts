@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
-import { codeOf } from '../../base/index.ts';
-import type { Files } from '../../runtime/index.ts';
+import { codeOf } from '../../base/realm.ts';
+import type { Files } from '../../runtime/ports.ts';
 import { cannotWrite } from '../platform/durable-file.ts';
 import type { Disk } from './disk.ts';
 

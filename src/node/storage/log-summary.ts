@@ -1,8 +1,12 @@
-import { ByteReader, ByteWriter, LOG_ID_BYTES } from '../../codec/index.ts';
-import type { Committee } from '../../committee/index.ts';
-import { asDigest, DIGEST_BYTES, runningHashBytes } from '../../crypto/index.ts';
-import type { Statement } from '../../member/index.ts';
-import { hasSkips, type LogSummary, type StreamMemory } from '../../store/index.ts';
+import { ByteReader } from '../../codec/byte-reader.ts';
+import { ByteWriter } from '../../codec/byte-writer.ts';
+import { LOG_ID_BYTES } from '../../codec/handshake.ts';
+import type { Committee } from '../../committee/committee.ts';
+import { asDigest, DIGEST_BYTES } from '../../crypto/digest.ts';
+import { runningHashBytes } from '../../crypto/running-hash.ts';
+import type { Statement } from '../../member/effect.ts';
+import { hasSkips, type LogSummary } from '../../store/log-summary.ts';
+import type { StreamMemory } from '../../store/store.ts';
 import { crc32 } from './crc32.ts';
 import { readTopics, writeTopics } from './topics.ts';
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import { LOG_ID_BYTES } from '../../codec/index.ts';
-import { MemoryStore, type MemoryStoreOptions } from '../../store/index.ts';
+import { LOG_ID_BYTES } from '../../codec/handshake.ts';
+import { MemoryStore, type MemoryStoreOptions } from '../../store/memory-store.ts';
 import { newSalt } from './salt.ts';
 
 /** A new log in memory. */

@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { dirname, join } from 'node:path';
-import { assert, codeOf, isError } from '../../base/index.ts';
-import { LOG_ID_BYTES } from '../../codec/index.ts';
-import type { LogIndex, LogSummary } from '../../store/index.ts';
+import { assert } from '../../base/assert.ts';
+import { codeOf, isError } from '../../base/realm.ts';
+import { LOG_ID_BYTES } from '../../codec/handshake.ts';
+import type { LogIndex } from '../../store/log-index.ts';
+import type { LogSummary } from '../../store/log-summary.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { Disk, HeldDirectory } from './disk.ts';
 import { encodeSummary } from './log-summary.ts';

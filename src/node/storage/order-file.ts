@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { join } from 'node:path';
-import { toHex } from '../../base/index.ts';
-import { type OrderJournal, OrderLog, type OrderRecord } from '../../engine/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { type OrderJournal, OrderLog, type OrderRecord } from '../../engine/ordering/order-log.ts';
 import { cannotWrite } from '../platform/durable-file.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { DISK, type Disk } from './disk.ts';

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
-import type { OrderRecord, OrderState } from '../../engine/index.ts';
+import type { OrderRecord, OrderState } from '../../engine/ordering/order-log.ts';
 
 /** The version of new files. Version 1 has no header, and checksums that cover only the content of each record. */
 export const ORDER_FORMAT_VERSION = 2;

@@ -1,6 +1,7 @@
-import { bytesEqual, isError, retained } from '../../base/index.ts';
-import { DIGEST_BYTES, type Digest } from '../../crypto/index.ts';
-import type { Location } from '../../store/index.ts';
+import { bytesEqual, retained } from '../../base/bytes.ts';
+import { isError } from '../../base/realm.ts';
+import { DIGEST_BYTES, type Digest } from '../../crypto/digest.ts';
+import type { Location } from '../../store/payload-table.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { Disk, ReadableFile } from './disk.ts';
 import { bodyOffset, payloadOffset, RECORD_KIND, type RecordFormat, readHead } from './record.ts';

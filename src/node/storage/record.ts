@@ -1,17 +1,19 @@
 import { isUtf8 } from 'node:buffer';
-import { bytesEqual } from '../../base/index.ts';
-import { agreementForm, agreementFormNumber, ByteReader, LOG_ID_BYTES } from '../../codec/index.ts';
-import type { Committee } from '../../committee/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { agreementForm, agreementFormNumber } from '../../codec/agreement-frame.ts';
+import { ByteReader } from '../../codec/byte-reader.ts';
+import { LOG_ID_BYTES } from '../../codec/handshake.ts';
+import type { Committee } from '../../committee/committee.ts';
 import {
   asDigest,
   copyDigest,
   DIGEST_BYTES,
   type PayloadHasher,
   type PayloadPlace,
-  runningHashBytes,
-} from '../../crypto/index.ts';
-import type { Statement } from '../../member/index.ts';
-import type { StoreRecord } from '../../store/index.ts';
+} from '../../crypto/digest.ts';
+import { runningHashBytes } from '../../crypto/running-hash.ts';
+import type { Statement } from '../../member/effect.ts';
+import type { StoreRecord } from '../../store/store.ts';
 import { crc32, crc32On } from './crc32.ts';
 import { CHAIN_BYTES } from './segment.ts';
 import { topicValue, valueBytes } from './topics.ts';

@@ -1,7 +1,11 @@
 import { join } from 'node:path';
-import { AssertionError, bytesEqual, toHex, UsageError } from '../../base/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
-import type { LogIndex, LogSummary, StoreRecord } from '../../store/index.ts';
+import { AssertionError } from '../../base/assert.ts';
+import { bytesEqual, toHex } from '../../base/bytes.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import type { LogIndex } from '../../store/log-index.ts';
+import type { LogSummary } from '../../store/log-summary.ts';
+import type { StoreRecord } from '../../store/store.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { chainOn, checksumBytes } from './commit-group.ts';
 import { DISK, type Disk } from './disk.ts';

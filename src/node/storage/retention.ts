@@ -1,4 +1,4 @@
-import type { Watermark } from '../../store/index.ts';
+import type { Watermark } from '../../store/log-index.ts';
 
 /** How much is kept of what was delivered. A segment goes when all in it is beyond one of the first three. */
 export interface Retention {

@@ -1,7 +1,9 @@
 import { dirname, join } from 'node:path';
-import { assert } from '../../base/index.ts';
-import { ByteReader, ByteWriter, LOG_ID_BYTES } from '../../codec/index.ts';
-import { DIGEST_BYTES, PayloadHasher } from '../../crypto/index.ts';
+import { assert } from '../../base/assert.ts';
+import { ByteReader } from '../../codec/byte-reader.ts';
+import { ByteWriter } from '../../codec/byte-writer.ts';
+import { LOG_ID_BYTES } from '../../codec/handshake.ts';
+import { DIGEST_BYTES, PayloadHasher } from '../../crypto/digest.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import { crc32 } from './crc32.ts';

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { reasonOf } from '../../base/index.ts';
+import { reasonOf } from '../../base/reason.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { Disk } from './disk.ts';
 import { filesIn } from './files.ts';

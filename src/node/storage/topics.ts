@@ -1,14 +1,15 @@
-import { assert, type Bit } from '../../base/index.ts';
+import { assert } from '../../base/assert.ts';
+import type { Bit } from '../../base/bit.ts';
 import {
   type AgreementForm,
   agreementForm,
   agreementFormNumber,
-  type ByteReader,
-  type ByteWriter,
   TOPIC_BYTES_MAX,
   VALUE_BYTES_MAX,
-} from '../../codec/index.ts';
-import type { AgreementMemory, Subject, TopicValue } from '../../member/index.ts';
+} from '../../codec/agreement-frame.ts';
+import type { ByteReader } from '../../codec/byte-reader.ts';
+import type { ByteWriter } from '../../codec/byte-writer.ts';
+import type { AgreementMemory, Subject, TopicValue } from '../../member/agreements/agreements.ts';
 
 /** Writes what `readTopics` reads; nothing if there is nothing to tell, unless something `follows`. */
 export function writeTopics(writer: ByteWriter, { open, settled }: AgreementMemory, follows = false): void {

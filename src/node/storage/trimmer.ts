@@ -1,6 +1,6 @@
-import { codeOf, isError } from '../../base/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { LogIndex, Watermark } from '../../store/index.ts';
+import { codeOf, isError } from '../../base/realm.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { LogIndex, Watermark } from '../../store/log-index.ts';
 import type { Disk } from './disk.ts';
 import { SlowConsumers } from './file-store.ts';
 import type { StoreNotice } from './open-log.ts';

@@ -1,6 +1,6 @@
-import type { Committee } from '../../committee/index.ts';
-import { OrderLog, type OrderRecord, type OrderState } from '../../engine/index.ts';
-import type { Store } from '../../store/index.ts';
+import type { Committee } from '../../committee/committee.ts';
+import { OrderLog, type OrderRecord, type OrderState } from '../../engine/ordering/order-log.ts';
+import type { Store } from '../../store/store.ts';
 
 // An order file of version 1 does not say who wrote it. It names messages by their local delivery numbers, so that of another
 // member would silently give another order. The member's log is the only witness.

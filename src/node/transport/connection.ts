@@ -2,20 +2,17 @@ import { type ConnectOpts, Socket, type SocketConstructorOpts } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import type { TLSSocket } from 'node:tls';
+import { FRAME_KIND, isOfMember, WIRE_VERSION, WIRE_VERSION_MAX } from '../../codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
-  FRAME_KIND,
   type HandshakeMessage,
   type Hello,
-  isOfMember,
-  WIRE_VERSION,
-  WIRE_VERSION_MAX,
-} from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Admission } from '../../engine/index.ts';
-import { TokenBucket } from '../../engine/index.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
+} from '../../codec/handshake.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Admission } from '../../engine/peer-logs.ts';
+import { TokenBucket } from '../../engine/token-bucket.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
 import { endOf } from '../platform/address.ts';
 import { FrameReader } from './frame-reader.ts';
 import { judgeClaim, judgeHello, makeHello } from './hello.ts';

@@ -1,4 +1,5 @@
-import { FRAME_HEADER_BYTES, HANDSHAKE_FRAME_BYTES_MAX, isOfMember, versionOf } from '../../codec/index.ts';
+import { FRAME_HEADER_BYTES, isOfMember, versionOf } from '../../codec/frame.ts';
+import { HANDSHAKE_FRAME_BYTES_MAX } from '../../codec/handshake.ts';
 import type { FrameFault } from './reasons.ts';
 
 /** Length of the length field. It counts the bytes after it, including version and kind. */

@@ -1,8 +1,9 @@
-import { bytesEqual } from '../../base/index.ts';
-import { type Hello, type RejectReason, WIRE_VERSION, WIRE_VERSION_MAX } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Admission } from '../../engine/index.ts';
-import { type ClusterDefinition, shortDigest } from '../membership/cluster/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../codec/frame.ts';
+import type { Hello, RejectReason } from '../../codec/handshake.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Admission } from '../../engine/peer-logs.ts';
+import { type ClusterDefinition, shortDigest } from '../membership/cluster/definition.ts';
 import type { LogPosition } from './options.ts';
 
 /** Why a hello is not accepted. */

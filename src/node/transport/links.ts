@@ -1,9 +1,9 @@
 import { performance } from 'node:perf_hooks';
 import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
 import type { TLSSocket } from 'node:tls';
-import { assert } from '../../base/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import { requireMember } from '../membership/cluster/index.ts';
+import { assert } from '../../base/assert.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { requireMember } from '../membership/cluster/signatures.ts';
 import { type Address, formatAddress } from '../platform/address.ts';
 import { Acceptor } from './acceptor.ts';
 import { Connection, type ConnectionOwner, type Ending, type LinkContext, type Role } from './connection.ts';

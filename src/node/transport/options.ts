@@ -1,7 +1,7 @@
-import type { NodeId } from '../../committee/index.ts';
-import type { Admission } from '../../engine/index.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
-import type { Identity } from '../membership/identity/index.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Admission } from '../../engine/peer-logs.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
+import type { Identity } from '../membership/identity/identity.ts';
 import type { Address } from '../platform/address.ts';
 import type { DownReason, RefusalReason } from './reasons.ts';
 

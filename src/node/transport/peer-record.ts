@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import type { ClusterMember } from '../membership/cluster/index.ts';
+import type { ClusterMember } from '../membership/cluster/definition.ts';
 import type { Connection, Ending } from './connection.ts';
 import type { DownReason } from './reasons.ts';
 

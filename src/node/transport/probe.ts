@@ -1,18 +1,17 @@
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';
 import { connect, type TLSSocket } from 'node:tls';
+import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
   type HandshakeMessage,
   type Hello,
   LOG_ID_BYTES,
-  WIRE_VERSION,
-  WIRE_VERSION_MAX,
-} from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { ClusterDefinition } from '../membership/cluster/index.ts';
-import type { Identity } from '../membership/identity/index.ts';
+} from '../../codec/handshake.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { ClusterDefinition } from '../membership/cluster/definition.ts';
+import type { Identity } from '../membership/identity/identity.ts';
 import { parseAddress } from '../platform/address.ts';
 import { dialOptions } from './dialler.ts';
 import { FrameReader } from './frame-reader.ts';

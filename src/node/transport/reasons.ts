@@ -1,5 +1,5 @@
-import type { RejectReason } from '../../codec/index.ts';
-import { REJECT_REASONS } from '../../codec/index.ts';
+import type { RejectReason } from '../../codec/handshake.ts';
+import { REJECT_REASONS } from '../../codec/handshake.ts';
 
 /** Errors in the frames of a peer that this member detects itself. */
 const FRAME_FAULTS = [

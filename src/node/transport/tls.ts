@@ -1,6 +1,6 @@
 import { constants } from 'node:crypto';
 import type { SecureContextOptions, TLSSocket } from 'node:tls';
-import { type Identity, rawPublicKey } from '../membership/identity/index.ts';
+import { type Identity, rawPublicKey } from '../membership/identity/identity.ts';
 
 /** The ALPN protocol of links. */
 export const ALPN_PROTOCOL = 'quorumcast/1';

@@ -1,7 +1,7 @@
 import { clearTimeout, setTimeout } from 'node:timers';
 import { connect, type TLSSocket } from 'node:tls';
-import { codeOf } from '../../base/index.ts';
-import type { Identity } from '../membership/identity/index.ts';
+import { codeOf } from '../../base/realm.ts';
+import type { Identity } from '../membership/identity/identity.ts';
 import { parseAddress } from '../platform/address.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import { dialOptions } from './dialler.ts';

@@ -1,5 +1,5 @@
-import { QuorumcastError } from '../../base/index.ts';
-import { jsonInOrder } from '../../proof/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { jsonInOrder } from '../../proof/outcome.ts';
 import { readText } from './flat-json.ts';
 import type { KeyMemory, Remembered } from './key-memory.ts';
 import type { Verdict } from './leaves.ts';

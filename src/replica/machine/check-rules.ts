@@ -1,4 +1,4 @@
-import { QuorumcastError } from '../../base/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { StateMachine, TransactRules } from './rules.ts';
 import type { RulesWarning } from './steps.ts';
 import { straysBesideVersions, straysInVersion } from './stray-fields.ts';

@@ -1,8 +1,9 @@
 // Decides the outcome of commands that clients have signed. Invariant: a command gets an entry in the outcome log only
 // if that outcome is final. Otherwise a relaying member could show the client a refusal and have the command applied
 // later.
-import { QuorumcastError, type QuorumcastErrorCode } from '../../base/index.ts';
-import { COMMAND_GRACE_MS, COMMAND_LIFE_MS_MAX, type CommandSigner } from '../../proof/index.ts';
+import { QuorumcastError, type QuorumcastErrorCode } from '../../base/quorumcast-error.ts';
+import type { CommandSigner } from '../../proof/outcome.ts';
+import { COMMAND_GRACE_MS, COMMAND_LIFE_MS_MAX } from '../../proof/signed-command.ts';
 import { type Applied, type Parts, refused, repetitionOf } from './applied.ts';
 import { DIGEST_DIGITS, IdMemory, SLOT_DIGITS } from './id-memory.ts';
 import type { Call } from './leaves.ts';

@@ -1,5 +1,5 @@
-import { decisionIn, RESERVED_PREFIX } from '../../api/index.ts';
-import { decodeUtf8, encodeUtf8 } from '../../base/index.ts';
+import { decisionIn, RESERVED_PREFIX } from '../../api/reserved.ts';
+import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
 import { OPENING } from './client-commands.ts';
 import { BinaryMessages, type CommandList, type Control } from './messages.ts';
 import { REVISION_VOTE } from './revision.ts';

@@ -1,5 +1,5 @@
-import { COMMAND_GRACE_MS } from '../../proof/index.ts';
-import { decodeKey } from '../../state/index.ts';
+import { COMMAND_GRACE_MS } from '../../proof/signed-command.ts';
+import { decodeKey } from '../../state/key.ts';
 import { ownKey } from './own-keys.ts';
 import type { PendingState } from './pending.ts';
 

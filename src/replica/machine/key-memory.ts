@@ -1,4 +1,4 @@
-import { decodeKey } from '../../state/index.ts';
+import { decodeKey } from '../../state/key.ts';
 import { ID_DIGITS } from './messages.ts';
 import { deletePieces, ownKey, PIECE_LENGTH, readPieces } from './own-keys.ts';
 import type { PendingState } from './pending.ts';

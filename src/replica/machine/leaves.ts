@@ -1,6 +1,6 @@
-import { DIGEST_BYTES } from '../../crypto/index.ts';
-import { type CallEntry, OUTCOME_KIND, OUTCOME_STATUS, SIGNER_BYTES } from '../../proof/index.ts';
-import type { EntryDraft } from '../../record/index.ts';
+import { DIGEST_BYTES } from '../../crypto/digest.ts';
+import { type CallEntry, OUTCOME_KIND, OUTCOME_STATUS, SIGNER_BYTES } from '../../proof/outcome.ts';
+import type { EntryDraft } from '../../record/entry-drafts.ts';
 import type { MachinePlatform } from './platform.ts';
 import type { Signed } from './signed-list.ts';
 

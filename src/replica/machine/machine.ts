@@ -1,4 +1,5 @@
-import { assert, QuorumcastError } from '../../base/index.ts';
+import { assert } from '../../base/assert.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { type Applied, COMMAND_WORK, type Parts } from './applied.ts';
 import type { CheckedRules } from './check-rules.ts';
 import { ClientCommands, type CountSigned, OPENING, turnedAway } from './client-commands.ts';

@@ -1,8 +1,10 @@
-import { allowReserved, RESERVED_PREFIX } from '../../api/index.ts';
-import { assert, bytesEqualAt, concatBytes, fromHex, toHex } from '../../base/index.ts';
-import { ByteReader, ByteWriter } from '../../codec/index.ts';
-import { SIGNER_BYTES } from '../../proof/index.ts';
-import { VALUE_BYTES_MAX, VALUE_DEPTH_MAX } from '../../state/index.ts';
+import { allowReserved, RESERVED_PREFIX } from '../../api/reserved.ts';
+import { assert } from '../../base/assert.ts';
+import { bytesEqualAt, concatBytes, fromHex, toHex } from '../../base/bytes.ts';
+import { ByteReader } from '../../codec/byte-reader.ts';
+import { ByteWriter } from '../../codec/byte-writer.ts';
+import { SIGNER_BYTES } from '../../proof/outcome.ts';
+import { VALUE_BYTES_MAX, VALUE_DEPTH_MAX } from '../../state/value.ts';
 import { isJsonWithin } from './json-limits.ts';
 import type { MachinePlatform } from './platform.ts';
 import { readSignedParts, type Signed, type SignedPart, signedOf } from './signed-list.ts';

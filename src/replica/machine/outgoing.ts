@@ -1,5 +1,8 @@
-import { assert, QuorumcastError, reasonOf, utf8Bytes } from '../../base/index.ts';
-import { encodeValue } from '../../state/index.ts';
+import { assert } from '../../base/assert.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { utf8Bytes } from '../../base/utf8.ts';
+import { encodeValue } from '../../state/value.ts';
 import type { CheckedRules } from './check-rules.ts';
 import { keyDigest } from './key-memory.ts';
 import { BinaryMessages, COMMAND_BYTES_MIN, COMMANDS_MAX, JsonMessages, lineOf } from './messages.ts';

@@ -1,4 +1,5 @@
-import { type ByteString, decodeKey, encodeKey, type Key, MACHINE_SPACE } from '../../state/index.ts';
+import type { ByteString } from '../../state/byte-string.ts';
+import { decodeKey, encodeKey, type Key, MACHINE_SPACE } from '../../state/key.ts';
 import type { PendingState } from './pending.ts';
 
 /** Long texts are stored in pieces of this many characters. Each piece fits into a value even as a JSON string. */

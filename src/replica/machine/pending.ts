@@ -1,5 +1,7 @@
-import { assert } from '../../base/index.ts';
-import { type ByteString, type StateReader, USER_SPACE } from '../../state/index.ts';
+import { assert } from '../../base/assert.ts';
+import type { ByteString } from '../../state/byte-string.ts';
+import { USER_SPACE } from '../../state/key.ts';
+import type { StateReader } from '../../state/store.ts';
 import type { Batch } from './steps.ts';
 
 /** The part of a store that a machine uses. */

@@ -1,5 +1,6 @@
-import { isError, type QuorumcastError } from '../../base/index.ts';
-import { sortedJson } from '../../proof/index.ts';
+import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { isError } from '../../base/realm.ts';
+import { sortedJson } from '../../proof/outcome.ts';
 import { type Applied, COMMAND_WORK, type Parts, releasedJson, repetitionOf, silence } from './applied.ts';
 import { type PlainRules, SYNCHRONOUS_HINT } from './check-rules.ts';
 import { isFlat, readText } from './flat-json.ts';

@@ -1,4 +1,5 @@
-import { QuorumcastError, reasonOf } from '../../base/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
 import type { PlainRules } from './check-rules.ts';
 import { writeFlat } from './flat-json.ts';
 import { isJsonWithin } from './json-limits.ts';

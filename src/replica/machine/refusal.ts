@@ -1,4 +1,5 @@
-import { isError, reasonOf } from '../../base/index.ts';
+import { isError } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
 
 /**
  * Signals that a command had no effect. Rules throw a `Refusal`, and `submit` rejects with it. The members agree on

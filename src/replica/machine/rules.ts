@@ -1,4 +1,4 @@
-import type { Key } from '../../state/index.ts';
+import type { Key } from '../../state/key.ts';
 
 /** The origin of a command. The same at every member. */
 export interface CommandContext {

@@ -1,8 +1,9 @@
 // The encoding of signed client commands inside the message of the member that relays them.
-import { ByteReader, ByteWriter } from '../../codec/index.ts';
-import { SIGNATURE_BYTES } from '../../crypto/index.ts';
-import { type CommandSigner, readSigner, SIGNER_BYTES } from '../../proof/index.ts';
-import { VALUE_BYTES_MAX } from '../../state/index.ts';
+import { ByteReader } from '../../codec/byte-reader.ts';
+import { ByteWriter } from '../../codec/byte-writer.ts';
+import { SIGNATURE_BYTES } from '../../crypto/digest.ts';
+import { type CommandSigner, readSigner, SIGNER_BYTES } from '../../proof/outcome.ts';
+import { VALUE_BYTES_MAX } from '../../state/value.ts';
 
 /** One signed command in its wire form. The arrays are views into the message. */
 export interface SignedPart {

@@ -1,6 +1,6 @@
-import type { QuorumcastError } from '../../base/index.ts';
-import type { EntryDraft } from '../../record/index.ts';
-import type { Writes } from '../../state/index.ts';
+import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { EntryDraft } from '../../record/entry-drafts.ts';
+import type { Writes } from '../../state/store.ts';
 
 /** The members of the epoch in which a message was ordered. */
 export interface EpochMembers {

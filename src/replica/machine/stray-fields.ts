@@ -1,6 +1,6 @@
 // Finds fields of rules that have no effect. Rules may carry their own helpers and data, so only a clear mistake is an
 // error.
-import { nearName } from '../../api/index.ts';
+import { nearName } from '../../api/events.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

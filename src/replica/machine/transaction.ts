@@ -1,5 +1,8 @@
-import { isError, QuorumcastError } from '../../base/index.ts';
-import { type ByteString, decodeKey, encodeKey, encodeValue, type Key } from '../../state/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { isError } from '../../base/realm.ts';
+import type { ByteString } from '../../state/byte-string.ts';
+import { decodeKey, encodeKey, type Key } from '../../state/key.ts';
+import { encodeValue } from '../../state/value.ts';
 import type { Before, PendingState } from './pending.ts';
 import type { Guard } from './platform.ts';
 import type { ReadLimits } from './revision.ts';

@@ -1,5 +1,7 @@
-import { isError, QuorumcastError, reasonOf } from '../../base/index.ts';
-import { encodeValue } from '../../state/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { isError } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { encodeValue } from '../../state/value.ts';
 import {
   type Applied,
   COMMAND_WORK,

@@ -1,4 +1,5 @@
-import { QuorumcastError, reasonOf } from '../../base/index.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
 import { silence } from './applied.ts';
 import type { CheckedRules } from './check-rules.ts';
 import type { Guard } from './platform.ts';

@@ -1,6 +1,7 @@
-import type { QuorumcastError } from '../../base/index.ts';
-import type { Channel, NodeClock } from '../../runtime/index.ts';
-import type { HashBytes } from '../../state/index.ts';
+import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Channel } from '../../runtime/channels.ts';
+import type { NodeClock } from '../../runtime/clock.ts';
+import type { HashBytes } from '../../state/byte-string.ts';
 import type { Gone, Part } from './messages.ts';
 import { Source } from './source.ts';
 import type { Difference, TrieWalk } from './walk.ts';

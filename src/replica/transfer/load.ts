@@ -1,4 +1,6 @@
-import type { ByteString, Located, StateStore } from '../../state/index.ts';
+import type { ByteString } from '../../state/byte-string.ts';
+import type { StateStore } from '../../state/store.ts';
+import type { Located } from '../../state/trie.ts';
 import { PartialWriter } from './partial-writer.ts';
 import { TrieWalk } from './walk.ts';
 

@@ -3,15 +3,14 @@
 import {
   type ByteString,
   fromByteString,
-  HASH_BYTES,
   type HashBytes,
-  KEY_BYTES_MAX,
-  type Path,
-  PIECE_BYTES_MAX,
   toByteString,
   u32,
   u32At,
-} from '../../state/index.ts';
+} from '../../state/byte-string.ts';
+import { KEY_BYTES_MAX } from '../../state/key.ts';
+import { HASH_BYTES, type Path } from '../../state/nodes.ts';
+import { PIECE_BYTES_MAX } from '../../state/piece.ts';
 
 /** The most requests that a client has open at once. A server queues up to twice as many for each peer. */
 export const QUESTIONS_MAX = 16;

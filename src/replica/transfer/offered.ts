@@ -1,12 +1,8 @@
-import type { Cancel, NodeClock } from '../../runtime/index.ts';
-import {
-  type ByteString,
-  type MadePiece,
-  makePiece,
-  type Path,
-  type StateView,
-  toByteString,
-} from '../../state/index.ts';
+import type { Cancel, NodeClock } from '../../runtime/clock.ts';
+import { type ByteString, toByteString } from '../../state/byte-string.ts';
+import type { Path } from '../../state/nodes.ts';
+import { type MadePiece, makePiece } from '../../state/piece.ts';
+import type { StateView } from '../../state/store.ts';
 
 /** A view is kept this long after the next seal, so that a client has time to learn of it and ask for it. */
 const RECENT_MS = 5_000;

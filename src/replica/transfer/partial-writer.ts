@@ -1,4 +1,5 @@
-import type { ByteString, StateStore } from '../../state/index.ts';
+import type { ByteString } from '../../state/byte-string.ts';
+import type { StateStore } from '../../state/store.ts';
 import type { Difference } from './walk.ts';
 
 /** A commit begins once this many bytes are buffered. Each write counts as its length plus `WRITE_BYTES`. */

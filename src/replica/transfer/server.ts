@@ -1,5 +1,7 @@
-import type { Cancel, Channel, NodeClock } from '../../runtime/index.ts';
-import type { HashBytes, Path } from '../../state/index.ts';
+import type { Channel } from '../../runtime/channels.ts';
+import type { Cancel, NodeClock } from '../../runtime/clock.ts';
+import type { HashBytes } from '../../state/byte-string.ts';
+import type { Path } from '../../state/nodes.ts';
 import { type Ask, type Done, encodeMessage, partsOf, QUESTIONS_MAX, questionId } from './messages.ts';
 import type { OfferedViews } from './offered.ts';
 

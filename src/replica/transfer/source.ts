@@ -1,5 +1,7 @@
-import type { Channel, NodeClock } from '../../runtime/index.ts';
-import type { ByteString, HashBytes, Path } from '../../state/index.ts';
+import type { Channel } from '../../runtime/channels.ts';
+import type { NodeClock } from '../../runtime/clock.ts';
+import type { ByteString, HashBytes } from '../../state/byte-string.ts';
+import type { Path } from '../../state/nodes.ts';
 import { type Ask, encodeMessage, type Gone, type Part, QUESTIONS_MAX, questionId } from './messages.ts';
 
 /** Each this many bytes received extend the peer's time budget by a millisecond. */

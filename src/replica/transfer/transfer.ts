@@ -1,13 +1,11 @@
-import { assert, onAbort, QuorumcastError, type Signal } from '../../base/index.ts';
-import type { Channel, Channels, NodeClock } from '../../runtime/index.ts';
-import {
-  type ByteString,
-  type Path,
-  type StateReader,
-  type StateStore,
-  type StateView,
-  toByteString,
-} from '../../state/index.ts';
+import { assert } from '../../base/assert.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../../base/signal.ts';
+import type { Channel, Channels } from '../../runtime/channels.ts';
+import type { NodeClock } from '../../runtime/clock.ts';
+import { type ByteString, toByteString } from '../../state/byte-string.ts';
+import type { Path } from '../../state/nodes.ts';
+import type { StateReader, StateStore, StateView } from '../../state/store.ts';
 import { TransferClient, type TransferFault } from './client.ts';
 import { decodeMessage } from './messages.ts';
 import { OfferedViews, type Restored } from './offered.ts';

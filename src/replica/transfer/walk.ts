@@ -1,13 +1,8 @@
-import {
-  type ByteString,
-  checkPiece,
-  type Entry,
-  type Located,
-  type Path,
-  type Piece,
-  type StateReader,
-  textOf,
-} from '../../state/index.ts';
+import { type ByteString, textOf } from '../../state/byte-string.ts';
+import type { Path } from '../../state/nodes.ts';
+import { checkPiece, type Entry, type Piece } from '../../state/piece.ts';
+import type { StateReader } from '../../state/store.ts';
+import type { Located } from '../../state/trie.ts';
 import { QUESTIONS_MAX } from './messages.ts';
 import type { SourceEnd } from './source.ts';
 

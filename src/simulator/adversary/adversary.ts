@@ -1,7 +1,8 @@
-import type { MemberMessage } from '../../codec/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
-import type { PayloadHasher } from '../../crypto/index.ts';
-import type { Member, MemberEffect, Participant } from '../../member/index.ts';
+import type { MemberMessage } from '../../codec/message.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import type { PayloadHasher } from '../../crypto/digest.ts';
+import type { MemberEffect } from '../../member/effect.ts';
+import type { Member, Participant } from '../../member/member.ts';
 
 /** Something an adversary did that no correct member does. */
 export interface Lie {

@@ -1,5 +1,9 @@
-import type { NodeId } from '../../committee/index.ts';
-import type { AgreementEffect, AgreementParticipant, Agreements } from '../../member/index.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type {
+  AgreementEffect,
+  AgreementParticipant,
+  Agreements,
+} from '../../member/agreements/agreements.ts';
 
 /** How a faulty member behaves in agreements. */
 export interface AgreementLiar {

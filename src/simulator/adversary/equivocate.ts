@@ -1,8 +1,11 @@
-import { bytesEqual, decodeUtf8, encodeUtf8 } from '../../base/index.ts';
-import { type CodedMessage, decodeBatch, encodeBatch, type MemberMessage } from '../../codec/index.ts';
-import { LIMITS_DEFAULT, type NodeId } from '../../committee/index.ts';
-import type { Digest } from '../../crypto/index.ts';
-import type { Participant } from '../../member/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
+import { decodeBatch, encodeBatch } from '../../codec/batch.ts';
+import type { CodedMessage, MemberMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../committee/limits.ts';
+import type { Digest } from '../../crypto/digest.ts';
+import type { Participant } from '../../member/member.ts';
 import { type AdversaryContext, TamperingParticipant } from './adversary.ts';
 
 /** Instances an equivocator remembers its other story of. */

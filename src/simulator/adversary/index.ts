@@ -1,13 +1,6 @@
-import type { Participant } from '../../member/index.ts';
+import type { Participant } from '../../member/member.ts';
 import type { AdversaryContext } from './adversary.ts';
 import { equivocate, silent, withhold } from './equivocate.ts';
-
-export { type AdversaryContext, type Lie, type Tamper, TamperingParticipant } from './adversary.ts';
-export {
-  AGREEMENT_LIARS,
-  type AgreementLiar,
-  type AgreementLiarName,
-} from './agreement-liars.ts';
 
 /** How a faulty member behaves. */
 export interface Adversary {

@@ -3,19 +3,22 @@ import {
   afterStep2,
   afterStep3,
   Bracha87,
-  type Bracha87Message,
   type Bracha87Options,
   bitOf,
-  type Decision,
   STEPS,
-  type StepBroadcast,
-  type StepBroadcastFactory,
   type StepValue,
   valuesOf,
-} from '../../agreement/index.ts';
-import { type Bit, Prng } from '../../base/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
-import { type Effects, NOTHING } from '../../protocol/index.ts';
+} from '../../agreement/bracha87/consensus.ts';
+import type {
+  Bracha87Message,
+  StepBroadcast,
+  StepBroadcastFactory,
+} from '../../agreement/bracha87/message.ts';
+import type { Decision } from '../../agreement/output.ts';
+import type { Bit } from '../../base/bit.ts';
+import { Prng } from '../../base/prng.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import { type Effects, NOTHING } from '../../protocol/protocol.ts';
 
 /** How many members decided in phase 1, 2, ...: index 0 is phase 1. */
 export type PhaseHistogram = readonly number[];

@@ -1,7 +1,9 @@
-import { type Bit, Prng } from '../../base/index.ts';
-import type { AgreementMessage, Bits } from '../../codec/index.ts';
-import { type Committee, faultyMax, type NodeId } from '../../committee/index.ts';
-import type { InFlightMessages } from '../world/index.ts';
+import type { Bit } from '../../base/bit.ts';
+import { Prng } from '../../base/prng.ts';
+import type { AgreementMessage, Bits } from '../../codec/agreement-message.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import { faultyMax } from '../../committee/quorum.ts';
+import type { InFlightMessages } from '../world/in-flight-messages.ts';
 import type { RoundHistory } from './run.ts';
 
 /** The powers of the adversary: everything except the keys of others. */

@@ -1,10 +1,12 @@
-import type { BinaryAgreementView, Decision } from '../../agreement/index.ts';
-import { type Bit, Prng } from '../../base/index.ts';
-import { type AgreementMessage, encodeAgreement } from '../../codec/index.ts';
-import type { Coin } from '../../coin/index.ts';
-import { Committee, type NodeId } from '../../committee/index.ts';
-import type { Effects, Protocol } from '../../protocol/index.ts';
-import { InFlightMessages } from '../world/index.ts';
+import type { BinaryAgreementView } from '../../agreement/mmr/binary-agreement.ts';
+import type { Decision } from '../../agreement/output.ts';
+import type { Bit } from '../../base/bit.ts';
+import { Prng } from '../../base/prng.ts';
+import { type AgreementMessage, encodeAgreement } from '../../codec/agreement-message.ts';
+import type { Coin } from '../../coin/coin.ts';
+import { Committee, type NodeId } from '../../committee/committee.ts';
+import type { Effects, Protocol } from '../../protocol/protocol.ts';
+import { InFlightMessages } from '../world/in-flight-messages.ts';
 import { type AgreementScenario, babble, type Powers, Steering } from './plan.ts';
 
 /** A machine as the arena drives it. */

@@ -1,17 +1,10 @@
-import { Prng } from '../../base/index.ts';
-import { faultyMax, type Limits } from '../../committee/index.ts';
+import { Prng } from '../../base/prng.ts';
+import type { Limits } from '../../committee/limits.ts';
+import { faultyMax } from '../../committee/quorum.ts';
 import { COMMON_STRATEGIES, SHARDED_STRATEGIES, STRATEGIES } from '../strategies/index.ts';
-import {
-  CALM,
-  type Chaos,
-  type RunOptions,
-  type RunResult,
-  run,
-  SCHEDULES,
-  type Scenario,
-  SMALL_LIMITS,
-  scenario,
-} from '../world/index.ts';
+import type { RunResult } from '../world/run.ts';
+import { type RunOptions, run } from '../world/run-members.ts';
+import { CALM, type Chaos, SCHEDULES, type Scenario, SMALL_LIMITS, scenario } from '../world/scenario.ts';
 import type { RarePath } from './preset.ts';
 
 /** A kind of run. Each seed draws a scenario of that kind; what is `fixed` is not drawn. */

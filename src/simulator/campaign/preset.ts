@@ -1,7 +1,7 @@
-import { Committee } from '../../committee/index.ts';
-import { type PropertyName, Tally } from '../checker/index.ts';
+import { Committee } from '../../committee/committee.ts';
+import { type PropertyName, Tally } from '../checker/checker.ts';
 import type { TraceEvent } from '../event.ts';
-import type { Scenario } from '../world/index.ts';
+import type { Scenario } from '../world/scenario.ts';
 import type { CampaignName } from './campaign.ts';
 
 /** A run worth knowing, with a description and its result. */

@@ -1,5 +1,5 @@
-import { MEMBERS_MAX } from '../../committee/index.ts';
-import type { Statement } from '../../member/index.ts';
+import { MEMBERS_MAX } from '../../committee/committee.ts';
+import type { Statement } from '../../member/effect.ts';
 import type { TraceEvent } from '../event.ts';
 
 /** The result of a check: `undecided` if a run ended too early to judge. */

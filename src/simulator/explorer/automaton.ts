@@ -1,5 +1,5 @@
-import { assert } from '../../base/index.ts';
-import type { NodeId } from '../../committee/index.ts';
+import { assert } from '../../base/assert.ts';
+import type { NodeId } from '../../committee/committee.ts';
 import type { ExplorationSetup, ExploredMessage } from './explore.ts';
 import { MemberReplay } from './member-replay.ts';
 

@@ -1,15 +1,10 @@
-import { AssertionError, assert } from '../../base/index.ts';
-import { badEncodingProof, Coding } from '../../broadcast/index.ts';
-import type { ShardMessage } from '../../codec/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
-import {
-  type Digest,
-  ErasureCode,
-  merkleTree,
-  PayloadHasher,
-  portableSha256,
-  type Sha256,
-} from '../../crypto/index.ts';
+import { AssertionError, assert } from '../../base/assert.ts';
+import { badEncodingProof, Coding } from '../../broadcast/code-word.ts';
+import type { ShardMessage } from '../../codec/message.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import { type Digest, PayloadHasher, portableSha256, type Sha256 } from '../../crypto/digest.ts';
+import { ErasureCode } from '../../crypto/erasure/code.ts';
+import { merkleTree } from '../../crypto/merkle.ts';
 import type { Automaton } from './automaton.ts';
 import { CanonicalState, type Symmetry } from './canonical-state.ts';
 import type { ExplorationSetup, Model } from './explore.ts';

@@ -1,4 +1,4 @@
-import { assert } from '../../base/index.ts';
+import { assert } from '../../base/assert.ts';
 import type { Automaton } from './automaton.ts';
 import { type ExplorationSetup, KINDS } from './explore.ts';
 import { broken, labelBit, PROMISES } from './member-replay.ts';

@@ -1,14 +1,16 @@
-import { type BroadcastForm, type Rules, rulesOf } from '../../broadcast/index.ts';
-import type { CodedMessage } from '../../codec/index.ts';
-import { Committee, faultyMax, type NodeId } from '../../committee/index.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../crypto/index.ts';
-import { CODED_MEMBERS_MIN } from '../../member/index.ts';
+import { type BroadcastForm, type Rules, rulesOf } from '../../broadcast/rules.ts';
+import type { CodedMessage } from '../../codec/message.ts';
+import { Committee, type NodeId } from '../../committee/committee.ts';
+import { faultyMax } from '../../committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../crypto/digest.ts';
+import { CODED_MEMBERS_MIN } from '../../member/coding.ts';
 import { automataOf } from './automaton.ts';
 import { BroadcastModel, type CodedWords, codedWords } from './broadcast-model.ts';
 import { symmetriesOf } from './canonical-state.ts';
 import { countModelOf } from './counts/index.ts';
 import { minimised } from './minimise.ts';
-import { EXPECTING_MEMBERS_MAX, ORDER_MEMBERS_MAX, OrderModel, ROUNDS_MAX } from './order/index.ts';
+import { OrderModel } from './order/order-model.ts';
+import { EXPECTING_MEMBERS_MAX, ORDER_MEMBERS_MAX, ROUNDS_MAX } from './order/words.ts';
 
 /** The subject of an exploration: one instance of broadcast, or the total order of all messages. */
 export interface ExploreOptions {

@@ -1,4 +1,4 @@
-import { faultyMax } from '../../committee/index.ts';
+import { faultyMax } from '../../committee/quorum.ts';
 import type { ExploreOptions } from './explore.ts';
 
 /** An exploration with a known result: a different count means that the protocol or the model has changed. */

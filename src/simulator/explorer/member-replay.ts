@@ -1,9 +1,11 @@
-import { AssertionError, assert, bytesEqual } from '../../base/index.ts';
-import { Bracha, type BrachaOutput, Coded } from '../../broadcast/index.ts';
-import type { CodedMessage } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Digest } from '../../crypto/index.ts';
-import type { Effects } from '../../protocol/index.ts';
+import { AssertionError, assert } from '../../base/assert.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import { Bracha, type BrachaOutput } from '../../broadcast/bracha.ts';
+import { Coded } from '../../broadcast/coded.ts';
+import type { CodedMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Digest } from '../../crypto/digest.ts';
+import type { Effects } from '../../protocol/protocol.ts';
 import { type Durable, SimulatedDisk } from '../disk.ts';
 import {
   type ExplorationSetup,

@@ -1,5 +1,5 @@
-import { assert } from '../../base/index.ts';
-import type { NodeId } from '../../committee/index.ts';
+import { assert } from '../../base/assert.ts';
+import type { NodeId } from '../../committee/committee.ts';
 import type { Automaton } from './automaton.ts';
 import type { ExplorationSetup, ExploredKind } from './explore.ts';
 import { bitsOf, broken, labelBit, PROMISES } from './member-replay.ts';

@@ -4,9 +4,6 @@ import type { Mutant } from './mutant.ts';
 import { NODE_MUTANTS } from './nodes.ts';
 import { STREAM_MUTANTS } from './streams.ts';
 
-export { KILLS, type Kill } from './kills.ts';
-export type { Mutant } from './mutant.ts';
-
 /** Every named bug. */
 export const MUTANTS: readonly Mutant[] = [
   ...BROADCAST_MUTANTS,

@@ -1,5 +1,5 @@
-import type { CampaignName } from '../campaign/index.ts';
-import type { PropertyName } from '../checker/index.ts';
+import type { CampaignName } from '../campaign/campaign.ts';
+import type { PropertyName } from '../checker/checker.ts';
 
 /** A run that tells a mutant from the correct code, and how. */
 export interface Kill {

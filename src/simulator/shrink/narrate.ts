@@ -1,7 +1,7 @@
-import { Committee } from '../../committee/index.ts';
-import { Tally, type Verdict } from '../checker/index.ts';
+import { Committee } from '../../committee/committee.ts';
+import { Tally, type Verdict } from '../checker/checker.ts';
 import type { TraceEvent } from '../event.ts';
-import type { Scenario } from '../world/index.ts';
+import type { Scenario } from '../world/scenario.ts';
 
 const WHAT = { initial: 'INITIAL', echo: 'ECHO', ready: 'READY' } as const;
 

@@ -1,9 +1,10 @@
-import { faultyMax } from '../../committee/index.ts';
-import type { Sha256 } from '../../crypto/index.ts';
-import { runScenario } from '../campaign/index.ts';
-import type { PropertyName } from '../checker/index.ts';
+import { faultyMax } from '../../committee/quorum.ts';
+import type { Sha256 } from '../../crypto/digest.ts';
+import { runScenario } from '../campaign/campaign.ts';
+import type { PropertyName } from '../checker/checker.ts';
 import type { RunDecision, TraceEvent } from '../event.ts';
-import { CALM, type RunResult, type Scenario } from '../world/index.ts';
+import type { RunResult } from '../world/run.ts';
+import { CALM, type Scenario } from '../world/scenario.ts';
 
 /** A failure, and the least that brings it about. */
 export interface Shrunk {

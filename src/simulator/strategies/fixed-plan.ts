@@ -1,7 +1,7 @@
-import type { InstanceMessage } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Digest } from '../../crypto/index.ts';
-import type { AttackerFactory } from '../world/index.ts';
+import type { InstanceMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Digest } from '../../crypto/digest.ts';
+import type { AttackerFactory } from '../world/attacker.ts';
 import { ScriptedAttacker } from './scripted-attacker.ts';
 
 /** One message that a plot has in store. */

@@ -1,4 +1,4 @@
-import type { AttackerFactory } from '../world/index.ts';
+import type { AttackerFactory } from '../world/attacker.ts';
 import { ScriptedAttacker } from './scripted-attacker.ts';
 
 /** Votes and payloads for instances far beyond any window. */

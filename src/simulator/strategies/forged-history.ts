@@ -1,6 +1,6 @@
-import type { MemberMessage, SkipMessage } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { AttackerFactory } from '../world/index.ts';
+import type { MemberMessage, SkipMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { AttackerFactory } from '../world/attacker.ts';
 import { saysNoVotes } from './partly-heard.ts';
 import { ScriptedAttacker } from './scripted-attacker.ts';
 

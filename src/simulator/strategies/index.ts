@@ -1,5 +1,5 @@
 import { ADVERSARIES } from '../adversary/index.ts';
-import type { Attacker, AttackerContext, AttackerFactory } from '../world/index.ts';
+import type { Attacker, AttackerContext, AttackerFactory } from '../world/attacker.ts';
 import { plot } from './fixed-plan.ts';
 import { bigPayloads, freshDigests, futureFlood, offByOne } from './floods.ts';
 import { forgedHistory } from './forged-history.ts';
@@ -43,9 +43,6 @@ import {
   repeatedVotes,
   splitVotes,
 } from './voters.ts';
-
-export { MessageObserver, type ObservedInstance } from './message-observer.ts';
-export { ScriptedAttacker } from './scripted-attacker.ts';
 
 /** A way to be faulty, for all faulty members of a run together. */
 export interface Strategy {

@@ -1,4 +1,4 @@
-import type { AttackerFactory } from '../world/index.ts';
+import type { AttackerFactory } from '../world/attacker.ts';
 
 /** A late leader is up to 2^this times 25 ms late: from less than any deadline to more than the first one. */
 const DOUBLINGS_MAX = 6;

@@ -1,7 +1,7 @@
-import { bytesEqual } from '../../base/index.ts';
-import type { MemberMessage } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import { copyDigest, type Digest, type PayloadHasher } from '../../crypto/index.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import type { MemberMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { copyDigest, type Digest, type PayloadHasher } from '../../crypto/digest.ts';
 
 /** The messages of one instance that an attacker has seen. */
 export interface ObservedInstance {

@@ -1,7 +1,8 @@
-import type { MemberMessage } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Member, MemberEffect, Participant } from '../../member/index.ts';
-import type { AttackerFactory } from '../world/index.ts';
+import type { MemberMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { MemberEffect } from '../../member/effect.ts';
+import type { Member, Participant } from '../../member/member.ts';
+import type { AttackerFactory } from '../world/attacker.ts';
 
 /** An honest member whose messages reach only some peers; the others get none, or only its STATUS. */
 class HalfHeard implements Participant {

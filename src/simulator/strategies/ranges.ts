@@ -1,6 +1,7 @@
-import type { CatchUpMessage, MemberMessage } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import { DIGEST_BYTES, type Digest, runningHashBytes } from '../../crypto/index.ts';
+import type { CatchUpMessage, MemberMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import { DIGEST_BYTES, type Digest } from '../../crypto/digest.ts';
+import { runningHashBytes } from '../../crypto/running-hash.ts';
 import type { ScriptedAttacker } from './scripted-attacker.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { AttackerFactory } from '../world/index.ts';
+import type { AttackerFactory } from '../world/attacker.ts';
 import { misleadLate } from './ranges.ts';
 import { ScriptedAttacker } from './scripted-attacker.ts';
 

@@ -1,8 +1,9 @@
-import type { Prng } from '../../base/index.ts';
-import { type CodedMessage, encodeBatch, type MemberMessage } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Digest } from '../../crypto/index.ts';
-import type { Attacker, AttackerContext } from '../world/index.ts';
+import type { Prng } from '../../base/prng.ts';
+import { encodeBatch } from '../../codec/batch.ts';
+import type { CodedMessage, MemberMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Digest } from '../../crypto/digest.ts';
+import type { Attacker, AttackerContext } from '../world/attacker.ts';
 import { MessageObserver, type ObservedInstance } from './message-observer.ts';
 
 /** Tools for attackers: a record of all messages, randomness, and shortcuts for sending as a faulty member. */

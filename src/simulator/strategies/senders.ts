@@ -1,5 +1,5 @@
-import { TamperingParticipant } from '../adversary/index.ts';
-import type { AttackerFactory } from '../world/index.ts';
+import { TamperingParticipant } from '../adversary/adversary.ts';
+import type { AttackerFactory } from '../world/attacker.ts';
 import { ScriptedAttacker } from './scripted-attacker.ts';
 
 /** Instances that a lying sender opens. */

@@ -1,7 +1,9 @@
-import type { CodedMessage, ShardMessage } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import { type Digest, ErasureCode, merkleTree } from '../../crypto/index.ts';
-import type { AttackerContext, AttackerFactory } from '../world/index.ts';
+import type { CodedMessage, ShardMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { Digest } from '../../crypto/digest.ts';
+import { ErasureCode } from '../../crypto/erasure/code.ts';
+import { merkleTree } from '../../crypto/merkle.ts';
+import type { AttackerContext, AttackerFactory } from '../world/attacker.ts';
 import { ScriptedAttacker } from './scripted-attacker.ts';
 
 /** A code word, or what is none, in one of the liars' own instances. */

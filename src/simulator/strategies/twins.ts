@@ -1,7 +1,8 @@
-import type { MemberMessage } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import { Member, type MemberEffect, type MemberOptions, type Participant } from '../../member/index.ts';
-import type { AttackerContext, AttackerFactory } from '../world/index.ts';
+import type { MemberMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { MemberEffect } from '../../member/effect.ts';
+import { Member, type MemberOptions, type Participant } from '../../member/member.ts';
+import type { AttackerContext, AttackerFactory } from '../world/attacker.ts';
 
 /**
  * Two honest members under one key, each with links to a part of the others. Both follow the protocol to the message;

@@ -1,4 +1,4 @@
-import type { AttackerFactory } from '../world/index.ts';
+import type { AttackerFactory } from '../world/attacker.ts';
 import { ScriptedAttacker } from './scripted-attacker.ts';
 
 /** For what was said towards one half, for something else towards the other. */

@@ -1,4 +1,5 @@
-import { Judge, type Verdict } from '../checker/index.ts';
+import type { Verdict } from '../checker/checker.ts';
+import { Judge } from '../checker/judge.ts';
 import type { TraceEvent } from '../event.ts';
 import { contextOf, type TraceHeader } from './parse.ts';
 

@@ -1,8 +1,11 @@
-import { faultyMax, LIMITS_DEFAULT, MEMBERS_MAX } from '../../committee/index.ts';
-import type { CheckContext } from '../checker/index.ts';
+import { MEMBERS_MAX } from '../../committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../committee/limits.ts';
+import { faultyMax } from '../../committee/quorum.ts';
+import type { CheckContext } from '../checker/checker.ts';
 import { type RunDecision, TRACE_VERSION, type TraceEvent } from '../event.ts';
 import { STRATEGIES } from '../strategies/index.ts';
-import { type Chaos, checkContext, SCHEDULES, type Scenario } from '../world/index.ts';
+import { checkContext } from '../world/run.ts';
+import { type Chaos, SCHEDULES, type Scenario } from '../world/scenario.ts';
 
 /** A trace as read. `line`: where it is wrong, from 1. */
 export type ParsedTrace =

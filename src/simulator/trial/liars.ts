@@ -1,6 +1,6 @@
-import type { Prng } from '../../base/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
-import type { Effects, Protocol } from '../../protocol/index.ts';
+import type { Prng } from '../../base/prng.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import type { Effects, Protocol } from '../../protocol/protocol.ts';
 
 /** Ways to be faulty that need to know nothing of the protocol. */
 export const TRIAL_LIARS = [

@@ -1,4 +1,4 @@
-import { ddmin } from '../shrink/index.ts';
+import { ddmin } from '../shrink/shrink.ts';
 import {
   runTrial,
   type TrialResult,

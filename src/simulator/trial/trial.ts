@@ -1,15 +1,12 @@
-import { assert, bytesEqual, fromHex, Prng, toHex } from '../../base/index.ts';
-import { Committee, faultyMax, type NodeId } from '../../committee/index.ts';
-import type { Effect, Effects, Protocol } from '../../protocol/index.ts';
-import {
-  type InFlightMessage,
-  InFlightMessages,
-  ReusableRoute,
-  SCHEDULES,
-  type Schedule,
-  type ScheduleName,
-  scheduleOf,
-} from '../world/index.ts';
+import { assert } from '../../base/assert.ts';
+import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
+import { Prng } from '../../base/prng.ts';
+import { Committee, type NodeId } from '../../committee/committee.ts';
+import { faultyMax } from '../../committee/quorum.ts';
+import type { Effect, Effects, Protocol } from '../../protocol/protocol.ts';
+import { type InFlightMessage, InFlightMessages } from '../world/in-flight-messages.ts';
+import { SCHEDULES, type ScheduleName } from '../world/scenario.ts';
+import { ReusableRoute, type Schedule, scheduleOf } from '../world/schedule.ts';
 import {
   attackerOf,
   TRIAL_LIARS,

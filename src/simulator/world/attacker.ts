@@ -1,9 +1,11 @@
-import type { Prng } from '../../base/index.ts';
-import type { BroadcastForm } from '../../broadcast/index.ts';
-import type { MemberMessage } from '../../codec/index.ts';
-import type { Committee, Limits, NodeId } from '../../committee/index.ts';
-import type { PayloadHasher } from '../../crypto/index.ts';
-import type { Member, MemberEffect, Participant } from '../../member/index.ts';
+import type { Prng } from '../../base/prng.ts';
+import type { BroadcastForm } from '../../broadcast/rules.ts';
+import type { MemberMessage } from '../../codec/message.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import type { Limits } from '../../committee/limits.ts';
+import type { PayloadHasher } from '../../crypto/digest.ts';
+import type { MemberEffect } from '../../member/effect.ts';
+import type { Member, Participant } from '../../member/member.ts';
 
 /** A member whose machine is switched off: only an attacker sends messages in its name. */
 export class SilentMember implements Participant {

@@ -1,14 +1,11 @@
-import { assert, Prng } from '../../base/index.ts';
-import type { MemberMessage } from '../../codec/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
-import type { PayloadHasher, Sha256 } from '../../crypto/index.ts';
-import {
-  equivocationProof,
-  type Member,
-  type MemberEffect,
-  type MemberOptions,
-  type Participant,
-} from '../../member/index.ts';
+import { assert } from '../../base/assert.ts';
+import { Prng } from '../../base/prng.ts';
+import type { MemberMessage } from '../../codec/message.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import type { PayloadHasher, Sha256 } from '../../crypto/digest.ts';
+import type { MemberEffect } from '../../member/effect.ts';
+import type { Member, MemberOptions, Participant } from '../../member/member.ts';
+import { equivocationProof } from '../../member/proof.ts';
 import type { MessageLabel, RunDecision, TraceEvent } from '../event.ts';
 import { type Attacker, type AttackerContext, type AttackerFactory, SilentMember } from './attacker.ts';
 import { labelOf } from './frames.ts';

@@ -1,17 +1,14 @@
-import { bytesEqual, fromHex, toHex } from '../../base/index.ts';
-import { codingOf } from '../../broadcast/index.ts';
-import {
-  ByteWriter,
-  FRAME_HEADER_BYTES,
-  FrameCursor,
-  FramePacker,
-  type MemberMessage,
-  type MessageBounds,
-  type VoteAt,
-} from '../../codec/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
-import { asDigest, DIGEST_BYTES, type Digest, ErasureCode, type PayloadHasher } from '../../crypto/index.ts';
-import type { OrderCut } from '../../order/index.ts';
+import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
+import { codingOf } from '../../broadcast/code-word.ts';
+import { ByteWriter } from '../../codec/byte-writer.ts';
+import { FRAME_HEADER_BYTES } from '../../codec/frame.ts';
+import { FrameCursor, type MessageBounds, type VoteAt } from '../../codec/frame-cursor.ts';
+import type { MemberMessage } from '../../codec/message.ts';
+import { FramePacker } from '../../codec/message-codec.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
+import { asDigest, DIGEST_BYTES, type Digest, type PayloadHasher } from '../../crypto/digest.ts';
+import { ErasureCode } from '../../crypto/erasure/code.ts';
+import type { OrderCut } from '../../order/total-order.ts';
 import { hexOf } from '../digest-hex.ts';
 import type { Durable } from '../disk.ts';
 import type { MessageLabel, TraceEvent } from '../event.ts';

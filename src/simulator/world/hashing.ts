@@ -1,5 +1,5 @@
-import { bytesEqual, concatBytes } from '../../base/index.ts';
-import { type Digest, PayloadHasher, type Sha256, type Sign, type Verify } from '../../crypto/index.ts';
+import { bytesEqual, concatBytes } from '../../base/bytes.ts';
+import { type Digest, PayloadHasher, type Sha256, type Sign, type Verify } from '../../crypto/digest.ts';
 
 /** Inputs remembered at most; payloads in a run are few, every member hashes each of them, and runs are alike. */
 const REMEMBERED_MAX = 1_024;

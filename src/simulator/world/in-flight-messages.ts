@@ -1,4 +1,4 @@
-import type { NodeId } from '../../committee/index.ts';
+import type { NodeId } from '../../committee/committee.ts';
 import type { Frame } from './frames.ts';
 import { Ranks, removeAt } from './schedule.ts';
 

@@ -1,4 +1,4 @@
-import type { NodeId } from '../../committee/index.ts';
+import type { NodeId } from '../../committee/committee.ts';
 
 /** Which links are up. A link that comes back is another one: what was under way on the old one is lost. */
 export class Links {

@@ -1,4 +1,4 @@
-import type { Sha256 } from '../../crypto/index.ts';
+import type { Sha256 } from '../../crypto/digest.ts';
 import type { RunDecision, TraceEvent } from '../event.ts';
 import type { AttackerFactory } from './attacker.ts';
 import { TICK_MS } from './base-world.ts';

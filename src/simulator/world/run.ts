@@ -1,5 +1,6 @@
-import { senderBytesMax } from '../../member/index.ts';
-import { type CheckContext, Judge, type Verdict } from '../checker/index.ts';
+import { senderBytesMax } from '../../member/coding.ts';
+import type { CheckContext, Verdict } from '../checker/checker.ts';
+import { Judge } from '../checker/judge.ts';
 import type { RunDecision, TraceEvent } from '../event.ts';
 import type { BaseWorld } from './base-world.ts';
 import { committeeOf, type Scenario, settingsOf } from './scenario.ts';

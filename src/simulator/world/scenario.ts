@@ -1,13 +1,8 @@
-import type { BroadcastForm } from '../../broadcast/index.ts';
-import {
-  Committee,
-  faultyMax,
-  LIMITS_DEFAULT,
-  type Limits,
-  MEMBERS_MAX,
-  type NodeId,
-} from '../../committee/index.ts';
-import type { MemberOptions } from '../../member/index.ts';
+import type { BroadcastForm } from '../../broadcast/rules.ts';
+import { Committee, MEMBERS_MAX, type NodeId } from '../../committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../committee/limits.ts';
+import { faultyMax } from '../../committee/quorum.ts';
+import type { MemberOptions } from '../../member/member.ts';
 
 /** How the next message under way is chosen. */
 export const SCHEDULES = [

@@ -1,5 +1,6 @@
-import { assert, type Prng } from '../../base/index.ts';
-import type { Committee, NodeId } from '../../committee/index.ts';
+import { assert } from '../../base/assert.ts';
+import type { Prng } from '../../base/prng.ts';
+import type { Committee, NodeId } from '../../committee/committee.ts';
 import type { CrashPoint, RunDecision } from '../event.ts';
 import type { Scenario } from './scenario.ts';
 

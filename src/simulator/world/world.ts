@@ -1,7 +1,10 @@
-import { assert, reasonOf } from '../../base/index.ts';
-import { type MemberMessage, WIRE_VERSION_MAX } from '../../codec/index.ts';
-import type { NodeId } from '../../committee/index.ts';
-import type { Member, MemberEffect } from '../../member/index.ts';
+import { assert } from '../../base/assert.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { WIRE_VERSION_MAX } from '../../codec/frame.ts';
+import type { MemberMessage } from '../../codec/message.ts';
+import type { NodeId } from '../../committee/committee.ts';
+import type { MemberEffect } from '../../member/effect.ts';
+import type { Member } from '../../member/member.ts';
 import { isDurable } from '../disk.ts';
 import type { CrashPoint, RunDecision } from '../event.ts';
 import { Host, isSent } from '../host.ts';

@@ -1,6 +1,8 @@
-import { decodeUtf8, encodeUtf8, type Prng } from '../../base/index.ts';
-import { channelFrame, channelMessageIn, FRAME_HEADER_BYTES, FRAME_KIND } from '../../codec/index.ts';
-import { nativeSha256 } from '../../node/index.ts';
+import type { Prng } from '../../base/prng.ts';
+import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
+import { channelFrame, channelMessageIn } from '../../codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../codec/frame.ts';
+import { nativeSha256 } from '../../node/platform/sha256.ts';
 
 /**
  * Returns what a liar sends in the place of a frame. Of its votes in the epoch with the digest `epoch` each peer hears another story

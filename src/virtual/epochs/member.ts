@@ -1,14 +1,13 @@
-import { type Prng, QuorumcastError, reasonOf } from '../../base/index.ts';
-import {
-  type AnyMachine,
-  type ClusterDefinition,
-  type ClusterNode,
-  Identity,
-  type Logger,
-  replicate,
-  type TransactRules,
-} from '../../node/index.ts';
-import { Node } from '../../runtime/index.ts';
+import type { Prng } from '../../base/prng.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { Logger } from '../../node/client/api.ts';
+import type { ClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { Identity } from '../../node/membership/identity/identity.ts';
+import type { ClusterNode } from '../../node/reconfiguration/internals.ts';
+import { type AnyMachine, replicate } from '../../node/replicate/index.ts';
+import type { TransactRules } from '../../replica/machine/rules.ts';
+import { Node } from '../../runtime/node.ts';
 import type { Auditor } from '../ledger/auditor.ts';
 import type { Strike } from '../ledger/plan.ts';
 import type { VirtualNetwork } from '../network.ts';

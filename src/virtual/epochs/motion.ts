@@ -1,13 +1,11 @@
-import { QuorumcastError, reasonOf, toHex } from '../../base/index.ts';
-import {
-  admit,
-  type Card,
-  type ClusterDefinition,
-  makeCard,
-  type NextClusterOptions,
-  nextCluster,
-} from '../../node/index.ts';
-import type { NodeClock } from '../../runtime/index.ts';
+import { toHex } from '../../base/bytes.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { ClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { type NextClusterOptions, nextCluster } from '../../node/membership/cluster/next.ts';
+import { type Card, makeCard } from '../../node/membership/identity/card.ts';
+import { admit } from '../../node/reconfiguration/votes/admission.ts';
+import type { NodeClock } from '../../runtime/clock.ts';
 import type { EpochMember, World } from './member.ts';
 
 /** The reasons for which a ballot may fail: its proposal has lost or is not known yet, or the node or its disk is away. */

@@ -1,15 +1,18 @@
 import { nextTick } from 'node:process';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { allowReserved, decisionMessage } from '../../api/index.ts';
-import { fromHex, Prng, reasonOf, toHex } from '../../base/index.ts';
+import { allowReserved, decisionMessage } from '../../api/reserved.ts';
+import { fromHex, toHex } from '../../base/bytes.ts';
+import { Prng } from '../../base/prng.ts';
+import { reasonOf } from '../../base/reason.ts';
 import {
   type ClusterDefinition,
-  initCluster,
   serializeClusterDefinition,
-  signCluster,
-} from '../../node/index.ts';
-import { followEpochs, verifyReceipt } from '../../proof/index.ts';
-import { type NodeClock, VirtualTimers } from '../../runtime/index.ts';
+} from '../../node/membership/cluster/definition.ts';
+import { initCluster } from '../../node/membership/cluster/init.ts';
+import { signCluster } from '../../node/membership/cluster/signatures.ts';
+import { followEpochs, verifyReceipt } from '../../proof/portable.ts';
+import type { NodeClock } from '../../runtime/clock.ts';
+import { VirtualTimers } from '../../runtime/virtual-timers.ts';
 import { Auditor } from '../ledger/auditor.ts';
 import { FAULTS } from '../ledger/plan.ts';
 import { VirtualNetwork } from '../network.ts';

@@ -1,14 +1,11 @@
-import type { Prng } from '../../base/index.ts';
-import {
-  approveCluster,
-  type Card,
-  type ClusterDefinition,
-  Identity,
-  initCluster,
-  makeCard,
-  nextCluster,
-  signCluster,
-} from '../../node/index.ts';
+import type { Prng } from '../../base/prng.ts';
+import { approveCluster } from '../../node/membership/cluster/approvals.ts';
+import type { ClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { initCluster } from '../../node/membership/cluster/init.ts';
+import { nextCluster } from '../../node/membership/cluster/next.ts';
+import { signCluster } from '../../node/membership/cluster/signatures.ts';
+import { type Card, makeCard } from '../../node/membership/identity/card.ts';
+import { Identity } from '../../node/membership/identity/identity.ts';
 import { type LedgerPlan, namesMachine } from './plan.ts';
 
 /** One member of a run. */

@@ -1,8 +1,13 @@
-import { type Prng, QuorumcastError, reasonOf } from '../../base/index.ts';
-import { type AnyMachine, type ClusterNode, Refusal } from '../../node/index.ts';
-import { type MachineTrust, verifyOutcome } from '../../proof/index.ts';
-import { pause } from '../../runtime/index.ts';
-import { verifyValue } from '../../state/index.ts';
+import type { Prng } from '../../base/prng.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { ClusterNode } from '../../node/reconfiguration/internals.ts';
+import type { AnyMachine } from '../../node/replicate/index.ts';
+import { verifyOutcome } from '../../proof/portable.ts';
+import type { MachineTrust } from '../../proof/verify-outcome.ts';
+import { Refusal } from '../../replica/machine/refusal.ts';
+import { pause } from '../../runtime/clock.ts';
+import { verifyValue } from '../../state/proven-value.ts';
 import type { ServerProcess } from '../server.ts';
 import type { Auditor } from './auditor.ts';
 import { type Books, entriesOf, type Paid, type Payment } from './rules.ts';

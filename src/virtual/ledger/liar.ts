@@ -1,19 +1,24 @@
-import { allowReserved } from '../../api/index.ts';
-import { fromBase64, type Prng, toBase64 } from '../../base/index.ts';
-import { channelFrame } from '../../codec/index.ts';
-import { type ClusterNode, MACHINE_PLATFORM, nativeSha256 } from '../../node/index.ts';
+import { allowReserved } from '../../api/reserved.ts';
+import { fromBase64, toBase64 } from '../../base/base64.ts';
+import type { Prng } from '../../base/prng.ts';
+import { channelFrame } from '../../codec/channel-frame.ts';
+import { MACHINE_PLATFORM } from '../../node/platform/machine.ts';
+import { nativeSha256 } from '../../node/platform/sha256.ts';
+import type { ClusterNode } from '../../node/reconfiguration/internals.ts';
+import type { CheckedRules } from '../../replica/machine/check-rules.ts';
+import { SEAL_NUMBERS } from '../../replica/machine/messages.ts';
+import { MachineMessages } from '../../replica/machine/outgoing.ts';
 import {
-  type CheckedRules,
   decodePeerMessage,
-  decodeTransferMessage,
   encodePeerMessage,
-  encodeTransferMessage,
-  MachineMessages,
   type PeerMessage,
-  SEAL_NUMBERS,
   type SealOffer,
-} from '../../replica/index.ts';
-import { toByteString } from '../../state/index.ts';
+} from '../../replica/peer-messages.ts';
+import {
+  decodeMessage as decodeTransferMessage,
+  encodeMessage as encodeTransferMessage,
+} from '../../replica/transfer/messages.ts';
+import { toByteString } from '../../state/byte-string.ts';
 import type { Lie } from './plan.ts';
 import { FINGERPRINT, type Payment } from './rules.ts';
 

@@ -1,18 +1,18 @@
 // The servers of a run of the ledger, each with its operator.
-import { type Prng, QuorumcastError, reasonOf } from '../../base/index.ts';
-import { PayloadHasher } from '../../crypto/index.ts';
-import {
-  type AnyMachine,
-  type ClusterNode,
-  type Logger,
-  type NodeInternals,
-  nativeSha256,
-  replicate,
-  serializeClusterDefinition,
-} from '../../node/index.ts';
-import { checkRules, Replica } from '../../replica/index.ts';
-import { Node, pause } from '../../runtime/index.ts';
-import { ADVERSARIES, type AdversaryName } from '../../simulator/index.ts';
+import type { Prng } from '../../base/prng.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { PayloadHasher } from '../../crypto/digest.ts';
+import type { Logger } from '../../node/client/api.ts';
+import { serializeClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { nativeSha256 } from '../../node/platform/sha256.ts';
+import type { ClusterNode, NodeInternals } from '../../node/reconfiguration/internals.ts';
+import { type AnyMachine, replicate } from '../../node/replicate/index.ts';
+import { checkRules } from '../../replica/machine/check-rules.ts';
+import { Replica } from '../../replica/replica.ts';
+import { pause } from '../../runtime/clock.ts';
+import { Node } from '../../runtime/node.ts';
+import { ADVERSARIES, type AdversaryName } from '../../simulator/adversary/index.ts';
 import { CRASH_WAYS } from '../disk.ts';
 import { falseRoots } from '../false-roots.ts';
 import type { VirtualNetwork } from '../network.ts';

@@ -1,4 +1,4 @@
-import { Prng } from '../../base/index.ts';
+import { Prng } from '../../base/prng.ts';
 import { CRASH_WAYS } from '../disk.ts';
 
 /** What a liar does to its answers on the channels of a machine. */

@@ -1,14 +1,15 @@
 // The rules of the laboratory's ledger, in both forms and two versions.
-import {
-  type CommandContext,
-  type Key,
-  Refusal,
-  type RulesVersion,
-  type StateMachine,
-  type Transaction,
-  type TransactRules,
-  type VersionedRules,
-} from '../../node/index.ts';
+
+import { Refusal } from '../../replica/machine/refusal.ts';
+import type {
+  CommandContext,
+  RulesVersion,
+  StateMachine,
+  Transaction,
+  TransactRules,
+  VersionedRules,
+} from '../../replica/machine/rules.ts';
+import type { Key } from '../../state/key.ts';
 import type { LedgerPlan } from './plan.ts';
 
 export const BALANCE = 100;

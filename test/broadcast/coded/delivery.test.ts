@@ -2,17 +2,13 @@ import { describe, expect, test } from 'vitest';
 import {
   badEncodingProof,
   badEncodingProofBytesMax,
-  type Coded,
   type CodeWord,
   codingOf,
-} from '../../../src/broadcast/index.ts';
-import {
-  ErasureCode,
-  type GaloisProduct,
-  PayloadHasher,
-  portableProduct,
-  portableSha256,
-} from '../../../src/crypto/index.ts';
+} from '../../../src/broadcast/code-word.ts';
+import type { Coded } from '../../../src/broadcast/coded.ts';
+import { PayloadHasher, portableSha256 } from '../../../src/crypto/digest.ts';
+import { ErasureCode } from '../../../src/crypto/erasure/code.ts';
+import { type GaloisProduct, portableProduct } from '../../../src/crypto/erasure/portable.ts';
 import { crooked, PAYLOAD_BYTES_MAX, REFUSED, wordOf } from '../../coded/subject.ts';
 import { keptIn, Setting, SIZES, X, Y } from './kit.ts';
 

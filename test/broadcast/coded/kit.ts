@@ -1,16 +1,13 @@
 import { expect } from 'vitest';
-import { bytesEqual, toHex } from '../../../src/base/index.ts';
-import {
-  type BroadcastForm,
-  Coded,
-  type CodeWord,
-  type Coding,
-  rulesOf,
-} from '../../../src/broadcast/index.ts';
-import type { CodedMessage } from '../../../src/codec/index.ts';
-import { Committee, faultyMax, type NodeId } from '../../../src/committee/index.ts';
-import type { Digest } from '../../../src/crypto/index.ts';
-import { NOTHING } from '../../../src/protocol/index.ts';
+import { bytesEqual, toHex } from '../../../src/base/bytes.ts';
+import type { CodeWord, Coding } from '../../../src/broadcast/code-word.ts';
+import { Coded } from '../../../src/broadcast/coded.ts';
+import { type BroadcastForm, rulesOf } from '../../../src/broadcast/rules.ts';
+import type { CodedMessage } from '../../../src/codec/message.ts';
+import { Committee, type NodeId } from '../../../src/committee/committee.ts';
+import { faultyMax } from '../../../src/committee/quorum.ts';
+import type { Digest } from '../../../src/crypto/digest.ts';
+import { NOTHING } from '../../../src/protocol/protocol.ts';
 import { codingOf, crooked, digestOf, PAYLOAD_BYTES_MAX, payloadOf, REFUSED } from '../../coded/subject.ts';
 
 /** Committees with one and with two members to spare as well: n = 3f+1, 3f+2 and 3f+3. */

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { badEncodingProof, type Coded } from '../../../src/broadcast/index.ts';
-import type { CodedMessage } from '../../../src/codec/index.ts';
+import { badEncodingProof } from '../../../src/broadcast/code-word.ts';
+import type { Coded } from '../../../src/broadcast/coded.ts';
+import type { CodedMessage } from '../../../src/codec/message.ts';
 import { keptIn, Setting, X, Y } from './kit.ts';
 
 const seven = new Setting(7);

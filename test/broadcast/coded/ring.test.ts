@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { type CodeWord, codingOf, sendsShardTo } from '../../../src/broadcast/index.ts';
-import { ErasureCode, PayloadHasher, portableSha256 } from '../../../src/crypto/index.ts';
+import { type CodeWord, codingOf } from '../../../src/broadcast/code-word.ts';
+import { sendsShardTo } from '../../../src/broadcast/coded.ts';
+import { PayloadHasher, portableSha256 } from '../../../src/crypto/digest.ts';
+import { ErasureCode } from '../../../src/crypto/erasure/code.ts';
 import { wordOf } from '../../coded/subject.ts';
 import { Setting, SIZES, X } from './kit.ts';
 

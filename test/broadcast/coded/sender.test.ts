@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { UsageError } from '../../../src/base/index.ts';
+import { UsageError } from '../../../src/base/quorumcast-error.ts';
 import { PAYLOAD_BYTES_MAX, REFUSED } from '../../coded/subject.ts';
 import { Setting, SIZES, X, Y } from './kit.ts';
 

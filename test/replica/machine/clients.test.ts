@@ -1,16 +1,14 @@
 import { expect, test } from 'vitest';
-import { concatBytes, fromHex, Prng } from '../../../src/base/index.ts';
-import { MACHINE_PLATFORM, NODE_PLATFORM } from '../../../src/node/index.ts';
-import {
-  COMMAND_GRACE_MS,
-  COMMAND_LIFE_MS_MAX,
-  commandPrefix,
-  decodeOutcomeEntry,
-} from '../../../src/proof/index.ts';
-import { checkRules } from '../../../src/replica/index.ts';
+import { concatBytes, fromHex } from '../../../src/base/bytes.ts';
+import { Prng } from '../../../src/base/prng.ts';
+import { MACHINE_PLATFORM } from '../../../src/node/platform/machine.ts';
+import { NODE_PLATFORM } from '../../../src/node/ports/platform.ts';
+import { decodeOutcomeEntry } from '../../../src/proof/outcome.ts';
+import { COMMAND_GRACE_MS, COMMAND_LIFE_MS_MAX, commandPrefix } from '../../../src/proof/signed-command.ts';
+import { checkRules } from '../../../src/replica/machine/check-rules.ts';
 import { describeMessage } from '../../../src/replica/machine/describe.ts';
-import { ownKey } from '../../../src/replica/machine/index.ts';
 import { BinaryMessages } from '../../../src/replica/machine/messages.ts';
+import { ownKey } from '../../../src/replica/machine/own-keys.ts';
 import { REVISION_VOTE } from '../../../src/replica/machine/revision.ts';
 import { runs } from '../../kit/runs.ts';
 import { ledger, newClient, relayed } from '../signing.ts';

@@ -1,10 +1,11 @@
-import { toHex } from '../../../src/base/index.ts';
+import { toHex } from '../../../src/base/bytes.ts';
 import { MACHINE_PLATFORM } from '../../../src/node/platform/machine.ts';
 import { nativeHashBytes } from '../../../src/node/platform/sha256.ts';
-import { encodeSealEntry } from '../../../src/proof/index.ts';
-import { completeDraft } from '../../../src/record/index.ts';
-import { checkRules, Machine } from '../../../src/replica/machine/index.ts';
-import { MemoryStates } from '../../../src/state/index.ts';
+import { encodeSealEntry } from '../../../src/proof/outcome.ts';
+import { completeDraft } from '../../../src/record/entry-drafts.ts';
+import { checkRules } from '../../../src/replica/machine/check-rules.ts';
+import { Machine } from '../../../src/replica/machine/machine.ts';
+import { MemoryStates } from '../../../src/state/memory.ts';
 
 export const ID = 'ab'.repeat(16);
 

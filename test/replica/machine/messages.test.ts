@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/index.ts';
+import { toHex } from '../../../src/base/bytes.ts';
 import { MACHINE_PLATFORM } from '../../../src/node/platform/machine.ts';
-import { checkRules, MachineMessages } from '../../../src/replica/machine/index.ts';
+import { checkRules } from '../../../src/replica/machine/check-rules.ts';
+import { MachineMessages } from '../../../src/replica/machine/outgoing.ts';
 import { createTestCluster } from '../../../src/testing/index.ts';
 import { alone, epochOf, ID, Member, Order, thrownBy } from './kit.ts';
 

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
-import { toHex } from '../../../src/base/index.ts';
+import { toHex } from '../../../src/base/bytes.ts';
 import { describeMessage } from '../../../src/replica/machine/describe.ts';
-import { ownKey, Refusal } from '../../../src/replica/machine/index.ts';
-import { encodeKey } from '../../../src/state/index.ts';
+import { ownKey } from '../../../src/replica/machine/own-keys.ts';
+import { Refusal } from '../../../src/replica/machine/refusal.ts';
+import { encodeKey } from '../../../src/state/key.ts';
 import { alone, epochOf, ID, Member, Order, thrownBy } from './kit.ts';
 
 const LONG = JSON.stringify('x'.repeat(65_000));

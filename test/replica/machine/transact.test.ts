@@ -1,9 +1,11 @@
 import * as v from 'valibot';
 import { expect, test } from 'vitest';
-import { fromHex } from '../../../src/base/index.ts';
+import { fromHex } from '../../../src/base/bytes.ts';
 import { nativeSha256 } from '../../../src/node/platform/sha256.ts';
-import { decodeOutcomeEntry, entrySays } from '../../../src/proof/index.ts';
-import { checkRules, describeKey, Refusal } from '../../../src/replica/machine/index.ts';
+import { decodeOutcomeEntry, entrySays } from '../../../src/proof/outcome.ts';
+import { checkRules } from '../../../src/replica/machine/check-rules.ts';
+import { describeKey } from '../../../src/replica/machine/own-keys.ts';
+import { Refusal } from '../../../src/replica/machine/refusal.ts';
 import { alone, ID, Member, Order, thrownBy, transacted } from './kit.ts';
 
 const COUNTER = {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { MACHINE_PLATFORM } from '../../../src/node/platform/machine.ts';
-import { checkRules, MachineMessages } from '../../../src/replica/machine/index.ts';
+import { checkRules } from '../../../src/replica/machine/check-rules.ts';
+import { MachineMessages } from '../../../src/replica/machine/outgoing.ts';
 import { alone, epochOf, ID, Member, Order, thrownBy } from './kit.ts';
 
 const FIRST = { transact: (tx, name) => tx.put(['euros', name], 1) };

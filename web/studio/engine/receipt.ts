@@ -1,27 +1,21 @@
-import { QuorumcastError, toHex } from '../../../src/base/index.ts';
-import { portableCrypto } from '../../../src/crypto/index.ts';
-import {
-  allEpochs,
-  decodeEntry,
-  EpochChain,
-  type FetchPath,
-  inclusionPlan,
-  ProofError,
-  parseDefinition,
-  parsePolicy,
-  parseReceipt,
-  type ReceiptParts,
-  requireIncluded,
-  requireInRecord,
-  type TextInput,
-  type VerifiedEpochs,
-} from '../../../src/proof/index.ts';
+import { toHex } from '../../../src/base/bytes.ts';
+import { QuorumcastError } from '../../../src/base/quorumcast-error.ts';
+import { portableCrypto } from '../../../src/crypto/ed25519.ts';
+import { allEpochs, requireInRecord } from '../../../src/proof/audit-receipt.ts';
+import { decodeEntry } from '../../../src/proof/entry.ts';
+import { EpochChain, parseDefinition, type VerifiedEpochs } from '../../../src/proof/epochs.ts';
+import { ProofError } from '../../../src/proof/error.ts';
+import type { TextInput } from '../../../src/proof/lines.ts';
+import { parsePolicy } from '../../../src/proof/policy.ts';
+import type { FetchPath } from '../../../src/proof/reader.ts';
+import { parseReceipt, type ReceiptParts, requireIncluded } from '../../../src/proof/receipt.ts';
+import { inclusionPlan } from '../../../src/proof/tree.ts';
 import {
   PROOF_FILE_BYTES_MAX,
   parseProofFile,
   type VerifiedFile,
   verifyProofFile,
-} from '../../../src/state/index.ts';
+} from '../../../src/state/proof-file.ts';
 
 /** What a user has given to the view. `trust` is a cluster file or a policy. */
 export interface ReceiptFiles {

@@ -1,4 +1,4 @@
-import { visible } from '../../../src/base/index.ts';
+import { visible } from '../../../src/base/visible.ts';
 import { Committee, portableSha256, rulesOf } from '../../../src/protocols.ts';
 import {
   checkTraces,

@@ -1,9 +1,12 @@
-import { decodeBracha87 } from '../../../agreement/index.ts';
-import { toHex } from '../../../base/index.ts';
-import { type Committee, faultyMax } from '../../../committee/index.ts';
-import type { AgreementEffect, AgreementParticipant } from '../../../member/index.ts';
-import { type Agreement, FileStore, QuorumcastError } from '../../../node/index.ts';
-import { AGREEMENT_LIARS, type AgreementLiarName } from '../../../simulator/index.ts';
+import { decodeBracha87 } from '../../../agreement/bracha87/codec.ts';
+import { toHex } from '../../../base/bytes.ts';
+import type { Committee } from '../../../committee/committee.ts';
+import { faultyMax } from '../../../committee/quorum.ts';
+import type { AgreementEffect, AgreementParticipant } from '../../../member/agreements/agreements.ts';
+import type { Agreement } from '../../../node/client/api.ts';
+import { QuorumcastError } from '../../../node/platform/errors.ts';
+import { FileStore } from '../../../node/storage/file-store.ts';
+import { AGREEMENT_LIARS, type AgreementLiarName } from '../../../simulator/adversary/agreement-liars.ts';
 import type { Cli } from '../../cli.ts';
 import { type ClusterFolder, makeClusterFolder } from '../../cluster-folder.ts';
 import { usage } from '../../command-error.ts';

@@ -1,5 +1,9 @@
-import { type ClusterNode, MACHINE_PLATFORM, QuorumcastError } from '../../../node/index.ts';
-import { checkRules, Machine, MachineMessages } from '../../../replica/index.ts';
+import { QuorumcastError } from '../../../node/platform/errors.ts';
+import { MACHINE_PLATFORM } from '../../../node/platform/machine.ts';
+import type { ClusterNode } from '../../../node/reconfiguration/internals.ts';
+import { checkRules } from '../../../replica/machine/check-rules.ts';
+import { Machine } from '../../../replica/machine/machine.ts';
+import { MachineMessages } from '../../../replica/machine/outgoing.ts';
 import { type Accounts, ledgerOf, type Payment } from './rules.ts';
 
 /** The accounts at one member. */

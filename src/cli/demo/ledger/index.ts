@@ -1,4 +1,4 @@
-import { serializeClusterDefinition } from '../../../node/index.ts';
+import { serializeClusterDefinition } from '../../../node/membership/cluster/definition.ts';
 import type { Cli } from '../../cli.ts';
 import { type ClusterFolder, makeClusterFolder } from '../../cluster-folder.ts';
 import { EXIT, type ExitCode } from '../../exit.ts';

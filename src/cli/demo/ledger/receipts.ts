@@ -1,12 +1,9 @@
-import { nativeCrypto, nativeSha256 } from '../../../node/index.ts';
-import {
-  decodeEntry,
-  encodeEntry,
-  formatReceipt,
-  ProofError,
-  parseReceipt,
-  verifyReceiptWith,
-} from '../../../proof/index.ts';
+import { nativeCrypto } from '../../../node/membership/identity/signature.ts';
+import { nativeSha256 } from '../../../node/platform/sha256.ts';
+import { decodeEntry, encodeEntry } from '../../../proof/entry.ts';
+import { ProofError } from '../../../proof/error.ts';
+import { formatReceipt, parseReceipt } from '../../../proof/receipt.ts';
+import { verifyReceiptWith } from '../../../proof/verify-receipt.ts';
 import type { Terminal } from '../../terminal.ts';
 import type { PaymentReceipt } from './books.ts';
 

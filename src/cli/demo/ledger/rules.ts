@@ -1,5 +1,6 @@
 import * as v from 'valibot';
-import { defineRules, Refusal, type StateView } from '../../../replica/index.ts';
+import { Refusal } from '../../../replica/machine/refusal.ts';
+import { defineRules, type StateView } from '../../../replica/machine/rules.ts';
 
 /** A payment requested by a member. A faulty one may request anything. */
 export interface Payment {

@@ -1,4 +1,4 @@
-import { checkTraces, type Trace } from '../../../simulator/index.ts';
+import { checkTraces, type Trace } from '../../../simulator/trace/check.ts';
 import type { Cli } from '../../cli.ts';
 import { usage } from '../../command-error.ts';
 import { EXIT, type ExitCode } from '../../exit.ts';

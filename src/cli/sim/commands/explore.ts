@@ -1,6 +1,7 @@
-import { type BroadcastForm, type Rules, rulesOf } from '../../../broadcast/index.ts';
-import { Committee, faultyMax } from '../../../committee/index.ts';
-import type { Explored, ExploredMessages, ExploreProgress } from '../../../simulator/index.ts';
+import { type BroadcastForm, type Rules, rulesOf } from '../../../broadcast/rules.ts';
+import { Committee } from '../../../committee/committee.ts';
+import { faultyMax } from '../../../committee/quorum.ts';
+import type { Explored, ExploredMessages, ExploreProgress } from '../../../simulator/explorer/explore.ts';
 import type { Cli } from '../../cli.ts';
 import { usage } from '../../command-error.ts';
 import { EXIT, type ExitCode } from '../../exit.ts';

@@ -1,12 +1,9 @@
-import {
-  CAMPAIGNS,
-  KILLS,
-  MUTANTS,
-  PRESETS,
-  SCHEDULE_SUMMARIES,
-  SCHEDULES,
-  STRATEGIES,
-} from '../../../simulator/index.ts';
+import { CAMPAIGNS } from '../../../simulator/campaign/campaign.ts';
+import { PRESETS } from '../../../simulator/campaign/preset.ts';
+import { MUTANTS } from '../../../simulator/mutants/index.ts';
+import { KILLS } from '../../../simulator/mutants/kills.ts';
+import { STRATEGIES } from '../../../simulator/strategies/index.ts';
+import { SCHEDULE_SUMMARIES, SCHEDULES } from '../../../simulator/world/scenario.ts';
 import type { Cli } from '../../cli.ts';
 import { EXIT, type ExitCode } from '../../exit.ts';
 import { table } from '../../terminal.ts';

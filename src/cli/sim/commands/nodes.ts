@@ -1,5 +1,5 @@
-import type { Verdict } from '../../../simulator/index.ts';
-import { runNodes } from '../../../virtual/index.ts';
+import type { Verdict } from '../../../simulator/checker/checker.ts';
+import { runNodes } from '../../../virtual/run.ts';
 import type { Cli } from '../../cli.ts';
 import { usage } from '../../command-error.ts';
 import { EXIT, type ExitCode } from '../../exit.ts';

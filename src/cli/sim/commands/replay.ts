@@ -1,4 +1,4 @@
-import type { TraceEvent } from '../../../simulator/index.ts';
+import type { TraceEvent } from '../../../simulator/event.ts';
 import type { Cli } from '../../cli.ts';
 import { usage } from '../../command-error.ts';
 import { EXIT, type ExitCode } from '../../exit.ts';

@@ -1,5 +1,7 @@
 import { writeFileSync } from 'node:fs';
-import type { RunResult, Scenario, TraceEvent } from '../../../simulator/index.ts';
+import type { TraceEvent } from '../../../simulator/event.ts';
+import type { RunResult } from '../../../simulator/world/run.ts';
+import type { Scenario } from '../../../simulator/world/scenario.ts';
 import type { Cli } from '../../cli.ts';
 import { EXIT, type ExitCode } from '../../exit.ts';
 import { pathFrom } from '../../files.ts';

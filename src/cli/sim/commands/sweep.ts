@@ -1,4 +1,4 @@
-import { RARE_PATHS } from '../../../simulator/index.ts';
+import { RARE_PATHS } from '../../../simulator/campaign/preset.ts';
 import type { Cli } from '../../cli.ts';
 import { EXIT, type ExitCode } from '../../exit.ts';
 import { interruptSignal } from '../../interrupt.ts';

@@ -1,5 +1,6 @@
 import { destination as fileDestination, pino } from 'pino';
-import { isBytes, isError, visible } from '../../../base/index.ts';
+import { isBytes, isError } from '../../../base/realm.ts';
+import { visible } from '../../../base/visible.ts';
 import type { Logger } from '../api.ts';
 import { Repeats } from './repeats.ts';
 

@@ -4,9 +4,10 @@ import {
   checkApprovals,
   follows,
   whyNotNext,
-} from '../../../proof/index.ts';
+} from '../../../proof/definition.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import { type Identity, verifyBytes } from '../identity/index.ts';
+import type { Identity } from '../identity/identity.ts';
+import { verifyBytes } from '../identity/signature.ts';
 import type { ClusterDefinition } from './definition.ts';
 import { whyNotWithout } from './next.ts';
 import { requireMember, requireSignatures } from './signatures.ts';

@@ -1,6 +1,7 @@
-import { encodeUtf8, toHex } from '../../../base/index.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import type { Identity } from '../identity/index.ts';
+import type { Identity } from '../identity/identity.ts';
 import { shortDigest } from './definition.ts';
 
 /** An operator's instruction to its own node. Only the owner of the member's key can make one. */

@@ -1,4 +1,4 @@
-import { bytesEqual } from '../../../base/index.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
 import type { ClusterDefinition } from './definition.ts';
 import { canGiveUp } from './next.ts';
 

@@ -1,26 +1,22 @@
 import { closestMatch } from 'leven';
 import * as v from 'valibot';
-import { fromBase64, fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
-import { markBytes } from '../../../codec/index.ts';
-import {
-  Committee,
-  LIMITS_DEFAULT,
-  type Limits,
-  MEMBERS_MAX,
-  type NodeId,
-  quorums,
-} from '../../../committee/index.ts';
+import { fromBase64 } from '../../../base/base64.ts';
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import { reasonOf, remedyOf } from '../../../base/reason.ts';
+import { markBytes } from '../../../codec/mark.ts';
+import { Committee, MEMBERS_MAX, type NodeId } from '../../../committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../../committee/limits.ts';
+import { quorums } from '../../../committee/quorum.ts';
 import {
   CLUSTER_BYTES_MAX,
   canonicalDefinition,
   definitionDigest,
   isOriginOf,
   type RecordDefinition,
-  type Recovery,
   recordOf,
-  recoveredRecordOf,
-  TreeEdge,
-} from '../../../proof/index.ts';
+} from '../../../proof/definition.ts';
+import { type Recovery, recoveredRecordOf } from '../../../proof/recovery.ts';
+import { TreeEdge } from '../../../proof/tree.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { readTextFile } from '../../platform/file-kind.ts';
 import { nativeSha256 } from '../../platform/sha256.ts';
@@ -32,7 +28,7 @@ import {
   keyField,
   nameField,
   signatureField,
-} from '../identity/index.ts';
+} from '../identity/identity.ts';
 
 /** The form of broadcast: `docs/protocols/bracha.md`. */
 export type BroadcastForm = 'early' | 'classic';

@@ -1,7 +1,8 @@
-import { faultyMax, type Limits } from '../../../committee/index.ts';
-import { ORDER_VERSION } from '../../../order/index.ts';
+import type { Limits } from '../../../committee/limits.ts';
+import { faultyMax } from '../../../committee/quorum.ts';
+import { ORDER_VERSION } from '../../../order/total-order.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import { type Card, requireValidCard } from '../identity/index.ts';
+import { type Card, requireValidCard } from '../identity/card.ts';
 import { type BroadcastForm, type ClusterDefinition, parseClusterDefinition } from './definition.ts';
 
 /** Options of a new cluster; everything else follows from the cards. */

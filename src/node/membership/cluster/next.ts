@@ -1,10 +1,14 @@
-import { bytesEqual, toHex } from '../../../base/index.ts';
-import { batchBytesMax, endBytesMax } from '../../../codec/index.ts';
-import { faultyMax, type Limits } from '../../../committee/index.ts';
-import { ORDER_VERSION } from '../../../order/index.ts';
-import { canonicalDocument } from '../../../proof/index.ts';
+import type { SignedRecordKey } from '../../../api/epochs.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import { batchBytesMax } from '../../../codec/batch.ts';
+import { endBytesMax } from '../../../codec/end.ts';
+import type { Limits } from '../../../committee/limits.ts';
+import { faultyMax } from '../../../committee/quorum.ts';
+import { ORDER_VERSION } from '../../../order/total-order.ts';
+import { canonicalDocument } from '../../../proof/definition.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import { type Card, type SignedRecordKey, verifyRecordKey } from '../identity/index.ts';
+import type { Card } from '../identity/card.ts';
+import { verifyRecordKey } from '../identity/record-key.ts';
 import {
   type BroadcastForm,
   type ClusterDefinition,

@@ -1,8 +1,9 @@
-import { bytesEqual } from '../../../base/index.ts';
-import { isWeakKey, isWeakSignature } from '../../../crypto/index.ts';
-import { checkSignatures, type SignatureReport, signedBytes } from '../../../proof/index.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import { isWeakKey, isWeakSignature } from '../../../crypto/ed25519.ts';
+import { checkSignatures, type SignatureReport, signedBytes } from '../../../proof/definition.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import { aboutKey, type Identity, verifyBytes } from '../identity/index.ts';
+import { aboutKey, type Identity } from '../identity/identity.ts';
+import { verifyBytes } from '../identity/signature.ts';
 import type { ClusterDefinition, ClusterMember } from './definition.ts';
 
 /**

@@ -1,12 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import * as v from 'valibot';
-import { fromHex, toHex, UsageError } from '../../../base/index.ts';
-import type { Coin } from '../../../coin/index.ts';
-import type { NodeId } from '../../../committee/index.ts';
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import { UsageError } from '../../../base/quorumcast-error.ts';
+import type { Coin } from '../../../coin/coin.ts';
+import type { NodeId } from '../../../committee/committee.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { nativeSha256 } from '../../platform/sha256.ts';
 import { parseStrictJson } from '../../platform/strict-json.ts';
-import type { ClusterDefinition } from '../cluster/index.ts';
+import type { ClusterDefinition } from '../cluster/definition.ts';
 import {
   digestField,
   fileKind,
@@ -14,7 +15,7 @@ import {
   nameField,
   readSecretFile,
   writeNewFile,
-} from '../identity/index.ts';
+} from '../identity/identity.ts';
 
 /** One member's secret key for the common coin. */
 export interface CoinKeyShare {
@@ -108,7 +109,7 @@ export async function dealCoin(cluster: ClusterDefinition): Promise<CoinDeal> {
         hint: 'deal first, then let all members sign: start from the file that `quorumcast cluster init` made',
       },
     );
-  const { blsDeal } = await import('../../../bls/index.ts');
+  const { blsDeal } = await import('../../../bls/curve.ts');
   const { n, quorums } = cluster.committee;
   const { secrets, keys } = blsDeal(n, quorums.coin, (bytes) => new Uint8Array(randomBytes(bytes)));
   const definition = cluster.withCoin(keys);
@@ -153,7 +154,7 @@ export async function openCoin(
     );
   const share = await loadCoinKeyShare(path);
   requireShareOf(cluster, name, share, path);
-  const { BlsCoin } = await import('../../../bls/index.ts');
+  const { BlsCoin } = await import('../../../bls/bls-coin.ts');
   try {
     return new BlsCoin({ committee, self, sha256: nativeSha256, secret: share.secret, keys });
   } catch (cause) {

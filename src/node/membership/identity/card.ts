@@ -1,7 +1,8 @@
 import * as v from 'valibot';
-import { fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
-import { isWeakKey } from '../../../crypto/index.ts';
-import { canonicalDocument } from '../../../proof/index.ts';
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import { reasonOf, remedyOf } from '../../../base/reason.ts';
+import { isWeakKey } from '../../../crypto/ed25519.ts';
+import { canonicalDocument } from '../../../proof/definition.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { readTextFile } from '../../platform/file-kind.ts';
 import { parseStrictJson } from '../../platform/strict-json.ts';

@@ -2,8 +2,11 @@ import { createPublicKey, hkdfSync, type KeyObject, randomBytes, sign } from 'no
 import type { Stats } from 'node:fs';
 import { type FileHandle, open, rm, stat } from 'node:fs/promises';
 import * as v from 'valibot';
-import { codeOf, copyBytes, fromHex, reasonOf, remedyOf, toHex } from '../../../base/index.ts';
-import { KEY_BYTES, SIGNATURE_BYTES } from '../../../crypto/index.ts';
+import { copyBytes, fromHex, toHex } from '../../../base/bytes.ts';
+import { codeOf } from '../../../base/realm.ts';
+import { reasonOf, remedyOf } from '../../../base/reason.ts';
+import { SIGNATURE_BYTES } from '../../../crypto/digest.ts';
+import { KEY_BYTES } from '../../../crypto/ed25519.ts';
 import { formatAddress, parseAddress } from '../../platform/address.ts';
 import { syncFile } from '../../platform/durable-file.ts';
 import { QuorumcastError } from '../../platform/errors.ts';

@@ -1,6 +1,6 @@
 // Decides what `isWeakKey` decides, in a twentieth of its time. Keys of clients are free to make, so each command can bring a new one.
 import { createPrivateKey, createPublicKey, diffieHellman } from 'node:crypto';
-import { isWeakKey, montgomeryOf } from '../../../crypto/index.ts';
+import { isWeakKey, montgomeryOf } from '../../../crypto/ed25519.ts';
 
 // RFC 8410: the bytes before an X25519 scalar in PKCS#8.
 const PKCS8_PREFIX = '302e020100300506032b656e04220420';

@@ -1,6 +1,6 @@
-import type { SignedRecordKey } from '../../../api/index.ts';
-import { fromHex, toHex } from '../../../base/index.ts';
-import { isWeakKey } from '../../../crypto/index.ts';
+import type { SignedRecordKey } from '../../../api/epochs.ts';
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import { isWeakKey } from '../../../crypto/ed25519.ts';
 import type { Identity } from './identity.ts';
 import { verifyBytes } from './signature.ts';
 

@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { assert } from '../../../base/index.ts';
-import { isWeakSignature, KEY_BYTES, type ProofCrypto } from '../../../crypto/index.ts';
+import { assert } from '../../../base/assert.ts';
+import { isWeakSignature, KEY_BYTES, type ProofCrypto } from '../../../crypto/ed25519.ts';
 import { nativeSha256 } from '../../platform/sha256.ts';
 import { hasPrimeOrder } from './prime-order.ts';
 

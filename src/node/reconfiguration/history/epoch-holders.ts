@@ -1,7 +1,7 @@
 import * as v from 'valibot';
-import { toHex } from '../../../base/index.ts';
-import type { NodeId } from '../../../committee/index.ts';
-import type { ClusterDefinition } from '../../membership/cluster/index.ts';
+import { toHex } from '../../../base/bytes.ts';
+import type { NodeId } from '../../../committee/committee.ts';
+import type { ClusterDefinition } from '../../membership/cluster/definition.ts';
 import { monotonicMs } from '../../platform/clock.ts';
 import type { HistoryClient } from './history-client.ts';
 import type { ManifestSummary } from './manifest.ts';

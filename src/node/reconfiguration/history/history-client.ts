@@ -1,6 +1,6 @@
-import { WIRE_VERSION_HISTORY } from '../../../codec/index.ts';
-import type { NodeId } from '../../../committee/index.ts';
-import type { Cancel, NodeClock } from '../../../runtime/index.ts';
+import { WIRE_VERSION_HISTORY } from '../../../codec/frame.ts';
+import type { NodeId } from '../../../committee/committee.ts';
+import type { Cancel, NodeClock } from '../../../runtime/clock.ts';
 import { CLOCK } from '../../platform/clock.ts';
 import {
   ANSWER_BYTES_MAX,

@@ -1,21 +1,18 @@
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { bytesEqual, codeOf, toHex } from '../../../base/index.ts';
-import type { NodeId } from '../../../committee/index.ts';
-import type { OrderedInstance } from '../../../engine/index.ts';
-import { pause } from '../../../runtime/index.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import { codeOf } from '../../../base/realm.ts';
+import type { NodeId } from '../../../committee/committee.ts';
+import type { OrderedInstance } from '../../../engine/ordering/order-log.ts';
+import { follows } from '../../../proof/definition.ts';
+import { pause } from '../../../runtime/clock.ts';
 import type { Logger } from '../../client/api.ts';
-import { type ClusterDefinition, follows, parseClusterDefinition } from '../../membership/cluster/index.ts';
-import {
-  checksumField,
-  checksummedJson,
-  type Disk,
-  FileStore,
-  filesIn,
-  matchesChecksum,
-  type OrderOwner,
-  openOrderLog,
-} from '../../storage/index.ts';
+import { type ClusterDefinition, parseClusterDefinition } from '../../membership/cluster/definition.ts';
+import type { Disk } from '../../storage/disk.ts';
+import { FileStore } from '../../storage/file-store.ts';
+import { filesIn } from '../../storage/files.ts';
+import { checksumField, checksummedJson, matchesChecksum } from '../../storage/json-checksum.ts';
+import { type OrderOwner, openOrderLog } from '../../storage/order-file.ts';
 import { EpochDirectory } from '../epoch-directory.ts';
 import { firstLogStart } from '../epoch-manager.ts';
 import type { Host } from '../internals.ts';

@@ -1,5 +1,6 @@
-import { FRAME_HEADER_BYTES, WIRE_VERSION_CHANNELS } from '../../../codec/index.ts';
-import type { Channel, Channels, NodeClock } from '../../../runtime/index.ts';
+import { FRAME_HEADER_BYTES, WIRE_VERSION_CHANNELS } from '../../../codec/frame.ts';
+import type { Channel, Channels } from '../../../runtime/channels.ts';
+import type { NodeClock } from '../../../runtime/clock.ts';
 import type { Logger } from '../../client/api.ts';
 import { type Answered, HistoryClient, PATIENCE_MS } from './history-client.ts';
 import type { HistoryServer } from './history-server.ts';

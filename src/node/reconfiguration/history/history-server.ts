@@ -1,8 +1,9 @@
-import type { NodeId } from '../../../committee/index.ts';
-import { TokenBucket } from '../../../engine/index.ts';
-import { type AnswerLinks, type Cancel, type NodeClock, pause } from '../../../runtime/index.ts';
-import type { Loaded } from '../../../store/index.ts';
-import { type ClusterDefinition, serializeClusterDefinition } from '../../membership/cluster/index.ts';
+import type { NodeId } from '../../../committee/committee.ts';
+import { TokenBucket } from '../../../engine/token-bucket.ts';
+import { type Cancel, type NodeClock, pause } from '../../../runtime/clock.ts';
+import type { AnswerLinks } from '../../../runtime/epochs.ts';
+import type { Loaded } from '../../../store/store.ts';
+import { type ClusterDefinition, serializeClusterDefinition } from '../../membership/cluster/definition.ts';
 import type { ClosedEpoch } from '../multi-epoch-store.ts';
 import { type Lacking, listEpoch, type Manifest } from './list-epoch.ts';
 import { ENTRY_BYTES } from './manifest.ts';

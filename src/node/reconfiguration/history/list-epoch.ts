@@ -1,5 +1,5 @@
-import type { NodeId } from '../../../committee/index.ts';
-import type { Clock } from '../../../engine/index.ts';
+import type { NodeId } from '../../../committee/committee.ts';
+import type { Clock } from '../../../engine/clock.ts';
 import type { ClosedEpoch } from '../multi-epoch-store.ts';
 import { ENTRY_BYTES, ManifestHasher, writeEntry } from './manifest.ts';
 import type { WholeSummary } from './messages.ts';

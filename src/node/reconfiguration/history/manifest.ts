@@ -1,9 +1,9 @@
 import { createHash, type Hash } from 'node:crypto';
-import { codeOf } from '../../../base/index.ts';
-import type { Committee, NodeId } from '../../../committee/index.ts';
-import { copyDigest, DIGEST_BYTES, type Digest } from '../../../crypto/index.ts';
-import type { ClusterDefinition } from '../../membership/cluster/index.ts';
-import type { Disk } from '../../storage/index.ts';
+import { codeOf } from '../../../base/realm.ts';
+import type { Committee, NodeId } from '../../../committee/committee.ts';
+import { copyDigest, DIGEST_BYTES, type Digest } from '../../../crypto/digest.ts';
+import type { ClusterDefinition } from '../../membership/cluster/definition.ts';
+import type { Disk } from '../../storage/disk.ts';
 
 /** Bytes of an entry: sender u16, messages u32, bytes of the payload u32, digest. */
 export const ENTRY_BYTES = 10 + DIGEST_BYTES;

@@ -1,5 +1,8 @@
 import * as v from 'valibot';
-import { ByteReader, beginFrame, CHANNEL_BODY_BYTES_MAX, FRAME_KIND } from '../../../codec/index.ts';
+import { ByteReader } from '../../../codec/byte-reader.ts';
+import { CHANNEL_BODY_BYTES_MAX } from '../../../codec/channel-frame.ts';
+import { FRAME_KIND } from '../../../codec/frame.ts';
+import { beginFrame } from '../../../codec/message-codec.ts';
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 /** Hexadecimal. */

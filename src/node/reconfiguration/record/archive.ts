@@ -1,19 +1,17 @@
-import { bytesEqual, fromHex, reasonOf } from '../../../base/index.ts';
-import {
-  CHECKPOINT_PATH,
-  decodeEntry,
-  parseCheckpoint,
-  RecordReader,
-  rootOver,
-  spanOf,
-  TILE_WIDTH,
-} from '../../../proof/index.ts';
-import type { LeafRange } from '../../../record/index.ts';
-import { folderSource, MANIFEST_PATH, parseManifest } from '../../backup/index.ts';
+import { bytesEqual, fromHex } from '../../../base/bytes.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { parseCheckpoint } from '../../../proof/checkpoint.ts';
+import { decodeEntry } from '../../../proof/entry.ts';
+import { CHECKPOINT_PATH } from '../../../proof/layout.ts';
+import { RecordReader } from '../../../proof/reader.ts';
+import { rootOver, spanOf, TILE_WIDTH } from '../../../proof/tile.ts';
+import type { LeafRange } from '../../../record/ranges.ts';
+import { folderSource } from '../../backup/folder-source.ts';
+import { MANIFEST_PATH, parseManifest } from '../../backup/layout.ts';
 import type { Logger } from '../../client/api.ts';
 import { nativeSha256 } from '../../platform/sha256.ts';
-import type { Disk } from '../../storage/index.ts';
-import { ANSWER_BYTES_MAX } from '../history/index.ts';
+import type { Disk } from '../../storage/disk.ts';
+import { ANSWER_BYTES_MAX } from '../history/messages.ts';
 import { encodeMessages, makePiece, type RecordCopy } from './pieces.ts';
 
 /**

@@ -1,20 +1,14 @@
-import { bytesEqual, decodeUtf8, QuorumcastError, toHex } from '../../../base/index.ts';
-import {
-  CLUSTER_BYTES_MAX,
-  type Handover,
-  handoverSigners,
-  parseHandover,
-  sameEnd,
-} from '../../../proof/index.ts';
-import type { NodeClock } from '../../../runtime/index.ts';
-import {
-  type ClusterDefinition,
-  parseClusterDefinition,
-  verifyApprovals,
-  verifySignatures,
-} from '../../membership/cluster/index.ts';
-import { verifyBytes } from '../../membership/identity/index.ts';
-import type { HistoryPeers } from '../history/index.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { decodeUtf8 } from '../../../base/utf8.ts';
+import { CLUSTER_BYTES_MAX } from '../../../proof/definition.ts';
+import { type Handover, handoverSigners, parseHandover, sameEnd } from '../../../proof/handover.ts';
+import type { NodeClock } from '../../../runtime/clock.ts';
+import { verifyApprovals } from '../../membership/cluster/approvals.ts';
+import { type ClusterDefinition, parseClusterDefinition } from '../../membership/cluster/definition.ts';
+import { verifySignatures } from '../../membership/cluster/signatures.ts';
+import { verifyBytes } from '../../membership/identity/signature.ts';
+import type { HistoryPeers } from '../history/history-peers.ts';
 import { Backoff } from './backoff.ts';
 import type { ChainStore } from './chain-store.ts';
 

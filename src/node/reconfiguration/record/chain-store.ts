@@ -1,21 +1,21 @@
 import * as v from 'valibot';
-import type { RecoveryMark } from '../../../api/index.ts';
-import { bytesEqual, toHex } from '../../../base/index.ts';
+import type { RecoveryMark } from '../../../api/cursors.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
 import {
   type EpochEnd,
   epochEndBytes,
   formatHandover,
   type Handover,
   parseHandover,
-} from '../../../proof/index.ts';
-import type { Files } from '../../../runtime/index.ts';
+} from '../../../proof/handover.ts';
+import type { Files } from '../../../runtime/ports.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../membership/cluster/index.ts';
-import type { Identity } from '../../membership/identity/index.ts';
-import { checksummedJson, matchesChecksum } from '../../storage/index.ts';
+} from '../../membership/cluster/definition.ts';
+import type { Identity } from '../../membership/identity/identity.ts';
+import { checksummedJson, matchesChecksum } from '../../storage/json-checksum.ts';
 import { RECENT_EPOCHS } from '../epoch-directory.ts';
 
 const fileJson = v.pipe(

@@ -1,21 +1,22 @@
 // The pieces of a record that fill its gaps: how a holder makes them, and how the member that asked checks them.
-import { bytesEqual } from '../../../base/index.ts';
-import { ByteReader, ByteWriter } from '../../../codec/index.ts';
-import { DIGEST_BYTES } from '../../../crypto/index.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import { ByteReader } from '../../../codec/byte-reader.ts';
+import { ByteWriter } from '../../../codec/byte-writer.ts';
+import { DIGEST_BYTES } from '../../../crypto/digest.ts';
+import { decodeEntry } from '../../../proof/entry.ts';
+import { TILE_WIDTH } from '../../../proof/tile.ts';
 import {
   consistencyPlan,
-  decodeEntry,
   edgeSubtrees,
   foldSubtrees,
   leafHash,
   type Subtree,
   splitHashes,
-  TILE_WIDTH,
   TreeEdge,
   type TreeHead,
   verifyConsistency,
-} from '../../../proof/index.ts';
-import type { LeafRange } from '../../../record/index.ts';
+} from '../../../proof/tree.ts';
+import type { LeafRange } from '../../../record/ranges.ts';
 import { nativeSha256 } from '../../platform/sha256.ts';
 
 /** Entries in one piece: about 200 KiB, which take some milliseconds to check. */

@@ -1,9 +1,11 @@
-import { QuorumcastError } from '../../../base/index.ts';
-import type { TreeEdge, TreeHead } from '../../../proof/index.ts';
-import type { LeafRange, MerkleLog } from '../../../record/index.ts';
-import type { NodeClock } from '../../../runtime/index.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { TreeEdge, TreeHead } from '../../../proof/tree.ts';
+import type { MerkleLog } from '../../../record/merkle-log.ts';
+import type { LeafRange } from '../../../record/ranges.ts';
+import type { NodeClock } from '../../../runtime/clock.ts';
 import type { Logger } from '../../client/api.ts';
-import type { HistoryPeers, HistoryRequest } from '../history/index.ts';
+import type { HistoryPeers } from '../history/history-peers.ts';
+import type { HistoryRequest } from '../history/messages.ts';
 import type { Archive } from './archive.ts';
 import { Backoff } from './backoff.ts';
 import {

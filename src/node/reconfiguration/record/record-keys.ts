@@ -1,15 +1,15 @@
 import * as v from 'valibot';
-import { decodeUtf8, encodeUtf8 } from '../../../base/index.ts';
-import type { Channel, Channels, Files } from '../../../runtime/index.ts';
+import type { SignedRecordKey } from '../../../api/epochs.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
+import type { Channel, Channels } from '../../../runtime/channels.ts';
+import type { Files } from '../../../runtime/ports.ts';
 import type { Logger } from '../../client/api.ts';
-import type { ClusterDefinition } from '../../membership/cluster/index.ts';
-import {
-  type Identity,
-  type SignedRecordKey,
-  signRecordKey,
-  verifyRecordKey,
-} from '../../membership/identity/index.ts';
-import { checksummedJson, DISK, filesIn, matchesChecksum } from '../../storage/index.ts';
+import type { ClusterDefinition } from '../../membership/cluster/definition.ts';
+import type { Identity } from '../../membership/identity/identity.ts';
+import { signRecordKey, verifyRecordKey } from '../../membership/identity/record-key.ts';
+import { DISK } from '../../storage/disk.ts';
+import { filesIn } from '../../storage/files.ts';
+import { checksummedJson, matchesChecksum } from '../../storage/json-checksum.ts';
 
 const FILE = 'record-keys.json';
 /** The text of a key, in the file and on the channel: name, record key and signature. */

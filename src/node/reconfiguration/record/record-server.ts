@@ -1,8 +1,8 @@
-import { encodeUtf8 } from '../../../base/index.ts';
-import { deliveredMessages } from '../../../codec/index.ts';
-import { formatHandover } from '../../../proof/index.ts';
-import { serializeClusterDefinition } from '../../membership/cluster/index.ts';
-import { ANSWER_BYTES_MAX, type HistoryQuestion, PAYLOADS_MAX } from '../history/index.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import { deliveredMessages } from '../../../codec/batch.ts';
+import { formatHandover } from '../../../proof/handover.ts';
+import { serializeClusterDefinition } from '../../membership/cluster/definition.ts';
+import { ANSWER_BYTES_MAX, type HistoryQuestion, PAYLOADS_MAX } from '../history/messages.ts';
 import type { ClusterNode } from '../internals.ts';
 import type { Archive } from './archive.ts';
 import type { ChainStore } from './chain-store.ts';

@@ -1,21 +1,19 @@
-import { abortError } from '../../../api/index.ts';
-import { bytesEqual, checkCall, toHex, visible } from '../../../base/index.ts';
-import { type NodeClock, pause } from '../../../runtime/index.ts';
-import {
-  type ClusterDefinition,
-  follows,
-  isShortDigest,
-  namesDigest,
-  nextCluster,
-  parseClusterDefinition,
-  plainDigest,
-  requireSuccessor,
-  signCluster,
-} from '../../membership/cluster/index.ts';
-import { type Card, type Identity, makeCard, serializeCard } from '../../membership/identity/index.ts';
+import { abortError } from '../../../api/wait.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import { checkCall } from '../../../base/call-options.ts';
+import { visible } from '../../../base/visible.ts';
+import { follows } from '../../../proof/definition.ts';
+import { type NodeClock, pause } from '../../../runtime/clock.ts';
+import { requireSuccessor } from '../../membership/cluster/approvals.ts';
+import { isShortDigest, namesDigest, plainDigest } from '../../membership/cluster/ballot.ts';
+import { type ClusterDefinition, parseClusterDefinition } from '../../membership/cluster/definition.ts';
+import { nextCluster } from '../../membership/cluster/next.ts';
+import { signCluster } from '../../membership/cluster/signatures.ts';
+import { type Card, makeCard, serializeCard } from '../../membership/identity/card.ts';
+import type { Identity } from '../../membership/identity/identity.ts';
 import { CLOCK } from '../../platform/clock.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
-import { visit } from '../../transport/index.ts';
+import { visit } from '../../transport/visit.ts';
 import { type Answer, decodeAnswer, encodeVisit } from './visit.ts';
 
 const ASK_MS = 500;

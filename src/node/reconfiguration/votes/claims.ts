@@ -1,5 +1,5 @@
-import { toHex } from '../../../base/index.ts';
-import type { ClusterDefinition } from '../../membership/cluster/index.ts';
+import { toHex } from '../../../base/bytes.ts';
+import type { ClusterDefinition } from '../../membership/cluster/definition.ts';
 
 /**
  * The most claims that are kept. At the rate limit of `JoinRequests`, a flood needs three seconds to evict a claim, and

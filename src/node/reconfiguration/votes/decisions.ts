@@ -1,6 +1,7 @@
-import { allowReserved, decisionIn, decisionMessage } from '../../../api/index.ts';
-import { QuorumcastError, toHex } from '../../../base/index.ts';
-import type { ClusterDefinition } from '../../membership/cluster/index.ts';
+import { allowReserved, decisionIn, decisionMessage } from '../../../api/reserved.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import type { ClusterDefinition } from '../../membership/cluster/definition.ts';
 import type { ClusterNode } from '../internals.ts';
 
 /** Options of `Decisions`. */

@@ -1,6 +1,7 @@
-import type { ProposalView } from '../../../api/index.ts';
-import { bytesEqual, toHex } from '../../../base/index.ts';
-import { type ClusterDefinition, describeChanges } from '../../membership/cluster/index.ts';
+import type { ProposalView } from '../../../api/epochs.ts';
+import { bytesEqual, toHex } from '../../../base/bytes.ts';
+import { describeChanges } from '../../membership/cluster/changes.ts';
+import type { ClusterDefinition } from '../../membership/cluster/definition.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import type { ClusterNode } from '../internals.ts';
 import { VOTES_FILE } from './saved-votes.ts';

@@ -1,16 +1,13 @@
-import type { ProposalsView, ProposalView, VoteOptions } from '../../../api/index.ts';
-import { checkCall, toHex } from '../../../base/index.ts';
-import { type Channel, pause } from '../../../runtime/index.ts';
+import type { ProposalsView, ProposalView, VoteOptions } from '../../../api/epochs.ts';
+import { toHex } from '../../../base/bytes.ts';
+import { checkCall } from '../../../base/call-options.ts';
+import type { Channel } from '../../../runtime/channels.ts';
+import { pause } from '../../../runtime/clock.ts';
 import type { Logger } from '../../client/api.ts';
-import {
-  type Ballot,
-  type ClusterDefinition,
-  type NextClusterOptions,
-  namesDigest,
-  nextCluster,
-  noteVote,
-  signBallot,
-} from '../../membership/cluster/index.ts';
+import { noteVote } from '../../membership/cluster/approved.ts';
+import { type Ballot, namesDigest, signBallot } from '../../membership/cluster/ballot.ts';
+import type { ClusterDefinition } from '../../membership/cluster/definition.ts';
+import { type NextClusterOptions, nextCluster } from '../../membership/cluster/next.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import type { EpochKeys } from '../epoch-keys.ts';
 import type { ClusterNode } from '../internals.ts';

@@ -1,7 +1,10 @@
-import { bytesEqual, fromHex, toHex } from '../../../base/index.ts';
-import { signedBytes } from '../../../proof/index.ts';
-import { type ClusterDefinition, follows, namesDigest, nextCluster } from '../../membership/cluster/index.ts';
-import { parseCard, verifyBytes } from '../../membership/identity/index.ts';
+import { bytesEqual, fromHex, toHex } from '../../../base/bytes.ts';
+import { follows, signedBytes } from '../../../proof/definition.ts';
+import { namesDigest } from '../../membership/cluster/ballot.ts';
+import type { ClusterDefinition } from '../../membership/cluster/definition.ts';
+import { nextCluster } from '../../membership/cluster/next.ts';
+import { parseCard } from '../../membership/identity/card.ts';
+import { verifyBytes } from '../../membership/identity/signature.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import type { ClusterNode } from '../internals.ts';
 import { Claims } from './claims.ts';

@@ -1,6 +1,7 @@
 // The state machines that a proposal names: docs/protocols/state.md, "The beginning".
-import type { Node } from '../../../runtime/index.ts';
-import type { ClusterDefinition, NextClusterOptions } from '../../membership/cluster/index.ts';
+import type { Node } from '../../../runtime/node.ts';
+import type { ClusterDefinition } from '../../membership/cluster/definition.ts';
+import type { NextClusterOptions } from '../../membership/cluster/next.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 
 /** What a member knows about the machines of its cluster. */

@@ -1,8 +1,8 @@
 import * as v from 'valibot';
-import { toHex } from '../../../base/index.ts';
-import type { Files } from '../../../runtime/index.ts';
-import { type ClusterDefinition, parseClusterDefinition } from '../../membership/cluster/index.ts';
-import { checksummedJson, matchesChecksum } from '../../storage/index.ts';
+import { toHex } from '../../../base/bytes.ts';
+import type { Files } from '../../../runtime/ports.ts';
+import { type ClusterDefinition, parseClusterDefinition } from '../../membership/cluster/definition.ts';
+import { checksummedJson, matchesChecksum } from '../../storage/json-checksum.ts';
 import { proposalText, type Signed } from './stance.ts';
 
 export const VOTES_FILE = 'votes.json';

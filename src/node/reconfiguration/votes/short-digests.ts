@@ -1,8 +1,8 @@
 // A proposer can craft two definitions with the same short digest in about 2³⁰ tries. This file decides when a short
 // digest is nevertheless safe to vote with.
-import type { ProposalView } from '../../../api/index.ts';
-import { fromHex } from '../../../base/index.ts';
-import { isShortDigest, namesDigest } from '../../membership/cluster/index.ts';
+import type { ProposalView } from '../../../api/epochs.ts';
+import { fromHex } from '../../../base/bytes.ts';
+import { isShortDigest, namesDigest } from '../../membership/cluster/ballot.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 
 /**

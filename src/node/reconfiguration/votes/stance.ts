@@ -1,11 +1,8 @@
 import * as v from 'valibot';
-import { decodeUtf8, encodeUtf8 } from '../../../base/index.ts';
-import {
-  type ClusterDefinition,
-  parseClusterDefinition,
-  requireFollows,
-} from '../../membership/cluster/index.ts';
-import { digestField, nameField, signatureField } from '../../membership/identity/index.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
+import { requireFollows } from '../../membership/cluster/approvals.ts';
+import { type ClusterDefinition, parseClusterDefinition } from '../../membership/cluster/definition.ts';
+import { digestField, nameField, signatureField } from '../../membership/identity/identity.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 
 // These bounds let a whole stance fit into one message of a channel.

@@ -1,7 +1,7 @@
-import { fromHex, toHex } from '../../../base/index.ts';
-import { approvedBytes, signedBytes } from '../../../proof/index.ts';
-import type { ClusterDefinition } from '../../membership/cluster/index.ts';
-import { verifyBytes } from '../../membership/identity/index.ts';
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import { approvedBytes, signedBytes } from '../../../proof/definition.ts';
+import type { ClusterDefinition } from '../../membership/cluster/definition.ts';
+import { verifyBytes } from '../../membership/identity/signature.ts';
 import type { Signed, Stance } from './stance.ts';
 
 /**

@@ -1,6 +1,6 @@
 import * as v from 'valibot';
-import { decodeUtf8, encodeUtf8 } from '../../../base/index.ts';
-import { signatureField } from '../../membership/identity/index.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
+import { signatureField } from '../../membership/identity/identity.ts';
 
 const text = (length: number) => v.pipe(v.string(), v.maxLength(length));
 

@@ -1,17 +1,18 @@
-import type { ProposalsView, ProposalView } from '../../../api/index.ts';
-import { bytesEqual, fromHex, reasonOf, toHex } from '../../../base/index.ts';
-import { TokenBucket } from '../../../engine/index.ts';
-import { approvedBytes } from '../../../proof/index.ts';
-import type { Cancel, Channel, Files } from '../../../runtime/index.ts';
+import type { ProposalsView, ProposalView } from '../../../api/epochs.ts';
+import { bytesEqual, fromHex, toHex } from '../../../base/bytes.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { TokenBucket } from '../../../engine/token-bucket.ts';
+import { approvedBytes } from '../../../proof/definition.ts';
+import type { Channel } from '../../../runtime/channels.ts';
+import type { Cancel } from '../../../runtime/clock.ts';
+import type { Files } from '../../../runtime/ports.ts';
 import type { Logger } from '../../client/api.ts';
-import {
-  type Ballot,
-  ballotBytes,
-  type ClusterDefinition,
-  signCluster,
-  supersedes,
-} from '../../membership/cluster/index.ts';
-import { type Identity, verifyBytes } from '../../membership/identity/index.ts';
+import { type Ballot, ballotBytes } from '../../membership/cluster/ballot.ts';
+import type { ClusterDefinition } from '../../membership/cluster/definition.ts';
+import { supersedes } from '../../membership/cluster/next.ts';
+import { signCluster } from '../../membership/cluster/signatures.ts';
+import type { Identity } from '../../membership/identity/identity.ts';
+import { verifyBytes } from '../../membership/identity/signature.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import type { EpochKeys } from '../epoch-keys.ts';
 import type { ClusterNode } from '../internals.ts';

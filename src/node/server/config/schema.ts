@@ -1,8 +1,8 @@
 import * as v from 'valibot';
-import { parseBytes, parseDurationMs } from '../../../base/index.ts';
+import { parseBytes, parseDurationMs } from '../../../base/text.ts';
 import { LOG_FORMATS, LOG_LEVELS } from '../../client/log/logger.ts';
 import { RETENTION_RANGE } from '../../client/store-notices.ts';
-import { nameField } from '../../membership/identity/index.ts';
+import { nameField } from '../../membership/identity/identity.ts';
 import { addressProblem } from '../../platform/address.ts';
 import { COMMAND_BYTES_MAX, RATE_MAX } from '../http/public/settings.ts';
 

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { clearTimeout, setTimeout } from 'node:timers';
-import { JsonError, onAbort, parseExactJson, type Signal } from '../../../base/index.ts';
+import { JsonError, parseExactJson } from '../../../base/json.ts';
+import { onAbort, type Signal } from '../../../base/signal.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { HttpProblem } from './problem.ts';
 import type { HttpConnection } from './route.ts';

@@ -1,5 +1,5 @@
 import { clearTimeout, setTimeout } from 'node:timers';
-import { onAbort, type Signal } from '../../../base/index.ts';
+import { onAbort, type Signal } from '../../../base/signal.ts';
 
 /** An abort signal with its controller. A request needs two, and making those of the platform takes longer than a command. */
 export class Trigger implements Signal {

@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
-import { EVENT_KINDS, onSettled } from '../../../api/index.ts';
+import { EVENT_KINDS } from '../../../api/events.ts';
+import { onSettled } from '../../../api/wait.ts';
 import { agreementJson } from '../../client/agreement-json.ts';
 import type { NodeEvents, QuorumcastNode } from '../../client/api.ts';
 import { serverSentEvent } from './stream.ts';

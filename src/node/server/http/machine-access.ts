@@ -1,7 +1,7 @@
 // What all routes of state machines share: finding the machine of a path, deadlines, and the meaning of its errors.
-import type { MachineStatus } from '../../../api/index.ts';
-import { isError } from '../../../base/index.ts';
-import { isRefusal, NoTimeRefusal } from '../../../replica/index.ts';
+import type { MachineStatus } from '../../../api/machines.ts';
+import { isError } from '../../../base/realm.ts';
+import { isRefusal, NoTimeRefusal } from '../../../replica/machine/refusal.ts';
 import { ERROR_CODES, QuorumcastError } from '../../platform/errors.ts';
 import { type AnyMachine, machinesOf } from '../../replicate/index.ts';
 import { Deadline } from './deadline.ts';

@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { MACHINE_STATES } from '../../../api/index.ts';
+import { MACHINE_STATES } from '../../../api/machines.ts';
 
 /** Most commands of one request. One message of a machine holds as many. */
 const COMMANDS_MAX = 256;

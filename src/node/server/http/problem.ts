@@ -1,5 +1,5 @@
 import { STATUS_CODES } from 'node:http';
-import { UsageError } from '../../../base/index.ts';
+import { UsageError } from '../../../base/quorumcast-error.ts';
 import type { Logger } from '../../client/api.ts';
 import { QuorumcastError, type QuorumcastErrorCode } from '../../platform/errors.ts';
 

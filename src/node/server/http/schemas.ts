@@ -1,7 +1,7 @@
 import * as v from 'valibot';
-import { PEER_LIMITS } from '../../../api/index.ts';
-import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../codec/index.ts';
-import { FAULT_CODES } from '../../../protocol/index.ts';
+import { PEER_LIMITS } from '../../../api/health.ts';
+import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../codec/agreement-frame.ts';
+import { FAULT_CODES } from '../../../protocol/protocol.ts';
 import { ERROR_CODES } from '../../platform/errors.ts';
 import { machineSchemas, machineStatus, refusalFields } from './machine-schemas.ts';
 import { publicSchemas } from './public/schemas.ts';

@@ -2,7 +2,8 @@
 
 import { types } from 'node:util';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
-import { isError, reasonOf } from '../../../base/index.ts';
+import { isError } from '../../../base/realm.ts';
+import { reasonOf } from '../../../base/reason.ts';
 import { SLICE_BYTES, sliced } from './body.ts';
 import { HttpProblem } from './problem.ts';
 import type { HttpConnection } from './route.ts';

@@ -1,5 +1,5 @@
 import { clearInterval, setInterval } from 'node:timers';
-import { readerState } from '../../../api/index.ts';
+import { readerState } from '../../../api/deliveries.ts';
 import type { Delivery } from '../../client/api.ts';
 import { SLICE_BYTES } from './body.ts';
 import { Deadline } from './deadline.ts';

@@ -1,5 +1,5 @@
-import { namedCursor } from '../../../api/index.ts';
-import type { NodeId } from '../../../committee/index.ts';
+import { namedCursor } from '../../../api/cursors.ts';
+import type { NodeId } from '../../../committee/committee.ts';
 import type { Delivery, NodeStatus, OrderedDelivery, QuorumcastNode } from '../../client/api.ts';
 import { notBegun } from '../../platform/errors.ts';
 import { requireUtf8 } from './body.ts';

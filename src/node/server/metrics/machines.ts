@@ -1,4 +1,4 @@
-import { MACHINE_STATES, type MachineStatus } from '../../../api/index.ts';
+import { MACHINE_STATES, type MachineStatus } from '../../../api/machines.ts';
 import type { MetricDefinition, MetricSample } from './catalog.ts';
 
 function perMachine(

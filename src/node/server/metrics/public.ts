@@ -1,4 +1,4 @@
-import { nodeBehind } from '../../../runtime/index.ts';
+import { nodeBehind } from '../../../runtime/node.ts';
 import type { QuorumcastNode } from '../../client/api.ts';
 import type { MetricDefinition, MetricKind } from './catalog.ts';
 

@@ -1,4 +1,4 @@
-import { assert } from '../../../base/index.ts';
+import { assert } from '../../../base/assert.ts';
 import type { ExplorationSetup, Model } from '../explore.ts';
 import { bitsOf, broken, labelBit } from '../member-replay.ts';
 import { CountStory } from './count-story.ts';

@@ -1,6 +1,6 @@
-import type { StreamClaim } from '../../../codec/index.ts';
-import type { Digest } from '../../../crypto/index.ts';
-import { boundaryOf } from '../../../stream/index.ts';
+import type { StreamClaim } from '../../../codec/end.ts';
+import type { Digest } from '../../../crypto/digest.ts';
+import { boundaryOf } from '../../../stream/boundary.ts';
 import type { ExplorationSetup, ExploredKind } from '../explore.ts';
 import { labelBit } from '../member-replay.ts';
 import { GONE, PAST } from './skip-rules.ts';

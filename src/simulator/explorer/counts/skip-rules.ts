@@ -1,4 +1,4 @@
-import type { Committee } from '../../../committee/index.ts';
+import type { Committee } from '../../../committee/committee.ts';
 import type { ExplorationSetup } from '../explore.ts';
 import { bitsOf, labelBit } from '../member-replay.ts';
 import type { Need, Standings } from './standings.ts';

@@ -1,5 +1,5 @@
-import { assert } from '../../../base/index.ts';
-import type { NodeId } from '../../../committee/index.ts';
+import { assert } from '../../../base/assert.ts';
+import type { NodeId } from '../../../committee/committee.ts';
 import type { Durable } from '../../disk.ts';
 import type { ExplorationSetup, ExploredKind, ExploredMessage } from '../explore.ts';
 import { bitsOf, broken, labelBit, MemberReplay, PROMISES } from '../member-replay.ts';

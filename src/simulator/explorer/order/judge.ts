@@ -1,5 +1,5 @@
-import type { Committee } from '../../../committee/index.ts';
-import type { OrderVersion } from '../../../order/index.ts';
+import type { Committee } from '../../../committee/committee.ts';
+import type { OrderVersion } from '../../../order/total-order.ts';
 import { OrderReplica, type Streams } from './observer.ts';
 import type { StreamsState } from './words.ts';
 

@@ -1,5 +1,5 @@
-import type { Committee } from '../../../committee/index.ts';
-import { type Mark, type OrderCut, type OrderVersion, TotalOrder } from '../../../order/index.ts';
+import type { Committee } from '../../../committee/committee.ts';
+import { type Mark, type OrderCut, type OrderVersion, TotalOrder } from '../../../order/total-order.ts';
 
 /** By member: the marks in its stream, one an instance, as all members deliver them. */
 export type Streams = readonly (readonly Mark[])[];

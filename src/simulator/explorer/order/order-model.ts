@@ -1,5 +1,5 @@
-import type { Committee } from '../../../committee/index.ts';
-import type { Mark } from '../../../order/index.ts';
+import type { Committee } from '../../../committee/committee.ts';
+import type { Mark } from '../../../order/total-order.ts';
 import type { Model } from '../explore.ts';
 import { brokenBy, closed } from './judge.ts';
 import { OrderReplica, type Streams } from './observer.ts';

@@ -1,4 +1,4 @@
-import type { Committee } from '../../../committee/index.ts';
+import type { Committee } from '../../../committee/committee.ts';
 
 /**
  * The possible leaders by round: the member whose turn it is, or the next one if the first leader missed its round and is

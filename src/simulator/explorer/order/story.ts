@@ -1,4 +1,4 @@
-import type { Committee } from '../../../committee/index.ts';
+import type { Committee } from '../../../committee/committee.ts';
 import { closed, differenceOf } from './judge.ts';
 import type { StreamsState } from './words.ts';
 

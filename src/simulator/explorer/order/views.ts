@@ -1,4 +1,4 @@
-import type { Committee } from '../../../committee/index.ts';
+import type { Committee } from '../../../committee/committee.ts';
 import { OrderReplica, type Streams } from './observer.ts';
 
 /** Where a member is that has taken in some instances. */

@@ -1,4 +1,4 @@
-import type { Mark } from '../../../order/index.ts';
+import type { Mark } from '../../../order/total-order.ts';
 import type { Streams } from './observer.ts';
 
 /** Two bits for the round of a mark, and two for each instance that it names or expects. */

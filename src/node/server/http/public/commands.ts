@@ -1,7 +1,7 @@
 // The routes that relay the commands of clients.
 import * as v from 'valibot';
-import { COMMAND_GRACE_MS, type SignedCommand } from '../../../../proof/index.ts';
-import { VALUE_DEPTH_MAX } from '../../../../state/index.ts';
+import { COMMAND_GRACE_MS, type SignedCommand } from '../../../../proof/signed-command.ts';
+import { VALUE_DEPTH_MAX } from '../../../../state/value.ts';
 import { CLOCK } from '../../../platform/clock.ts';
 import type { AnyMachine } from '../../../replicate/index.ts';
 import { parseJson } from '../body.ts';

@@ -1,11 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { clearTimeout, setTimeout } from 'node:timers';
-import { assert } from '../../../../base/index.ts';
-import type { SignedCommand } from '../../../../proof/index.ts';
+import { assert } from '../../../../base/assert.ts';
+import type { SignedCommand } from '../../../../proof/signed-command.ts';
 import type { Logger } from '../../../client/api.ts';
 import { monotonicMs } from '../../../platform/clock.ts';
-import type { PublicCounts } from '../../metrics/index.ts';
+import type { PublicCounts } from '../../metrics/public.ts';
 import { FairPool } from '../fair-pool.ts';
 import { HttpProblem } from '../problem.ts';
 import { rareWarnings } from '../rare-warnings.ts';

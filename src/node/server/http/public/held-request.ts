@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { onAbort, type Signal } from '../../../../base/index.ts';
+import { onAbort, type Signal } from '../../../../base/signal.ts';
 import { readBody } from '../body.ts';
 import { Trigger } from '../deadline.ts';
 import type { FairPool, PoolShare } from '../fair-pool.ts';

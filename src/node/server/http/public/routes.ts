@@ -1,5 +1,5 @@
-import { abortError } from '../../../../api/index.ts';
-import { parseTilePath, TILE_WIDTH } from '../../../../proof/index.ts';
+import { abortError } from '../../../../api/wait.ts';
+import { parseTilePath, TILE_WIDTH } from '../../../../proof/tile.ts';
 import { Deadline } from '../deadline.ts';
 import { whole } from '../fields.ts';
 import { MACHINE, TIMEOUT, within } from '../machine-access.ts';

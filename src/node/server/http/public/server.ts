@@ -1,6 +1,7 @@
 import type { Logger, QuorumcastNode } from '../../../client/api.ts';
 import { formatAddress } from '../../../platform/address.ts';
-import { type NodeMetrics, publicCountsOf } from '../../metrics/index.ts';
+import type { NodeMetrics } from '../../metrics/metrics.ts';
+import { publicCountsOf } from '../../metrics/public.ts';
 import { requireTarget } from '../guard.ts';
 import { apiOf, bind, parseListen, serverOf, shut } from '../server.ts';
 import { Cors } from './cors.ts';

@@ -1,7 +1,7 @@
 import * as v from 'valibot';
-import { withSignal } from '../../../../api/index.ts';
-import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../../codec/index.ts';
-import { nodeBehind } from '../../../../runtime/index.ts';
+import { withSignal } from '../../../../api/wait.ts';
+import { TOPIC_BYTES_MAX, VALUE_BYTES_MAX } from '../../../../codec/agreement-frame.ts';
+import { nodeBehind } from '../../../../runtime/node.ts';
 import { agreementViewJson } from '../../../client/agreement-json.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
 import { parseJson, readJson } from '../body.ts';

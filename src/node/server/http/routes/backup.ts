@@ -1,6 +1,7 @@
-import { fromHex } from '../../../../base/index.ts';
-import { type Replica, snapshotPiece, takeSnapshot } from '../../../../replica/index.ts';
-import { PIECE_BYTES_MAX } from '../../../../state/index.ts';
+import { fromHex } from '../../../../base/bytes.ts';
+import type { Replica } from '../../../../replica/replica.ts';
+import { snapshotPiece, takeSnapshot } from '../../../../replica/snapshot.ts';
+import { PIECE_BYTES_MAX } from '../../../../state/piece.ts';
 import { isLack } from '../../../reconfiguration/record/record-download.ts';
 import { optional, required, whole } from '../fields.ts';
 import { MACHINE, statusOf, TIMEOUT, within } from '../machine-access.ts';

@@ -1,5 +1,6 @@
 import * as v from 'valibot';
-import { namedCursor, noOrder } from '../../../../api/index.ts';
+import { namedCursor } from '../../../../api/cursors.ts';
+import { noOrder } from '../../../../api/publisher.ts';
 import type { Broadcast, BroadcastRange, Delivery } from '../../../client/api.ts';
 import { monotonicMs } from '../../../platform/clock.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';

@@ -1,4 +1,4 @@
-import { namedCursor } from '../../../../api/index.ts';
+import { namedCursor } from '../../../../api/cursors.ts';
 import { HttpProblem } from '../problem.ts';
 import { jsonResponse, respond, route } from '../route.ts';
 import { CONSUMER } from './deliveries.ts';

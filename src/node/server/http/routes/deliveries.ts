@@ -1,4 +1,5 @@
-import { cursorOf, namedCursor, noOrder, numberOf, ownCursor, positionOf } from '../../../../api/index.ts';
+import { cursorOf, namedCursor, numberOf, ownCursor, positionOf } from '../../../../api/cursors.ts';
+import { noOrder } from '../../../../api/publisher.ts';
 import type {
   DeliveriesOptions,
   Delivery,

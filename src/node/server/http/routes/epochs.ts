@@ -1,5 +1,6 @@
+import { CLUSTER_BYTES_MAX } from '../../../../proof/definition.ts';
 import type { QuorumcastNode } from '../../../client/api.ts';
-import { CLUSTER_BYTES_MAX, parseClusterDefinition } from '../../../membership/cluster/index.ts';
+import { parseClusterDefinition } from '../../../membership/cluster/definition.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
 import type { ChangingNode, EpochsView } from '../../../reconfiguration/api.ts';
 import { readJson, requireUtf8 } from '../body.ts';

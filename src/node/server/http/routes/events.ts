@@ -1,4 +1,4 @@
-import { EVENT_KINDS } from '../../../../api/index.ts';
+import { EVENT_KINDS } from '../../../../api/events.ts';
 import { choices } from '../fields.ts';
 import { route } from '../route.ts';
 import { EVENT_STREAM, streamed } from '../stream.ts';

@@ -1,10 +1,10 @@
 // The routes for programs that keep a copy of the order or of a state, such as the sink for PostgreSQL.
 import { createHash } from 'node:crypto';
-import { FEED_FORMAT, type FeedHead, type OrderPageHead, type StateChanges } from '../../../../api/index.ts';
-import { toHex } from '../../../../base/index.ts';
-import type { MachineHandle } from '../../../../replica/index.ts';
+import { FEED_FORMAT, type FeedHead, type OrderPageHead, type StateChanges } from '../../../../api/feed.ts';
+import { toHex } from '../../../../base/bytes.ts';
+import type { MachineHandle } from '../../../../replica/handle.ts';
 import { notBegun } from '../../../platform/errors.ts';
-import type { ClusterNode } from '../../../reconfiguration/index.ts';
+import type { ClusterNode } from '../../../reconfiguration/internals.ts';
 import { isLack } from '../../../reconfiguration/record/record-download.ts';
 import { sliced } from '../body.ts';
 import { Deadline } from '../deadline.ts';

@@ -1,5 +1,5 @@
 import * as v from 'valibot';
-import { PLAIN_DEPTH_MAX } from '../../../../replica/index.ts';
+import { PLAIN_DEPTH_MAX } from '../../../../replica/machine/messages.ts';
 import type { AnyMachine } from '../../../replicate/index.ts';
 import { parseJson, readJson } from '../body.ts';
 import { flag, headerText } from '../fields.ts';

@@ -1,6 +1,7 @@
-import type { MachineStatus } from '../../../../api/index.ts';
-import type { StateEntry } from '../../../../replica/index.ts';
-import { encodeKey, type Key, VALUE_DEPTH_MAX } from '../../../../state/index.ts';
+import type { MachineStatus } from '../../../../api/machines.ts';
+import type { StateEntry } from '../../../../replica/machine/rules.ts';
+import { encodeKey, type Key } from '../../../../state/key.ts';
+import { VALUE_DEPTH_MAX } from '../../../../state/value.ts';
 import { type AnyMachine, machinesOf } from '../../../replicate/index.ts';
 import { parseJson, sliced } from '../body.ts';
 import { flag, optional, required, text, whole } from '../fields.ts';

@@ -1,4 +1,4 @@
-import { needsOtherMembers } from '../../../../api/index.ts';
+import { needsOtherMembers } from '../../../../api/machines.ts';
 import { choice, whole } from '../fields.ts';
 import { unauthorized } from '../guard.ts';
 import { describeApi } from '../openapi.ts';

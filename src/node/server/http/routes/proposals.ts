@@ -1,9 +1,10 @@
 import * as v from 'valibot';
-import { quorums } from '../../../../committee/index.ts';
-import { type Node, nodeBehind, type Votes } from '../../../../runtime/index.ts';
-import { CLUSTER_BYTES_MAX } from '../../../membership/cluster/index.ts';
+import { quorums } from '../../../../committee/quorum.ts';
+import { CLUSTER_BYTES_MAX } from '../../../../proof/definition.ts';
+import type { Votes } from '../../../../runtime/epochs.ts';
+import { type Node, nodeBehind } from '../../../../runtime/node.ts';
 import { QuorumcastError } from '../../../platform/errors.ts';
-import { knownMachines } from '../../../reconfiguration/index.ts';
+import { knownMachines } from '../../../reconfiguration/votes/machine-list.ts';
 import { parseJson, readJson } from '../body.ts';
 import { HttpProblem } from '../problem.ts';
 import { type Api, jsonResponse, respond, route } from '../route.ts';

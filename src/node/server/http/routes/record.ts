@@ -1,23 +1,27 @@
-import { noRecord, type RecordedMessage } from '../../../../api/index.ts';
-import { reasonOf, type Signal } from '../../../../base/index.ts';
+import type { RecordedMessage } from '../../../../api/epochs.ts';
+import { noRecord } from '../../../../api/record.ts';
+import { reasonOf } from '../../../../base/reason.ts';
+import type { Signal } from '../../../../base/signal.ts';
+import { formatCheckpoint } from '../../../../proof/checkpoint.ts';
+import { policyOf } from '../../../../proof/epochs.ts';
 import {
   BUNDLED_BYTES_MAX,
   type BundledPayload,
   encodePayloads,
-  formatCheckpoint,
   formatContents,
-  formatPolicy,
   parseLongPayloadPath,
   parsePayloadsPath,
-  parseTilePath,
-  policyOf,
   RECORD_FILE_BYTES_MAX,
-  TILE_WIDTH,
-} from '../../../../proof/index.ts';
-import type { Recorder } from '../../../../record/index.ts';
-import { type ClusterDefinition, serializeClusterDefinition } from '../../../membership/cluster/index.ts';
-import { nativeCrypto } from '../../../membership/identity/index.ts';
-import type { ClusterNode } from '../../../reconfiguration/index.ts';
+} from '../../../../proof/layout.ts';
+import { formatPolicy } from '../../../../proof/policy.ts';
+import { parseTilePath, TILE_WIDTH } from '../../../../proof/tile.ts';
+import type { Recorder } from '../../../../record/recorder.ts';
+import {
+  type ClusterDefinition,
+  serializeClusterDefinition,
+} from '../../../membership/cluster/definition.ts';
+import { nativeCrypto } from '../../../membership/identity/signature.ts';
+import type { ClusterNode } from '../../../reconfiguration/internals.ts';
 import { isLack } from '../../../reconfiguration/record/record-download.ts';
 import { sliced } from '../body.ts';
 import { Deadline } from '../deadline.ts';

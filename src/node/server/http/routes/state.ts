@@ -1,5 +1,5 @@
 import { monotonicMs } from '../../../platform/clock.ts';
-import { SAMPLES_SPAN_MS } from '../../metrics/index.ts';
+import { SAMPLES_SPAN_MS } from '../../metrics/samples.ts';
 import { required, whole } from '../fields.ts';
 import { jsonResponse, respond, route } from '../route.ts';
 import { senderOf, unknownMessage } from '../views.ts';

@@ -1,7 +1,0 @@
-export {
-  checkProof,
-  type ProofVerdict,
-  parseProof,
-  proofSchema,
-} from '../membership/document.ts';
-export { EvidenceBook, ProofFolder } from './book.ts';

@@ -1,8 +1,0 @@
-export {
-  type CoinDeal,
-  type CoinKeyShare,
-  dealCoin,
-  loadCoinKeyShare,
-  openCoin,
-  writeCoinKeyShare,
-} from './share.ts';
