@@ -19,55 +19,7 @@ type Brand<Base, Name extends string> = Base & {
     readonly [brand]: Name;
 };
 
-// bls/bls-coin
-interface BlsCoinOptions {
-    readonly committee: Committee;
-    readonly self: NodeId;
-    readonly sha256: Sha256;
-    readonly secret: Uint8Array;
-    readonly keys: readonly Uint8Array[];
-}
-declare class BlsCoin implements Coin {
-    #private;
-    readonly common = true;
-    readonly shareBytesMax = 48;
-    constructor(options: BlsCoinOptions);
-    toss(id: CoinId): CoinInstance;
-}
-
-// bls/curve
-declare const BLS_SIGNATURE_BYTES = 48;
-declare const BLS_KEY_BYTES = 96;
-declare const BLS_SECRET_BYTES = 32;
-interface BlsDeal {
-    readonly secrets: readonly Uint8Array[];
-    readonly keys: readonly Uint8Array[];
-}
-declare function blsDeal(n: number, threshold: number, random: (bytes: number) => Uint8Array): BlsDeal;
-
-// coin/coin
-interface Coin {
-    readonly common: boolean;
-    readonly shareBytesMax: number;
-    toss(id: CoinId): CoinInstance;
-}
-interface CoinInstance {
-    share(): Uint8Array | undefined;
-    add(from: NodeId, share: Uint8Array): ShareVerdict;
-    exposed?(): readonly NodeId[];
-    value(): Bit | undefined;
-}
-type ShareVerdict = 'counted' | 'surplus' | 'invalid';
-interface CoinScope {
-    readonly cluster: Digest;
-    readonly epoch: number;
-    readonly instance: Uint8Array;
-}
-interface CoinId extends CoinScope {
-    readonly round: number;
-}
-
-// committee/committee
+// base/committee/committee
 type NodeId = Brand<number, 'NodeId'>;
 declare class Committee {
     readonly n: number;
@@ -79,7 +31,7 @@ declare class Committee {
     member(id: number): NodeId;
 }
 
-// committee/quorum
+// base/committee/quorum
 interface Quorums {
     readonly echo: number;
     readonly amplify: number;
@@ -102,6 +54,54 @@ interface Quorums {
     readonly marksToDecide: number;
 }
 
-// crypto/digest
+// base/crypto/digest
 type Digest = Brand<Uint8Array, 'Digest'>;
 type Sha256 = (...parts: readonly Uint8Array[]) => Uint8Array;
+
+// protocol/bls/bls-coin
+interface BlsCoinOptions {
+    readonly committee: Committee;
+    readonly self: NodeId;
+    readonly sha256: Sha256;
+    readonly secret: Uint8Array;
+    readonly keys: readonly Uint8Array[];
+}
+declare class BlsCoin implements Coin {
+    #private;
+    readonly common = true;
+    readonly shareBytesMax = 48;
+    constructor(options: BlsCoinOptions);
+    toss(id: CoinId): CoinInstance;
+}
+
+// protocol/bls/curve
+declare const BLS_SIGNATURE_BYTES = 48;
+declare const BLS_KEY_BYTES = 96;
+declare const BLS_SECRET_BYTES = 32;
+interface BlsDeal {
+    readonly secrets: readonly Uint8Array[];
+    readonly keys: readonly Uint8Array[];
+}
+declare function blsDeal(n: number, threshold: number, random: (bytes: number) => Uint8Array): BlsDeal;
+
+// protocol/coin/coin
+interface Coin {
+    readonly common: boolean;
+    readonly shareBytesMax: number;
+    toss(id: CoinId): CoinInstance;
+}
+interface CoinInstance {
+    share(): Uint8Array | undefined;
+    add(from: NodeId, share: Uint8Array): ShareVerdict;
+    exposed?(): readonly NodeId[];
+    value(): Bit | undefined;
+}
+type ShareVerdict = 'counted' | 'surplus' | 'invalid';
+interface CoinScope {
+    readonly cluster: Digest;
+    readonly epoch: number;
+    readonly instance: Uint8Array;
+}
+interface CoinId extends CoinScope {
+    readonly round: number;
+}

@@ -93,6 +93,30 @@ interface LocalKey extends ClientKey {
 declare function generateKey(): LocalKey;
 declare function loadKey(saved: string | Uint8Array): LocalKey;
 
+// client/requests/endpoint
+interface FetchInit {
+    readonly method: string;
+    readonly headers: Record<string, string>;
+    readonly body?: Uint8Array<ArrayBuffer> | string;
+    readonly signal: AbortSignal;
+    readonly redirect: 'manual';
+}
+interface FetchResponse {
+    readonly status: number;
+    readonly headers: {
+        get(name: string): string | null;
+    };
+    readonly body: {
+        getReader(): {
+            read(): Promise<{
+                readonly done?: boolean;
+                readonly value?: Uint8Array | undefined;
+            }>;
+        };
+    } | null;
+}
+type Fetch = (url: string, init: FetchInit) => Promise<FetchResponse>;
+
 // client/types
 interface ClientOptions {
     readonly digest: string;
@@ -164,29 +188,33 @@ interface Client<Rules = unknown> {
     memory(): string;
 }
 
-// http/endpoint
-interface FetchInit {
-    readonly method: string;
-    readonly headers: Record<string, string>;
-    readonly body?: Uint8Array<ArrayBuffer> | string;
-    readonly signal: AbortSignal;
-    readonly redirect: 'manual';
-}
-interface FetchResponse {
-    readonly status: number;
-    readonly headers: {
-        get(name: string): string | null;
+// machine/executor/rules
+interface CommandSchema<Input = unknown, Output = Input> {
+    readonly '~standard': {
+        readonly validate: (value: unknown) => unknown;
+        readonly types?: {
+            readonly input: Input;
+            readonly output: Output;
+        } | undefined;
     };
-    readonly body: {
-        getReader(): {
-            read(): Promise<{
-                readonly done?: boolean;
-                readonly value?: Uint8Array | undefined;
-            }>;
-        };
-    } | null;
 }
-type Fetch = (url: string, init: FetchInit) => Promise<FetchResponse>;
+type VersionsOf<Rules> = Rules extends {
+    readonly versions: infer All;
+} ? All[keyof All] : Rules;
+type InputOf<One> = One extends {
+    transact(tx: never, command: infer Command, context: never): unknown;
+} ? One extends {
+    readonly command?: CommandSchema<infer Input, unknown>;
+} ? unknown extends Input ? Command : Input : Command : One extends {
+    apply(state: never, command: infer Command, context: never): unknown;
+} ? Command : never;
+type OutputOf<One> = One extends {
+    transact(...args: never[]): infer Result;
+} ? Result : One extends {
+    apply(...args: never[]): infer Result;
+} ? Result : never;
+type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
+type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
 
 // proof/checkpoint
 interface Signer {
@@ -231,34 +259,6 @@ interface SignedCommand<Command = unknown> extends UnsignedCommand<Command> {
     readonly signature: string;
 }
 
-// replica/machine/rules
-interface CommandSchema<Input = unknown, Output = Input> {
-    readonly '~standard': {
-        readonly validate: (value: unknown) => unknown;
-        readonly types?: {
-            readonly input: Input;
-            readonly output: Output;
-        } | undefined;
-    };
-}
-type VersionsOf<Rules> = Rules extends {
-    readonly versions: infer All;
-} ? All[keyof All] : Rules;
-type InputOf<One> = One extends {
-    transact(tx: never, command: infer Command, context: never): unknown;
-} ? One extends {
-    readonly command?: CommandSchema<infer Input, unknown>;
-} ? unknown extends Input ? Command : Input : Command : One extends {
-    apply(state: never, command: infer Command, context: never): unknown;
-} ? Command : never;
-type OutputOf<One> = One extends {
-    transact(...args: never[]): infer Result;
-} ? Result : One extends {
-    apply(...args: never[]): infer Result;
-} ? Result : never;
-type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
-type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
-
-// state/key
+// proof/trie/key
 type KeyPart = string | number | boolean;
 type Key = readonly KeyPart[];

@@ -136,7 +136,606 @@ export {
   writeIdentity,
 };
 
-// api/agreement
+// base/brand
+declare const brand: unique symbol;
+type Brand<Base, Name extends string> = Base & {
+    readonly [brand]: Name;
+};
+
+// base/committee/committee
+type NodeId = Brand<number, 'NodeId'>;
+declare class Committee {
+    readonly n: number;
+    readonly f: number;
+    readonly quorums: Quorums;
+    readonly ids: readonly NodeId[];
+    constructor(n: number, f: number);
+    node(id: number): NodeId | undefined;
+    member(id: number): NodeId;
+}
+
+// base/committee/limits
+interface Limits {
+    readonly payloadBytes: number;
+    readonly window: number;
+    readonly bytesPerSender: number;
+    readonly messagesPerInstance: number;
+    readonly ordered?: boolean;
+}
+
+// base/committee/quorum
+interface Quorums {
+    readonly echo: number;
+    readonly amplify: number;
+    readonly deliver: number;
+    readonly echoEarly: number;
+    readonly deliverEarly: number;
+    readonly adopt: number;
+    readonly passOver: number;
+    readonly correct: number;
+    readonly support: number;
+    readonly accept: number;
+    readonly coin: number;
+    readonly majorityZero: number;
+    readonly majorityOne: number;
+    readonly moreThanHalf: number;
+    readonly dataShards: number;
+    readonly shardReach: number;
+    readonly approve: number;
+    readonly marksToAdopt: number;
+    readonly marksToDecide: number;
+}
+
+// base/quorumcast-error
+declare const ERROR_CODES: readonly ['ERR_CONFIG', 'ERR_CLUSTER_INVALID', 'ERR_CLUSTER_UNSIGNED', 'ERR_CLUSTER_MISMATCH', 'ERR_IDENTITY', 'ERR_NOT_A_MEMBER', 'ERR_HISTORY_REFUSED', 'ERR_ADDRESS_IN_USE', 'ERR_LISTEN', 'ERR_DATA_DIR_LOCKED', 'ERR_DATA_DIR', 'ERR_STORAGE_CORRUPT', 'ERR_STORAGE_FAILED', 'ERR_STATE_LOST', 'ERR_STATE_ROLLED_BACK', 'ERR_PAYLOAD_TOO_LARGE', 'ERR_BACKLOG_FULL', 'ERR_RETENTION', 'ERR_GAP', 'ERR_DIVERGED', 'ERR_NOT_READY', 'ERR_UNVERIFIED', 'ERR_REFUSED', 'ERR_IDEMPOTENCY_CONFLICT', 'ERR_CONSUMER_BUSY', 'ERR_CURSOR', 'ERR_TIMEOUT', 'ERR_ABORTED', 'ERR_CLOSED', 'ERR_UNREACHABLE', 'ERR_NOT_FOUND', 'ERR_FORBIDDEN', 'ERR_USAGE', 'ERR_INTERNAL'];
+type QuorumcastErrorCode = (typeof ERROR_CODES)[number];
+interface ErrorDetails {
+    readonly hint?: string;
+    readonly definite?: boolean;
+    readonly retryable?: boolean;
+    readonly cause?: unknown;
+}
+declare class QuorumcastError extends Error {
+    readonly name = "QuorumcastError";
+    readonly code: QuorumcastErrorCode;
+    readonly hint: string;
+    readonly definite: boolean;
+    readonly retryable: boolean;
+    readonly docs: string;
+    constructor(code: QuorumcastErrorCode, message: string, details?: ErrorDetails);
+}
+
+// base/signal
+interface Signal {
+    readonly aborted: boolean;
+    readonly reason?: unknown;
+    addEventListener(kind: 'abort', listener: () => void, options?: {
+        readonly once?: boolean;
+    }): void;
+    removeEventListener(kind: 'abort', listener: () => void): void;
+}
+
+// cluster/backup/contents
+interface BackupWork {
+    readonly signal?: Signal | undefined;
+    readonly onProgress?: ((progress: {
+        what: string;
+        done: number;
+        total: number;
+    }) => void) | undefined;
+}
+
+// cluster/backup/recover
+interface RecoverOptions extends BackupWork {
+    readonly backups: readonly string[];
+    readonly cards: readonly Card[];
+    readonly faulty?: number | undefined;
+    readonly trustUnsigned?: boolean | undefined;
+    readonly beginAnew?: readonly string[] | undefined;
+    readonly onSource?: ((source: RecoverySource) => void) | undefined;
+}
+interface RecoverySource {
+    readonly dir: string;
+    readonly epoch: number;
+    readonly certifiedIndex: number;
+    readonly index: number;
+    readonly signedAtMs: number;
+    readonly states: readonly {
+        readonly machine: string;
+        readonly index: number;
+        readonly isCertified: boolean;
+    }[];
+}
+interface RecoveredCluster {
+    readonly definition: ClusterDefinition;
+    readonly source: RecoverySource;
+    readonly index: number;
+    readonly mayBeLost: readonly {
+        readonly sender: string;
+        readonly after: number;
+    }[];
+    readonly begunAnew: readonly string[];
+    readonly missingPayloads: number;
+}
+declare function recoverCluster(trusted: ClusterDefinition, options: RecoverOptions): Promise<RecoveredCluster>;
+
+// cluster/create-node
+declare function createNode(options: NodeOptions): Promise<QuorumcastNode & ChangingNode>;
+
+// cluster/epochs/changing-node
+interface ChangingNode {
+    changeEpoch(next: ClusterDefinition): Promise<void>;
+    epochs(): EpochsView;
+    propose(changes: NextClusterOptions): Promise<ProposalView>;
+    proposals(): ProposalsView;
+    vote(digest: string, options?: VoteOptions): Promise<void>;
+    recordKeys(): readonly SignedRecordKey[];
+    chain(): readonly EpochLink<ClusterDefinition>[];
+    recorded(index: number, options?: RecordedOptions): Promise<readonly RecordedMessage[]>;
+}
+
+// cluster/replicate
+type AnyMachine = ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>;
+declare function replicate<Command, Result, Named extends Queries = Queries, Input = Command>(node: QuorumcastNode, rules: TransactRules<Command, Result, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, Result, Named, undefined>>;
+declare function replicate<Versions extends Readonly<Record<number, RulesVersion>>>(node: QuorumcastNode, rules: VersionedRules<Versions>, options?: ReplicateOptions): Promise<ReplicatedKeys<CommandOf<VersionedRules<Versions>>, ResultOf<VersionedRules<Versions>>, QueriesOf<VersionedRules<Versions>>>>;
+declare function replicate<State, Command, Result>(node: QuorumcastNode, machine: StateMachine<State, Command, Result>, options?: ReplicateOptions): Promise<ReplicatedMachine<State, Command, Result>>;
+declare function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine>;
+
+// cluster/votes/admission
+interface AdmissionOptions {
+    readonly member: string;
+    readonly digest: string;
+    readonly identity: Identity;
+    readonly lost?: boolean | {
+        readonly addresses: readonly string[];
+    };
+    readonly onProposal?: (next: ClusterDefinition, before: ClusterDefinition) => void;
+    readonly onWaiting?: (reasons: readonly string[]) => void;
+    readonly signal?: AbortSignal;
+}
+declare function awaitAdmission(options: AdmissionOptions): Promise<ClusterDefinition>;
+
+// host/membership/definition/approvals
+declare function approveCluster(before: ClusterDefinition, next: ClusterDefinition, identity: Identity): ClusterDefinition;
+declare function verifyApprovals(before: ClusterDefinition, next: ClusterDefinition): ApprovalReport;
+declare function requireSuccessor(before: ClusterDefinition, next: ClusterDefinition): void;
+
+// host/membership/definition/definition
+type BroadcastForm = 'early' | 'classic';
+interface ClusterMember {
+    readonly id: NodeId;
+    readonly name: string;
+    readonly publicKey: Uint8Array;
+    readonly addresses: readonly string[];
+}
+declare class ClusterDefinition {
+    #private;
+    readonly name: string;
+    readonly epoch: number;
+    readonly previous: Uint8Array | undefined;
+    readonly givenUp: readonly string[];
+    readonly form: BroadcastForm;
+    readonly limits: Limits;
+    readonly ordered: boolean;
+    readonly orderVersion: 1 | 2 | 3 | 4;
+    readonly coinKeys: readonly Uint8Array[] | undefined;
+    readonly record: RecordDefinition | undefined;
+    readonly recovered: Recovery | undefined;
+    readonly machines: readonly string[] | undefined;
+    readonly allMachines: boolean;
+    readonly committee: Committee;
+    readonly members: readonly ClusterMember[];
+    readonly digest: Uint8Array;
+    readonly shortDigest: string;
+    readonly signatures: ReadonlyMap<string, Uint8Array>;
+    readonly approvals: ReadonlyMap<string, Uint8Array>;
+    constructor(file: ClusterFile);
+    member(id: NodeId): ClusterMember;
+    memberNamed(name: string): ClusterMember | undefined;
+    memberWithKey(publicKey: Uint8Array): ClusterMember | undefined;
+    canonical(): string;
+    withSignature(name: string, signature: Uint8Array): ClusterDefinition;
+    withApproval(name: string, approval: Uint8Array): ClusterDefinition;
+    withCoin(keys: readonly Uint8Array[]): ClusterDefinition;
+    unsigned(): ClusterDefinition;
+    toJSON(): Omit<ClusterFile, 'approvals'> & Partial<Pick<ClusterFile, 'approvals'>>;
+}
+declare function shortDigest(digest: Uint8Array): string;
+declare const clusterSchema: v.ObjectSchema<{
+    readonly quorumcast: v.CustomSchema<"cluster", v.ErrorMessage<v.CustomIssue> | undefined>;
+    readonly version: v.CustomSchema<1, v.ErrorMessage<v.CustomIssue> | undefined>;
+    readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
+    readonly epoch: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+    readonly previous: v.OptionalSchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 64 digits of lower-case hex">]>, undefined>;
+    readonly givenUp: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>, undefined>, v.MinLengthAction<string[], 1, "must name at least one member, or be left out">, v.MaxLengthAction<string[], 256, "must name at most 256 members">]>, undefined>;
+    readonly faulty: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+    readonly broadcast: v.OptionalSchema<v.PicklistSchema<["early", "classic"], undefined>, "early">;
+    readonly limits: v.OptionalSchema<v.ObjectSchema<{
+        readonly payloadBytes: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
+        readonly window: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
+        readonly bytesPerSender: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
+        readonly messagesPerInstance: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
+    }, undefined>, {}>;
+    readonly ordered: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
+    readonly orderVersion: v.OptionalSchema<v.PicklistSchema<[2, 3, 4], "must be 2, 3 or 4, or be left out">, undefined>;
+    readonly record: v.OptionalSchema<v.ObjectSchema<{
+        readonly origin: v.StringSchema<undefined>;
+        readonly since: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+        readonly midway: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
+    }, undefined>, undefined>;
+    readonly recovered: v.OptionalSchema<v.ObjectSchema<{
+        readonly size: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+        readonly ordered: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+        readonly edge: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be hashes in base64">]>;
+        readonly streams: v.ArraySchema<v.ObjectSchema<{
+            readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
+            readonly last: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+        }, undefined>, undefined>;
+        readonly machines: v.ArraySchema<v.ObjectSchema<{
+            readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
+            readonly index: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+            readonly root: v.OptionalSchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be a hash in base64">]>, undefined>;
+            readonly log: v.OptionalSchema<v.ObjectSchema<{
+                readonly base: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+                readonly size: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+                readonly edge: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be hashes in base64">]>;
+            }, undefined>, undefined>;
+            readonly seal: v.OptionalSchema<v.ObjectSchema<{
+                readonly version: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+                readonly now: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+            }, undefined>, undefined>;
+        }, undefined>, undefined>;
+    }, undefined>, undefined>;
+    readonly machines: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
+        readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
+    }, undefined>, undefined>, v.MaxLengthAction<{
+        name: string;
+    }[], 256, "must name at most 256 machines">]>, undefined>;
+    readonly allMachines: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
+    readonly coin: v.OptionalSchema<v.ObjectSchema<{
+        readonly kind: v.PicklistSchema<["bls12-381"], undefined>;
+        readonly keys: v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 192 digits of lower-case hex">]>, undefined>, v.MaxLengthAction<string[], 256, "must hold at most 256 keys">]>;
+    }, undefined>, undefined>;
+    readonly members: v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
+        readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
+        readonly publicKey: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 64 digits of lower-case hex">]>;
+        readonly recordKey: v.OptionalSchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 64 digits of lower-case hex">]>, undefined>;
+        readonly addresses: v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.CheckAction<string, "must be a lower-case HOST:PORT or [IPV6]:PORT with a port from 1 to 65535">]>, undefined>, v.MinLengthAction<string[], 1, "must name at least one HOST:PORT">, v.MaxLengthAction<string[], 8, "must name at most 8 addresses">]>;
+    }, undefined>, undefined>, v.MinLengthAction<{
+        name: string;
+        publicKey: string;
+        recordKey?: string | undefined;
+        addresses: string[];
+    }[], 1, "must name at least one member">, v.MaxLengthAction<{
+        name: string;
+        publicKey: string;
+        recordKey?: string | undefined;
+        addresses: string[];
+    }[], 256, "must name at most 256 members">]>;
+    readonly signatures: v.OptionalSchema<v.RecordSchema<v.StringSchema<undefined>, v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 128 digits of lower-case hex">]>, undefined>, {}>;
+    readonly approvals: v.OptionalSchema<v.RecordSchema<v.StringSchema<undefined>, v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 128 digits of lower-case hex">]>, undefined>, {}>;
+}, undefined>;
+type ClusterFile = v.InferOutput<typeof clusterSchema>;
+declare function parseClusterDefinition(text: string, fileName: string): ClusterDefinition;
+declare function loadClusterDefinition(path: string): Promise<ClusterDefinition>;
+declare function serializeClusterDefinition(definition: ClusterDefinition): string;
+
+// host/membership/definition/init
+interface InitClusterOptions {
+    readonly name: string;
+    readonly faulty?: number;
+    readonly epoch?: number;
+    readonly broadcast?: BroadcastForm;
+    readonly limits?: Partial<Limits>;
+    readonly ordered?: boolean;
+}
+declare function initCluster(cards: readonly Card[], options: InitClusterOptions): ClusterDefinition;
+
+// host/membership/definition/next
+interface NextClusterOptions {
+    readonly cards?: readonly Card[];
+    readonly without?: readonly string[];
+    readonly givenUp?: readonly string[];
+    readonly addresses?: ReadonlyMap<string, readonly string[]>;
+    readonly faulty?: number;
+    readonly limits?: Partial<Omit<Limits, 'ordered'>>;
+    readonly broadcast?: BroadcastForm;
+    readonly ordered?: boolean;
+    readonly recordKeys?: readonly SignedRecordKey[];
+    readonly record?: boolean;
+    readonly machines?: readonly string[];
+}
+declare function nextCluster(current: ClusterDefinition, options: NextClusterOptions): ClusterDefinition;
+
+// host/membership/definition/signatures
+declare function signCluster(definition: ClusterDefinition, identity: Identity): ClusterDefinition;
+declare function verifySignatures(definition: ClusterDefinition): SignatureReport;
+
+// host/membership/identity/card
+interface Card {
+    readonly name: string;
+    readonly publicKey: string;
+    readonly addresses: readonly string[];
+    readonly signature: string;
+    readonly recordKey?: string;
+    readonly recordKeySignature?: string;
+}
+declare function makeCard(identity: Identity, addresses: readonly string[]): Card;
+declare function loadCard(path: string): Promise<Card>;
+declare function writeCard(card: Card, path: string): Promise<void>;
+
+// host/membership/identity/identity
+declare class Identity {
+    #private;
+    readonly name: string;
+    readonly publicKey: Uint8Array;
+    readonly recordKey: Uint8Array;
+    constructor(name: string, seed: Uint8Array);
+    sign(message: Uint8Array): Uint8Array;
+    cosign(message: Uint8Array): Uint8Array;
+    tlsCredentials(): {
+        readonly key: string;
+        readonly cert: string;
+    };
+    keyFile(): string;
+}
+declare function generateIdentity(name: string): Identity;
+declare function loadIdentity(path: string): Promise<Identity>;
+declare function writeIdentity(identity: Identity, path: string): Promise<void>;
+
+// host/options/api
+interface BroadcastOptions extends AnyBroadcastOptions {
+    readonly signal?: AbortSignal;
+}
+interface BroadcastManyOptions extends AnyBroadcastManyOptions {
+    readonly signal?: AbortSignal;
+}
+interface DeliveriesOptions extends AnyDeliveriesOptions {
+    readonly signal?: AbortSignal;
+}
+interface AgreeOptions extends AnyAgreeOptions {
+    readonly signal?: AbortSignal;
+}
+interface NodeOptions {
+    readonly cluster: string | URL | ClusterDefinition;
+    readonly identity: string | URL | Identity;
+    readonly nextIdentity?: string | URL | Identity;
+    readonly listen?: string;
+    readonly coin?: string | URL;
+    readonly dataDir?: string | false;
+    readonly history?: boolean | 'available';
+    readonly historyFor?: 'all' | 'none' | readonly string[];
+    readonly fromBackup?: string | URL;
+    readonly archive?: string | URL;
+    readonly validate?: (candidate: {
+        readonly sender: NodeId;
+        readonly payload: Uint8Array;
+    }) => boolean;
+    readonly validateValue?: (proposed: {
+        readonly topic: string;
+        readonly value: Uint8Array;
+    }) => boolean;
+    readonly limits?: {
+        readonly [Name in keyof NodeLimits]?: number | string;
+    };
+    readonly retention?: {
+        readonly [Name in keyof RetentionLimits]?: number | string;
+    };
+    readonly pastEpochs?: 'keep' | 'drop';
+    readonly logger?: Logger | false;
+    readonly signal?: AbortSignal;
+}
+interface NodeLimits {
+    readonly bufferedBytesPerPeer: number;
+    readonly pendingBytes: number;
+    readonly backlogMessages: number;
+    readonly backlogBytes: number;
+}
+interface RetentionLimits {
+    readonly bytes: number;
+    readonly messages: number;
+    readonly ageSeconds: number;
+    readonly laggardBytes: number;
+}
+
+// machine/executor/refusal
+declare class Refusal extends Error {
+    readonly name: 'Refusal';
+    readonly code: string;
+    readonly definite: boolean;
+    constructor(code: string, message?: string, options?: {
+        readonly cause?: unknown;
+    });
+}
+
+// machine/executor/rules
+interface CommandContext {
+    readonly from: string;
+    readonly index: number;
+}
+interface StateMachine<State, Command, Result> {
+    readonly name?: string;
+    initial(): State;
+    apply(state: State, command: Command, context: CommandContext): Result;
+    save?(state: State): unknown;
+    load?(saved: unknown): State;
+}
+interface RangeOptions {
+    readonly prefix?: Key | undefined;
+    readonly after?: Key | undefined;
+    readonly limit?: number | undefined;
+}
+interface StateEntry<Value = unknown> {
+    readonly key: Key;
+    readonly value: Value;
+}
+interface StateView {
+    get<Value = unknown>(key: Key): Value | undefined;
+    range<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
+}
+interface Transaction extends StateView {
+    put(key: Key, value: unknown): void;
+    delete(key: Key): void;
+}
+interface RulesContext {
+    readonly log: (text: string) => void;
+}
+interface TransactContext extends CommandContext, RulesContext {
+    readonly from: string;
+    readonly client?: string | undefined;
+    readonly via?: string | undefined;
+    readonly now: number;
+    readonly id: () => string;
+}
+interface MigrationContext extends RulesContext {
+    readonly state: unknown;
+}
+interface CommandSchema<Input = unknown, Output = Input> {
+    readonly '~standard': {
+        readonly validate: (value: unknown) => unknown;
+        readonly types?: {
+            readonly input: Input;
+            readonly output: Output;
+        } | undefined;
+    };
+}
+type Queries = Readonly<Record<string, (view: StateView, ...args: never[]) => unknown>>;
+interface TransactRules<Command = unknown, Result = unknown, Named extends Queries = Queries, Input = Command> {
+    readonly name?: string;
+    readonly command?: CommandSchema<Input, Command>;
+    initial?(tx: Transaction): void;
+    transact(tx: Transaction, command: Command, context: TransactContext): Result;
+    readonly queries?: Named;
+    readonly tickMs?: number;
+    onTick?(tx: Transaction, now: number, context: RulesContext): void;
+    readonly clients?: boolean;
+    readonly fractions?: boolean;
+    migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
+    readonly resetTime?: boolean;
+    readonly fingerprint?: string;
+}
+type RulesVersion = TransactRules<never, unknown, Queries, unknown> | TransactRules<unknown, unknown, Queries, unknown> | {
+    transact(tx: Transaction, command: never, context: TransactContext): unknown;
+} | StateMachine<unknown, never, unknown>;
+interface VersionedRules<Versions = Readonly<Record<number, RulesVersion>>> {
+    readonly name?: string;
+    readonly versions: Versions;
+    readonly force?: boolean;
+}
+type VersionsOf<Rules> = Rules extends {
+    readonly versions: infer All;
+} ? All[keyof All] : Rules;
+type InputOf<One> = One extends {
+    transact(tx: never, command: infer Command, context: never): unknown;
+} ? One extends {
+    readonly command?: CommandSchema<infer Input, unknown>;
+} ? unknown extends Input ? Command : Input : Command : One extends {
+    apply(state: never, command: infer Command, context: never): unknown;
+} ? Command : never;
+type OutputOf<One> = One extends {
+    transact(...args: never[]): infer Result;
+} ? Result : One extends {
+    apply(...args: never[]): infer Result;
+} ? Result : never;
+type NamedOf<One> = One extends {
+    readonly queries?: infer Named extends Queries;
+} ? string extends keyof Named ? never : Named : never;
+type Intersection<Union> = (Union extends unknown ? (one: Union) => void : never) extends (all: infer All) => void ? All : never;
+type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
+type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
+type QueriesOf<Rules> = Intersection<NamedOf<VersionsOf<Rules>>>;
+type QueryArguments<Query> = Query extends (view: never, ...args: infer Args) => unknown ? Args : never;
+type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
+declare function defineRules<Command, Result, Named extends Queries = Queries, Input = Command>(rules: TransactRules<Command, Result, Named, Input>): TransactRules<Command, Result, Named, Input>;
+
+// machine/types
+interface ReplicateOptions {
+    readonly signal?: AbortSignal & Signal;
+    readonly onProgress?: (progress: FetchProgress) => void;
+}
+interface SubmitOptions {
+    readonly idempotencyKey?: string;
+    readonly signal?: AbortSignal & Signal;
+}
+interface Replicated<State, Command, Result> extends AsyncDisposable {
+    readonly state: State;
+    readonly index: number;
+    readonly failed: QuorumcastError | undefined;
+    submit(command: Command, options?: SubmitOptions): Promise<Result>;
+    sync(options?: {
+        readonly signal?: Signal;
+    }): Promise<void>;
+    close(): Promise<void>;
+}
+interface OutcomeReceipt<Result = unknown> {
+    readonly index: number;
+    readonly command: unknown;
+    readonly result?: Result;
+    readonly refused?: string;
+    readonly receipt: string;
+}
+interface StateDifference {
+    readonly index: number;
+    readonly keys: readonly {
+        readonly key: string;
+        readonly ours: string | undefined;
+        readonly theirs: string | undefined;
+    }[];
+    readonly complete: boolean;
+}
+interface SignedOutcome<Result = unknown> extends OutcomeReceipt<Result>, UnsignedCommand {
+    readonly message?: string;
+}
+interface ProvenSeal {
+    readonly log: string;
+    readonly index: number;
+    readonly now: number;
+    readonly version: number;
+    readonly receipt: string;
+}
+interface SealOptions {
+    readonly index?: number;
+    readonly time?: number;
+    readonly signal?: Signal;
+}
+interface RelayOptions {
+    readonly signal?: Signal;
+    readonly onVerified?: () => void;
+    readonly reuseReceipt?: boolean;
+}
+interface ClientAccess<Result = unknown> {
+    readonly accepted: boolean;
+    relay(signed: SignedCommand, options?: RelayOptions): Promise<SignedOutcome<Result>>;
+    seal(options?: SealOptions): Promise<ProvenSeal>;
+    prove(key: Key, options?: SealOptions & {
+        readonly shown?: readonly string[];
+    }): Promise<ProvenValue & ProvenSeal>;
+}
+interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown> extends Replicated<State, Command, Result> {
+    readonly name: string;
+    status(): MachineStatus;
+    submitWithReceipt(command: Command, options?: SubmitOptions): Promise<OutcomeReceipt<Result>>;
+    receipt(index: number, options?: {
+        readonly position?: number;
+        readonly signal?: Signal;
+    }): Promise<string>;
+    diff(member: string, options?: {
+        readonly limit?: number;
+        readonly signal?: Signal;
+    }): Promise<StateDifference>;
+}
+interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, State = unknown> extends ReplicatedMachine<State, Command, Result> {
+    readonly clients: ClientAccess<Result>;
+    readonly queries: readonly string[];
+    query<Name extends keyof Named & string>(name: Name, ...args: QueryArguments<Named[Name]>): QueryResult<Named[Name]>;
+    get<Value = unknown>(key: Key): Value | undefined;
+    list<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
+    prove(key: Key, options?: {
+        readonly signal?: Signal;
+    }): Promise<ProvenValue>;
+}
+
+// node/calls/agreement
 type AgreementValue = 0 | 1;
 interface Agreement<Value extends AgreementValue | Uint8Array = AgreementValue> {
     readonly topic: string;
@@ -179,14 +778,14 @@ interface AgreeingNode {
     agreements(limit?: number): readonly AgreementView[];
 }
 
-// api/cursors
+// node/calls/cursors
 interface RecoveryMark {
     readonly epoch: number;
     readonly index: number;
     readonly id: string;
 }
 
-// api/epochs
+// node/calls/epochs
 interface EpochMemberView {
     readonly name: string;
     readonly ended: boolean;
@@ -253,7 +852,7 @@ interface VoteOptions {
     readonly withdraw?: boolean;
 }
 
-// api/logger
+// node/calls/logger
 interface Logger {
     debug(event: string, fields: Record<string, unknown>): void;
     info(event: string, fields: Record<string, unknown>): void;
@@ -261,7 +860,7 @@ interface Logger {
     error(event: string, fields: Record<string, unknown>): void;
 }
 
-// api/machines
+// node/calls/machines
 type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
 interface MachineWait {
     readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'damage' | 'majority' | 'differing' | 'operator' | 'clock' | 'standstill' | 'tick';
@@ -313,7 +912,7 @@ interface MachineStatus {
     }[];
 }
 
-// api/node
+// node/calls/node
 type Cursor = string;
 type NodeState = 'joining' | 'ready' | 'degraded' | 'draining' | 'closed';
 interface InstanceRef {
@@ -663,7 +1262,7 @@ interface QuorumcastNode extends AsyncDisposable, AgreeingNode {
 }
 declare const VERSION: string;
 
-// api/record
+// node/calls/record
 interface Receipt {
     readonly index: number;
     readonly senderName: string;
@@ -681,451 +1280,6 @@ interface RecordView {
     readonly missing: number;
     readonly bytes: number;
 }
-
-// base/brand
-declare const brand: unique symbol;
-type Brand<Base, Name extends string> = Base & {
-    readonly [brand]: Name;
-};
-
-// base/quorumcast-error
-declare const ERROR_CODES: readonly ['ERR_CONFIG', 'ERR_CLUSTER_INVALID', 'ERR_CLUSTER_UNSIGNED', 'ERR_CLUSTER_MISMATCH', 'ERR_IDENTITY', 'ERR_NOT_A_MEMBER', 'ERR_HISTORY_REFUSED', 'ERR_ADDRESS_IN_USE', 'ERR_LISTEN', 'ERR_DATA_DIR_LOCKED', 'ERR_DATA_DIR', 'ERR_STORAGE_CORRUPT', 'ERR_STORAGE_FAILED', 'ERR_STATE_LOST', 'ERR_STATE_ROLLED_BACK', 'ERR_PAYLOAD_TOO_LARGE', 'ERR_BACKLOG_FULL', 'ERR_RETENTION', 'ERR_GAP', 'ERR_DIVERGED', 'ERR_NOT_READY', 'ERR_UNVERIFIED', 'ERR_REFUSED', 'ERR_IDEMPOTENCY_CONFLICT', 'ERR_CONSUMER_BUSY', 'ERR_CURSOR', 'ERR_TIMEOUT', 'ERR_ABORTED', 'ERR_CLOSED', 'ERR_UNREACHABLE', 'ERR_NOT_FOUND', 'ERR_FORBIDDEN', 'ERR_USAGE', 'ERR_INTERNAL'];
-type QuorumcastErrorCode = (typeof ERROR_CODES)[number];
-interface ErrorDetails {
-    readonly hint?: string;
-    readonly definite?: boolean;
-    readonly retryable?: boolean;
-    readonly cause?: unknown;
-}
-declare class QuorumcastError extends Error {
-    readonly name = "QuorumcastError";
-    readonly code: QuorumcastErrorCode;
-    readonly hint: string;
-    readonly definite: boolean;
-    readonly retryable: boolean;
-    readonly docs: string;
-    constructor(code: QuorumcastErrorCode, message: string, details?: ErrorDetails);
-}
-
-// base/signal
-interface Signal {
-    readonly aborted: boolean;
-    readonly reason?: unknown;
-    addEventListener(kind: 'abort', listener: () => void, options?: {
-        readonly once?: boolean;
-    }): void;
-    removeEventListener(kind: 'abort', listener: () => void): void;
-}
-
-// broadcast/bracha
-type Phase = 'init' | 'echoed' | 'readied' | 'delivered';
-
-// committee/committee
-type NodeId = Brand<number, 'NodeId'>;
-declare class Committee {
-    readonly n: number;
-    readonly f: number;
-    readonly quorums: Quorums;
-    readonly ids: readonly NodeId[];
-    constructor(n: number, f: number);
-    node(id: number): NodeId | undefined;
-    member(id: number): NodeId;
-}
-
-// committee/limits
-interface Limits {
-    readonly payloadBytes: number;
-    readonly window: number;
-    readonly bytesPerSender: number;
-    readonly messagesPerInstance: number;
-    readonly ordered?: boolean;
-}
-
-// committee/quorum
-interface Quorums {
-    readonly echo: number;
-    readonly amplify: number;
-    readonly deliver: number;
-    readonly echoEarly: number;
-    readonly deliverEarly: number;
-    readonly adopt: number;
-    readonly passOver: number;
-    readonly correct: number;
-    readonly support: number;
-    readonly accept: number;
-    readonly coin: number;
-    readonly majorityZero: number;
-    readonly majorityOne: number;
-    readonly moreThanHalf: number;
-    readonly dataShards: number;
-    readonly shardReach: number;
-    readonly approve: number;
-    readonly marksToAdopt: number;
-    readonly marksToDecide: number;
-}
-
-// node/backup/contents
-interface BackupWork {
-    readonly signal?: Signal | undefined;
-    readonly onProgress?: ((progress: {
-        what: string;
-        done: number;
-        total: number;
-    }) => void) | undefined;
-}
-
-// node/backup/recover
-interface RecoverOptions extends BackupWork {
-    readonly backups: readonly string[];
-    readonly cards: readonly Card[];
-    readonly faulty?: number | undefined;
-    readonly trustUnsigned?: boolean | undefined;
-    readonly beginAnew?: readonly string[] | undefined;
-    readonly onSource?: ((source: RecoverySource) => void) | undefined;
-}
-interface RecoverySource {
-    readonly dir: string;
-    readonly epoch: number;
-    readonly certifiedIndex: number;
-    readonly index: number;
-    readonly signedAtMs: number;
-    readonly states: readonly {
-        readonly machine: string;
-        readonly index: number;
-        readonly isCertified: boolean;
-    }[];
-}
-interface RecoveredCluster {
-    readonly definition: ClusterDefinition;
-    readonly source: RecoverySource;
-    readonly index: number;
-    readonly mayBeLost: readonly {
-        readonly sender: string;
-        readonly after: number;
-    }[];
-    readonly begunAnew: readonly string[];
-    readonly missingPayloads: number;
-}
-declare function recoverCluster(trusted: ClusterDefinition, options: RecoverOptions): Promise<RecoveredCluster>;
-
-// node/client/api
-interface BroadcastOptions extends AnyBroadcastOptions {
-    readonly signal?: AbortSignal;
-}
-interface BroadcastManyOptions extends AnyBroadcastManyOptions {
-    readonly signal?: AbortSignal;
-}
-interface DeliveriesOptions extends AnyDeliveriesOptions {
-    readonly signal?: AbortSignal;
-}
-interface AgreeOptions extends AnyAgreeOptions {
-    readonly signal?: AbortSignal;
-}
-interface NodeOptions {
-    readonly cluster: string | URL | ClusterDefinition;
-    readonly identity: string | URL | Identity;
-    readonly nextIdentity?: string | URL | Identity;
-    readonly listen?: string;
-    readonly coin?: string | URL;
-    readonly dataDir?: string | false;
-    readonly history?: boolean | 'available';
-    readonly historyFor?: 'all' | 'none' | readonly string[];
-    readonly fromBackup?: string | URL;
-    readonly archive?: string | URL;
-    readonly validate?: (candidate: {
-        readonly sender: NodeId;
-        readonly payload: Uint8Array;
-    }) => boolean;
-    readonly validateValue?: (proposed: {
-        readonly topic: string;
-        readonly value: Uint8Array;
-    }) => boolean;
-    readonly limits?: {
-        readonly [Name in keyof NodeLimits]?: number | string;
-    };
-    readonly retention?: {
-        readonly [Name in keyof RetentionLimits]?: number | string;
-    };
-    readonly pastEpochs?: 'keep' | 'drop';
-    readonly logger?: Logger | false;
-    readonly signal?: AbortSignal;
-}
-interface NodeLimits {
-    readonly bufferedBytesPerPeer: number;
-    readonly pendingBytes: number;
-    readonly backlogMessages: number;
-    readonly backlogBytes: number;
-}
-interface RetentionLimits {
-    readonly bytes: number;
-    readonly messages: number;
-    readonly ageSeconds: number;
-    readonly laggardBytes: number;
-}
-
-// node/membership/cluster/approvals
-declare function approveCluster(before: ClusterDefinition, next: ClusterDefinition, identity: Identity): ClusterDefinition;
-declare function verifyApprovals(before: ClusterDefinition, next: ClusterDefinition): ApprovalReport;
-declare function requireSuccessor(before: ClusterDefinition, next: ClusterDefinition): void;
-
-// node/membership/cluster/definition
-type BroadcastForm = 'early' | 'classic';
-interface ClusterMember {
-    readonly id: NodeId;
-    readonly name: string;
-    readonly publicKey: Uint8Array;
-    readonly addresses: readonly string[];
-}
-declare class ClusterDefinition {
-    #private;
-    readonly name: string;
-    readonly epoch: number;
-    readonly previous: Uint8Array | undefined;
-    readonly givenUp: readonly string[];
-    readonly form: BroadcastForm;
-    readonly limits: Limits;
-    readonly ordered: boolean;
-    readonly orderVersion: 1 | 2 | 3 | 4;
-    readonly coinKeys: readonly Uint8Array[] | undefined;
-    readonly record: RecordDefinition | undefined;
-    readonly recovered: Recovery | undefined;
-    readonly machines: readonly string[] | undefined;
-    readonly allMachines: boolean;
-    readonly committee: Committee;
-    readonly members: readonly ClusterMember[];
-    readonly digest: Uint8Array;
-    readonly shortDigest: string;
-    readonly signatures: ReadonlyMap<string, Uint8Array>;
-    readonly approvals: ReadonlyMap<string, Uint8Array>;
-    constructor(file: ClusterFile);
-    member(id: NodeId): ClusterMember;
-    memberNamed(name: string): ClusterMember | undefined;
-    memberWithKey(publicKey: Uint8Array): ClusterMember | undefined;
-    canonical(): string;
-    withSignature(name: string, signature: Uint8Array): ClusterDefinition;
-    withApproval(name: string, approval: Uint8Array): ClusterDefinition;
-    withCoin(keys: readonly Uint8Array[]): ClusterDefinition;
-    unsigned(): ClusterDefinition;
-    toJSON(): Omit<ClusterFile, 'approvals'> & Partial<Pick<ClusterFile, 'approvals'>>;
-}
-declare function shortDigest(digest: Uint8Array): string;
-declare const clusterSchema: v.ObjectSchema<{
-    readonly quorumcast: v.CustomSchema<"cluster", v.ErrorMessage<v.CustomIssue> | undefined>;
-    readonly version: v.CustomSchema<1, v.ErrorMessage<v.CustomIssue> | undefined>;
-    readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
-    readonly epoch: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
-    readonly previous: v.OptionalSchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 64 digits of lower-case hex">]>, undefined>;
-    readonly givenUp: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>, undefined>, v.MinLengthAction<string[], 1, "must name at least one member, or be left out">, v.MaxLengthAction<string[], 256, "must name at most 256 members">]>, undefined>;
-    readonly faulty: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
-    readonly broadcast: v.OptionalSchema<v.PicklistSchema<["early", "classic"], undefined>, "early">;
-    readonly limits: v.OptionalSchema<v.ObjectSchema<{
-        readonly payloadBytes: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
-        readonly window: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
-        readonly bytesPerSender: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
-        readonly messagesPerInstance: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, number>;
-    }, undefined>, {}>;
-    readonly ordered: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
-    readonly orderVersion: v.OptionalSchema<v.PicklistSchema<[2, 3, 4], "must be 2, 3 or 4, or be left out">, undefined>;
-    readonly record: v.OptionalSchema<v.ObjectSchema<{
-        readonly origin: v.StringSchema<undefined>;
-        readonly since: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
-        readonly midway: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
-    }, undefined>, undefined>;
-    readonly recovered: v.OptionalSchema<v.ObjectSchema<{
-        readonly size: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
-        readonly ordered: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
-        readonly edge: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be hashes in base64">]>;
-        readonly streams: v.ArraySchema<v.ObjectSchema<{
-            readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
-            readonly last: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
-        }, undefined>, undefined>;
-        readonly machines: v.ArraySchema<v.ObjectSchema<{
-            readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
-            readonly index: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
-            readonly root: v.OptionalSchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be a hash in base64">]>, undefined>;
-            readonly log: v.OptionalSchema<v.ObjectSchema<{
-                readonly base: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
-                readonly size: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
-                readonly edge: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be hashes in base64">]>;
-            }, undefined>, undefined>;
-            readonly seal: v.OptionalSchema<v.ObjectSchema<{
-                readonly version: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
-                readonly now: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
-            }, undefined>, undefined>;
-        }, undefined>, undefined>;
-    }, undefined>, undefined>;
-    readonly machines: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
-        readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
-    }, undefined>, undefined>, v.MaxLengthAction<{
-        name: string;
-    }[], 256, "must name at most 256 machines">]>, undefined>;
-    readonly allMachines: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
-    readonly coin: v.OptionalSchema<v.ObjectSchema<{
-        readonly kind: v.PicklistSchema<["bls12-381"], undefined>;
-        readonly keys: v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 192 digits of lower-case hex">]>, undefined>, v.MaxLengthAction<string[], 256, "must hold at most 256 keys">]>;
-    }, undefined>, undefined>;
-    readonly members: v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
-        readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
-        readonly publicKey: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 64 digits of lower-case hex">]>;
-        readonly recordKey: v.OptionalSchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 64 digits of lower-case hex">]>, undefined>;
-        readonly addresses: v.SchemaWithPipe<readonly [v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.CheckAction<string, "must be a lower-case HOST:PORT or [IPV6]:PORT with a port from 1 to 65535">]>, undefined>, v.MinLengthAction<string[], 1, "must name at least one HOST:PORT">, v.MaxLengthAction<string[], 8, "must name at most 8 addresses">]>;
-    }, undefined>, undefined>, v.MinLengthAction<{
-        name: string;
-        publicKey: string;
-        recordKey?: string | undefined;
-        addresses: string[];
-    }[], 1, "must name at least one member">, v.MaxLengthAction<{
-        name: string;
-        publicKey: string;
-        recordKey?: string | undefined;
-        addresses: string[];
-    }[], 256, "must name at most 256 members">]>;
-    readonly signatures: v.OptionalSchema<v.RecordSchema<v.StringSchema<undefined>, v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 128 digits of lower-case hex">]>, undefined>, {}>;
-    readonly approvals: v.OptionalSchema<v.RecordSchema<v.StringSchema<undefined>, v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 128 digits of lower-case hex">]>, undefined>, {}>;
-}, undefined>;
-type ClusterFile = v.InferOutput<typeof clusterSchema>;
-declare function parseClusterDefinition(text: string, fileName: string): ClusterDefinition;
-declare function loadClusterDefinition(path: string): Promise<ClusterDefinition>;
-declare function serializeClusterDefinition(definition: ClusterDefinition): string;
-
-// node/membership/cluster/init
-interface InitClusterOptions {
-    readonly name: string;
-    readonly faulty?: number;
-    readonly epoch?: number;
-    readonly broadcast?: BroadcastForm;
-    readonly limits?: Partial<Limits>;
-    readonly ordered?: boolean;
-}
-declare function initCluster(cards: readonly Card[], options: InitClusterOptions): ClusterDefinition;
-
-// node/membership/cluster/next
-interface NextClusterOptions {
-    readonly cards?: readonly Card[];
-    readonly without?: readonly string[];
-    readonly givenUp?: readonly string[];
-    readonly addresses?: ReadonlyMap<string, readonly string[]>;
-    readonly faulty?: number;
-    readonly limits?: Partial<Omit<Limits, 'ordered'>>;
-    readonly broadcast?: BroadcastForm;
-    readonly ordered?: boolean;
-    readonly recordKeys?: readonly SignedRecordKey[];
-    readonly record?: boolean;
-    readonly machines?: readonly string[];
-}
-declare function nextCluster(current: ClusterDefinition, options: NextClusterOptions): ClusterDefinition;
-
-// node/membership/cluster/signatures
-declare function signCluster(definition: ClusterDefinition, identity: Identity): ClusterDefinition;
-declare function verifySignatures(definition: ClusterDefinition): SignatureReport;
-
-// node/membership/identity/card
-interface Card {
-    readonly name: string;
-    readonly publicKey: string;
-    readonly addresses: readonly string[];
-    readonly signature: string;
-    readonly recordKey?: string;
-    readonly recordKeySignature?: string;
-}
-declare function makeCard(identity: Identity, addresses: readonly string[]): Card;
-declare function loadCard(path: string): Promise<Card>;
-declare function writeCard(card: Card, path: string): Promise<void>;
-
-// node/membership/identity/identity
-declare class Identity {
-    #private;
-    readonly name: string;
-    readonly publicKey: Uint8Array;
-    readonly recordKey: Uint8Array;
-    constructor(name: string, seed: Uint8Array);
-    sign(message: Uint8Array): Uint8Array;
-    cosign(message: Uint8Array): Uint8Array;
-    tlsCredentials(): {
-        readonly key: string;
-        readonly cert: string;
-    };
-    keyFile(): string;
-}
-declare function generateIdentity(name: string): Identity;
-declare function loadIdentity(path: string): Promise<Identity>;
-declare function writeIdentity(identity: Identity, path: string): Promise<void>;
-
-// node/reconfiguration/api
-interface ChangingNode {
-    changeEpoch(next: ClusterDefinition): Promise<void>;
-    epochs(): EpochsView;
-    propose(changes: NextClusterOptions): Promise<ProposalView>;
-    proposals(): ProposalsView;
-    vote(digest: string, options?: VoteOptions): Promise<void>;
-    recordKeys(): readonly SignedRecordKey[];
-    chain(): readonly EpochLink<ClusterDefinition>[];
-    recorded(index: number, options?: RecordedOptions): Promise<readonly RecordedMessage[]>;
-}
-
-// node/reconfiguration/start
-declare function createNode(options: NodeOptions): Promise<QuorumcastNode & ChangingNode>;
-
-// node/reconfiguration/votes/admission
-interface AdmissionOptions {
-    readonly member: string;
-    readonly digest: string;
-    readonly identity: Identity;
-    readonly lost?: boolean | {
-        readonly addresses: readonly string[];
-    };
-    readonly onProposal?: (next: ClusterDefinition, before: ClusterDefinition) => void;
-    readonly onWaiting?: (reasons: readonly string[]) => void;
-    readonly signal?: AbortSignal;
-}
-declare function awaitAdmission(options: AdmissionOptions): Promise<ClusterDefinition>;
-
-// node/replicate/index
-type AnyMachine = ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>;
-declare function replicate<Command, Result, Named extends Queries = Queries, Input = Command>(node: QuorumcastNode, rules: TransactRules<Command, Result, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, Result, Named, undefined>>;
-declare function replicate<Versions extends Readonly<Record<number, RulesVersion>>>(node: QuorumcastNode, rules: VersionedRules<Versions>, options?: ReplicateOptions): Promise<ReplicatedKeys<CommandOf<VersionedRules<Versions>>, ResultOf<VersionedRules<Versions>>, QueriesOf<VersionedRules<Versions>>>>;
-declare function replicate<State, Command, Result>(node: QuorumcastNode, machine: StateMachine<State, Command, Result>, options?: ReplicateOptions): Promise<ReplicatedMachine<State, Command, Result>>;
-declare function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine>;
-
-// node/server/http/public/server
-interface PublicServer {
-    readonly address: string;
-    close(): Promise<void>;
-}
-
-// node/server/http/public/settings
-interface PublicSettings {
-    readonly origins: readonly string[];
-    readonly values: boolean | readonly string[];
-    readonly record: false | 'entries' | 'payloads';
-    readonly proxies: readonly string[];
-    readonly rate: number;
-    readonly keyRate: number;
-    readonly commandBytes: number;
-}
-
-// node/server/http/server
-interface HttpServer {
-    readonly address: string;
-    setToken(token: string): void;
-    close(): Promise<void>;
-}
-
-// node/server/serve
-interface ServeHttpOptions {
-    readonly listen?: string;
-    readonly token?: string;
-    readonly allowedHosts?: readonly string[];
-    readonly logger?: Logger;
-}
-declare function serveHttp(node: QuorumcastNode, options?: ServeHttpOptions): Promise<HttpServer>;
-interface ServePublicOptions extends Partial<Omit<PublicSettings, 'origins' | 'values'>> {
-    readonly origins?: PublicSettings['origins'] | '*';
-    readonly values?: PublicSettings['values'] | '*';
-    readonly listen?: string;
-    readonly logger?: Logger;
-}
-declare function servePublic(node: QuorumcastNode, options?: ServePublicOptions): Promise<PublicServer>;
 
 // proof/definition
 interface RecordDefinition {
@@ -1200,217 +1354,63 @@ interface TreeHead {
     readonly root: Uint8Array;
 }
 
-// protocol/protocol
-declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash', 'bad-cosignature', 'conflicting-root'];
-type FaultCode = (typeof FAULT_CODES)[number];
-
-// replica/machine/refusal
-declare class Refusal extends Error {
-    readonly name: 'Refusal';
-    readonly code: string;
-    readonly definite: boolean;
-    constructor(code: string, message?: string, options?: {
-        readonly cause?: unknown;
-    });
-}
-
-// replica/machine/rules
-interface CommandContext {
-    readonly from: string;
-    readonly index: number;
-}
-interface StateMachine<State, Command, Result> {
-    readonly name?: string;
-    initial(): State;
-    apply(state: State, command: Command, context: CommandContext): Result;
-    save?(state: State): unknown;
-    load?(saved: unknown): State;
-}
-interface RangeOptions {
-    readonly prefix?: Key | undefined;
-    readonly after?: Key | undefined;
-    readonly limit?: number | undefined;
-}
-interface StateEntry<Value = unknown> {
-    readonly key: Key;
-    readonly value: Value;
-}
-interface StateView {
-    get<Value = unknown>(key: Key): Value | undefined;
-    range<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
-}
-interface Transaction extends StateView {
-    put(key: Key, value: unknown): void;
-    delete(key: Key): void;
-}
-interface RulesContext {
-    readonly log: (text: string) => void;
-}
-interface TransactContext extends CommandContext, RulesContext {
-    readonly from: string;
-    readonly client?: string | undefined;
-    readonly via?: string | undefined;
-    readonly now: number;
-    readonly id: () => string;
-}
-interface MigrationContext extends RulesContext {
-    readonly state: unknown;
-}
-interface CommandSchema<Input = unknown, Output = Input> {
-    readonly '~standard': {
-        readonly validate: (value: unknown) => unknown;
-        readonly types?: {
-            readonly input: Input;
-            readonly output: Output;
-        } | undefined;
-    };
-}
-type Queries = Readonly<Record<string, (view: StateView, ...args: never[]) => unknown>>;
-interface TransactRules<Command = unknown, Result = unknown, Named extends Queries = Queries, Input = Command> {
-    readonly name?: string;
-    readonly command?: CommandSchema<Input, Command>;
-    initial?(tx: Transaction): void;
-    transact(tx: Transaction, command: Command, context: TransactContext): Result;
-    readonly queries?: Named;
-    readonly tickMs?: number;
-    onTick?(tx: Transaction, now: number, context: RulesContext): void;
-    readonly clients?: boolean;
-    readonly fractions?: boolean;
-    migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
-    readonly resetTime?: boolean;
-    readonly fingerprint?: string;
-}
-type RulesVersion = TransactRules<never, unknown, Queries, unknown> | TransactRules<unknown, unknown, Queries, unknown> | {
-    transact(tx: Transaction, command: never, context: TransactContext): unknown;
-} | StateMachine<unknown, never, unknown>;
-interface VersionedRules<Versions = Readonly<Record<number, RulesVersion>>> {
-    readonly name?: string;
-    readonly versions: Versions;
-    readonly force?: boolean;
-}
-type VersionsOf<Rules> = Rules extends {
-    readonly versions: infer All;
-} ? All[keyof All] : Rules;
-type InputOf<One> = One extends {
-    transact(tx: never, command: infer Command, context: never): unknown;
-} ? One extends {
-    readonly command?: CommandSchema<infer Input, unknown>;
-} ? unknown extends Input ? Command : Input : Command : One extends {
-    apply(state: never, command: infer Command, context: never): unknown;
-} ? Command : never;
-type OutputOf<One> = One extends {
-    transact(...args: never[]): infer Result;
-} ? Result : One extends {
-    apply(...args: never[]): infer Result;
-} ? Result : never;
-type NamedOf<One> = One extends {
-    readonly queries?: infer Named extends Queries;
-} ? string extends keyof Named ? never : Named : never;
-type Intersection<Union> = (Union extends unknown ? (one: Union) => void : never) extends (all: infer All) => void ? All : never;
-type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
-type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
-type QueriesOf<Rules> = Intersection<NamedOf<VersionsOf<Rules>>>;
-type QueryArguments<Query> = Query extends (view: never, ...args: infer Args) => unknown ? Args : never;
-type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
-declare function defineRules<Command, Result, Named extends Queries = Queries, Input = Command>(rules: TransactRules<Command, Result, Named, Input>): TransactRules<Command, Result, Named, Input>;
-
-// replica/types
-interface ReplicateOptions {
-    readonly signal?: AbortSignal & Signal;
-    readonly onProgress?: (progress: FetchProgress) => void;
-}
-interface SubmitOptions {
-    readonly idempotencyKey?: string;
-    readonly signal?: AbortSignal & Signal;
-}
-interface Replicated<State, Command, Result> extends AsyncDisposable {
-    readonly state: State;
-    readonly index: number;
-    readonly failed: QuorumcastError | undefined;
-    submit(command: Command, options?: SubmitOptions): Promise<Result>;
-    sync(options?: {
-        readonly signal?: Signal;
-    }): Promise<void>;
-    close(): Promise<void>;
-}
-interface OutcomeReceipt<Result = unknown> {
-    readonly index: number;
-    readonly command: unknown;
-    readonly result?: Result;
-    readonly refused?: string;
-    readonly receipt: string;
-}
-interface StateDifference {
-    readonly index: number;
-    readonly keys: readonly {
-        readonly key: string;
-        readonly ours: string | undefined;
-        readonly theirs: string | undefined;
-    }[];
-    readonly complete: boolean;
-}
-interface SignedOutcome<Result = unknown> extends OutcomeReceipt<Result>, UnsignedCommand {
-    readonly message?: string;
-}
-interface ProvenSeal {
-    readonly log: string;
-    readonly index: number;
-    readonly now: number;
-    readonly version: number;
-    readonly receipt: string;
-}
-interface SealOptions {
-    readonly index?: number;
-    readonly time?: number;
-    readonly signal?: Signal;
-}
-interface RelayOptions {
-    readonly signal?: Signal;
-    readonly onVerified?: () => void;
-    readonly reuseReceipt?: boolean;
-}
-interface ClientAccess<Result = unknown> {
-    readonly accepted: boolean;
-    relay(signed: SignedCommand, options?: RelayOptions): Promise<SignedOutcome<Result>>;
-    seal(options?: SealOptions): Promise<ProvenSeal>;
-    prove(key: Key, options?: SealOptions & {
-        readonly shown?: readonly string[];
-    }): Promise<ProvenValue & ProvenSeal>;
-}
-interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown> extends Replicated<State, Command, Result> {
-    readonly name: string;
-    status(): MachineStatus;
-    submitWithReceipt(command: Command, options?: SubmitOptions): Promise<OutcomeReceipt<Result>>;
-    receipt(index: number, options?: {
-        readonly position?: number;
-        readonly signal?: Signal;
-    }): Promise<string>;
-    diff(member: string, options?: {
-        readonly limit?: number;
-        readonly signal?: Signal;
-    }): Promise<StateDifference>;
-}
-interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, State = unknown> extends ReplicatedMachine<State, Command, Result> {
-    readonly clients: ClientAccess<Result>;
-    readonly queries: readonly string[];
-    query<Name extends keyof Named & string>(name: Name, ...args: QueryArguments<Named[Name]>): QueryResult<Named[Name]>;
-    get<Value = unknown>(key: Key): Value | undefined;
-    list<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
-    prove(key: Key, options?: {
-        readonly signal?: Signal;
-    }): Promise<ProvenValue>;
-}
-
-// state/key
+// proof/trie/key
 type KeyPart = string | number | boolean;
 type Key = readonly KeyPart[];
 
-// state/proven-value
+// proof/trie/proven-value
 interface ProvenValue {
     readonly key: Key;
     readonly value?: unknown;
     readonly proof: string;
     readonly receipt: string;
 }
+
+// protocol/broadcast/bracha
+type Phase = 'init' | 'echoed' | 'readied' | 'delivered';
+
+// protocol/protocol
+declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash', 'bad-cosignature', 'conflicting-root'];
+type FaultCode = (typeof FAULT_CODES)[number];
+
+// server/http/public/server
+interface PublicServer {
+    readonly address: string;
+    close(): Promise<void>;
+}
+
+// server/http/public/settings
+interface PublicSettings {
+    readonly origins: readonly string[];
+    readonly values: boolean | readonly string[];
+    readonly record: false | 'entries' | 'payloads';
+    readonly proxies: readonly string[];
+    readonly rate: number;
+    readonly keyRate: number;
+    readonly commandBytes: number;
+}
+
+// server/http/server
+interface HttpServer {
+    readonly address: string;
+    setToken(token: string): void;
+    close(): Promise<void>;
+}
+
+// server/serve
+interface ServeHttpOptions {
+    readonly listen?: string;
+    readonly token?: string;
+    readonly allowedHosts?: readonly string[];
+    readonly logger?: Logger;
+}
+declare function serveHttp(node: QuorumcastNode, options?: ServeHttpOptions): Promise<HttpServer>;
+interface ServePublicOptions extends Partial<Omit<PublicSettings, 'origins' | 'values'>> {
+    readonly origins?: PublicSettings['origins'] | '*';
+    readonly values?: PublicSettings['values'] | '*';
+    readonly listen?: string;
+    readonly logger?: Logger;
+}
+declare function servePublic(node: QuorumcastNode, options?: ServePublicOptions): Promise<PublicServer>;
 
 import { * as v } from 'valibot';

@@ -32,7 +32,7 @@ declare class QuorumcastError extends Error {
     constructor(code: QuorumcastErrorCode, message: string, details?: ErrorDetails);
 }
 
-// bridges/bridge
+// client/bridges/bridge
 type BridgeEvent =
 {
     readonly event: 'messages';
@@ -85,7 +85,7 @@ interface BridgeOptions {
     readonly onEvent?: ((event: BridgeEvent) => void) | undefined;
 }
 
-// bridges/database
+// client/bridges/database
 interface PostgresClient {
     query(text: string, values?: unknown[]): Promise<{
         readonly rows: unknown[];
@@ -100,7 +100,7 @@ interface PostgresPool extends PostgresClient {
     }>;
 }
 
-// bridges/outbox
+// client/bridges/outbox
 interface OutboxReport {
     readonly sent: number;
     readonly refused: number;
@@ -108,7 +108,7 @@ interface OutboxReport {
 }
 declare function relayOutbox(client: PostgresClient | PostgresPool, options?: BridgeOptions): Promise<OutboxReport>;
 
-// bridges/sink
+// client/bridges/sink
 interface SinkOptions extends BridgeOptions {
     readonly machines?: readonly string[] | 'all' | undefined;
     readonly messages?: boolean | undefined;

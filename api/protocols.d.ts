@@ -124,147 +124,6 @@ export {
   shortSteps,
 };
 
-// agreement/bracha87/codec
-type Bracha87WireMessage = Bracha87Message<ShortMessage>;
-declare function encodeBracha87(message: Bracha87WireMessage): Uint8Array;
-declare function decodeBracha87(bytes: Uint8Array, committee: Committee): Decoded<Bracha87WireMessage>;
-
-// agreement/bracha87/consensus
-type Outs<Body> = Effects<Bracha87Message<Body>, Decision>;
-interface Bracha87Options<Body> {
-    readonly committee: Committee;
-    readonly self: NodeId;
-    readonly broadcast: StepBroadcastFactory<Body>;
-    readonly toss: (phase: number) => Bit;
-    readonly phasesAhead?: number;
-    readonly phasesMax?: number;
-}
-declare const PHASES_AHEAD = 3;
-declare const PHASES_MAX = 256;
-declare class Bracha87<Body> implements Protocol<Bit, Bracha87Message<Body>, Decision> {
-    #private;
-    constructor(options: Bracha87Options<Body>);
-    get terminated(): boolean;
-    get decision(): Decision | undefined;
-    get proposed(): boolean;
-    propose(value: Bit): Outs<Body>;
-    handle(from: NodeId, message: Bracha87Message<Body>): Outs<Body>;
-    restore(said: readonly Bracha87Message<Body>[]): Outs<Body>;
-    retry(): Outs<Body>;
-    linkReset(peer: NodeId): void;
-    said(): readonly Bracha87Message<Body>[];
-    get size(): number;
-    inspect(): Bracha87View;
-}
-interface Bracha87View {
-    readonly phase: number;
-    readonly step: Step;
-    readonly value: StepValue | undefined;
-    readonly decision: Decision | undefined;
-    readonly exhausted: boolean;
-    readonly ended: boolean;
-    readonly needed: number;
-    readonly waiting: StepView;
-    readonly decides: readonly {
-        readonly member: NodeId;
-        readonly value: Bit;
-    }[];
-}
-type Step = 1 | 2 | 3;
-type StepValue = 0 | 1 | 2 | 3;
-declare function shortSteps(committee: Committee, self: NodeId): StepBroadcastFactory<ShortMessage>;
-
-// agreement/bracha87/message
-type Bracha87Message<Body> =
-{
-    readonly kind: 'step';
-    readonly phase: number;
-    readonly step: Step;
-    readonly sender: NodeId;
-    readonly body: Body;
-}
- | {
-    readonly kind: 'decide';
-    readonly value: Bit;
-}
- | {
-    readonly kind: 'again';
-    readonly phase: number;
-};
-interface StepBroadcast<Body> extends Protocol<number, Body, number> {
-    readonly proposed: number | undefined;
-    said(): readonly Body[];
-    retry?(): ReturnType<StepBroadcast<Body>['handle']>;
-    linkReset?(peer: NodeId): void;
-}
-type StepBroadcastFactory<Body> = (about: {
-    readonly phase: number;
-    readonly step: Step;
-    readonly sender: NodeId;
-    readonly values: number;
-}) => StepBroadcast<Body>;
-
-// agreement/bracha87/step-validator
-interface StepView {
-    readonly valid: readonly {
-        readonly member: NodeId;
-        readonly value: StepValue;
-    }[];
-    readonly unjustified: readonly NodeId[];
-    readonly missing: readonly NodeId[];
-}
-
-// agreement/deprecated
-type AgreementView = BinaryAgreementView;
-
-// agreement/mmr/binary-agreement
-type Outs = Effects<AgreementMessage, Decision>;
-declare class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision> {
-    #private;
-    constructor(options: BinaryAgreementOptions);
-    get terminated(): boolean;
-    get decision(): Decision | undefined;
-    propose(value: Bit): Outs;
-    handle(from: NodeId, message: AgreementMessage): Outs;
-    restore(said: readonly AgreementMessage[]): Outs;
-    linkReset(peer: NodeId): void;
-    owedTo(peer: NodeId): readonly AgreementMessage[];
-    inspect(): BinaryAgreementView;
-    fingerprint(): string;
-}
-interface BinaryAgreementOptions {
-    readonly committee: Committee;
-    readonly self: NodeId;
-    readonly coin: Coin;
-    readonly scope: CoinScope;
-}
-declare const AHEAD_ROUNDS = 3;
-type Waiting = 'proposal'
- | 'bval'
- | 'aux' | 'conf'
- | 'coin'
- | 'coin-exhausted'
- | 'halt' | 'nothing';
-interface BinaryAgreementView {
-    readonly round: number;
-    readonly estimate: Bit | undefined;
-    readonly waitingFor: Waiting;
-    readonly missing: readonly NodeId[];
-    readonly bvals: readonly [number, number];
-    readonly aux: Bit | undefined;
-    readonly conf: Bits | undefined;
-    readonly outcome: Bits | undefined;
-    readonly coin: Bit | undefined;
-    readonly decision: Decision | undefined;
-    readonly terminated: boolean;
-}
-
-// agreement/output
-interface Decision {
-    readonly value: Bit;
-    readonly round: number;
-}
-
 // base/assert
 declare class AssertionError extends Error {
     readonly name = "AssertionError";
@@ -279,207 +138,7 @@ type Brand<Base, Name extends string> = Base & {
     readonly [brand]: Name;
 };
 
-// base/prng
-declare class Prng {
-    #private;
-    constructor(seed: number);
-    uint32(): number;
-    below(bound: number): number;
-    bytes(length: number): Uint8Array;
-    chance(numerator: number, denominator: number): boolean;
-    pick<Item>(items: readonly Item[]): Item;
-}
-
-// base/quorumcast-error
-declare class UsageError extends Error {
-    readonly name = "UsageError";
-}
-
-// broadcast/bracha
-interface BrachaOptions {
-    readonly committee: Committee;
-    readonly self: NodeId;
-    readonly sender: NodeId;
-    readonly rules: Rules;
-    readonly digestOf: (payload: Uint8Array) => Digest;
-    readonly valid: (payload: Uint8Array) => boolean;
-    readonly payloadBytesMax: number;
-}
-interface BrachaOutput {
-    readonly digest: Digest;
-    readonly payload: Uint8Array;
-    readonly evidence?: Uint8Array;
-}
-type Outs = Effects<InstanceMessage, BrachaOutput>;
-declare class Bracha implements Protocol<Uint8Array, InstanceMessage, BrachaOutput> {
-    #private;
-    constructor(options: BrachaOptions);
-    get terminated(): boolean;
-    get bytesHeld(): number;
-    get hasInitial(): boolean;
-    get begun(): boolean;
-    get pulling(): boolean;
-    get decided(): Digest | undefined;
-    get likelyPayload(): Uint8Array | undefined;
-    propose(payload: Uint8Array): Outs;
-    handle(from: NodeId, message: InstanceMessage): Outs;
-    vote(kind: VoteKind, from: NodeId, bytes: Uint8Array, at: number): Outs;
-    restore(said: readonly InstanceMessage[]): Outs;
-    adoptCertified(digest: Digest): Outs;
-    assure(digest: Digest): Outs;
-    vouch(): Outs;
-    retry(): Outs;
-    linkReset(peer: NodeId): void;
-    withdraw(peer: NodeId): void;
-    owedTo(peer: NodeId): readonly InstanceMessage[];
-    inspect(): BroadcastView;
-    snapshot(): BrachaSnapshot;
-}
-type Phase = 'init' | 'echoed' | 'readied' | 'delivered';
-interface BroadcastView {
-    readonly phase: Phase;
-    readonly begun: boolean;
-    readonly refused: boolean;
-    readonly decided: Digest | undefined;
-    readonly pulling: boolean;
-    readonly values: readonly ValueView[];
-    readonly waitingFor: readonly NodeId[];
-}
-interface ValueView {
-    readonly digest: Digest;
-    readonly held: boolean;
-    readonly echo: {
-        readonly have: readonly NodeId[];
-        readonly need: number;
-    };
-    readonly ready: {
-        readonly have: readonly NodeId[];
-        readonly amplify: number;
-        readonly need: number;
-    };
-}
-interface BrachaSnapshot {
-    readonly candidates: readonly {
-        readonly digest: Digest;
-        readonly held: boolean;
-    }[];
-    readonly echoes: readonly number[];
-    readonly readies: readonly number[];
-    readonly dones: readonly number[];
-    readonly first: number;
-    readonly initialClosed: boolean;
-    readonly proposed: boolean;
-    readonly echoed: number;
-    readonly readied: number;
-    readonly decided: number;
-    readonly kept: number;
-    readonly wanted: number;
-    readonly delivered: boolean;
-}
-
-// broadcast/code-word
-interface CodingOptions {
-    readonly code: ErasureCode;
-    readonly sha256: Sha256;
-    readonly digestOf: (length: number, root: Digest) => Digest;
-}
-interface CodeWord {
-    readonly digest: Digest;
-    readonly shardOf: (member: number) => ShardMessage;
-}
-type Decoding = {
-    readonly payload: Uint8Array | undefined;
-};
-declare class Coding {
-    #private;
-    constructor(options: CodingOptions);
-    get dataShards(): number;
-    get proofBytes(): number;
-    shardBytes(length: number): number;
-    encode(payload: Uint8Array): CodeWord;
-    holds({ digest, length, proof, shard }: ShardMessage, member: number): boolean;
-    decode(shards: ReadonlyMap<number, ShardMessage>): Decoding;
-}
-
-// broadcast/coded
-type Outs = Effects<CodedMessage, CodedOutput>;
-declare class Coded implements Protocol<Uint8Array, CodedMessage, CodedOutput> {
-    #private;
-    constructor(options: CodedOptions);
-    get terminated(): boolean;
-    get bytesHeld(): number;
-    get hasInitial(): boolean;
-    get begun(): boolean;
-    isNamed(digest: Digest): boolean;
-    get pulling(): boolean;
-    get likelyPayload(): Uint8Array | undefined;
-    propose(payload: Uint8Array): Outs;
-    handle(from: NodeId, message: CodedMessage): Outs;
-    restore(said: readonly CodedMessage[]): Outs;
-    readonly adoptCertified: (digest: Digest) => Outs;
-    readonly assure: (digest: Digest) => Outs;
-    retry(): Outs;
-    linkReset(peer: NodeId): void;
-    withdraw(peer: NodeId): void;
-    owedTo(peer: NodeId): readonly CodedMessage[];
-    inspect(): BroadcastView;
-    snapshot(): CodedSnapshot;
-    vote(kind: VoteKind, from: NodeId, bytes: Uint8Array, at: number): Outs;
-}
-interface CodedOptions extends BrachaOptions {
-    readonly coding: Coding;
-    readonly codes: (payload: Uint8Array) => boolean;
-    readonly judges: boolean;
-}
-interface CodedOutput extends BrachaOutput {
-    readonly nothing: boolean;
-}
-interface CodedSnapshot {
-    readonly votes: BrachaSnapshot;
-    readonly shards: readonly (Digest | undefined)[];
-    readonly announced: Digest | undefined;
-    readonly closed: boolean;
-    readonly delivered: boolean;
-}
-
-// broadcast/rules
-type BroadcastForm = 'early' | 'classic';
-interface Rules {
-    readonly countsSenderEcho: boolean;
-    readonly echo: number;
-    readonly deliverEarly: number | undefined;
-    readonly amplify: number;
-    readonly deliver: number;
-    readonly adopt: number;
-    readonly echoesOnVotes: boolean;
-}
-declare function rulesOf(committee: Committee, form: BroadcastForm): Rules;
-
-// broadcast/short
-interface ShortMessage {
-    readonly kind: 'initial' | 'echo' | 'ready';
-    readonly value: number;
-}
-interface ShortBroadcastOptions {
-    readonly committee: Committee;
-    readonly self: NodeId;
-    readonly sender: NodeId;
-    readonly rules: Rules;
-    readonly values: number;
-}
-type Outs = Effects<ShortMessage, number>;
-declare class ShortBroadcast implements Protocol<number, ShortMessage, number> {
-    #private;
-    constructor(options: ShortBroadcastOptions);
-    get terminated(): boolean;
-    get proposed(): number | undefined;
-    propose(value: number): Outs;
-    handle(from: NodeId, { kind, value }: ShortMessage): Outs;
-    restore(said: readonly ShortMessage[]): Outs;
-    said(): readonly ShortMessage[];
-}
-
-// codec/agreement-message
+// base/codec/agreement-message
 type Bits = 1 | 2 | 3;
 type AgreementMessage =
 {
@@ -514,7 +173,7 @@ type AgreementMessage =
 declare function encodeAgreement(message: AgreementMessage): Uint8Array;
 declare function decodeAgreement(bytes: Uint8Array): Decoded<AgreementMessage>;
 
-// codec/byte-reader
+// base/codec/byte-reader
 type DecodeError = 'truncated' | 'trailing-bytes' | 'unknown-version' | 'unknown-kind' | 'out-of-range' | 'too-large' | 'not-canonical';
 type Decoded<Value> = {
     readonly ok: true;
@@ -524,7 +183,7 @@ type Decoded<Value> = {
     readonly error: DecodeError;
 };
 
-// codec/byte-writer
+// base/codec/byte-writer
 declare class ByteWriter {
     #private;
     constructor(capacity?: number);
@@ -543,7 +202,7 @@ declare class ByteWriter {
     takeWhole(): Uint8Array;
 }
 
-// codec/frame-cursor
+// base/codec/frame-cursor
 interface MessageBounds {
     readonly committee: Committee;
     readonly limits: Limits;
@@ -558,7 +217,7 @@ interface VoteAt {
 }
 declare function decodeMessages(bytes: Uint8Array, bounds: MessageBounds, at?: number, end?: number): Decoded<readonly MemberMessage[]>;
 
-// codec/mark
+// base/codec/mark
 interface EncodedMark {
     readonly round: number;
     readonly seen: readonly number[];
@@ -567,7 +226,7 @@ interface EncodedMark {
     readonly ordered: number | undefined;
 }
 
-// codec/message-codec
+// base/codec/message-codec
 declare function frameBytesMax(limits: Limits): number;
 declare class FramePacker {
     #private;
@@ -579,7 +238,7 @@ declare class FramePacker {
     takeInto(target: Uint8Array, at: number): void;
 }
 
-// codec/message
+// base/codec/message
 type InstanceMessage =
 {
     readonly kind: 'initial';
@@ -686,11 +345,460 @@ type MemberMessage = {
     readonly resync: boolean;
 };
 
-// coin/coin-shares
+// base/committee/committee
+type NodeId = Brand<number, 'NodeId'>;
+declare const MEMBERS_MAX = 256;
+declare class Committee {
+    readonly n: number;
+    readonly f: number;
+    readonly quorums: Quorums;
+    readonly ids: readonly NodeId[];
+    constructor(n: number, f: number);
+    node(id: number): NodeId | undefined;
+    member(id: number): NodeId;
+}
+
+// base/committee/limits
+interface Limits {
+    readonly payloadBytes: number;
+    readonly window: number;
+    readonly bytesPerSender: number;
+    readonly messagesPerInstance: number;
+    readonly ordered?: boolean;
+}
+declare const LIMITS_DEFAULT: Limits;
+
+// base/committee/quorum
+interface Quorums {
+    readonly echo: number;
+    readonly amplify: number;
+    readonly deliver: number;
+    readonly echoEarly: number;
+    readonly deliverEarly: number;
+    readonly adopt: number;
+    readonly passOver: number;
+    readonly correct: number;
+    readonly support: number;
+    readonly accept: number;
+    readonly coin: number;
+    readonly majorityZero: number;
+    readonly majorityOne: number;
+    readonly moreThanHalf: number;
+    readonly dataShards: number;
+    readonly shardReach: number;
+    readonly approve: number;
+    readonly marksToAdopt: number;
+    readonly marksToDecide: number;
+}
+declare function quorums(n: number, f: number): Quorums;
+declare function faultyMax(n: number): number;
+
+// base/crypto/digest
+type Digest = Brand<Uint8Array, 'Digest'>;
+type Sha256 = (...parts: readonly Uint8Array[]) => Uint8Array;
+interface Sha256Begun {
+    readonly digest: Uint8Array;
+    more(...parts: readonly Uint8Array[]): Uint8Array;
+}
+type Sha256Begin = (...parts: readonly Uint8Array[]) => Sha256Begun;
+declare const portableSha256: Sha256;
+type Sign = (statement: Uint8Array) => Uint8Array;
+declare class PayloadHasher {
+    #private;
+    constructor(sha256: Sha256, cluster: Uint8Array, begin?: Sha256Begin, remembers?: boolean);
+    statement(sender: number, instance: number, batch: Digest): Uint8Array;
+    groupStatement(sender: number, root: Digest): Uint8Array;
+    digest(sender: number, instance: number, payload: Uint8Array): Digest;
+    protected compute(sender: number, instance: number, payload: Uint8Array): Digest;
+    placeOf(payload: Uint8Array, digest: Digest): PayloadPlace | undefined;
+    beginningDigest(sender: number, instance: number, payload: Uint8Array, bytes: number): Digest;
+    get sha256(): Sha256;
+    codeWord(sender: number, instance: number, { k, n, length }: {
+        readonly k: number;
+        readonly n: number;
+        readonly length: number;
+    }, root: Digest): Digest;
+}
+interface PayloadPlace {
+    readonly sender: number;
+    readonly instance: number;
+}
+
+// base/crypto/erasure/code
+interface Shard {
+    readonly index: number;
+    readonly bytes: Uint8Array;
+}
+declare class ErasureCode {
+    #private;
+    readonly k: number;
+    readonly n: number;
+    constructor(k: number, n: number, product?: GaloisProduct);
+    shardBytes(length: number): number;
+    encode(data: Uint8Array): Uint8Array[];
+    decode(shards: readonly Shard[], length: number): Uint8Array;
+}
+
+// base/crypto/erasure/kernel
+interface WebAssemblyLike {
+    validate(bytes: Uint8Array): boolean;
+    readonly Module: new (bytes: Uint8Array) => object;
+    readonly Instance: new (module: object) => {
+        readonly exports: object;
+    };
+}
+declare function fastProduct(engine: WebAssemblyLike): GaloisProduct | undefined;
+
+// base/crypto/erasure/matrix
+type Matrix = Uint8Array;
+
+// base/crypto/erasure/portable
+type GaloisProduct = (matrix: Matrix, rows: number, columns: number, shards: Uint8Array, length: number) => Uint8Array;
+declare const portableProduct: GaloisProduct;
+
+// base/prng
+declare class Prng {
+    #private;
+    constructor(seed: number);
+    uint32(): number;
+    below(bound: number): number;
+    bytes(length: number): Uint8Array;
+    chance(numerator: number, denominator: number): boolean;
+    pick<Item>(items: readonly Item[]): Item;
+}
+
+// base/quorumcast-error
+declare class UsageError extends Error {
+    readonly name = "UsageError";
+}
+
+// protocol/agreement/bracha87/codec
+type Bracha87WireMessage = Bracha87Message<ShortMessage>;
+declare function encodeBracha87(message: Bracha87WireMessage): Uint8Array;
+declare function decodeBracha87(bytes: Uint8Array, committee: Committee): Decoded<Bracha87WireMessage>;
+
+// protocol/agreement/bracha87/consensus
+type Outs<Body> = Effects<Bracha87Message<Body>, Decision>;
+interface Bracha87Options<Body> {
+    readonly committee: Committee;
+    readonly self: NodeId;
+    readonly broadcast: StepBroadcastFactory<Body>;
+    readonly toss: (phase: number) => Bit;
+    readonly phasesAhead?: number;
+    readonly phasesMax?: number;
+}
+declare const PHASES_AHEAD = 3;
+declare const PHASES_MAX = 256;
+declare class Bracha87<Body> implements Protocol<Bit, Bracha87Message<Body>, Decision> {
+    #private;
+    constructor(options: Bracha87Options<Body>);
+    get terminated(): boolean;
+    get decision(): Decision | undefined;
+    get proposed(): boolean;
+    propose(value: Bit): Outs<Body>;
+    handle(from: NodeId, message: Bracha87Message<Body>): Outs<Body>;
+    restore(said: readonly Bracha87Message<Body>[]): Outs<Body>;
+    retry(): Outs<Body>;
+    linkReset(peer: NodeId): void;
+    said(): readonly Bracha87Message<Body>[];
+    get size(): number;
+    inspect(): Bracha87View;
+}
+interface Bracha87View {
+    readonly phase: number;
+    readonly step: Step;
+    readonly value: StepValue | undefined;
+    readonly decision: Decision | undefined;
+    readonly exhausted: boolean;
+    readonly ended: boolean;
+    readonly needed: number;
+    readonly waiting: StepView;
+    readonly decides: readonly {
+        readonly member: NodeId;
+        readonly value: Bit;
+    }[];
+}
+type Step = 1 | 2 | 3;
+type StepValue = 0 | 1 | 2 | 3;
+declare function shortSteps(committee: Committee, self: NodeId): StepBroadcastFactory<ShortMessage>;
+
+// protocol/agreement/bracha87/message
+type Bracha87Message<Body> =
+{
+    readonly kind: 'step';
+    readonly phase: number;
+    readonly step: Step;
+    readonly sender: NodeId;
+    readonly body: Body;
+}
+ | {
+    readonly kind: 'decide';
+    readonly value: Bit;
+}
+ | {
+    readonly kind: 'again';
+    readonly phase: number;
+};
+interface StepBroadcast<Body> extends Protocol<number, Body, number> {
+    readonly proposed: number | undefined;
+    said(): readonly Body[];
+    retry?(): ReturnType<StepBroadcast<Body>['handle']>;
+    linkReset?(peer: NodeId): void;
+}
+type StepBroadcastFactory<Body> = (about: {
+    readonly phase: number;
+    readonly step: Step;
+    readonly sender: NodeId;
+    readonly values: number;
+}) => StepBroadcast<Body>;
+
+// protocol/agreement/bracha87/step-validator
+interface StepView {
+    readonly valid: readonly {
+        readonly member: NodeId;
+        readonly value: StepValue;
+    }[];
+    readonly unjustified: readonly NodeId[];
+    readonly missing: readonly NodeId[];
+}
+
+// protocol/agreement/mmr/binary-agreement
+type Outs = Effects<AgreementMessage, Decision>;
+declare class BinaryAgreement implements Protocol<Bit, AgreementMessage, Decision> {
+    #private;
+    constructor(options: BinaryAgreementOptions);
+    get terminated(): boolean;
+    get decision(): Decision | undefined;
+    propose(value: Bit): Outs;
+    handle(from: NodeId, message: AgreementMessage): Outs;
+    restore(said: readonly AgreementMessage[]): Outs;
+    linkReset(peer: NodeId): void;
+    owedTo(peer: NodeId): readonly AgreementMessage[];
+    inspect(): BinaryAgreementView;
+    fingerprint(): string;
+}
+interface BinaryAgreementOptions {
+    readonly committee: Committee;
+    readonly self: NodeId;
+    readonly coin: Coin;
+    readonly scope: CoinScope;
+}
+declare const AHEAD_ROUNDS = 3;
+type Waiting = 'proposal'
+ | 'bval'
+ | 'aux' | 'conf'
+ | 'coin'
+ | 'coin-exhausted'
+ | 'halt' | 'nothing';
+interface BinaryAgreementView {
+    readonly round: number;
+    readonly estimate: Bit | undefined;
+    readonly waitingFor: Waiting;
+    readonly missing: readonly NodeId[];
+    readonly bvals: readonly [number, number];
+    readonly aux: Bit | undefined;
+    readonly conf: Bits | undefined;
+    readonly outcome: Bits | undefined;
+    readonly coin: Bit | undefined;
+    readonly decision: Decision | undefined;
+    readonly terminated: boolean;
+}
+
+// protocol/agreement/output
+interface Decision {
+    readonly value: Bit;
+    readonly round: number;
+}
+
+// protocol/broadcast/bracha
+interface BrachaOptions {
+    readonly committee: Committee;
+    readonly self: NodeId;
+    readonly sender: NodeId;
+    readonly rules: Rules;
+    readonly digestOf: (payload: Uint8Array) => Digest;
+    readonly valid: (payload: Uint8Array) => boolean;
+    readonly payloadBytesMax: number;
+}
+interface BrachaOutput {
+    readonly digest: Digest;
+    readonly payload: Uint8Array;
+    readonly evidence?: Uint8Array;
+}
+type Outs = Effects<InstanceMessage, BrachaOutput>;
+declare class Bracha implements Protocol<Uint8Array, InstanceMessage, BrachaOutput> {
+    #private;
+    constructor(options: BrachaOptions);
+    get terminated(): boolean;
+    get bytesHeld(): number;
+    get hasInitial(): boolean;
+    get begun(): boolean;
+    get pulling(): boolean;
+    get decided(): Digest | undefined;
+    get likelyPayload(): Uint8Array | undefined;
+    propose(payload: Uint8Array): Outs;
+    handle(from: NodeId, message: InstanceMessage): Outs;
+    vote(kind: VoteKind, from: NodeId, bytes: Uint8Array, at: number): Outs;
+    restore(said: readonly InstanceMessage[]): Outs;
+    adoptCertified(digest: Digest): Outs;
+    assure(digest: Digest): Outs;
+    vouch(): Outs;
+    retry(): Outs;
+    linkReset(peer: NodeId): void;
+    withdraw(peer: NodeId): void;
+    owedTo(peer: NodeId): readonly InstanceMessage[];
+    inspect(): BroadcastView;
+    snapshot(): BrachaSnapshot;
+}
+type Phase = 'init' | 'echoed' | 'readied' | 'delivered';
+interface BroadcastView {
+    readonly phase: Phase;
+    readonly begun: boolean;
+    readonly refused: boolean;
+    readonly decided: Digest | undefined;
+    readonly pulling: boolean;
+    readonly values: readonly ValueView[];
+    readonly waitingFor: readonly NodeId[];
+}
+interface ValueView {
+    readonly digest: Digest;
+    readonly held: boolean;
+    readonly echo: {
+        readonly have: readonly NodeId[];
+        readonly need: number;
+    };
+    readonly ready: {
+        readonly have: readonly NodeId[];
+        readonly amplify: number;
+        readonly need: number;
+    };
+}
+interface BrachaSnapshot {
+    readonly candidates: readonly {
+        readonly digest: Digest;
+        readonly held: boolean;
+    }[];
+    readonly echoes: readonly number[];
+    readonly readies: readonly number[];
+    readonly dones: readonly number[];
+    readonly first: number;
+    readonly initialClosed: boolean;
+    readonly proposed: boolean;
+    readonly echoed: number;
+    readonly readied: number;
+    readonly decided: number;
+    readonly kept: number;
+    readonly wanted: number;
+    readonly delivered: boolean;
+}
+
+// protocol/broadcast/code-word
+interface CodingOptions {
+    readonly code: ErasureCode;
+    readonly sha256: Sha256;
+    readonly digestOf: (length: number, root: Digest) => Digest;
+}
+interface CodeWord {
+    readonly digest: Digest;
+    readonly shardOf: (member: number) => ShardMessage;
+}
+type Decoding = {
+    readonly payload: Uint8Array | undefined;
+};
+declare class Coding {
+    #private;
+    constructor(options: CodingOptions);
+    get dataShards(): number;
+    get proofBytes(): number;
+    shardBytes(length: number): number;
+    encode(payload: Uint8Array): CodeWord;
+    holds({ digest, length, proof, shard }: ShardMessage, member: number): boolean;
+    decode(shards: ReadonlyMap<number, ShardMessage>): Decoding;
+}
+
+// protocol/broadcast/coded
+type Outs = Effects<CodedMessage, CodedOutput>;
+declare class Coded implements Protocol<Uint8Array, CodedMessage, CodedOutput> {
+    #private;
+    constructor(options: CodedOptions);
+    get terminated(): boolean;
+    get bytesHeld(): number;
+    get hasInitial(): boolean;
+    get begun(): boolean;
+    isNamed(digest: Digest): boolean;
+    get pulling(): boolean;
+    get likelyPayload(): Uint8Array | undefined;
+    propose(payload: Uint8Array): Outs;
+    handle(from: NodeId, message: CodedMessage): Outs;
+    restore(said: readonly CodedMessage[]): Outs;
+    readonly adoptCertified: (digest: Digest) => Outs;
+    readonly assure: (digest: Digest) => Outs;
+    retry(): Outs;
+    linkReset(peer: NodeId): void;
+    withdraw(peer: NodeId): void;
+    owedTo(peer: NodeId): readonly CodedMessage[];
+    inspect(): BroadcastView;
+    snapshot(): CodedSnapshot;
+    vote(kind: VoteKind, from: NodeId, bytes: Uint8Array, at: number): Outs;
+}
+interface CodedOptions extends BrachaOptions {
+    readonly coding: Coding;
+    readonly codes: (payload: Uint8Array) => boolean;
+    readonly judges: boolean;
+}
+interface CodedOutput extends BrachaOutput {
+    readonly nothing: boolean;
+}
+interface CodedSnapshot {
+    readonly votes: BrachaSnapshot;
+    readonly shards: readonly (Digest | undefined)[];
+    readonly announced: Digest | undefined;
+    readonly closed: boolean;
+    readonly delivered: boolean;
+}
+
+// protocol/broadcast/rules
+type BroadcastForm = 'early' | 'classic';
+interface Rules {
+    readonly countsSenderEcho: boolean;
+    readonly echo: number;
+    readonly deliverEarly: number | undefined;
+    readonly amplify: number;
+    readonly deliver: number;
+    readonly adopt: number;
+    readonly echoesOnVotes: boolean;
+}
+declare function rulesOf(committee: Committee, form: BroadcastForm): Rules;
+
+// protocol/broadcast/short
+interface ShortMessage {
+    readonly kind: 'initial' | 'echo' | 'ready';
+    readonly value: number;
+}
+interface ShortBroadcastOptions {
+    readonly committee: Committee;
+    readonly self: NodeId;
+    readonly sender: NodeId;
+    readonly rules: Rules;
+    readonly values: number;
+}
+type Outs = Effects<ShortMessage, number>;
+declare class ShortBroadcast implements Protocol<number, ShortMessage, number> {
+    #private;
+    constructor(options: ShortBroadcastOptions);
+    get terminated(): boolean;
+    get proposed(): number | undefined;
+    propose(value: number): Outs;
+    handle(from: NodeId, { kind, value }: ShortMessage): Outs;
+    restore(said: readonly ShortMessage[]): Outs;
+    said(): readonly ShortMessage[];
+}
+
+// protocol/coin/coin-shares
 declare function encodeCoinShares({ n, f, self, coins }: CoinShares): Uint8Array;
 declare function decodeCoinShares(bytes: Uint8Array): Decoded<CoinShares>;
 
-// coin/coin
+// protocol/coin/coin
 interface Coin {
     readonly common: boolean;
     readonly shareBytesMax: number;
@@ -713,7 +821,7 @@ interface CoinId extends CoinScope {
 }
 declare function coinName(sha256: Sha256, { cluster, epoch, instance, round }: CoinId): Digest;
 
-// coin/dealt
+// protocol/coin/dealt
 interface DealtShare {
     readonly name: Digest;
     readonly share: Uint8Array;
@@ -751,13 +859,7 @@ declare class DealtCoin implements Coin {
     toss(id: CoinId): CoinInstance;
 }
 
-// coin/deprecated
-type Purse = CoinShares;
-type Toss = CoinInstance;
-declare const decodePurse: typeof decodeCoinShares;
-declare const encodePurse: typeof encodeCoinShares;
-
-// coin/local
+// protocol/coin/local
 declare class LocalCoin implements Coin {
     #private;
     readonly common = false;
@@ -766,125 +868,23 @@ declare class LocalCoin implements Coin {
     toss(): CoinInstance;
 }
 
-// committee/committee
-type NodeId = Brand<number, 'NodeId'>;
-declare const MEMBERS_MAX = 256;
-declare class Committee {
-    readonly n: number;
-    readonly f: number;
-    readonly quorums: Quorums;
-    readonly ids: readonly NodeId[];
-    constructor(n: number, f: number);
-    node(id: number): NodeId | undefined;
-    member(id: number): NodeId;
-}
+// protocol/legacy/agreement
+type AgreementView = BinaryAgreementView;
 
-// committee/limits
-interface Limits {
-    readonly payloadBytes: number;
-    readonly window: number;
-    readonly bytesPerSender: number;
-    readonly messagesPerInstance: number;
-    readonly ordered?: boolean;
-}
-declare const LIMITS_DEFAULT: Limits;
+// protocol/legacy/coin
+type Purse = CoinShares;
+type Toss = CoinInstance;
+declare const decodePurse: typeof decodeCoinShares;
+declare const encodePurse: typeof encodeCoinShares;
 
-// committee/quorum
-interface Quorums {
-    readonly echo: number;
-    readonly amplify: number;
-    readonly deliver: number;
-    readonly echoEarly: number;
-    readonly deliverEarly: number;
-    readonly adopt: number;
-    readonly passOver: number;
-    readonly correct: number;
-    readonly support: number;
-    readonly accept: number;
-    readonly coin: number;
-    readonly majorityZero: number;
-    readonly majorityOne: number;
-    readonly moreThanHalf: number;
-    readonly dataShards: number;
-    readonly shardReach: number;
-    readonly approve: number;
-    readonly marksToAdopt: number;
-    readonly marksToDecide: number;
-}
-declare function quorums(n: number, f: number): Quorums;
-declare function faultyMax(n: number): number;
-
-// crypto/digest
-type Digest = Brand<Uint8Array, 'Digest'>;
-type Sha256 = (...parts: readonly Uint8Array[]) => Uint8Array;
-interface Sha256Begun {
-    readonly digest: Uint8Array;
-    more(...parts: readonly Uint8Array[]): Uint8Array;
-}
-type Sha256Begin = (...parts: readonly Uint8Array[]) => Sha256Begun;
-declare const portableSha256: Sha256;
-type Sign = (statement: Uint8Array) => Uint8Array;
-declare class PayloadHasher {
-    #private;
-    constructor(sha256: Sha256, cluster: Uint8Array, begin?: Sha256Begin, remembers?: boolean);
-    statement(sender: number, instance: number, batch: Digest): Uint8Array;
-    groupStatement(sender: number, root: Digest): Uint8Array;
-    digest(sender: number, instance: number, payload: Uint8Array): Digest;
-    protected compute(sender: number, instance: number, payload: Uint8Array): Digest;
-    placeOf(payload: Uint8Array, digest: Digest): PayloadPlace | undefined;
-    beginningDigest(sender: number, instance: number, payload: Uint8Array, bytes: number): Digest;
-    get sha256(): Sha256;
-    codeWord(sender: number, instance: number, { k, n, length }: {
-        readonly k: number;
-        readonly n: number;
-        readonly length: number;
-    }, root: Digest): Digest;
-}
-interface PayloadPlace {
-    readonly sender: number;
-    readonly instance: number;
-}
-
-// crypto/erasure/code
-interface Shard {
-    readonly index: number;
-    readonly bytes: Uint8Array;
-}
-declare class ErasureCode {
-    #private;
-    readonly k: number;
-    readonly n: number;
-    constructor(k: number, n: number, product?: GaloisProduct);
-    shardBytes(length: number): number;
-    encode(data: Uint8Array): Uint8Array[];
-    decode(shards: readonly Shard[], length: number): Uint8Array;
-}
-
-// crypto/erasure/kernel
-interface WebAssemblyLike {
-    validate(bytes: Uint8Array): boolean;
-    readonly Module: new (bytes: Uint8Array) => object;
-    readonly Instance: new (module: object) => {
-        readonly exports: object;
-    };
-}
-declare function fastProduct(engine: WebAssemblyLike): GaloisProduct | undefined;
-
-// crypto/erasure/matrix
-type Matrix = Uint8Array;
-
-// crypto/erasure/portable
-type GaloisProduct = (matrix: Matrix, rows: number, columns: number, shards: Uint8Array, length: number) => Uint8Array;
-declare const portableProduct: GaloisProduct;
-
-// member/coding
+// protocol/member/coding
 interface MemberCoding {
     readonly product?: GaloisProduct;
     readonly membersMin?: number;
     readonly bytesMin?: number;
 }
 
-// member/effect
+// protocol/member/effect
 type MemberEffect =
 {
     readonly kind: 'keep';
@@ -998,7 +998,7 @@ type MemberEffect =
 };
 type Statement = 'initial' | 'echo' | 'ready';
 
-// member/member
+// protocol/member/member
 declare class Member {
     #private;
     constructor(options: MemberOptions, memory?: MemberMemory);
@@ -1131,19 +1131,19 @@ declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-
 type FaultCode = (typeof FAULT_CODES)[number];
 declare function lift<ChildMessage, ChildOutput, Message, Output>(effects: Effects<ChildMessage, ChildOutput>, wrap: (message: ChildMessage) => Message, onOutput: (output: ChildOutput) => Effects<Message, Output>): Effects<Message, Output>;
 
-// stream/boundary
+// protocol/stream/boundary
 interface Boundary {
     readonly last: number;
     readonly digests: ReadonlyMap<number, Digest>;
 }
 
-// stream/final-allowance
+// protocol/stream/final-allowance
 interface SinceEnd {
     readonly from: number;
     readonly lengths: readonly number[];
 }
 
-// stream/stream
+// protocol/stream/stream
 interface OpenInstance {
     readonly instance: number;
     readonly isEnd?: boolean;
@@ -1152,7 +1152,7 @@ interface OpenInstance {
     readonly messages: number | undefined;
 }
 
-// subset/children
+// protocol/subset/children
 interface ProposalOptions {
     readonly committee: Committee;
     readonly self: NodeId;
@@ -1177,7 +1177,7 @@ interface InspectableSubset<A, View> extends CommonSubsetOptions<InstanceMessage
 declare function brachaSubset(options: BrachaSubsetOptions): InspectableSubset<AgreementMessage, BinaryAgreementView>;
 declare function localSubset(options: LocalSubsetOptions): InspectableSubset<Bracha87WireMessage, Bracha87View>;
 
-// subset/common-subset
+// protocol/subset/common-subset
 interface CommonSubsetOptions<B, A> {
     readonly committee: Committee;
     readonly self: NodeId;
@@ -1238,7 +1238,7 @@ type ValueMessage<BroadcastMessage, AgreementMessage> = SubsetMessage<BroadcastM
     readonly value: Uint8Array;
 };
 
-// subset/multi-valued
+// protocol/subset/multi-valued
 interface Choice {
     readonly value: Uint8Array;
     readonly proposers: readonly NodeId[];
@@ -1259,7 +1259,7 @@ declare class MultiValuedAgreement<B, A> implements Protocol<Uint8Array, SubsetM
     inspect(): ReturnType<CommonSubset<B, A>['inspect']>;
 }
 
-// subset/value-agreement
+// protocol/subset/value-agreement
 interface ValueDecision {
     readonly value: Uint8Array;
     readonly round: number;

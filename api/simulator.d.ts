@@ -157,61 +157,6 @@ export {
   simulatedHeader,
 };
 
-// agreement/bracha87/consensus
-interface Bracha87View {
-    readonly phase: number;
-    readonly step: Step;
-    readonly value: StepValue | undefined;
-    readonly decision: Decision | undefined;
-    readonly exhausted: boolean;
-    readonly ended: boolean;
-    readonly needed: number;
-    readonly waiting: StepView;
-    readonly decides: readonly {
-        readonly member: NodeId;
-        readonly value: Bit;
-    }[];
-}
-type Step = 1 | 2 | 3;
-type StepValue = 0 | 1 | 2 | 3;
-
-// agreement/bracha87/step-validator
-interface StepView {
-    readonly valid: readonly {
-        readonly member: NodeId;
-        readonly value: StepValue;
-    }[];
-    readonly unjustified: readonly NodeId[];
-    readonly missing: readonly NodeId[];
-}
-
-// agreement/mmr/binary-agreement
-type Waiting = 'proposal'
- | 'bval'
- | 'aux' | 'conf'
- | 'coin'
- | 'coin-exhausted'
- | 'halt' | 'nothing';
-interface BinaryAgreementView {
-    readonly round: number;
-    readonly estimate: Bit | undefined;
-    readonly waitingFor: Waiting;
-    readonly missing: readonly NodeId[];
-    readonly bvals: readonly [number, number];
-    readonly aux: Bit | undefined;
-    readonly conf: Bits | undefined;
-    readonly outcome: Bits | undefined;
-    readonly coin: Bit | undefined;
-    readonly decision: Decision | undefined;
-    readonly terminated: boolean;
-}
-
-// agreement/output
-interface Decision {
-    readonly value: Bit;
-    readonly round: number;
-}
-
 // base/bit
 type Bit = 0 | 1;
 
@@ -221,55 +166,7 @@ type Brand<Base, Name extends string> = Base & {
     readonly [brand]: Name;
 };
 
-// base/prng
-declare class Prng {
-    #private;
-    constructor(seed: number);
-    uint32(): number;
-    below(bound: number): number;
-    bytes(length: number): Uint8Array;
-    chance(numerator: number, denominator: number): boolean;
-    pick<Item>(items: readonly Item[]): Item;
-}
-
-// broadcast/bracha
-type Phase = 'init' | 'echoed' | 'readied' | 'delivered';
-interface BroadcastView {
-    readonly phase: Phase;
-    readonly begun: boolean;
-    readonly refused: boolean;
-    readonly decided: Digest | undefined;
-    readonly pulling: boolean;
-    readonly values: readonly ValueView[];
-    readonly waitingFor: readonly NodeId[];
-}
-interface ValueView {
-    readonly digest: Digest;
-    readonly held: boolean;
-    readonly echo: {
-        readonly have: readonly NodeId[];
-        readonly need: number;
-    };
-    readonly ready: {
-        readonly have: readonly NodeId[];
-        readonly amplify: number;
-        readonly need: number;
-    };
-}
-
-// broadcast/rules
-type BroadcastForm = 'early' | 'classic';
-interface Rules {
-    readonly countsSenderEcho: boolean;
-    readonly echo: number;
-    readonly deliverEarly: number | undefined;
-    readonly amplify: number;
-    readonly deliver: number;
-    readonly adopt: number;
-    readonly echoesOnVotes: boolean;
-}
-
-// codec/agreement-frame
+// base/codec/agreement-frame
 declare const AGREEMENT_FORMS: readonly ['bit', 'value', 'common-bit', 'common-value'];
 type AgreementForm = (typeof AGREEMENT_FORMS)[number];
 interface TopicMessage {
@@ -278,7 +175,7 @@ interface TopicMessage {
     readonly body: Uint8Array;
 }
 
-// codec/agreement-message
+// base/codec/agreement-message
 type Bits = 1 | 2 | 3;
 type AgreementMessage =
 {
@@ -311,7 +208,7 @@ type AgreementMessage =
     readonly round: number;
 };
 
-// codec/frame-cursor
+// base/codec/frame-cursor
 interface VoteAt {
     readonly kind: VoteKind;
     readonly sender: NodeId;
@@ -320,7 +217,7 @@ interface VoteAt {
     readonly at: number;
 }
 
-// codec/mark
+// base/codec/mark
 interface EncodedMark {
     readonly round: number;
     readonly seen: readonly number[];
@@ -329,7 +226,7 @@ interface EncodedMark {
     readonly ordered: number | undefined;
 }
 
-// codec/message
+// base/codec/message
 type InstanceMessage =
 {
     readonly kind: 'initial';
@@ -436,29 +333,7 @@ type MemberMessage = {
     readonly resync: boolean;
 };
 
-// coin/coin
-interface Coin {
-    readonly common: boolean;
-    readonly shareBytesMax: number;
-    toss(id: CoinId): CoinInstance;
-}
-interface CoinInstance {
-    share(): Uint8Array | undefined;
-    add(from: NodeId, share: Uint8Array): ShareVerdict;
-    exposed?(): readonly NodeId[];
-    value(): Bit | undefined;
-}
-type ShareVerdict = 'counted' | 'surplus' | 'invalid';
-interface CoinScope {
-    readonly cluster: Digest;
-    readonly epoch: number;
-    readonly instance: Uint8Array;
-}
-interface CoinId extends CoinScope {
-    readonly round: number;
-}
-
-// committee/committee
+// base/committee/committee
 type NodeId = Brand<number, 'NodeId'>;
 declare class Committee {
     readonly n: number;
@@ -470,7 +345,7 @@ declare class Committee {
     member(id: number): NodeId;
 }
 
-// committee/limits
+// base/committee/limits
 interface Limits {
     readonly payloadBytes: number;
     readonly window: number;
@@ -479,7 +354,7 @@ interface Limits {
     readonly ordered?: boolean;
 }
 
-// committee/quorum
+// base/committee/quorum
 interface Quorums {
     readonly echo: number;
     readonly amplify: number;
@@ -502,7 +377,7 @@ interface Quorums {
     readonly marksToDecide: number;
 }
 
-// crypto/digest
+// base/crypto/digest
 type Digest = Brand<Uint8Array, 'Digest'>;
 type Sha256 = (...parts: readonly Uint8Array[]) => Uint8Array;
 interface Sha256Begun {
@@ -533,400 +408,45 @@ interface PayloadPlace {
     readonly instance: number;
 }
 
-// crypto/erasure/matrix
+// base/crypto/erasure/matrix
 type Matrix = Uint8Array;
 
-// crypto/erasure/portable
+// base/crypto/erasure/portable
 type GaloisProduct = (matrix: Matrix, rows: number, columns: number, shards: Uint8Array, length: number) => Uint8Array;
 
-// member/agreements/agreements
-interface AgreementsOptions extends FormOptions {
-    readonly ownMax?: number;
-    readonly ownValuesMax?: number;
-    readonly peerMax?: number;
-    readonly peerValuesMax?: number;
-    readonly settledMax?: number;
-}
-type AgreementParticipant = Pick<Agreements, 'restore' | 'propose' | 'handle' | 'linkUp' | 'linkDown' | 'tick'>;
-interface TopicView extends Subject {
-    readonly proposal: TopicValue | undefined;
-    readonly decision: TopicDecision | undefined;
-    readonly state: TopicState | undefined;
-    readonly quietTicks: number;
-}
-declare class Agreements {
+// base/prng
+declare class Prng {
     #private;
-    dropped: number;
-    constructor(options: AgreementsOptions);
-    restore({ open, settled }: AgreementMemory): readonly AgreementEffect[];
-    formOf(topic: string, isBit: boolean): AgreementForm;
-    propose(topic: string, value: TopicValue): readonly AgreementEffect[];
-    canRun(form: AgreementForm): boolean;
-    hasRoom(subject: Subject): boolean;
-    handle(from: NodeId, { topic, form, body }: TopicMessage): readonly AgreementEffect[];
-    linkUp(peer: NodeId): readonly AgreementEffect[];
-    linkDown(peer: NodeId): void;
-    tick(): readonly AgreementEffect[];
-    decision(subject: Subject): TopicDecision | undefined;
-    get size(): number;
-    get undecided(): number;
-    inspect(subject: Subject): TopicView | undefined;
-    named(topic: string): readonly Subject[];
-    list(): readonly Subject[];
-}
-type TopicValue = Bit | Uint8Array;
-interface TopicDecision {
-    readonly value: TopicValue;
-    readonly round: number;
-}
-interface Subject {
-    readonly topic: string;
-    readonly form: AgreementForm;
-}
-type AgreementEffect =
-(Subject & {
-    readonly kind: 'stated';
-    readonly statement: Uint8Array;
-})
- | (Subject & {
-    readonly kind: 'decided';
-    readonly decision: TopicDecision;
-    readonly again: boolean;
-})
- | (Subject & {
-    readonly kind: 'settled';
-    readonly decision: TopicDecision;
-}) | (Subject & {
-    readonly kind: 'send';
-    readonly to: NodeId;
-    readonly body: Uint8Array;
-}) | {
-    readonly kind: 'fault';
-    readonly accused: NodeId;
-    readonly code: FaultCode;
-};
-interface AgreementMemory {
-    readonly open: readonly (Subject & {
-        readonly stated: readonly Uint8Array[];
-    })[];
-    readonly settled: readonly (Subject & {
-        readonly decision: TopicDecision;
-    })[];
+    constructor(seed: number);
+    uint32(): number;
+    below(bound: number): number;
+    bytes(length: number): Uint8Array;
+    chance(numerator: number, denominator: number): boolean;
+    pick<Item>(items: readonly Item[]): Item;
 }
 
-// member/agreements/forms
-interface FormOptions {
-    readonly committee: Committee;
-    readonly self: NodeId;
-    readonly toss: (phase: number, topic: string) => Bit;
-    readonly sha256: Sha256;
-    readonly cluster: Digest;
-    readonly epoch: number;
-    readonly coin?: Coin;
-    readonly validValue?: (topic: string, value: Uint8Array) => boolean;
+// lab/simulator/adversary/adversaries
+interface Adversary {
+    readonly summary: string;
+    readonly make: (context: AdversaryContext) => Participant;
 }
-
-// member/agreements/machine
-type TopicState = {
-    readonly kind: 'bit';
-    readonly view: Bracha87View;
-} | {
-    readonly kind: 'common-bit';
-    readonly view: MmrView;
-} | {
-    readonly kind: 'value';
-    readonly view: ValueAgreementView;
-    readonly agreements: readonly (Bracha87View | MmrView)[];
-};
-
-// member/coding
-interface MemberCoding {
-    readonly product?: GaloisProduct;
-    readonly membersMin?: number;
-    readonly bytesMin?: number;
-}
-
-// member/effect
-type MemberEffect =
-{
-    readonly kind: 'keep';
-    readonly digest: Digest;
-    readonly payload: Uint8Array;
-    readonly replaces?: boolean;
-}
- | {
-    readonly kind: 'said';
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly statement: Statement;
-    readonly digest: Digest;
-    readonly firstSeq: number;
-    readonly count: number;
-}
- | {
-    readonly kind: 'deliver';
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly digest: Digest;
-    readonly payload: Uint8Array;
-    readonly firstSeq: number;
-    readonly count: number;
-    readonly ended?: Uint8Array;
-}
- | {
-    readonly kind: 'skip';
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly nextSeq: number;
-    readonly fromSeq: number;
-}
- | {
-    readonly kind: 'hashed';
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly hash: Uint8Array;
-} | {
-    readonly kind: 'send';
-    readonly to: NodeId;
-    readonly message: MemberMessage;
-}
- | {
-    readonly kind: 'recall';
-    readonly to: NodeId;
-    readonly sender: NodeId;
-    readonly from: number;
-    readonly until: number;
-    readonly full: boolean;
-    readonly lacking?: true;
-}
- | {
-    readonly kind: 'recall-said';
-    readonly to: NodeId;
-    readonly sender: NodeId;
-    readonly from: number;
-    readonly until: number;
-}
- | {
-    readonly kind: 'recall-vouched';
-    readonly to: NodeId;
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly digest: Digest;
-}
- | {
-    readonly kind: 'recall-payload';
-    readonly to: NodeId;
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly digest: Digest;
-    readonly lacking?: true;
-}
- | {
-    readonly kind: 'recall-range';
-    readonly to: NodeId;
-    readonly sender: NodeId;
-    readonly from: number;
-    readonly until: number;
-    readonly bytes: number;
-}
- | {
-    readonly kind: 'recall-hash';
-    readonly to: NodeId;
-    readonly sender: NodeId;
-    readonly from: number;
-    readonly until: number;
-}
- | {
-    readonly kind: 'late-initial';
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly payload: Uint8Array;
-}
- | {
-    readonly kind: 'recall-count';
-    readonly to: NodeId;
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly lacking?: true;
-} | {
-    readonly kind: 'fault';
-    readonly accused: NodeId;
-    readonly code: FaultCode;
-    readonly payloads?: readonly [Uint8Array, Uint8Array];
-    readonly about?: {
-        readonly sender: NodeId;
-        readonly instance: number;
+declare const ADVERSARIES: {
+    readonly equivocate: {
+        readonly summary: 'says different things to different members';
+        readonly make: typeof equivocate;
+    };
+    readonly silent: {
+        readonly summary: 'keeps its links up and says nothing';
+        readonly make: typeof silent;
+    };
+    readonly withhold: {
+        readonly summary: 'sends payloads to few, votes to fewer, hands nothing out';
+        readonly make: typeof withhold;
     };
 };
-type Statement = 'initial' | 'echo' | 'ready';
+type AdversaryName = keyof typeof ADVERSARIES;
 
-// member/member
-declare class Member {
-    #private;
-    constructor(options: MemberOptions, memory?: MemberMemory);
-    get self(): NodeId;
-    get pending(): {
-        readonly messages: number;
-        readonly bytes: number;
-    };
-    get lastSeq(): number;
-    get isEnding(): boolean;
-    get isClosing(): boolean;
-    signBatch(instance: number, batch: Uint8Array): void;
-    restore(memory: MemberMemory): readonly MemberEffect[];
-    submit(message: Uint8Array): number;
-    submitMany(messages: readonly Uint8Array[]): number;
-    mark(mark: EncodedMark): void;
-    closeFrom(instance: number): void;
-    allow(until: number, bytes: number): void;
-    askToRepeat(peer: NodeId): readonly MemberEffect[];
-    end(successor: Uint8Array, givenUp?: readonly NodeId[], delivered?: DeliveredDigest): readonly MemberEffect[];
-    settle(sender: NodeId, boundary: Boundary): readonly MemberEffect[];
-    handle(from: NodeId, message: MemberMessage): readonly MemberEffect[];
-    vote(from: NodeId, { kind, sender, instance, bytes, at }: VoteAt, effects?: MemberEffect[]): readonly MemberEffect[];
-    linkUp(peer: NodeId, wireVersion?: number): readonly MemberEffect[];
-    linkDown(peer: NodeId): void;
-    tick(): readonly MemberEffect[];
-    flush(): readonly MemberEffect[];
-    streams(): readonly StreamStatus[];
-    held(sender: NodeId): {
-        readonly bytes: number;
-        readonly open: number;
-        readonly base: number;
-    };
-    open(sender: NodeId): readonly OpenInstance[];
-    basesOf(peer: NodeId): readonly number[];
-    get catchingUp(): boolean;
-    get ticks(): number;
-    settled(sender: NodeId): number;
-    withoutNext(sender: NodeId): readonly NodeId[];
-    skip(sender: NodeId, nextSeq: number): readonly MemberEffect[];
-}
-type DeliveredDigest = (sender: NodeId, instance: number) => Digest | undefined;
-type Participant = Pick<Member, 'restore' | 'handle' | 'submit' | 'linkUp' | 'linkDown' | 'tick' | 'flush'> & Partial<Pick<Member, 'vote' | 'submitMany'>> & {
-    durable?(): void;
-};
-interface Candidate {
-    readonly sender: NodeId;
-    readonly payload: Uint8Array;
-}
-interface MemberOptions {
-    readonly committee: Committee;
-    readonly self: NodeId;
-    readonly form: BroadcastForm;
-    readonly limits: Limits;
-    readonly hasher: PayloadHasher;
-    readonly coding?: MemberCoding;
-    readonly sign?: Sign;
-    readonly givenUp?: readonly NodeId[];
-    readonly defersEnds?: boolean;
-    readonly endsTogether?: boolean;
-    readonly sinceEnd?: (sender: NodeId) => SinceEnd | undefined;
-    readonly lacksHash?: (sender: NodeId) => boolean;
-    readonly validate?: (candidate: Candidate) => boolean;
-}
-interface MemberMemory {
-    readonly streams: readonly {
-        readonly base: number;
-        readonly nextSeq: number;
-        readonly ends?: readonly Uint8Array[] | undefined;
-        readonly skippedTo?: number | undefined;
-    }[];
-    readonly own: {
-        readonly nextInstance: number;
-        readonly nextSeq: number;
-    };
-    readonly open: readonly {
-        readonly sender: NodeId;
-        readonly instance: number;
-        readonly said: readonly InstanceMessage[];
-    }[];
-}
-interface StreamStatus {
-    readonly sender: NodeId;
-    readonly base: number;
-    readonly nextSeq: number;
-    readonly ended: Uint8Array | undefined;
-    readonly ends: readonly Uint8Array[];
-    readonly holdsUpEnd?: boolean;
-    readonly broken: boolean;
-    readonly open: number;
-    readonly openSinceTick: number | undefined;
-    readonly bytesHeld: number;
-    readonly droppedOutsideWindow: number;
-    readonly droppedOverBudget: number;
-    readonly behind: number;
-    readonly beyond: boolean;
-    readonly canSkipTo: number | undefined;
-}
-
-// order/total-order
-interface StreamRange {
-    readonly sender: NodeId;
-    readonly from: number;
-    readonly until: number;
-}
-interface OrderCut {
-    readonly round: number;
-    readonly segments: readonly StreamRange[];
-    readonly checkpoint?: OrderCheckpoint;
-}
-interface Vote {
-    readonly at: number;
-    readonly seen: readonly number[];
-    readonly expected?: readonly number[];
-}
-interface SuspendedLeader {
-    readonly member: number;
-    readonly until: number;
-}
-interface OrderCheckpoint {
-    readonly round: number;
-    readonly cut: readonly number[];
-    readonly resting: readonly SuspendedLeader[];
-    readonly leader?: number;
-    readonly marks: readonly {
-        readonly round: number;
-        readonly member: number;
-        readonly vote: Vote;
-    }[];
-}
-
-// protocol/protocol
-interface Protocol<Input, Message, Output> {
-    propose(input: Input): Effects<Message, Output>;
-    handle(from: NodeId, message: Message): Effects<Message, Output>;
-    restore(said: readonly Message[]): Effects<Message, Output>;
-    readonly terminated: boolean;
-}
-type Effect<Message, Output> = {
-    readonly kind: 'send';
-    readonly to: NodeId;
-    readonly message: Message;
-}
- | {
-    readonly kind: 'broadcast';
-    readonly message: Message;
-}
- | {
-    readonly kind: 'keep';
-    readonly digest: Digest;
-    readonly payload: Uint8Array;
-    readonly replaces?: boolean;
-} | {
-    readonly kind: 'output';
-    readonly output: Output;
-} | {
-    readonly kind: 'fault';
-    readonly accused: NodeId;
-    readonly code: FaultCode;
-    readonly payloads?: readonly [Uint8Array, Uint8Array];
-};
-type Effects<Message, Output> = readonly Effect<Message, Output>[];
-declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash', 'bad-cosignature', 'conflicting-root'];
-type FaultCode = (typeof FAULT_CODES)[number];
-
-// simulator/adversary/adversary
+// lab/simulator/adversary/adversary
 interface Lie {
     readonly text: string;
     readonly about: {
@@ -954,7 +474,7 @@ declare class TamperingParticipant implements Participant {
     flush(): readonly MemberEffect[];
 }
 
-// simulator/adversary/agreement-liars
+// lab/simulator/adversary/agreement-liars
 interface AgreementLiar {
     readonly summary: string;
     readonly make: (honest: Agreements) => AgreementParticipant;
@@ -979,33 +499,12 @@ declare const AGREEMENT_LIARS: {
 };
 type AgreementLiarName = keyof typeof AGREEMENT_LIARS;
 
-// simulator/adversary/equivocate
+// lab/simulator/adversary/equivocate
 declare function equivocate(context: AdversaryContext): Participant;
 declare function silent({ honest, report, self }: AdversaryContext): Participant;
 declare function withhold({ committee, self, honest, report }: AdversaryContext): Participant;
 
-// simulator/adversary/index
-interface Adversary {
-    readonly summary: string;
-    readonly make: (context: AdversaryContext) => Participant;
-}
-declare const ADVERSARIES: {
-    readonly equivocate: {
-        readonly summary: 'says different things to different members';
-        readonly make: typeof equivocate;
-    };
-    readonly silent: {
-        readonly summary: 'keeps its links up and says nothing';
-        readonly make: typeof silent;
-    };
-    readonly withhold: {
-        readonly summary: 'sends payloads to few, votes to fewer, hands nothing out';
-        readonly make: typeof withhold;
-    };
-};
-type AdversaryName = keyof typeof ADVERSARIES;
-
-// simulator/agreement/plan
+// lab/simulator/agreement/plan
 declare const AGREEMENT_PLANS: readonly ['uniform', 'latest', 'split', 'hold', 'foresee', 'steer'];
 type AgreementPlan = (typeof AGREEMENT_PLANS)[number];
 interface AgreementScenario {
@@ -1023,7 +522,7 @@ interface AgreementScenario {
 }
 declare function drawAgreement(seed: number, fixed?: Partial<AgreementScenario>): AgreementScenario;
 
-// simulator/agreement/run
+// lab/simulator/agreement/run
 interface AgreementMachine extends Protocol<Bit, AgreementMessage, Decision> {
     inspect(): BinaryAgreementView;
     linkReset(peer: NodeId): void;
@@ -1044,7 +543,7 @@ interface AgreementResult {
 declare const ROUNDS_LIMIT = 60;
 declare function runAgreement(maker: AgreementMaker, scenario: AgreementScenario, tell?: (line: () => string) => void): AgreementResult;
 
-// simulator/campaign/campaign
+// lab/simulator/campaign/campaign
 interface Campaign {
     readonly summary: string;
     readonly reaches: readonly RarePath[];
@@ -1071,7 +570,7 @@ declare const CAMPAIGNS: {
 type CampaignName = keyof typeof CAMPAIGNS;
 declare function runScenario(scenario: Scenario, options: Omit<RunOptions, 'scenario' | 'attacker' | 'mind'>): RunResult;
 
-// simulator/campaign/preset
+// lab/simulator/campaign/preset
 interface Preset {
     readonly summary: string;
     readonly campaign: CampaignName;
@@ -1087,8 +586,8 @@ declare const PRESETS: {
         readonly fixed: {
             readonly n?: number;
             readonly f?: number;
-            readonly form?: import("../../protocols.ts").BroadcastForm;
-            readonly limits?: import("../../committee/limits.ts").Limits;
+            readonly form?: import("../../../protocols.ts").BroadcastForm;
+            readonly limits?: import("../../../protocols.ts").Limits;
             readonly seed?: number;
             readonly schedule?: import("../world/scenario.ts").ScheduleName;
             readonly chaos?: import("../world/scenario.ts").Chaos;
@@ -1118,8 +617,8 @@ declare const PRESETS: {
         readonly fixed: {
             readonly n?: number;
             readonly f?: number;
-            readonly form?: import("../../protocols.ts").BroadcastForm;
-            readonly limits?: import("../../committee/limits.ts").Limits;
+            readonly form?: import("../../../protocols.ts").BroadcastForm;
+            readonly limits?: import("../../../protocols.ts").Limits;
             readonly seed?: number;
             readonly schedule?: import("../world/scenario.ts").ScheduleName;
             readonly chaos?: import("../world/scenario.ts").Chaos;
@@ -1173,8 +672,8 @@ declare const PRESETS: {
         readonly fixed: {
             readonly n?: number;
             readonly f?: number;
-            readonly form?: import("../../protocols.ts").BroadcastForm;
-            readonly limits?: import("../../committee/limits.ts").Limits;
+            readonly form?: import("../../../protocols.ts").BroadcastForm;
+            readonly limits?: import("../../../protocols.ts").Limits;
             readonly seed?: number;
             readonly schedule?: import("../world/scenario.ts").ScheduleName;
             readonly chaos?: import("../world/scenario.ts").Chaos;
@@ -1196,8 +695,8 @@ declare const PRESETS: {
         readonly fixed: {
             readonly n?: number;
             readonly f?: number;
-            readonly form?: import("../../protocols.ts").BroadcastForm;
-            readonly limits?: import("../../committee/limits.ts").Limits;
+            readonly form?: import("../../../protocols.ts").BroadcastForm;
+            readonly limits?: import("../../../protocols.ts").Limits;
             readonly seed?: number;
             readonly schedule?: import("../world/scenario.ts").ScheduleName;
             readonly chaos?: import("../world/scenario.ts").Chaos;
@@ -1218,8 +717,8 @@ declare const PRESETS: {
         readonly campaign: 'equivocation';
         readonly fixed: {
             readonly f?: number;
-            readonly form?: import("../../protocols.ts").BroadcastForm;
-            readonly limits?: import("../../committee/limits.ts").Limits;
+            readonly form?: import("../../../protocols.ts").BroadcastForm;
+            readonly limits?: import("../../../protocols.ts").Limits;
             readonly seed?: number;
             readonly schedule?: import("../world/scenario.ts").ScheduleName;
             readonly chaos?: import("../world/scenario.ts").Chaos;
@@ -1248,7 +747,7 @@ declare class RareCounter {
 }
 declare function noCounts(): Record<RarePath, number>;
 
-// simulator/checker/checker
+// lab/simulator/checker/checker
 type Finding = 'holds' | 'violated' | 'undecided';
 interface About {
     readonly sender: number;
@@ -1309,7 +808,7 @@ declare class Tally {
     of(node: number, sender: number, instance: number, digest: string): ReceivedVotes;
 }
 
-// simulator/checker/judge
+// lab/simulator/checker/judge
 declare class Judge {
     #private;
     constructor(context: CheckContext);
@@ -1320,25 +819,7 @@ declare class Judge {
     verdicts(): readonly Verdict[];
 }
 
-// simulator/deprecated
-type Bend = Tamper;
-declare const BendingParticipant: typeof TamperingParticipant;
-type BendingParticipant = TamperingParticipant;
-type Decision = RunDecision;
-declare const Ear: typeof MessageObserver;
-type Ear = MessageObserver;
-type Heard = ObservedInstance;
-declare const Heights: typeof HighWaterMarks;
-type Heights = HighWaterMarks;
-declare const LetterNames: typeof MessageIds;
-type LetterNames = MessageIds;
-declare const Liar: typeof ScriptedAttacker;
-type Liar = ScriptedAttacker;
-type Mind = Attacker;
-type MindContext = AttackerContext;
-type MindFactory = AttackerFactory;
-
-// simulator/disk
+// lab/simulator/disk
 type Durable = Extract<MemberEffect, {
     readonly kind: 'keep' | 'said' | 'deliver' | 'skip';
 }>;
@@ -1368,7 +849,7 @@ declare class SimulatedDisk {
     memory(): MemberMemory;
 }
 
-// simulator/event
+// lab/simulator/event
 declare const TRACE_VERSION = 1;
 interface MessageLabel {
     readonly kind: (CodedMessage | SkipMessage | CatchUpMessage | ClosingMessage)['kind'] | 'status';
@@ -1508,7 +989,7 @@ readonly ['turn', node: NodeId]
  | readonly ['full', node: NodeId];
 type Strike = 'before' | 'torn' | 'after' | 'failed' | 'power' | 'EIO' | 'ENOSPC';
 
-// simulator/explorer/explore
+// lab/simulator/explorer/explore
 interface ExploreOptions {
     readonly n: number;
     readonly f?: number;
@@ -1572,7 +1053,7 @@ interface ExplorationResult {
 declare function search(model: Model, options?: SearchOptions): ExplorationResult;
 type ExploredMessages = 'votes' | 'all';
 
-// simulator/explorer/known
+// lab/simulator/explorer/known
 interface KnownExploration {
     readonly name: string;
     readonly options: ExploreOptions;
@@ -1584,7 +1065,7 @@ interface KnownExploration {
 declare const EXPLORATIONS: readonly KnownExploration[];
 declare function countedExplorations(n: number): readonly ExploreOptions[];
 
-// simulator/host
+// lab/simulator/host
 interface Sent {
     readonly to: NodeId;
     readonly frames: Uint8Array;
@@ -1622,10 +1103,28 @@ declare class Host {
     decode(frames: Uint8Array): readonly MemberMessage[];
 }
 
-// simulator/mutants/index
+// lab/simulator/legacy/names
+type Bend = Tamper;
+declare const BendingParticipant: typeof TamperingParticipant;
+type BendingParticipant = TamperingParticipant;
+type Decision = RunDecision;
+declare const Ear: typeof MessageObserver;
+type Ear = MessageObserver;
+type Heard = ObservedInstance;
+declare const Heights: typeof HighWaterMarks;
+type Heights = HighWaterMarks;
+declare const LetterNames: typeof MessageIds;
+type LetterNames = MessageIds;
+declare const Liar: typeof ScriptedAttacker;
+type Liar = ScriptedAttacker;
+type Mind = Attacker;
+type MindContext = AttackerContext;
+type MindFactory = AttackerFactory;
+
+// lab/simulator/mutants/all
 declare const MUTANTS: readonly Mutant[];
 
-// simulator/mutants/kills
+// lab/simulator/mutants/kills
 interface Kill {
     readonly campaign: CampaignName;
     readonly seed: number;
@@ -1634,7 +1133,7 @@ interface Kill {
 }
 declare const KILLS: Readonly<Record<string, Kill>>;
 
-// simulator/mutants/mutant
+// lab/simulator/mutants/mutant
 interface Mutant {
     readonly name: string;
     readonly file: string;
@@ -1647,7 +1146,7 @@ interface Mutant {
     readonly scripted?: string;
 }
 
-// simulator/network
+// lab/simulator/network
 type Observer = (id: NodeId, turn: Turn) => void;
 declare class Network {
     #private;
@@ -1661,10 +1160,10 @@ declare class Network {
     settle(quiet?: number, steps?: number): boolean;
 }
 
-// simulator/shrink/narrate
+// lab/simulator/shrink/narrate
 declare function narrate(scenario: Scenario, events: readonly TraceEvent[], verdict: Verdict): readonly string[];
 
-// simulator/shrink/shrink
+// lab/simulator/shrink/shrink
 interface Shrunk {
     readonly scenario: Scenario;
     readonly property: PropertyName;
@@ -1683,14 +1182,14 @@ declare function shrink(scenario: Scenario, sha256: Sha256): Shrunk | undefined;
 declare function shrinking(scenario: Scenario, triesMax: number): Asking<Shrunk | undefined>;
 declare function ddmin<Item>(items: readonly Item[], fails: (subset: readonly Item[]) => boolean): readonly Item[];
 
-// simulator/strategies/index
+// lab/simulator/strategies/all
 interface Strategy {
     readonly summary: string;
     readonly make: AttackerFactory;
 }
 declare const STRATEGIES: Readonly<Record<string, Strategy>>;
 
-// simulator/strategies/message-observer
+// lab/simulator/strategies/message-observer
 interface ObservedInstance {
     readonly sender: NodeId;
     readonly instance: number;
@@ -1705,7 +1204,7 @@ declare class MessageObserver {
     of(sender: NodeId, instance: number): ObservedInstance | undefined;
 }
 
-// simulator/strategies/scripted-attacker
+// lab/simulator/strategies/scripted-attacker
 declare class ScriptedAttacker implements Attacker {
     #private;
     readonly context: AttackerContext;
@@ -1726,14 +1225,14 @@ declare class ScriptedAttacker implements Attacker {
     anyHeard(): ObservedInstance | undefined;
 }
 
-// simulator/trace/check
+// lab/simulator/trace/check
 interface Trace {
     readonly header: TraceHeader;
     readonly events: Iterable<TraceEvent>;
 }
 declare function checkTraces(traces: readonly Trace[], faulty?: readonly number[]): readonly Verdict[];
 
-// simulator/trace/parse
+// lab/simulator/trace/parse
 type ParsedTrace = {
     readonly ok: true;
     readonly header: TraceHeader;
@@ -1769,7 +1268,7 @@ type TraceHeader = SimulatedHeader | NodeHeader;
 declare function simulatedHeader(scenario: Scenario, more?: Pick<SimulatedHeader, 'nodes' | 'mutant' | 'decisions'>): SimulatedHeader;
 declare function contextOf(header: TraceHeader, faulty?: readonly number[]): CheckContext;
 
-// simulator/trial/liars
+// lab/simulator/trial/liars
 declare const TRIAL_LIARS: readonly ['silent', 'stops', 'withholds', 'two-faced', 'two-lives', 'babbles', 'repeats', 'everything'];
 type TrialLiar = (typeof TRIAL_LIARS)[number];
 interface TrialAttackerContext<Input, Message, Output> {
@@ -1790,7 +1289,7 @@ interface TrialAttacker<Message> {
     act(): void;
 }
 
-// simulator/trial/shrink-trial
+// lab/simulator/trial/shrink-trial
 interface ShrunkTrial {
     readonly property: string;
     readonly note: string;
@@ -1800,7 +1299,7 @@ interface ShrunkTrial {
 }
 declare function shrinkTrial<Input, Message, Output>(subject: TrialSubject<Input, Message, Output>, scenario: TrialScenario): ShrunkTrial | undefined;
 
-// simulator/trial/trial
+// lab/simulator/trial/trial
 type TrialAttackerFactory<Input, Message, Output> = (context: TrialAttackerContext<Input, Message, Output>) => TrialAttacker<Message>;
 declare function runTrial<Input, Message, Output>(subject: TrialSubject<Input, Message, Output>, options: TrialOptions, attacker?: TrialAttackerFactory<Input, Message, Output>): TrialResult;
 type TrialStep = readonly ['propose', number] | readonly ['deliver', string]
@@ -1863,7 +1362,7 @@ interface TrialScenario {
 }
 declare function drawTrial(seed: number, fixed?: Partial<TrialScenario>): TrialScenario;
 
-// simulator/world/attacker
+// lab/simulator/world/attacker
 declare class SilentMember implements Participant {
     #private;
     constructor(honest: Member);
@@ -1895,7 +1394,7 @@ interface Attacker {
 }
 type AttackerFactory = (context: AttackerContext) => Attacker;
 
-// simulator/world/base-world
+// lab/simulator/world/base-world
 interface WorldOptions {
     readonly scenario: Scenario;
     readonly sha256: Sha256;
@@ -1970,7 +1469,7 @@ declare class HighWaterMarks {
     raise(node: NodeId, sender: NodeId, { bytes, open }: HighWaterMark): HighWaterMark | undefined;
 }
 
-// simulator/world/frames
+// lab/simulator/world/frames
 declare class Frame {
     #private;
     readonly buffer: Uint8Array;
@@ -1987,7 +1486,7 @@ declare function labelOf(message: MemberMessage, hasher: PayloadHasher): Message
 declare function durableEvent(t: number, node: NodeId, effect: Durable, hasher: PayloadHasher, committee: Committee): TraceEvent | undefined;
 declare function orderEvent(t: number, node: NodeId, after: number, { round, segments, checkpoint }: OrderCut): TraceEvent;
 
-// simulator/world/hashing
+// lab/simulator/world/hashing
 declare function simulatedSigning(sha256: Sha256): {
     readonly sign: (member: number) => Sign;
     readonly verify: Verify;
@@ -1998,7 +1497,7 @@ interface Cryptography {
 }
 declare function cryptographyOf(sha256: Sha256): Cryptography;
 
-// simulator/world/in-flight-messages
+// lab/simulator/world/in-flight-messages
 interface InFlightMessage<Message> {
     readonly from: NodeId;
     readonly to: NodeId;
@@ -2028,7 +1527,7 @@ declare class InFlightMessages<Message> {
     findStatus(this: InFlightMessages<Frame>): number;
 }
 
-// simulator/world/run-members
+// lab/simulator/world/run-members
 interface RunOptions {
     readonly scenario: Scenario;
     readonly sha256: Sha256;
@@ -2039,7 +1538,7 @@ interface RunOptions {
 }
 declare function run(options: RunOptions): RunResult;
 
-// simulator/world/run
+// lab/simulator/world/run
 interface RunResult {
     readonly verdicts: readonly Verdict[];
     readonly violated: Verdict | undefined;
@@ -2050,7 +1549,7 @@ interface RunResult {
 }
 declare function checkContext(scenario: Scenario): CheckContext;
 
-// simulator/world/scenario
+// lab/simulator/world/scenario
 declare const SCHEDULES: readonly ['uniform', 'latency', 'pct', 'starve-member', 'starve-type', 'lifo', 'byzantine-first'];
 type ScheduleName = (typeof SCHEDULES)[number];
 declare const SCHEDULE_SUMMARIES: Readonly<Record<ScheduleName, string>>;
@@ -2093,7 +1592,7 @@ declare class Submissions {
     };
 }
 
-// simulator/world/schedule
+// lab/simulator/world/schedule
 interface MessageRoute {
     readonly from: NodeId;
     readonly to: NodeId;
@@ -2131,7 +1630,7 @@ declare class FaultInjector {
     next(): boolean;
 }
 
-// simulator/world/world
+// lab/simulator/world/world
 declare class World extends BaseWorld {
     #private;
     readonly underWay: InFlightMessages<Frame>;
@@ -2161,19 +1660,520 @@ declare class World extends BaseWorld {
     protected inject(from: NodeId, to: NodeId, hex: string): boolean;
 }
 
-// stream/boundary
+// protocol/agreement/bracha87/consensus
+interface Bracha87View {
+    readonly phase: number;
+    readonly step: Step;
+    readonly value: StepValue | undefined;
+    readonly decision: Decision | undefined;
+    readonly exhausted: boolean;
+    readonly ended: boolean;
+    readonly needed: number;
+    readonly waiting: StepView;
+    readonly decides: readonly {
+        readonly member: NodeId;
+        readonly value: Bit;
+    }[];
+}
+type Step = 1 | 2 | 3;
+type StepValue = 0 | 1 | 2 | 3;
+
+// protocol/agreement/bracha87/step-validator
+interface StepView {
+    readonly valid: readonly {
+        readonly member: NodeId;
+        readonly value: StepValue;
+    }[];
+    readonly unjustified: readonly NodeId[];
+    readonly missing: readonly NodeId[];
+}
+
+// protocol/agreement/mmr/binary-agreement
+type Waiting = 'proposal'
+ | 'bval'
+ | 'aux' | 'conf'
+ | 'coin'
+ | 'coin-exhausted'
+ | 'halt' | 'nothing';
+interface BinaryAgreementView {
+    readonly round: number;
+    readonly estimate: Bit | undefined;
+    readonly waitingFor: Waiting;
+    readonly missing: readonly NodeId[];
+    readonly bvals: readonly [number, number];
+    readonly aux: Bit | undefined;
+    readonly conf: Bits | undefined;
+    readonly outcome: Bits | undefined;
+    readonly coin: Bit | undefined;
+    readonly decision: Decision | undefined;
+    readonly terminated: boolean;
+}
+
+// protocol/agreement/output
+interface Decision {
+    readonly value: Bit;
+    readonly round: number;
+}
+
+// protocol/broadcast/bracha
+type Phase = 'init' | 'echoed' | 'readied' | 'delivered';
+interface BroadcastView {
+    readonly phase: Phase;
+    readonly begun: boolean;
+    readonly refused: boolean;
+    readonly decided: Digest | undefined;
+    readonly pulling: boolean;
+    readonly values: readonly ValueView[];
+    readonly waitingFor: readonly NodeId[];
+}
+interface ValueView {
+    readonly digest: Digest;
+    readonly held: boolean;
+    readonly echo: {
+        readonly have: readonly NodeId[];
+        readonly need: number;
+    };
+    readonly ready: {
+        readonly have: readonly NodeId[];
+        readonly amplify: number;
+        readonly need: number;
+    };
+}
+
+// protocol/broadcast/rules
+type BroadcastForm = 'early' | 'classic';
+interface Rules {
+    readonly countsSenderEcho: boolean;
+    readonly echo: number;
+    readonly deliverEarly: number | undefined;
+    readonly amplify: number;
+    readonly deliver: number;
+    readonly adopt: number;
+    readonly echoesOnVotes: boolean;
+}
+
+// protocol/coin/coin
+interface Coin {
+    readonly common: boolean;
+    readonly shareBytesMax: number;
+    toss(id: CoinId): CoinInstance;
+}
+interface CoinInstance {
+    share(): Uint8Array | undefined;
+    add(from: NodeId, share: Uint8Array): ShareVerdict;
+    exposed?(): readonly NodeId[];
+    value(): Bit | undefined;
+}
+type ShareVerdict = 'counted' | 'surplus' | 'invalid';
+interface CoinScope {
+    readonly cluster: Digest;
+    readonly epoch: number;
+    readonly instance: Uint8Array;
+}
+interface CoinId extends CoinScope {
+    readonly round: number;
+}
+
+// protocol/member/agreements/agreements
+interface AgreementsOptions extends FormOptions {
+    readonly ownMax?: number;
+    readonly ownValuesMax?: number;
+    readonly peerMax?: number;
+    readonly peerValuesMax?: number;
+    readonly settledMax?: number;
+}
+type AgreementParticipant = Pick<Agreements, 'restore' | 'propose' | 'handle' | 'linkUp' | 'linkDown' | 'tick'>;
+interface TopicView extends Subject {
+    readonly proposal: TopicValue | undefined;
+    readonly decision: TopicDecision | undefined;
+    readonly state: TopicState | undefined;
+    readonly quietTicks: number;
+}
+declare class Agreements {
+    #private;
+    dropped: number;
+    constructor(options: AgreementsOptions);
+    restore({ open, settled }: AgreementMemory): readonly AgreementEffect[];
+    formOf(topic: string, isBit: boolean): AgreementForm;
+    propose(topic: string, value: TopicValue): readonly AgreementEffect[];
+    canRun(form: AgreementForm): boolean;
+    hasRoom(subject: Subject): boolean;
+    handle(from: NodeId, { topic, form, body }: TopicMessage): readonly AgreementEffect[];
+    linkUp(peer: NodeId): readonly AgreementEffect[];
+    linkDown(peer: NodeId): void;
+    tick(): readonly AgreementEffect[];
+    decision(subject: Subject): TopicDecision | undefined;
+    get size(): number;
+    get undecided(): number;
+    inspect(subject: Subject): TopicView | undefined;
+    named(topic: string): readonly Subject[];
+    list(): readonly Subject[];
+}
+type TopicValue = Bit | Uint8Array;
+interface TopicDecision {
+    readonly value: TopicValue;
+    readonly round: number;
+}
+interface Subject {
+    readonly topic: string;
+    readonly form: AgreementForm;
+}
+type AgreementEffect =
+(Subject & {
+    readonly kind: 'stated';
+    readonly statement: Uint8Array;
+})
+ | (Subject & {
+    readonly kind: 'decided';
+    readonly decision: TopicDecision;
+    readonly again: boolean;
+})
+ | (Subject & {
+    readonly kind: 'settled';
+    readonly decision: TopicDecision;
+}) | (Subject & {
+    readonly kind: 'send';
+    readonly to: NodeId;
+    readonly body: Uint8Array;
+}) | {
+    readonly kind: 'fault';
+    readonly accused: NodeId;
+    readonly code: FaultCode;
+};
+interface AgreementMemory {
+    readonly open: readonly (Subject & {
+        readonly stated: readonly Uint8Array[];
+    })[];
+    readonly settled: readonly (Subject & {
+        readonly decision: TopicDecision;
+    })[];
+}
+
+// protocol/member/agreements/forms
+interface FormOptions {
+    readonly committee: Committee;
+    readonly self: NodeId;
+    readonly toss: (phase: number, topic: string) => Bit;
+    readonly sha256: Sha256;
+    readonly cluster: Digest;
+    readonly epoch: number;
+    readonly coin?: Coin;
+    readonly validValue?: (topic: string, value: Uint8Array) => boolean;
+}
+
+// protocol/member/agreements/machine
+type TopicState = {
+    readonly kind: 'bit';
+    readonly view: Bracha87View;
+} | {
+    readonly kind: 'common-bit';
+    readonly view: MmrView;
+} | {
+    readonly kind: 'value';
+    readonly view: ValueAgreementView;
+    readonly agreements: readonly (Bracha87View | MmrView)[];
+};
+
+// protocol/member/coding
+interface MemberCoding {
+    readonly product?: GaloisProduct;
+    readonly membersMin?: number;
+    readonly bytesMin?: number;
+}
+
+// protocol/member/effect
+type MemberEffect =
+{
+    readonly kind: 'keep';
+    readonly digest: Digest;
+    readonly payload: Uint8Array;
+    readonly replaces?: boolean;
+}
+ | {
+    readonly kind: 'said';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly statement: Statement;
+    readonly digest: Digest;
+    readonly firstSeq: number;
+    readonly count: number;
+}
+ | {
+    readonly kind: 'deliver';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly digest: Digest;
+    readonly payload: Uint8Array;
+    readonly firstSeq: number;
+    readonly count: number;
+    readonly ended?: Uint8Array;
+}
+ | {
+    readonly kind: 'skip';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly nextSeq: number;
+    readonly fromSeq: number;
+}
+ | {
+    readonly kind: 'hashed';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly hash: Uint8Array;
+} | {
+    readonly kind: 'send';
+    readonly to: NodeId;
+    readonly message: MemberMessage;
+}
+ | {
+    readonly kind: 'recall';
+    readonly to: NodeId;
+    readonly sender: NodeId;
+    readonly from: number;
+    readonly until: number;
+    readonly full: boolean;
+    readonly lacking?: true;
+}
+ | {
+    readonly kind: 'recall-said';
+    readonly to: NodeId;
+    readonly sender: NodeId;
+    readonly from: number;
+    readonly until: number;
+}
+ | {
+    readonly kind: 'recall-vouched';
+    readonly to: NodeId;
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly digest: Digest;
+}
+ | {
+    readonly kind: 'recall-payload';
+    readonly to: NodeId;
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly digest: Digest;
+    readonly lacking?: true;
+}
+ | {
+    readonly kind: 'recall-range';
+    readonly to: NodeId;
+    readonly sender: NodeId;
+    readonly from: number;
+    readonly until: number;
+    readonly bytes: number;
+}
+ | {
+    readonly kind: 'recall-hash';
+    readonly to: NodeId;
+    readonly sender: NodeId;
+    readonly from: number;
+    readonly until: number;
+}
+ | {
+    readonly kind: 'late-initial';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly payload: Uint8Array;
+}
+ | {
+    readonly kind: 'recall-count';
+    readonly to: NodeId;
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly lacking?: true;
+} | {
+    readonly kind: 'fault';
+    readonly accused: NodeId;
+    readonly code: FaultCode;
+    readonly payloads?: readonly [Uint8Array, Uint8Array];
+    readonly about?: {
+        readonly sender: NodeId;
+        readonly instance: number;
+    };
+};
+type Statement = 'initial' | 'echo' | 'ready';
+
+// protocol/member/member
+declare class Member {
+    #private;
+    constructor(options: MemberOptions, memory?: MemberMemory);
+    get self(): NodeId;
+    get pending(): {
+        readonly messages: number;
+        readonly bytes: number;
+    };
+    get lastSeq(): number;
+    get isEnding(): boolean;
+    get isClosing(): boolean;
+    signBatch(instance: number, batch: Uint8Array): void;
+    restore(memory: MemberMemory): readonly MemberEffect[];
+    submit(message: Uint8Array): number;
+    submitMany(messages: readonly Uint8Array[]): number;
+    mark(mark: EncodedMark): void;
+    closeFrom(instance: number): void;
+    allow(until: number, bytes: number): void;
+    askToRepeat(peer: NodeId): readonly MemberEffect[];
+    end(successor: Uint8Array, givenUp?: readonly NodeId[], delivered?: DeliveredDigest): readonly MemberEffect[];
+    settle(sender: NodeId, boundary: Boundary): readonly MemberEffect[];
+    handle(from: NodeId, message: MemberMessage): readonly MemberEffect[];
+    vote(from: NodeId, { kind, sender, instance, bytes, at }: VoteAt, effects?: MemberEffect[]): readonly MemberEffect[];
+    linkUp(peer: NodeId, wireVersion?: number): readonly MemberEffect[];
+    linkDown(peer: NodeId): void;
+    tick(): readonly MemberEffect[];
+    flush(): readonly MemberEffect[];
+    streams(): readonly StreamStatus[];
+    held(sender: NodeId): {
+        readonly bytes: number;
+        readonly open: number;
+        readonly base: number;
+    };
+    open(sender: NodeId): readonly OpenInstance[];
+    basesOf(peer: NodeId): readonly number[];
+    get catchingUp(): boolean;
+    get ticks(): number;
+    settled(sender: NodeId): number;
+    withoutNext(sender: NodeId): readonly NodeId[];
+    skip(sender: NodeId, nextSeq: number): readonly MemberEffect[];
+}
+type DeliveredDigest = (sender: NodeId, instance: number) => Digest | undefined;
+type Participant = Pick<Member, 'restore' | 'handle' | 'submit' | 'linkUp' | 'linkDown' | 'tick' | 'flush'> & Partial<Pick<Member, 'vote' | 'submitMany'>> & {
+    durable?(): void;
+};
+interface Candidate {
+    readonly sender: NodeId;
+    readonly payload: Uint8Array;
+}
+interface MemberOptions {
+    readonly committee: Committee;
+    readonly self: NodeId;
+    readonly form: BroadcastForm;
+    readonly limits: Limits;
+    readonly hasher: PayloadHasher;
+    readonly coding?: MemberCoding;
+    readonly sign?: Sign;
+    readonly givenUp?: readonly NodeId[];
+    readonly defersEnds?: boolean;
+    readonly endsTogether?: boolean;
+    readonly sinceEnd?: (sender: NodeId) => SinceEnd | undefined;
+    readonly lacksHash?: (sender: NodeId) => boolean;
+    readonly validate?: (candidate: Candidate) => boolean;
+}
+interface MemberMemory {
+    readonly streams: readonly {
+        readonly base: number;
+        readonly nextSeq: number;
+        readonly ends?: readonly Uint8Array[] | undefined;
+        readonly skippedTo?: number | undefined;
+    }[];
+    readonly own: {
+        readonly nextInstance: number;
+        readonly nextSeq: number;
+    };
+    readonly open: readonly {
+        readonly sender: NodeId;
+        readonly instance: number;
+        readonly said: readonly InstanceMessage[];
+    }[];
+}
+interface StreamStatus {
+    readonly sender: NodeId;
+    readonly base: number;
+    readonly nextSeq: number;
+    readonly ended: Uint8Array | undefined;
+    readonly ends: readonly Uint8Array[];
+    readonly holdsUpEnd?: boolean;
+    readonly broken: boolean;
+    readonly open: number;
+    readonly openSinceTick: number | undefined;
+    readonly bytesHeld: number;
+    readonly droppedOutsideWindow: number;
+    readonly droppedOverBudget: number;
+    readonly behind: number;
+    readonly beyond: boolean;
+    readonly canSkipTo: number | undefined;
+}
+
+// protocol/order/total-order
+interface StreamRange {
+    readonly sender: NodeId;
+    readonly from: number;
+    readonly until: number;
+}
+interface OrderCut {
+    readonly round: number;
+    readonly segments: readonly StreamRange[];
+    readonly checkpoint?: OrderCheckpoint;
+}
+interface Vote {
+    readonly at: number;
+    readonly seen: readonly number[];
+    readonly expected?: readonly number[];
+}
+interface SuspendedLeader {
+    readonly member: number;
+    readonly until: number;
+}
+interface OrderCheckpoint {
+    readonly round: number;
+    readonly cut: readonly number[];
+    readonly resting: readonly SuspendedLeader[];
+    readonly leader?: number;
+    readonly marks: readonly {
+        readonly round: number;
+        readonly member: number;
+        readonly vote: Vote;
+    }[];
+}
+
+// protocol/protocol
+interface Protocol<Input, Message, Output> {
+    propose(input: Input): Effects<Message, Output>;
+    handle(from: NodeId, message: Message): Effects<Message, Output>;
+    restore(said: readonly Message[]): Effects<Message, Output>;
+    readonly terminated: boolean;
+}
+type Effect<Message, Output> = {
+    readonly kind: 'send';
+    readonly to: NodeId;
+    readonly message: Message;
+}
+ | {
+    readonly kind: 'broadcast';
+    readonly message: Message;
+}
+ | {
+    readonly kind: 'keep';
+    readonly digest: Digest;
+    readonly payload: Uint8Array;
+    readonly replaces?: boolean;
+} | {
+    readonly kind: 'output';
+    readonly output: Output;
+} | {
+    readonly kind: 'fault';
+    readonly accused: NodeId;
+    readonly code: FaultCode;
+    readonly payloads?: readonly [Uint8Array, Uint8Array];
+};
+type Effects<Message, Output> = readonly Effect<Message, Output>[];
+declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash', 'bad-cosignature', 'conflicting-root'];
+type FaultCode = (typeof FAULT_CODES)[number];
+
+// protocol/stream/boundary
 interface Boundary {
     readonly last: number;
     readonly digests: ReadonlyMap<number, Digest>;
 }
 
-// stream/final-allowance
+// protocol/stream/final-allowance
 interface SinceEnd {
     readonly from: number;
     readonly lengths: readonly number[];
 }
 
-// stream/stream
+// protocol/stream/stream
 interface OpenInstance {
     readonly instance: number;
     readonly isEnd?: boolean;
@@ -2182,7 +2182,7 @@ interface OpenInstance {
     readonly messages: number | undefined;
 }
 
-// subset/common-subset
+// protocol/subset/common-subset
 interface CommonSubsetOptions<B, A> {
     readonly committee: Committee;
     readonly self: NodeId;
@@ -2238,7 +2238,7 @@ interface Proposal {
     readonly payload: Uint8Array;
 }
 
-// subset/multi-valued
+// protocol/subset/multi-valued
 interface Choice {
     readonly value: Uint8Array;
     readonly proposers: readonly NodeId[];
@@ -2259,7 +2259,7 @@ declare class MultiValuedAgreement<B, A> implements Protocol<Uint8Array, SubsetM
     inspect(): ReturnType<CommonSubset<B, A>['inspect']>;
 }
 
-// subset/value-agreement
+// protocol/subset/value-agreement
 interface ValueDecision {
     readonly value: Uint8Array;
     readonly round: number;

@@ -31,7 +31,399 @@ export {
   createTestCluster,
 };
 
-// api/agreement
+// base/bit
+type Bit = 0 | 1;
+
+// base/brand
+declare const brand: unique symbol;
+type Brand<Base, Name extends string> = Base & {
+    readonly [brand]: Name;
+};
+
+// base/codec/frame-cursor
+interface VoteAt {
+    readonly kind: VoteKind;
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly bytes: Uint8Array;
+    readonly at: number;
+}
+
+// base/codec/mark
+interface EncodedMark {
+    readonly round: number;
+    readonly seen: readonly number[];
+    readonly expected?: readonly number[];
+    readonly decided: number;
+    readonly ordered: number | undefined;
+}
+
+// base/codec/message
+type InstanceMessage =
+{
+    readonly kind: 'initial';
+    readonly payload: Uint8Array;
+}
+ | {
+    readonly kind: 'echo';
+    readonly digest: Digest;
+}
+ | {
+    readonly kind: 'ready';
+    readonly digest: Digest;
+}
+ | {
+    readonly kind: 'done';
+    readonly digest: Digest;
+}
+ | {
+    readonly kind: 'pull';
+    readonly digest: Digest;
+}
+ | {
+    readonly kind: 'payload';
+    readonly payload: Uint8Array;
+};
+type VoteKind = 'echo' | 'ready' | 'done';
+type CodedMessage = InstanceMessage
+ | {
+    readonly kind: 'dispersal';
+    readonly digest: Digest;
+    readonly length: number;
+} | ShardMessage;
+interface ShardMessage {
+    readonly kind: 'shard';
+    readonly digest: Digest;
+    readonly length: number;
+    readonly proof: Uint8Array;
+    readonly shard: Uint8Array;
+}
+type SkipMessage =
+{
+    readonly kind: 'horizon';
+}
+ | {
+    readonly kind: 'ask';
+}
+ | {
+    readonly kind: 'count';
+    readonly messages: number;
+};
+type CatchUpMessage =
+{
+    readonly kind: 'fetch';
+    readonly count: number;
+    readonly bytes: number;
+}
+ | {
+    readonly kind: 'digests';
+    readonly digests: Uint8Array;
+    readonly bytes: number;
+}
+ | {
+    readonly kind: 'fetch-hash';
+    readonly count: number;
+}
+ | {
+    readonly kind: 'hash';
+    readonly hash: Uint8Array;
+    readonly digests: Uint8Array;
+};
+type ClosingMessage =
+{
+    readonly kind: 'closed';
+}
+ | {
+    readonly kind: 'all-closed';
+}
+ | {
+    readonly kind: 'ending';
+};
+type MemberMessage = {
+    readonly kind: 'closing';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly body: ClosingMessage;
+} | {
+    readonly kind: 'catch-up';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly body: CatchUpMessage;
+} | {
+    readonly kind: 'history';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly body: SkipMessage;
+} | {
+    readonly kind: 'instance';
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly body: CodedMessage;
+} | {
+    readonly kind: 'status';
+    readonly bases: readonly number[];
+    readonly resync: boolean;
+};
+
+// base/committee/committee
+type NodeId = Brand<number, 'NodeId'>;
+declare class Committee {
+    readonly n: number;
+    readonly f: number;
+    readonly quorums: Quorums;
+    readonly ids: readonly NodeId[];
+    constructor(n: number, f: number);
+    node(id: number): NodeId | undefined;
+    member(id: number): NodeId;
+}
+
+// base/committee/limits
+interface Limits {
+    readonly payloadBytes: number;
+    readonly window: number;
+    readonly bytesPerSender: number;
+    readonly messagesPerInstance: number;
+    readonly ordered?: boolean;
+}
+
+// base/committee/quorum
+interface Quorums {
+    readonly echo: number;
+    readonly amplify: number;
+    readonly deliver: number;
+    readonly echoEarly: number;
+    readonly deliverEarly: number;
+    readonly adopt: number;
+    readonly passOver: number;
+    readonly correct: number;
+    readonly support: number;
+    readonly accept: number;
+    readonly coin: number;
+    readonly majorityZero: number;
+    readonly majorityOne: number;
+    readonly moreThanHalf: number;
+    readonly dataShards: number;
+    readonly shardReach: number;
+    readonly approve: number;
+    readonly marksToAdopt: number;
+    readonly marksToDecide: number;
+}
+
+// base/crypto/digest
+type Digest = Brand<Uint8Array, 'Digest'>;
+type Sha256 = (...parts: readonly Uint8Array[]) => Uint8Array;
+interface Sha256Begun {
+    readonly digest: Uint8Array;
+    more(...parts: readonly Uint8Array[]): Uint8Array;
+}
+type Sha256Begin = (...parts: readonly Uint8Array[]) => Sha256Begun;
+type Sign = (statement: Uint8Array) => Uint8Array;
+declare class PayloadHasher {
+    #private;
+    constructor(sha256: Sha256, cluster: Uint8Array, begin?: Sha256Begin, remembers?: boolean);
+    statement(sender: number, instance: number, batch: Digest): Uint8Array;
+    groupStatement(sender: number, root: Digest): Uint8Array;
+    digest(sender: number, instance: number, payload: Uint8Array): Digest;
+    protected compute(sender: number, instance: number, payload: Uint8Array): Digest;
+    placeOf(payload: Uint8Array, digest: Digest): PayloadPlace | undefined;
+    beginningDigest(sender: number, instance: number, payload: Uint8Array, bytes: number): Digest;
+    get sha256(): Sha256;
+    codeWord(sender: number, instance: number, { k, n, length }: {
+        readonly k: number;
+        readonly n: number;
+        readonly length: number;
+    }, root: Digest): Digest;
+}
+interface PayloadPlace {
+    readonly sender: number;
+    readonly instance: number;
+}
+
+// base/crypto/erasure/matrix
+type Matrix = Uint8Array;
+
+// base/crypto/erasure/portable
+type GaloisProduct = (matrix: Matrix, rows: number, columns: number, shards: Uint8Array, length: number) => Uint8Array;
+
+// base/prng
+declare class Prng {
+    #private;
+    constructor(seed: number);
+    uint32(): number;
+    below(bound: number): number;
+    bytes(length: number): Uint8Array;
+    chance(numerator: number, denominator: number): boolean;
+    pick<Item>(items: readonly Item[]): Item;
+}
+
+// base/quorumcast-error
+declare const ERROR_CODES: readonly ['ERR_CONFIG', 'ERR_CLUSTER_INVALID', 'ERR_CLUSTER_UNSIGNED', 'ERR_CLUSTER_MISMATCH', 'ERR_IDENTITY', 'ERR_NOT_A_MEMBER', 'ERR_HISTORY_REFUSED', 'ERR_ADDRESS_IN_USE', 'ERR_LISTEN', 'ERR_DATA_DIR_LOCKED', 'ERR_DATA_DIR', 'ERR_STORAGE_CORRUPT', 'ERR_STORAGE_FAILED', 'ERR_STATE_LOST', 'ERR_STATE_ROLLED_BACK', 'ERR_PAYLOAD_TOO_LARGE', 'ERR_BACKLOG_FULL', 'ERR_RETENTION', 'ERR_GAP', 'ERR_DIVERGED', 'ERR_NOT_READY', 'ERR_UNVERIFIED', 'ERR_REFUSED', 'ERR_IDEMPOTENCY_CONFLICT', 'ERR_CONSUMER_BUSY', 'ERR_CURSOR', 'ERR_TIMEOUT', 'ERR_ABORTED', 'ERR_CLOSED', 'ERR_UNREACHABLE', 'ERR_NOT_FOUND', 'ERR_FORBIDDEN', 'ERR_USAGE', 'ERR_INTERNAL'];
+type QuorumcastErrorCode = (typeof ERROR_CODES)[number];
+interface ErrorDetails {
+    readonly hint?: string;
+    readonly definite?: boolean;
+    readonly retryable?: boolean;
+    readonly cause?: unknown;
+}
+declare class QuorumcastError extends Error {
+    readonly name = "QuorumcastError";
+    readonly code: QuorumcastErrorCode;
+    readonly hint: string;
+    readonly definite: boolean;
+    readonly retryable: boolean;
+    readonly docs: string;
+    constructor(code: QuorumcastErrorCode, message: string, details?: ErrorDetails);
+}
+declare class UsageError extends Error {
+    readonly name = "UsageError";
+}
+
+// base/signal
+interface Signal {
+    readonly aborted: boolean;
+    readonly reason?: unknown;
+    addEventListener(kind: 'abort', listener: () => void, options?: {
+        readonly once?: boolean;
+    }): void;
+    removeEventListener(kind: 'abort', listener: () => void): void;
+}
+
+// lab/simulator/adversary/adversaries
+declare const ADVERSARIES: {
+    readonly equivocate: {
+        readonly summary: 'says different things to different members';
+        readonly make: typeof equivocate;
+    };
+    readonly silent: {
+        readonly summary: 'keeps its links up and says nothing';
+        readonly make: typeof silent;
+    };
+    readonly withhold: {
+        readonly summary: 'sends payloads to few, votes to fewer, hands nothing out';
+        readonly make: typeof withhold;
+    };
+};
+type AdversaryName = keyof typeof ADVERSARIES;
+
+// lab/simulator/adversary/adversary
+interface Lie {
+    readonly text: string;
+    readonly about: {
+        readonly sender: NodeId;
+        readonly instance: number;
+    } | undefined;
+}
+interface AdversaryContext {
+    readonly committee: Committee;
+    readonly self: NodeId;
+    readonly hasher: PayloadHasher;
+    readonly honest: Member;
+    readonly report: (lie: Lie) => void;
+}
+
+// lab/simulator/adversary/equivocate
+declare function equivocate(context: AdversaryContext): Participant;
+declare function silent({ honest, report, self }: AdversaryContext): Participant;
+declare function withhold({ committee, self, honest, report }: AdversaryContext): Participant;
+
+// lab/testing/api
+interface TestNode extends QuorumcastNode {
+    readonly delivered: readonly Delivery[];
+}
+type TestAgreement<Value extends 0 | 1 | Uint8Array = 0 | 1> = Agreement<Value>;
+type TestAgreeOptions = AgreeOptions;
+type TestInstanceRef = InstanceRef;
+type TestBroadcast = Broadcast;
+type TestBroadcastRange = BroadcastRange;
+type TestDeliveryBatch = DeliveryBatch;
+type TestDelivery = Delivery;
+type TestBroadcastOptions = BroadcastOptions;
+type TestBroadcastManyOptions = BroadcastManyOptions;
+type TestDeliveriesOptions = DeliveriesOptions;
+type TestInstanceView = InstanceView;
+type TestEvidence = Evidence;
+type TestClusterInfo = ClusterInfo;
+type TestNodeStatus = NodeStatus;
+type TestNodeState = NodeState;
+
+// lab/testing/cluster
+declare function createTestCluster(options?: TestClusterOptions): Promise<TestCluster>;
+declare class TestCluster implements AsyncDisposable {
+    #private;
+    readonly info: TestClusterInfo;
+    readonly nodes: readonly [TestNode, ...TestNode[]];
+    constructor(options: TestClusterOptions);
+    get nowMs(): number;
+    get lies(): readonly (Lie & {
+        readonly liar: NodeId;
+    })[];
+    get policy(): string | undefined;
+    node(number: number): TestNode;
+    deliveredTexts(): Promise<string[]>;
+    settle(): Promise<void>;
+    run(forMs?: number): Promise<void>;
+    step(): boolean;
+    disconnect(a: number, b: number): void;
+    connect(a: number, b: number): void;
+    partition(groups: readonly (readonly number[])[]): void;
+    heal(): void;
+    crash(number: number): void;
+    restart(number: number): void;
+    close(): Promise<void>;
+    [Symbol.asyncDispose](): Promise<void>;
+}
+
+// lab/testing/coin
+interface PredictableCoinOptions {
+    readonly committee: Committee;
+    readonly self: NodeId;
+    readonly seed: number;
+}
+declare class PredictableCoin implements Coin {
+    #private;
+    readonly common = true;
+    readonly shareBytesMax = 4;
+    constructor(options: PredictableCoinOptions);
+    peek(id: CoinId): Bit;
+    toss(id: CoinId): CoinInstance;
+}
+
+// lab/testing/conformance
+interface ConformanceSubject<Input, Message, Output> {
+    readonly committee: Committee;
+    readonly create: (self: NodeId) => Protocol<Input, Message, Output>;
+    readonly inputOf: (self: NodeId) => Input | undefined;
+    readonly arbitrary: (prng: Prng) => Message;
+    readonly remember: (said: Message[], effect: Effect<Message, Output>) => void;
+    readonly contradicts: (earlier: Message, later: Message) => boolean;
+    readonly retry?: (machine: Protocol<Input, Message, Output>) => Effects<Message, Output>;
+    readonly size: (machine: Protocol<Input, Message, Output>) => number;
+    readonly sizeMax: number;
+}
+interface ConformanceCheck {
+    readonly name: string;
+    readonly run: <Input, Message, Output>(subject: ConformanceSubject<Input, Message, Output>) => void;
+}
+declare const CONFORMANCE: readonly ConformanceCheck[];
+
+// lab/testing/options
+interface TestClusterOptions {
+    readonly n?: number;
+    readonly f?: number;
+    readonly seed?: number;
+    readonly form?: BroadcastForm;
+    readonly ordered?: boolean;
+    readonly limits?: Partial<Limits>;
+    readonly pendingBytes?: number;
+    readonly validate?: (candidate: Candidate) => boolean;
+    readonly validateValue?: (proposed: {
+        readonly topic: string;
+        readonly value: Uint8Array;
+    }) => boolean;
+    readonly byzantine?: Readonly<Record<number, AdversaryName>>;
+}
+
+// node/calls/agreement
 type AgreementValue = 0 | 1;
 interface Agreement<Value extends AgreementValue | Uint8Array = AgreementValue> {
     readonly topic: string;
@@ -74,14 +466,14 @@ interface AgreeingNode {
     agreements(limit?: number): readonly AgreementView[];
 }
 
-// api/cursors
+// node/calls/cursors
 interface RecoveryMark {
     readonly epoch: number;
     readonly index: number;
     readonly id: string;
 }
 
-// api/machines
+// node/calls/machines
 type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
 interface MachineWait {
     readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'damage' | 'majority' | 'differing' | 'operator' | 'clock' | 'standstill' | 'tick';
@@ -133,7 +525,7 @@ interface MachineStatus {
     }[];
 }
 
-// api/node
+// node/calls/node
 type Cursor = string;
 type NodeState = 'joining' | 'ready' | 'degraded' | 'draining' | 'closed';
 interface InstanceRef {
@@ -482,7 +874,7 @@ interface QuorumcastNode extends AsyncDisposable, AgreeingNode {
     readonly closed: Promise<CloseReport>;
 }
 
-// api/record
+// node/calls/record
 interface Receipt {
     readonly index: number;
     readonly senderName: string;
@@ -501,59 +893,18 @@ interface RecordView {
     readonly bytes: number;
 }
 
-// base/bit
-type Bit = 0 | 1;
-
-// base/brand
-declare const brand: unique symbol;
-type Brand<Base, Name extends string> = Base & {
-    readonly [brand]: Name;
-};
-
-// base/prng
-declare class Prng {
-    #private;
-    constructor(seed: number);
-    uint32(): number;
-    below(bound: number): number;
-    bytes(length: number): Uint8Array;
-    chance(numerator: number, denominator: number): boolean;
-    pick<Item>(items: readonly Item[]): Item;
+// proof/fork
+interface ForkDocument {
+    quorumcast: 'fork';
+    version: 1;
+    checkpoints: [string, string];
+    prefix?: {
+        root: string;
+        proof: string[];
+    } | undefined;
 }
 
-// base/quorumcast-error
-declare const ERROR_CODES: readonly ['ERR_CONFIG', 'ERR_CLUSTER_INVALID', 'ERR_CLUSTER_UNSIGNED', 'ERR_CLUSTER_MISMATCH', 'ERR_IDENTITY', 'ERR_NOT_A_MEMBER', 'ERR_HISTORY_REFUSED', 'ERR_ADDRESS_IN_USE', 'ERR_LISTEN', 'ERR_DATA_DIR_LOCKED', 'ERR_DATA_DIR', 'ERR_STORAGE_CORRUPT', 'ERR_STORAGE_FAILED', 'ERR_STATE_LOST', 'ERR_STATE_ROLLED_BACK', 'ERR_PAYLOAD_TOO_LARGE', 'ERR_BACKLOG_FULL', 'ERR_RETENTION', 'ERR_GAP', 'ERR_DIVERGED', 'ERR_NOT_READY', 'ERR_UNVERIFIED', 'ERR_REFUSED', 'ERR_IDEMPOTENCY_CONFLICT', 'ERR_CONSUMER_BUSY', 'ERR_CURSOR', 'ERR_TIMEOUT', 'ERR_ABORTED', 'ERR_CLOSED', 'ERR_UNREACHABLE', 'ERR_NOT_FOUND', 'ERR_FORBIDDEN', 'ERR_USAGE', 'ERR_INTERNAL'];
-type QuorumcastErrorCode = (typeof ERROR_CODES)[number];
-interface ErrorDetails {
-    readonly hint?: string;
-    readonly definite?: boolean;
-    readonly retryable?: boolean;
-    readonly cause?: unknown;
-}
-declare class QuorumcastError extends Error {
-    readonly name = "QuorumcastError";
-    readonly code: QuorumcastErrorCode;
-    readonly hint: string;
-    readonly definite: boolean;
-    readonly retryable: boolean;
-    readonly docs: string;
-    constructor(code: QuorumcastErrorCode, message: string, details?: ErrorDetails);
-}
-declare class UsageError extends Error {
-    readonly name = "UsageError";
-}
-
-// base/signal
-interface Signal {
-    readonly aborted: boolean;
-    readonly reason?: unknown;
-    addEventListener(kind: 'abort', listener: () => void, options?: {
-        readonly once?: boolean;
-    }): void;
-    removeEventListener(kind: 'abort', listener: () => void): void;
-}
-
-// broadcast/bracha
+// protocol/broadcast/bracha
 type Phase = 'init' | 'echoed' | 'readied' | 'delivered';
 interface BroadcastView {
     readonly phase: Phase;
@@ -578,135 +929,10 @@ interface ValueView {
     };
 }
 
-// broadcast/rules
+// protocol/broadcast/rules
 type BroadcastForm = 'early' | 'classic';
 
-// codec/frame-cursor
-interface VoteAt {
-    readonly kind: VoteKind;
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly bytes: Uint8Array;
-    readonly at: number;
-}
-
-// codec/mark
-interface EncodedMark {
-    readonly round: number;
-    readonly seen: readonly number[];
-    readonly expected?: readonly number[];
-    readonly decided: number;
-    readonly ordered: number | undefined;
-}
-
-// codec/message
-type InstanceMessage =
-{
-    readonly kind: 'initial';
-    readonly payload: Uint8Array;
-}
- | {
-    readonly kind: 'echo';
-    readonly digest: Digest;
-}
- | {
-    readonly kind: 'ready';
-    readonly digest: Digest;
-}
- | {
-    readonly kind: 'done';
-    readonly digest: Digest;
-}
- | {
-    readonly kind: 'pull';
-    readonly digest: Digest;
-}
- | {
-    readonly kind: 'payload';
-    readonly payload: Uint8Array;
-};
-type VoteKind = 'echo' | 'ready' | 'done';
-type CodedMessage = InstanceMessage
- | {
-    readonly kind: 'dispersal';
-    readonly digest: Digest;
-    readonly length: number;
-} | ShardMessage;
-interface ShardMessage {
-    readonly kind: 'shard';
-    readonly digest: Digest;
-    readonly length: number;
-    readonly proof: Uint8Array;
-    readonly shard: Uint8Array;
-}
-type SkipMessage =
-{
-    readonly kind: 'horizon';
-}
- | {
-    readonly kind: 'ask';
-}
- | {
-    readonly kind: 'count';
-    readonly messages: number;
-};
-type CatchUpMessage =
-{
-    readonly kind: 'fetch';
-    readonly count: number;
-    readonly bytes: number;
-}
- | {
-    readonly kind: 'digests';
-    readonly digests: Uint8Array;
-    readonly bytes: number;
-}
- | {
-    readonly kind: 'fetch-hash';
-    readonly count: number;
-}
- | {
-    readonly kind: 'hash';
-    readonly hash: Uint8Array;
-    readonly digests: Uint8Array;
-};
-type ClosingMessage =
-{
-    readonly kind: 'closed';
-}
- | {
-    readonly kind: 'all-closed';
-}
- | {
-    readonly kind: 'ending';
-};
-type MemberMessage = {
-    readonly kind: 'closing';
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly body: ClosingMessage;
-} | {
-    readonly kind: 'catch-up';
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly body: CatchUpMessage;
-} | {
-    readonly kind: 'history';
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly body: SkipMessage;
-} | {
-    readonly kind: 'instance';
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly body: CodedMessage;
-} | {
-    readonly kind: 'status';
-    readonly bases: readonly number[];
-    readonly resync: boolean;
-};
-
-// coin/coin
+// protocol/coin/coin
 interface Coin {
     readonly common: boolean;
     readonly shareBytesMax: number;
@@ -728,94 +954,14 @@ interface CoinId extends CoinScope {
     readonly round: number;
 }
 
-// committee/committee
-type NodeId = Brand<number, 'NodeId'>;
-declare class Committee {
-    readonly n: number;
-    readonly f: number;
-    readonly quorums: Quorums;
-    readonly ids: readonly NodeId[];
-    constructor(n: number, f: number);
-    node(id: number): NodeId | undefined;
-    member(id: number): NodeId;
-}
-
-// committee/limits
-interface Limits {
-    readonly payloadBytes: number;
-    readonly window: number;
-    readonly bytesPerSender: number;
-    readonly messagesPerInstance: number;
-    readonly ordered?: boolean;
-}
-
-// committee/quorum
-interface Quorums {
-    readonly echo: number;
-    readonly amplify: number;
-    readonly deliver: number;
-    readonly echoEarly: number;
-    readonly deliverEarly: number;
-    readonly adopt: number;
-    readonly passOver: number;
-    readonly correct: number;
-    readonly support: number;
-    readonly accept: number;
-    readonly coin: number;
-    readonly majorityZero: number;
-    readonly majorityOne: number;
-    readonly moreThanHalf: number;
-    readonly dataShards: number;
-    readonly shardReach: number;
-    readonly approve: number;
-    readonly marksToAdopt: number;
-    readonly marksToDecide: number;
-}
-
-// crypto/digest
-type Digest = Brand<Uint8Array, 'Digest'>;
-type Sha256 = (...parts: readonly Uint8Array[]) => Uint8Array;
-interface Sha256Begun {
-    readonly digest: Uint8Array;
-    more(...parts: readonly Uint8Array[]): Uint8Array;
-}
-type Sha256Begin = (...parts: readonly Uint8Array[]) => Sha256Begun;
-type Sign = (statement: Uint8Array) => Uint8Array;
-declare class PayloadHasher {
-    #private;
-    constructor(sha256: Sha256, cluster: Uint8Array, begin?: Sha256Begin, remembers?: boolean);
-    statement(sender: number, instance: number, batch: Digest): Uint8Array;
-    groupStatement(sender: number, root: Digest): Uint8Array;
-    digest(sender: number, instance: number, payload: Uint8Array): Digest;
-    protected compute(sender: number, instance: number, payload: Uint8Array): Digest;
-    placeOf(payload: Uint8Array, digest: Digest): PayloadPlace | undefined;
-    beginningDigest(sender: number, instance: number, payload: Uint8Array, bytes: number): Digest;
-    get sha256(): Sha256;
-    codeWord(sender: number, instance: number, { k, n, length }: {
-        readonly k: number;
-        readonly n: number;
-        readonly length: number;
-    }, root: Digest): Digest;
-}
-interface PayloadPlace {
-    readonly sender: number;
-    readonly instance: number;
-}
-
-// crypto/erasure/matrix
-type Matrix = Uint8Array;
-
-// crypto/erasure/portable
-type GaloisProduct = (matrix: Matrix, rows: number, columns: number, shards: Uint8Array, length: number) => Uint8Array;
-
-// member/coding
+// protocol/member/coding
 interface MemberCoding {
     readonly product?: GaloisProduct;
     readonly membersMin?: number;
     readonly bytesMin?: number;
 }
 
-// member/effect
+// protocol/member/effect
 type MemberEffect =
 {
     readonly kind: 'keep';
@@ -929,7 +1075,7 @@ type MemberEffect =
 };
 type Statement = 'initial' | 'echo' | 'ready';
 
-// member/member
+// protocol/member/member
 declare class Member {
     #private;
     constructor(options: MemberOptions, memory?: MemberMemory);
@@ -1029,17 +1175,6 @@ interface StreamStatus {
     readonly canSkipTo: number | undefined;
 }
 
-// proof/fork
-interface ForkDocument {
-    quorumcast: 'fork';
-    version: 1;
-    checkpoints: [string, string];
-    prefix?: {
-        root: string;
-        proof: string[];
-    } | undefined;
-}
-
 // protocol/protocol
 interface Protocol<Input, Message, Output> {
     propose(input: Input): Effects<Message, Output>;
@@ -1074,158 +1209,23 @@ type Effects<Message, Output> = readonly Effect<Message, Output>[];
 declare const FAULT_CODES: readonly ['not-the-sender', 'equivocation', 'invalid-payload', 'oversized-payload', 'conflicting-echo', 'conflicting-ready', 'conflicting-done', 'conflicting-aux', 'conflicting-conf', 'conflicting-decide', 'bad-coin-share', 'conflicting-count', 'wrong-payload', 'wrong-shard', 'inconsistent-shards', 'future-flood', 'flood', 'malformed-message', 'malformed-status', 'wrong-hash', 'bad-cosignature', 'conflicting-root'];
 type FaultCode = (typeof FAULT_CODES)[number];
 
-// simulator/adversary/adversary
-interface Lie {
-    readonly text: string;
-    readonly about: {
-        readonly sender: NodeId;
-        readonly instance: number;
-    } | undefined;
-}
-interface AdversaryContext {
-    readonly committee: Committee;
-    readonly self: NodeId;
-    readonly hasher: PayloadHasher;
-    readonly honest: Member;
-    readonly report: (lie: Lie) => void;
-}
-
-// simulator/adversary/equivocate
-declare function equivocate(context: AdversaryContext): Participant;
-declare function silent({ honest, report, self }: AdversaryContext): Participant;
-declare function withhold({ committee, self, honest, report }: AdversaryContext): Participant;
-
-// simulator/adversary/index
-declare const ADVERSARIES: {
-    readonly equivocate: {
-        readonly summary: 'says different things to different members';
-        readonly make: typeof equivocate;
-    };
-    readonly silent: {
-        readonly summary: 'keeps its links up and says nothing';
-        readonly make: typeof silent;
-    };
-    readonly withhold: {
-        readonly summary: 'sends payloads to few, votes to fewer, hands nothing out';
-        readonly make: typeof withhold;
-    };
-};
-type AdversaryName = keyof typeof ADVERSARIES;
-
-// stream/boundary
+// protocol/stream/boundary
 interface Boundary {
     readonly last: number;
     readonly digests: ReadonlyMap<number, Digest>;
 }
 
-// stream/final-allowance
+// protocol/stream/final-allowance
 interface SinceEnd {
     readonly from: number;
     readonly lengths: readonly number[];
 }
 
-// stream/stream
+// protocol/stream/stream
 interface OpenInstance {
     readonly instance: number;
     readonly isEnd?: boolean;
     readonly sinceTick: number;
     readonly view: BroadcastView;
     readonly messages: number | undefined;
-}
-
-// testing/api
-interface TestNode extends QuorumcastNode {
-    readonly delivered: readonly Delivery[];
-}
-type TestAgreement<Value extends 0 | 1 | Uint8Array = 0 | 1> = Agreement<Value>;
-type TestAgreeOptions = AgreeOptions;
-type TestInstanceRef = InstanceRef;
-type TestBroadcast = Broadcast;
-type TestBroadcastRange = BroadcastRange;
-type TestDeliveryBatch = DeliveryBatch;
-type TestDelivery = Delivery;
-type TestBroadcastOptions = BroadcastOptions;
-type TestBroadcastManyOptions = BroadcastManyOptions;
-type TestDeliveriesOptions = DeliveriesOptions;
-type TestInstanceView = InstanceView;
-type TestEvidence = Evidence;
-type TestClusterInfo = ClusterInfo;
-type TestNodeStatus = NodeStatus;
-type TestNodeState = NodeState;
-
-// testing/cluster
-declare function createTestCluster(options?: TestClusterOptions): Promise<TestCluster>;
-declare class TestCluster implements AsyncDisposable {
-    #private;
-    readonly info: TestClusterInfo;
-    readonly nodes: readonly [TestNode, ...TestNode[]];
-    constructor(options: TestClusterOptions);
-    get nowMs(): number;
-    get lies(): readonly (Lie & {
-        readonly liar: NodeId;
-    })[];
-    get policy(): string | undefined;
-    node(number: number): TestNode;
-    deliveredTexts(): Promise<string[]>;
-    settle(): Promise<void>;
-    run(forMs?: number): Promise<void>;
-    step(): boolean;
-    disconnect(a: number, b: number): void;
-    connect(a: number, b: number): void;
-    partition(groups: readonly (readonly number[])[]): void;
-    heal(): void;
-    crash(number: number): void;
-    restart(number: number): void;
-    close(): Promise<void>;
-    [Symbol.asyncDispose](): Promise<void>;
-}
-
-// testing/coin
-interface PredictableCoinOptions {
-    readonly committee: Committee;
-    readonly self: NodeId;
-    readonly seed: number;
-}
-declare class PredictableCoin implements Coin {
-    #private;
-    readonly common = true;
-    readonly shareBytesMax = 4;
-    constructor(options: PredictableCoinOptions);
-    peek(id: CoinId): Bit;
-    toss(id: CoinId): CoinInstance;
-}
-
-// testing/conformance
-interface ConformanceSubject<Input, Message, Output> {
-    readonly committee: Committee;
-    readonly create: (self: NodeId) => Protocol<Input, Message, Output>;
-    readonly inputOf: (self: NodeId) => Input | undefined;
-    readonly arbitrary: (prng: Prng) => Message;
-    readonly remember: (said: Message[], effect: Effect<Message, Output>) => void;
-    readonly contradicts: (earlier: Message, later: Message) => boolean;
-    readonly retry?: (machine: Protocol<Input, Message, Output>) => Effects<Message, Output>;
-    readonly size: (machine: Protocol<Input, Message, Output>) => number;
-    readonly sizeMax: number;
-}
-interface ConformanceCheck {
-    readonly name: string;
-    readonly run: <Input, Message, Output>(subject: ConformanceSubject<Input, Message, Output>) => void;
-}
-declare const CONFORMANCE: readonly ConformanceCheck[];
-
-// testing/options
-interface TestClusterOptions {
-    readonly n?: number;
-    readonly f?: number;
-    readonly seed?: number;
-    readonly form?: BroadcastForm;
-    readonly ordered?: boolean;
-    readonly limits?: Partial<Limits>;
-    readonly pendingBytes?: number;
-    readonly validate?: (candidate: Candidate) => boolean;
-    readonly validateValue?: (proposed: {
-        readonly topic: string;
-        readonly value: Uint8Array;
-    }) => boolean;
-    readonly byzantine?: Readonly<Record<number, AdversaryName>>;
 }

@@ -210,6 +210,23 @@ interface TreeHead {
     readonly root: Uint8Array;
 }
 
+// proof/trie/key
+type KeyPart = string | number | boolean;
+type Key = readonly KeyPart[];
+
+// proof/trie/proven-value
+interface ProvenValue {
+    readonly key: Key;
+    readonly value?: unknown;
+    readonly proof: string;
+    readonly receipt: string;
+}
+interface VerifiedValue extends Vouched {
+    readonly version: number;
+    readonly now: number;
+}
+declare function verifyValue(proven: ProvenValue, trust: MachineTrust): VerifiedValue;
+
 // proof/verify-outcome
 interface MachineTrust extends Omit<Trust, 'policy'> {
     readonly machine: string;
@@ -268,20 +285,3 @@ interface VerifiedReceipt {
     readonly members: number;
     readonly text: string;
 }
-
-// state/key
-type KeyPart = string | number | boolean;
-type Key = readonly KeyPart[];
-
-// state/proven-value
-interface ProvenValue {
-    readonly key: Key;
-    readonly value?: unknown;
-    readonly proof: string;
-    readonly receipt: string;
-}
-interface VerifiedValue extends Vouched {
-    readonly version: number;
-    readonly now: number;
-}
-declare function verifyValue(proven: ProvenValue, trust: MachineTrust): VerifiedValue;

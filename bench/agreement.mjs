@@ -2,23 +2,23 @@
 // and the processor time that one member spends on it once the program is warm, without sockets and disks. Inputs are mixed, nobody is faulty.
 // Run by hand: npm run bench:agreement -- [--coin dealt] [--quick] [--json]
 import { parseArgs } from 'node:util';
-import { BinaryAgreement } from '../dist/agreement/mmr/binary-agreement.js';
+import { Committee } from '../dist/base/committee/committee.js';
+import { faultyMax } from '../dist/base/committee/quorum.js';
+import { asDigest } from '../dist/base/crypto/digest.js';
 import { Prng } from '../dist/base/prng.js';
-import { BlsCoin } from '../dist/bls/bls-coin.js';
-import { blsDeal } from '../dist/bls/curve.js';
 import { table } from '../dist/cli/terminal.js';
-import { DealtCoin, dealCoins } from '../dist/coin/dealt.js';
-import { Committee } from '../dist/committee/committee.js';
-import { faultyMax } from '../dist/committee/quorum.js';
-import { asDigest } from '../dist/crypto/digest.js';
-import { nativeSha256 } from '../dist/node/platform/sha256.js';
-import { PredictableCoin } from '../dist/testing/index.js';
+import { nativeSha256 } from '../dist/host/platform/sha256.js';
+import { BinaryAgreement } from '../dist/protocol/agreement/mmr/binary-agreement.js';
+import { BlsCoin } from '../dist/protocol/bls/bls-coin.js';
+import { blsDeal } from '../dist/protocol/bls/curve.js';
+import { DealtCoin, dealCoins } from '../dist/protocol/coin/dealt.js';
+import { PredictableCoin } from '../dist/testing.js';
 import { machine, machineLine } from './machine.mjs';
 
-/** @import { AgreementMessage } from '../dist/codec/agreement-message.js' */
-/** @import { Coin } from '../dist/coin/coin.js' */
-/** @import { NodeId } from '../dist/committee/committee.js' */
-/** @typedef {import('../dist/protocol/protocol.js').Effects<AgreementMessage, import('../dist/agreement/output.js').Decision>} Effects */
+/** @import { AgreementMessage } from '../dist/base/codec/agreement-message.js' */
+/** @import { Coin } from '../dist/protocol/coin/coin.js' */
+/** @import { NodeId } from '../dist/base/committee/committee.js' */
+/** @typedef {import('../dist/protocol/protocol.js').Effects<AgreementMessage, import('../dist/protocol/agreement/output.js').Decision>} Effects */
 
 const { values: flags } = parseArgs({
   options: { coin: { type: 'string' }, quick: { type: 'boolean' }, json: { type: 'boolean' } },

@@ -1,16 +1,16 @@
 // What the erasure code costs one core: all shards of 1 MiB, and 1 MiB out of as few shards as there may be, in MB of
 // data a second, by the SIMD kernel and by plain JavaScript. Run by hand: npm run bench:coded -- [--quick] [--json]
 import { parseArgs } from 'node:util';
-import { Committee } from '../dist/committee/committee.js';
-import { faultyMax } from '../dist/committee/quorum.js';
-import { ErasureCode } from '../dist/crypto/erasure/code.js';
-import { fastProduct } from '../dist/crypto/erasure/kernel.js';
-import { portableProduct } from '../dist/crypto/erasure/portable.js';
+import { Committee } from '../dist/base/committee/committee.js';
+import { faultyMax } from '../dist/base/committee/quorum.js';
+import { ErasureCode } from '../dist/base/crypto/erasure/code.js';
+import { fastProduct } from '../dist/base/crypto/erasure/kernel.js';
+import { portableProduct } from '../dist/base/crypto/erasure/portable.js';
 import { machine, machineLine } from './machine.mjs';
 import { show, size, spread } from './numbers.mjs';
 
-/** @import { GaloisProduct } from '../dist/crypto/erasure/portable.js' */
-/** @import { WebAssemblyLike } from '../dist/crypto/erasure/kernel.js' */
+/** @import { GaloisProduct } from '../dist/base/crypto/erasure/portable.js' */
+/** @import { WebAssemblyLike } from '../dist/base/crypto/erasure/kernel.js' */
 
 const BYTES = 1_048_576;
 const MEMBERS = [4, 7, 10, 16, 64, 100];

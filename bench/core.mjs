@@ -4,27 +4,27 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { Bracha } from '../dist/broadcast/bracha.js';
-import { rulesOf } from '../dist/broadcast/rules.js';
-import { encodeBatch } from '../dist/codec/batch.js';
-import { FRAME_HEADER_BYTES } from '../dist/codec/frame.js';
-import { FrameCursor } from '../dist/codec/frame-cursor.js';
-import { FramePacker } from '../dist/codec/message-codec.js';
-import { Committee } from '../dist/committee/committee.js';
-import { LIMITS_DEFAULT } from '../dist/committee/limits.js';
-import { faultyMax } from '../dist/committee/quorum.js';
-import { asDigest, PayloadHasher } from '../dist/crypto/digest.js';
-import { Member } from '../dist/member/member.js';
-import { nativeSha256 } from '../dist/node/platform/sha256.js';
-import { Stream } from '../dist/stream/stream.js';
+import { encodeBatch } from '../dist/base/codec/batch.js';
+import { FRAME_HEADER_BYTES } from '../dist/base/codec/frame.js';
+import { FrameCursor } from '../dist/base/codec/frame-cursor.js';
+import { FramePacker } from '../dist/base/codec/message-codec.js';
+import { Committee } from '../dist/base/committee/committee.js';
+import { LIMITS_DEFAULT } from '../dist/base/committee/limits.js';
+import { faultyMax } from '../dist/base/committee/quorum.js';
+import { asDigest, PayloadHasher } from '../dist/base/crypto/digest.js';
+import { nativeSha256 } from '../dist/host/platform/sha256.js';
+import { Bracha } from '../dist/protocol/broadcast/bracha.js';
+import { rulesOf } from '../dist/protocol/broadcast/rules.js';
+import { Member } from '../dist/protocol/member/member.js';
+import { Stream } from '../dist/protocol/stream/stream.js';
 import { AT_ONCE, CURVE_MEMBERS, costOf } from './curves.mjs';
 import { machine, machineLine } from './machine.mjs';
 import { each, short, show, size, spread, UNHEARD } from './numbers.mjs';
 
 /** @import { Spread } from './numbers.mjs' */
 
-/** @import { InstanceMessage, MemberMessage } from '../dist/codec/message.js' */
-/** @import { NodeId } from '../dist/committee/committee.js' */
+/** @import { InstanceMessage, MemberMessage } from '../dist/base/codec/message.js' */
+/** @import { NodeId } from '../dist/base/committee/committee.js' */
 
 const BLOCK = 32;
 const EPOCH = 1;
@@ -45,7 +45,7 @@ const ROUND_NS = flags.quick === true ? 1e8 : 4e8;
 const WINDOW = 256;
 
 /** Stands for SHA-256 where its cost is not the question: sender and instance, from the end of the prefix. */
-/** @type {import('../dist/crypto/digest.js').Sha256} */
+/** @type {import('../dist/base/crypto/digest.js').Sha256} */
 const placeSha256 = (prefix) => {
   const digest = new Uint8Array(32);
   if (prefix !== undefined) digest.set(prefix.subarray(prefix.length - 10));

@@ -2,13 +2,13 @@
 import { setImmediate as settled } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Prng } from '../dist/base/prng.js';
-import { initCluster } from '../dist/node/membership/cluster/init.js';
-import { signCluster } from '../dist/node/membership/cluster/signatures.js';
-import { makeCard } from '../dist/node/membership/identity/card.js';
-import { Identity } from '../dist/node/membership/identity/identity.js';
-import { replicate } from '../dist/node/replicate/index.js';
-import { VirtualNetwork } from '../dist/virtual/network.js';
-import { VirtualServer } from '../dist/virtual/server.js';
+import { replicate } from '../dist/cluster/replicate.js';
+import { initCluster } from '../dist/host/membership/definition/init.js';
+import { signCluster } from '../dist/host/membership/definition/signatures.js';
+import { makeCard } from '../dist/host/membership/identity/card.js';
+import { Identity } from '../dist/host/membership/identity/identity.js';
+import { VirtualNetwork } from '../dist/lab/campaigns/network.js';
+import { VirtualServer } from '../dist/lab/campaigns/server.js';
 
 const FAR = { linkMs: 50, stepMs: 5 };
 /** Here several rounds fit into one tick of a node. */

@@ -1,18 +1,18 @@
 // What one broadcast costs as committees grow: messages, bytes and processor time of whole members, with their frames,
 // digests and signatures, without sockets and disks. The counts are the same on every machine. Shown by
 // npm run bench:core -- --curves
-import { FRAME_HEADER_BYTES } from '../dist/codec/frame.js';
-import { FrameCursor } from '../dist/codec/frame-cursor.js';
-import { Committee } from '../dist/committee/committee.js';
-import { LIMITS_DEFAULT } from '../dist/committee/limits.js';
-import { faultyMax } from '../dist/committee/quorum.js';
-import { PayloadHasher } from '../dist/crypto/digest.js';
-import { generateIdentity } from '../dist/node/membership/identity/identity.js';
-import { nativeSha256 } from '../dist/node/platform/sha256.js';
-import { Host } from '../dist/simulator/index.js';
+import { FRAME_HEADER_BYTES } from '../dist/base/codec/frame.js';
+import { FrameCursor } from '../dist/base/codec/frame-cursor.js';
+import { Committee } from '../dist/base/committee/committee.js';
+import { LIMITS_DEFAULT } from '../dist/base/committee/limits.js';
+import { faultyMax } from '../dist/base/committee/quorum.js';
+import { PayloadHasher } from '../dist/base/crypto/digest.js';
+import { generateIdentity } from '../dist/host/membership/identity/identity.js';
+import { nativeSha256 } from '../dist/host/platform/sha256.js';
+import { Host } from '../dist/simulator.js';
 
-/** @import { NodeId } from '../dist/committee/committee.js' */
-/** @import { Turn } from '../dist/simulator/index.js' */
+/** @import { NodeId } from '../dist/base/committee/committee.js' */
+/** @import { Turn } from '../dist/simulator.js' */
 /** @typedef {{ from: NodeId, frames: Uint8Array }} Letter */
 /**
  * @typedef {object} Cost Of one broadcast, by all members together, reports of progress left out of the messages.

@@ -3,20 +3,20 @@
 // [--json]; --write puts the table into docs/performance.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { rulesOf } from '../dist/broadcast/rules.js';
-import { encodeBatch } from '../dist/codec/batch.js';
-import { FramePacker } from '../dist/codec/message-codec.js';
-import { Committee } from '../dist/committee/committee.js';
-import { LIMITS_DEFAULT } from '../dist/committee/limits.js';
-import { faultyMax } from '../dist/committee/quorum.js';
-import { PayloadHasher } from '../dist/crypto/digest.js';
-import { nativeSha256 } from '../dist/node/platform/sha256.js';
-import { Host } from '../dist/simulator/index.js';
+import { encodeBatch } from '../dist/base/codec/batch.js';
+import { FramePacker } from '../dist/base/codec/message-codec.js';
+import { Committee } from '../dist/base/committee/committee.js';
+import { LIMITS_DEFAULT } from '../dist/base/committee/limits.js';
+import { faultyMax } from '../dist/base/committee/quorum.js';
+import { PayloadHasher } from '../dist/base/crypto/digest.js';
+import { nativeSha256 } from '../dist/host/platform/sha256.js';
+import { rulesOf } from '../dist/protocol/broadcast/rules.js';
+import { Host } from '../dist/simulator.js';
 import { orderedTimes } from './ordered-delays.mjs';
 
-/** @import { CodedMessage } from '../dist/codec/message.js' */
-/** @import { NodeId } from '../dist/committee/committee.js' */
-/** @import { Turn } from '../dist/simulator/index.js' */
+/** @import { CodedMessage } from '../dist/base/codec/message.js' */
+/** @import { NodeId } from '../dist/base/committee/committee.js' */
+/** @import { Turn } from '../dist/simulator.js' */
 /** @typedef {'early' | 'classic'} Form */
 /** @typedef {'nobody' | 'silent' | 'sender'} Faulty */
 /** A message of a liar: when it leaves, from whom, to whom. */

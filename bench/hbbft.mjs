@@ -2,16 +2,16 @@
 // every broadcast is a new instance. Processor time; no links, disks or signatures. npm run bench:hbbft -- [--quick] [--json]
 import { execFileSync, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { Bracha } from '../dist/broadcast/bracha.js';
-import { rulesOf } from '../dist/broadcast/rules.js';
-import { Committee } from '../dist/committee/committee.js';
-import { PayloadHasher } from '../dist/crypto/digest.js';
-import { nativeSha256 } from '../dist/node/platform/sha256.js';
+import { Committee } from '../dist/base/committee/committee.js';
+import { PayloadHasher } from '../dist/base/crypto/digest.js';
+import { nativeSha256 } from '../dist/host/platform/sha256.js';
+import { Bracha } from '../dist/protocol/broadcast/bracha.js';
+import { rulesOf } from '../dist/protocol/broadcast/rules.js';
 import { machine, machineLine } from './machine.mjs';
 import { short, size as sizeText, spread } from './numbers.mjs';
 
-/** @import { NodeId } from '../dist/committee/committee.js' */
-/** @import { InstanceMessage } from '../dist/codec/message.js' */
+/** @import { NodeId } from '../dist/base/committee/committee.js' */
+/** @import { InstanceMessage } from '../dist/base/codec/message.js' */
 
 const QUICK = process.argv.includes('--quick');
 const JSON_LINES = process.argv.includes('--json');

@@ -38,5 +38,5 @@ export function each(items, call) {
 }
 
 const ignore = () => undefined;
-/** Where a stream may put what it asks for if nobody listens. @type {import('../dist/stream/stream.js').StreamSink} */
+/** Where a stream may put what it asks for if nobody listens. @type {import('../dist/protocol/stream/stream.js').StreamSink} */
 export const UNHEARD = { keep: ignore, say: ignore, send: ignore, deliver: ignore, accuse: ignore };

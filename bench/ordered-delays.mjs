@@ -1,14 +1,14 @@
 // How long a message of the one order takes: whole nodes with their logs, in virtual time. Part of npm run bench:delays.
 import { setImmediate as settled } from 'node:timers/promises';
-import { WIRE_VERSION_MAX } from '../dist/codec/frame.js';
-import { Committee } from '../dist/committee/committee.js';
-import { LIMITS_DEFAULT } from '../dist/committee/limits.js';
-import { faultyMax } from '../dist/committee/quorum.js';
-import { PayloadHasher } from '../dist/crypto/digest.js';
-import { nativeSha256 } from '../dist/node/platform/sha256.js';
-import { FrameReader } from '../dist/node/transport/frame-reader.js';
-import { Machine } from '../dist/virtual/machine.js';
-import { RecordChecker } from '../dist/virtual/record-checker.js';
+import { WIRE_VERSION_MAX } from '../dist/base/codec/frame.js';
+import { Committee } from '../dist/base/committee/committee.js';
+import { LIMITS_DEFAULT } from '../dist/base/committee/limits.js';
+import { faultyMax } from '../dist/base/committee/quorum.js';
+import { PayloadHasher } from '../dist/base/crypto/digest.js';
+import { nativeSha256 } from '../dist/host/platform/sha256.js';
+import { FrameReader } from '../dist/host/transport/frame-reader.js';
+import { Machine } from '../dist/lab/virtual/machine.js';
+import { RecordChecker } from '../dist/lab/virtual/record-checker.js';
 
 const CLUSTER = new Uint8Array(32);
 

@@ -2,12 +2,12 @@
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { nativeSha256 as sha256, nativeTextHash as textHash } from '../dist/node/platform/sha256.js';
-import { DISK } from '../dist/node/storage/disk.js';
-import { DiskFolder } from '../dist/node/storage/disk-folder.js';
+import { nativeSha256 as sha256, nativeTextHash as textHash } from '../dist/host/platform/sha256.js';
+import { DISK } from '../dist/host/storage/disk.js';
+import { DiskFolder } from '../dist/host/storage/disk-folder.js';
+import { MerkleLog } from '../dist/node/record/merkle-log.js';
 import { encodeEntry } from '../dist/proof/entry.js';
 import { leafHash, verifyInclusion } from '../dist/proof/tree.js';
-import { MerkleLog } from '../dist/record/merkle-log.js';
 
 const PROOFS = 2_000;
 /** A prime, so that consecutive proofs are far apart and no cache has their entries. */

@@ -14,10 +14,10 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { Committee } from '../dist/committee/committee.js';
-import { asDigest } from '../dist/crypto/digest.js';
-import { FileStore } from '../dist/node/storage/file-store.js';
-import { openMemoryStore } from '../dist/node/storage/memory-store.js';
+import { Committee } from '../dist/base/committee/committee.js';
+import { asDigest } from '../dist/base/crypto/digest.js';
+import { FileStore } from '../dist/host/storage/file-store.js';
+import { openMemoryStore } from '../dist/host/storage/memory-store.js';
 import { spread } from './numbers.mjs';
 
 const SECONDS = 3;
@@ -47,7 +47,7 @@ function digestOf(byte) {
 /**
  * What a member writes most: ECHO, READY and delivery of one instance after another, 80 bytes each.
  * @param {number} index
- * @returns {import('../dist/store/store.js').StoreRecord}
+ * @returns {import('../dist/node/log/store.js').StoreRecord}
  */
 function record(index) {
   const instance = 1 + Math.floor(index / 3);
@@ -68,7 +68,7 @@ async function rate(commit) {
   return (commits * 1_000) / (performance.now() - from);
 }
 
-/** @param {import('../dist/store/store.js').Store} store @param {number} perCommit */
+/** @param {import('../dist/node/log/store.js').Store} store @param {number} perCommit */
 async function measureStore(store, perCommit) {
   store.append({
     kind: 'keep',
@@ -120,7 +120,7 @@ async function costs(commits, commit) {
 
 /**
  * A turn of a member that is handed list after list: it keeps one, echoes it, is ready for the one before and delivers it.
- * @param {import('../dist/store/store.js').Store} store @param {number} bytes
+ * @param {import('../dist/node/log/store.js').Store} store @param {number} bytes
  */
 function listTurn(store, bytes) {
   let instance = 0;

@@ -38,7 +38,7 @@ const dist =
   flags.dist === undefined ? fileURLToPath(new URL('../dist', import.meta.url)) : resolve(flags.dist);
 const built = (name) => import(pathToFileURL(join(dist, name)).href);
 const { generateIdentity, initCluster, makeCard, signCluster } = await built('index.js');
-const { startNode } = await built('node/reconfiguration/start.js');
+const { startNode } = await built('cluster/create-node.js');
 
 /** The nodes, linked with each other. @param {string} dir for their logs, if they have any */
 async function start(dir) {
@@ -70,7 +70,7 @@ async function start(dir) {
 
 /** Lets the first node broadcast, and counts what all deliver. */
 class Load {
-  /** @type {readonly import('../dist/node/reconfiguration/internals.js').ClusterNode[]} */
+  /** @type {readonly import('../dist/cluster/epochs/internals.js').ClusterNode[]} */
   #nodes;
   /** @type {number[]} */
   #delivered = NAMES.map(() => 0);
@@ -78,7 +78,7 @@ class Load {
   /** @type {() => void} */
   #wake = () => undefined;
 
-  /** @param {readonly import('../dist/node/reconfiguration/internals.js').ClusterNode[]} nodes */
+  /** @param {readonly import('../dist/cluster/epochs/internals.js').ClusterNode[]} nodes */
   constructor(nodes) {
     this.#nodes = nodes;
     for (const [id, node] of nodes.entries()) this.#read(id, node).catch(console.error);
@@ -102,7 +102,7 @@ class Load {
     }
   }
 
-  /** @param {number} id @param {import('../dist/node/reconfiguration/internals.js').ClusterNode} node */
+  /** @param {number} id @param {import('../dist/cluster/epochs/internals.js').ClusterNode} node */
   async #read(id, node) {
     for await (const { seq } of node.deliveries()) {
       this.#delivered[id] = seq;

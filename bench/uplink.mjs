@@ -3,22 +3,22 @@
 // npm run build && node bench/uplink.mjs [--write]; --write puts the table into docs/protocols/coded.md.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { codingOf } from '../dist/broadcast/code-word.js';
-import { Coded } from '../dist/broadcast/coded.js';
-import { rulesOf } from '../dist/broadcast/rules.js';
-import { FRAME_HEADER_BYTES } from '../dist/codec/frame.js';
-import { encodedBytes } from '../dist/codec/message-codec.js';
-import { Committee } from '../dist/committee/committee.js';
-import { faultyMax } from '../dist/committee/quorum.js';
-import { PayloadHasher } from '../dist/crypto/digest.js';
-import { ErasureCode } from '../dist/crypto/erasure/code.js';
-import { fastProduct } from '../dist/crypto/erasure/kernel.js';
-import { portableProduct } from '../dist/crypto/erasure/portable.js';
-import { nativeSha256 } from '../dist/node/platform/sha256.js';
+import { FRAME_HEADER_BYTES } from '../dist/base/codec/frame.js';
+import { encodedBytes } from '../dist/base/codec/message-codec.js';
+import { Committee } from '../dist/base/committee/committee.js';
+import { faultyMax } from '../dist/base/committee/quorum.js';
+import { PayloadHasher } from '../dist/base/crypto/digest.js';
+import { ErasureCode } from '../dist/base/crypto/erasure/code.js';
+import { fastProduct } from '../dist/base/crypto/erasure/kernel.js';
+import { portableProduct } from '../dist/base/crypto/erasure/portable.js';
+import { nativeSha256 } from '../dist/host/platform/sha256.js';
+import { codingOf } from '../dist/protocol/broadcast/code-word.js';
+import { Coded } from '../dist/protocol/broadcast/coded.js';
+import { rulesOf } from '../dist/protocol/broadcast/rules.js';
 
-/** @import { CodedMessage } from '../dist/codec/message.js' */
-/** @import { NodeId } from '../dist/committee/committee.js' */
-/** @import { WebAssemblyLike } from '../dist/crypto/erasure/kernel.js' */
+/** @import { CodedMessage } from '../dist/base/codec/message.js' */
+/** @import { NodeId } from '../dist/base/committee/committee.js' */
+/** @import { WebAssemblyLike } from '../dist/base/crypto/erasure/kernel.js' */
 
 const BYTES = 65_536;
 const MEMBERS = [4, 7, 16, 31, 100];

@@ -1,22 +1,22 @@
 // Agreements as the laboratory tries them: Bracha's of 1987, common subset, and agreement on a value with either coin. Used by
 // scripts/lab-agreement.mjs.
 
-import { decodeBracha87, encodeBracha87 } from '../dist/agreement/bracha87/codec.js';
-import { Bracha87, shortSteps } from '../dist/agreement/bracha87/consensus.js';
 import { toHex } from '../dist/base/bytes.js';
-import { VALUE_BYTES_MAX } from '../dist/codec/agreement-frame.js';
-import { decodeAgreement, encodeAgreement } from '../dist/codec/agreement-message.js';
-import { asDigest } from '../dist/crypto/digest.js';
-import { nativeSha256 } from '../dist/node/platform/sha256.js';
-import { brachaSubset, localSubset } from '../dist/subset/children.js';
-import { decodeValueMessage, encodeValueMessage } from '../dist/subset/codec.js';
-import { CommonSubset } from '../dist/subset/common-subset.js';
-import { ValueAgreement } from '../dist/subset/value-agreement.js';
-import { PredictableCoin } from '../dist/testing/index.js';
+import { VALUE_BYTES_MAX } from '../dist/base/codec/agreement-frame.js';
+import { decodeAgreement, encodeAgreement } from '../dist/base/codec/agreement-message.js';
+import { asDigest } from '../dist/base/crypto/digest.js';
+import { nativeSha256 } from '../dist/host/platform/sha256.js';
+import { decodeBracha87, encodeBracha87 } from '../dist/protocol/agreement/bracha87/codec.js';
+import { Bracha87, shortSteps } from '../dist/protocol/agreement/bracha87/consensus.js';
+import { brachaSubset, localSubset } from '../dist/protocol/subset/children.js';
+import { decodeValueMessage, encodeValueMessage } from '../dist/protocol/subset/codec.js';
+import { CommonSubset } from '../dist/protocol/subset/common-subset.js';
+import { ValueAgreement } from '../dist/protocol/subset/value-agreement.js';
+import { PredictableCoin } from '../dist/testing.js';
 
 /** @import { Prng } from '../dist/base/prng.js' */
-/** @import { Committee, NodeId } from '../dist/committee/committee.js' */
-/** @import { Digest } from '../dist/crypto/digest.js' */
+/** @import { Committee, NodeId } from '../dist/base/committee/committee.js' */
+/** @import { Digest } from '../dist/base/crypto/digest.js' */
 
 /** No run may take longer. */
 const ROUNDS_LIMIT = 60;

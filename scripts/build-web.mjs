@@ -22,7 +22,7 @@ const dist = join(root, 'dist');
 const output = join(dist, 'web');
 /** Names what the pages were made of. */
 const stamp = join(output, '.inputs');
-const SHELL = ['node', 'cli'];
+const SHELL = ['host', 'cluster', 'server', 'cli'];
 
 /** The pages, each of them one script that also runs where the page is opened as a file. */
 const PAGES = ['node', 'index'];

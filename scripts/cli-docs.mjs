@@ -6,7 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { buildProgram } from '../dist/cli/program.js';
-import { SETTINGS } from '../dist/node/server/config/settings.js';
+import { SETTINGS } from '../dist/server/config/settings.js';
 
 const BEGIN = '<!-- reference: written by scripts/cli-docs.mjs -->';
 const path = fileURLToPath(new URL('../docs/cli.md', import.meta.url));

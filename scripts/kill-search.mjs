@@ -1,11 +1,11 @@
 // Finds a run that tells a mutant from the correct code. Tests, `lab.mjs` and `kills.mjs` share it.
-import { drawn, outcome } from '../dist/cli/sim/engine.js';
-import { engineOf } from '../dist/cli/sim/selection.js';
-import { KILLS } from '../dist/simulator/index.js';
+import { drawn, outcome } from '../dist/lab/sim/engine.js';
+import { engineOf } from '../dist/lab/sim/selection.js';
+import { KILLS } from '../dist/simulator.js';
 import { findSeed } from '../test/kit/search.mjs';
 
-/** @typedef {import('../dist/simulator/index.js').Kill} Kill */
-/** @typedef {import('../dist/simulator/index.js').Scenario} Scenario */
+/** @typedef {import('../dist/simulator.js').Kill} Kill */
+/** @typedef {import('../dist/simulator.js').Scenario} Scenario */
 
 /** Seeds to try after the hint. The rarest bugs show in one run of about 500, and those of whole nodes in one of about 100. */
 const BUDGET = { members: 10_000, nodes: 1_500, narrowed: 1_500_000 };
@@ -29,9 +29,9 @@ const UNSPECIFIC = ['no-assertion-fails', 'undecided'];
 /**
  * Tries the recorded seed, and then others of the same campaign. Returns undefined if the mutant survives the budget.
  *
- * @param {import('../dist/simulator/index.js').Mutant} mutant
+ * @param {import('../dist/simulator.js').Mutant} mutant
  * @param {{ hint?: Omit<Kill, 'property'> & Partial<Kill>, budget?: number, signal?: AbortSignal,
- *   accept?: (engine: import('../dist/cli/sim/engine.js').Engine, scenario: Scenario) => Promise<boolean> }} [options]
+ *   accept?: (engine: import('../dist/lab/sim/engine.js').Engine, scenario: Scenario) => Promise<boolean> }} [options]
  *   `accept` may refuse a run that kills, and the search continues.
  * @returns {Promise<Kill | undefined>}
  * @throws if the patch no longer applies, or if the correct code fails the same run

@@ -1,19 +1,19 @@
 #!/usr/bin/env node
 /**
  * Finds a run that kills each mutant, in its recorded campaign or in any other, and writes the table of hints to
- * `src/simulator/mutants/kills.ts`. Tests search by themselves: fresh hints make them faster, and `sim list mutants` prints them.
+ * `src/lab/simulator/mutants/kills.ts`. Tests search by themselves: fresh hints make them faster, and `sim list mutants` prints them.
  * `node scripts/kills.mjs NAME...` looks for these only, and prints.
  */
 import { writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { CAMPAIGNS, KILLS, MUTANTS } from '../dist/simulator/index.js';
+import { CAMPAIGNS, KILLS, MUTANTS } from '../dist/simulator.js';
 import { findKill } from './kill-search.mjs';
 
 /** Seeds of each campaign besides the recorded one. */
 const SEEDS = 500;
 const only = process.argv.slice(2);
 
-/** @param {import('../dist/simulator/index.js').Mutant} mutant */
+/** @param {import('../dist/simulator.js').Mutant} mutant */
 async function findAnywhere(mutant) {
   const known = mutant.name in KILLS ? await findKill(mutant) : undefined;
   if (known !== undefined) return known;
@@ -62,5 +62,5 @@ export const KILLS: Readonly<Record<string, Kill>> = {
 ${lines.join('\n')}
 };
 `;
-  writeFileSync(fileURLToPath(new URL('../src/simulator/mutants/kills.ts', import.meta.url)), text);
+  writeFileSync(fileURLToPath(new URL('../src/lab/simulator/mutants/kills.ts', import.meta.url)), text);
 }

@@ -1,15 +1,15 @@
 // A thread of the campaigns of agreement: takes pieces, and answers each with its tally.
 import { parentPort } from 'node:worker_threads';
-import { BinaryAgreement } from '../dist/agreement/mmr/binary-agreement.js';
-import { Committee } from '../dist/committee/committee.js';
-import { faultyMax } from '../dist/committee/quorum.js';
-import { asDigest } from '../dist/crypto/digest.js';
-import { measureLockstep, modelled } from '../dist/simulator/agreement/lockstep.js';
-import { drawAgreement, drawTrial, runAgreement, runTrial } from '../dist/simulator/index.js';
-import { PredictableCoin } from '../dist/testing/index.js';
+import { Committee } from '../dist/base/committee/committee.js';
+import { faultyMax } from '../dist/base/committee/quorum.js';
+import { asDigest } from '../dist/base/crypto/digest.js';
+import { measureLockstep, modelled } from '../dist/lab/campaigns/lockstep.js';
+import { BinaryAgreement } from '../dist/protocol/agreement/mmr/binary-agreement.js';
+import { drawAgreement, drawTrial, runAgreement, runTrial } from '../dist/simulator.js';
+import { PredictableCoin } from '../dist/testing.js';
 import { AGREEMENT_SUBJECTS } from './agreement-subjects.mjs';
 
-/** @import { AgreementMaker, AgreementPlan, AgreementScenario, TrialScenario } from '../dist/simulator/index.js' */
+/** @import { AgreementMaker, AgreementPlan, AgreementScenario, TrialScenario } from '../dist/simulator.js' */
 
 /**
  * Runs `from` to `to` of one committee; `cell` names the row of the table that they belong to.

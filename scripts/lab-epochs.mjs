@@ -1,6 +1,6 @@
 // Takes a cluster through many epochs in virtual time: docs/laboratory.md, "Hundreds of changes".
 import { parseArgs } from 'node:util';
-import { runEpochs } from '../dist/virtual/epochs/run.js';
+import { runEpochs } from '../dist/lab/campaigns/epochs/run.js';
 import { flagsOf, refuse } from './lab-run.mjs';
 
 const USAGE = 'usage: npm run lab:epochs -- [--changes 300] [--seed 1] [--f 1] [--stride 1] [--log]';

@@ -3,19 +3,25 @@
 // A worker of `lab.mjs`; by hand: node scripts/lab-fuzz.mjs [inputs] [seed]
 import { readFileSync } from 'node:fs';
 import { isMainThread, parentPort, workerData } from 'node:worker_threads';
-import { decodeBracha87 } from '../dist/agreement/bracha87/codec.js';
 import { bytesEqual, fromHex, toHex } from '../dist/base/bytes.js';
+import { decodeAgreementFrame, encodeAgreementFrames } from '../dist/base/codec/agreement-frame.js';
+import {
+  decodeBatch,
+  encodeBatch,
+  groupSealBytes,
+  sealOf,
+  writeGroupSeal,
+} from '../dist/base/codec/batch.js';
+import { encodeEnd, successorOf } from '../dist/base/codec/end.js';
+import { FRAME_HEADER_BYTES } from '../dist/base/codec/frame.js';
+import { decodeMessages } from '../dist/base/codec/frame-cursor.js';
+import { decodeHandshake, encodeHandshake } from '../dist/base/codec/handshake.js';
+import { FramePacker } from '../dist/base/codec/message-codec.js';
+import { Committee } from '../dist/base/committee/committee.js';
+import { LIMITS_DEFAULT } from '../dist/base/committee/limits.js';
 import { Prng } from '../dist/base/prng.js';
-import { decodeAgreementFrame, encodeAgreementFrames } from '../dist/codec/agreement-frame.js';
-import { decodeBatch, encodeBatch, groupSealBytes, sealOf, writeGroupSeal } from '../dist/codec/batch.js';
-import { encodeEnd, successorOf } from '../dist/codec/end.js';
-import { FRAME_HEADER_BYTES } from '../dist/codec/frame.js';
-import { decodeMessages } from '../dist/codec/frame-cursor.js';
-import { decodeHandshake, encodeHandshake } from '../dist/codec/handshake.js';
-import { FramePacker } from '../dist/codec/message-codec.js';
-import { Committee } from '../dist/committee/committee.js';
-import { LIMITS_DEFAULT } from '../dist/committee/limits.js';
-import { decodeBody, recordBytes, writeBody } from '../dist/node/storage/record.js';
+import { decodeBody, recordBytes, writeBody } from '../dist/host/storage/record.js';
+import { decodeBracha87 } from '../dist/protocol/agreement/bracha87/codec.js';
 
 /** @typedef {{ name: string, corpus: readonly Uint8Array[], read: (bytes: Uint8Array) => Uint8Array | undefined }} Reader */
 /** @typedef {{ name: string, inputs: number, accepted: number, bad: string[] }} Outcome */

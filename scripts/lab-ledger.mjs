@@ -1,7 +1,7 @@
 // Repeats one run of the ledger with the logs of its members, or sweeps a fault through all writes of a machine.
-import { ledgerPlan } from '../dist/virtual/ledger/plan.js';
-import { runLedger } from '../dist/virtual/ledger/run.js';
-import { ledgerSweep, SWEEPS } from '../dist/virtual/ledger/sweep.js';
+import { ledgerPlan } from '../dist/lab/campaigns/ledger/plan.js';
+import { runLedger } from '../dist/lab/campaigns/ledger/run.js';
+import { ledgerSweep, SWEEPS } from '../dist/lab/campaigns/ledger/sweep.js';
 import { refuse } from './lab-run.mjs';
 
 const USAGE = `usage: node scripts/lab-ledger.mjs SEED [MEMBERS]

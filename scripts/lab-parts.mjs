@@ -3,22 +3,22 @@
 import { once } from 'node:events';
 import { availableParallelism, totalmem } from 'node:os';
 import { Worker } from 'node:worker_threads';
-import { exploreInThread } from '../dist/cli/sim/explore.js';
-import { SIMULATOR_URL, sweep } from '../dist/cli/sim/sweep.js';
-import { RECORDED_EVERY } from '../dist/cli/sim/worker.js';
 import { table } from '../dist/cli/terminal.js';
-import { nativeSha256 } from '../dist/node/platform/sha256.js';
-import * as simulator from '../dist/simulator/index.js';
-import { LEDGER_PATHS, runLedger } from '../dist/virtual/ledger/run.js';
-import { runNodes } from '../dist/virtual/run.js';
+import { nativeSha256 } from '../dist/host/platform/sha256.js';
+import { LEDGER_PATHS, runLedger } from '../dist/lab/campaigns/ledger/run.js';
+import { exploreInThread } from '../dist/lab/sim/explore.js';
+import { SIMULATOR_URL, sweep } from '../dist/lab/sim/sweep.js';
+import { RECORDED_EVERY } from '../dist/lab/sim/worker.js';
+import { runNodes } from '../dist/lab/virtual/run.js';
+import * as simulator from '../dist/simulator.js';
 import { findKill } from './kill-search.mjs';
 
 const { CAMPAIGNS, countedExplorations, EXPLORATIONS, KILLS, MUTANTS, RARE_PATHS, runScenario, scenario } =
   simulator;
 
-/** @typedef {import('../dist/simulator/index.js').CampaignName} CampaignName */
-/** @typedef {import('../dist/cli/sim/sweep.js').SweepState} SweepState */
-/** @typedef {Partial<import('../dist/simulator/index.js').Scenario>} Fixed */
+/** @typedef {import('../dist/simulator.js').CampaignName} CampaignName */
+/** @typedef {import('../dist/lab/sim/sweep.js').SweepState} SweepState */
+/** @typedef {Partial<import('../dist/simulator.js').Scenario>} Fixed */
 /** @typedef {import('./lab-fuzz.mjs').Outcome} Outcome */
 /** @template Result @typedef {import('./lab-run.mjs').Unit<Result>} Unit */
 /** @template Result @typedef {import('./lab-run.mjs').Part<Result>} Part */

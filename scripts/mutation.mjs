@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 /**
- * Mutation testing of `src/broadcast`, its coded form and `src/stream`: every operator, condition, literal and block is
+ * Mutation testing of `src/protocol/broadcast`, its coded form and `src/protocol/stream`: every operator, condition, literal and block is
  * changed in turn, and some test has to fail. StrykerJS makes the mutants; they are judged here, all in a few processes,
  * each of which holds every mutant and a switch. `mutation/survivors.json` explains those that survive.
  *
- *   npm run mutation -- [--quick] [--state FILE] [--jobs N] [src/broadcast/pull.ts ...]
+ *   npm run mutation -- [--quick] [--state FILE] [--jobs N] [src/protocol/broadcast/pull.ts ...]
  *
  * `--quick`: without the suites that take long, which can only kill more.
  * `--state`: writes down what is judged, and goes on from there when it is started again. Exit code 1 if the score is below
@@ -20,7 +20,7 @@ import { filesIn, instrument, prepare } from './mutation/prepare.mjs';
 import { report } from './mutation/report.mjs';
 import { State } from './mutation/state.mjs';
 
-const FOLDERS = ['src/broadcast', 'src/broadcast/coded', 'src/stream'];
+const FOLDERS = ['src/protocol/broadcast', 'src/protocol/broadcast/coded', 'src/protocol/stream'];
 /** Those that look at broadcast and streams from near, and a short sweep of the simulator. */
 const FIRST = [
   'test/transcripts',
@@ -55,7 +55,7 @@ const { values, positionals } = flagsOf(
       },
       allowPositionals: true,
     }),
-  'npm run mutation -- [--quick] [--state FILE] [--jobs N] [src/broadcast/pull.ts ...]',
+  'npm run mutation -- [--quick] [--state FILE] [--jobs N] [src/protocol/broadcast/pull.ts ...]',
 );
 const jobs = Math.floor(numberIn(values.jobs, 'jobs', 1) ?? availableParallelism());
 

@@ -25,7 +25,8 @@ import { noticesComment } from './notices.mjs';
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 /** Commands that start further files of the package, as processes or threads. */
-const WHOLE_PACKAGE = /\/cli\/(commands\/dev|demo\/(?:[a-z]+\/)?index|sim\/commands\/[a-z-]+)\.js$/;
+const WHOLE_PACKAGE =
+  /\/(cli\/commands\/dev|lab\/demo\/(?:broadcast|agree|ledger\/ledger)|lab\/sim\/commands\/[a-z-]+)\.js$/;
 const REFUSAL = `
 import { CommandError } from ${JSON.stringify(join(root, 'dist/cli/command-error.js'))};
 export function run() {
@@ -46,7 +47,7 @@ const withoutLaboratory = {
 const withPages = {
   name: 'with-pages',
   setup(within) {
-    within.onLoad({ filter: /\/node\/server\/http\/page-text\.js$/ }, () => {
+    within.onLoad({ filter: /\/server\/http\/page-text\.js$/ }, () => {
       const folder = join(root, 'dist/web');
       const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
         (name) => extname(name) !== '',
@@ -63,11 +64,11 @@ const withPages = {
 const withoutLmdb = {
   name: 'without-lmdb',
   setup(within) {
-    within.onLoad({ filter: /\/node\/state\/lmdb-files\.js$/ }, () => ({
+    within.onLoad({ filter: /\/host\/lmdb\/lmdb-files\.js$/ }, () => ({
       contents:
         "export function lmdbFiles() { throw new Error('the program of one file has no native parts'); }",
     }));
-    within.onLoad({ filter: /\/node\/platform\/worker-script\.js$/ }, () => ({
+    within.onLoad({ filter: /\/host\/platform\/worker-script\.js$/ }, () => ({
       contents: 'export function workerScript() {}',
     }));
   },

@@ -2,6 +2,7 @@ export { QuorumcastError, UsageError } from './base/quorumcast-error.ts';
 export { createClient } from './client/client.ts';
 export { ClientError, RefusedError } from './client/errors.ts';
 export { type ClientKey, generateKey, type LocalKey, loadKey } from './client/key.ts';
+export type { Fetch } from './client/requests/endpoint.ts';
 export type {
   CallOptions,
   Client,
@@ -13,9 +14,8 @@ export type {
   Outcome,
   ReadValue,
 } from './client/types.ts';
-export type { Fetch } from './http/endpoint.ts';
 export type { Signer } from './proof/checkpoint.ts';
 export { ProofError } from './proof/error.ts';
 export { ForkError } from './proof/fork.ts';
 export type { SignedCommand } from './proof/signed-command.ts';
-export type { Key } from './state/key.ts';
+export type { Key } from './proof/trie/key.ts';

@@ -1,13 +1,42 @@
-export type { SignedRecordKey } from './api/epochs.ts';
-export type { FetchProgress } from './api/machines.ts';
-export { VERSION } from './api/node.ts';
-export type { NodeId } from './committee/committee.ts';
+export type { NodeId } from './base/committee/committee.ts';
 export {
   type RecoveredCluster,
   type RecoverOptions,
   type RecoverySource,
   recoverCluster,
-} from './node/backup/recover.ts';
+} from './cluster/backup/recover.ts';
+export { createNode } from './cluster/create-node.ts';
+export type {
+  ChangingNode,
+  EpochLink,
+  EpochMemberView,
+  EpochsView,
+  ProposalsView,
+  ProposalView,
+  RecordedMessage,
+  RecordedOptions,
+  VoteOptions,
+} from './cluster/epochs/changing-node.ts';
+export { type AnyMachine, machinesOf, replicate } from './cluster/replicate.ts';
+export { type AdmissionOptions, awaitAdmission } from './cluster/votes/admission.ts';
+export { approveCluster, requireSuccessor, verifyApprovals } from './host/membership/definition/approvals.ts';
+export {
+  ClusterDefinition,
+  type ClusterMember,
+  loadClusterDefinition,
+  parseClusterDefinition,
+  serializeClusterDefinition,
+} from './host/membership/definition/definition.ts';
+export { initCluster } from './host/membership/definition/init.ts';
+export { type NextClusterOptions, nextCluster } from './host/membership/definition/next.ts';
+export { signCluster, verifySignatures } from './host/membership/definition/signatures.ts';
+export { type Card, loadCard, makeCard, writeCard } from './host/membership/identity/card.ts';
+export {
+  generateIdentity,
+  Identity,
+  loadIdentity,
+  writeIdentity,
+} from './host/membership/identity/identity.ts';
 export type {
   AgreeingNode,
   Agreement,
@@ -49,53 +78,9 @@ export type {
   Receipt,
   RecordView,
   RetentionLimits,
-} from './node/client/api.ts';
-export { approveCluster, requireSuccessor, verifyApprovals } from './node/membership/cluster/approvals.ts';
-export {
-  ClusterDefinition,
-  type ClusterMember,
-  loadClusterDefinition,
-  parseClusterDefinition,
-  serializeClusterDefinition,
-} from './node/membership/cluster/definition.ts';
-export { initCluster } from './node/membership/cluster/init.ts';
-export { type NextClusterOptions, nextCluster } from './node/membership/cluster/next.ts';
-export { signCluster, verifySignatures } from './node/membership/cluster/signatures.ts';
-export { type Card, loadCard, makeCard, writeCard } from './node/membership/identity/card.ts';
-export {
-  generateIdentity,
-  Identity,
-  loadIdentity,
-  writeIdentity,
-} from './node/membership/identity/identity.ts';
-export { ERROR_CODES, QuorumcastError, type QuorumcastErrorCode } from './node/platform/errors.ts';
-export type {
-  ChangingNode,
-  EpochLink,
-  EpochMemberView,
-  EpochsView,
-  ProposalsView,
-  ProposalView,
-  RecordedMessage,
-  RecordedOptions,
-  VoteOptions,
-} from './node/reconfiguration/api.ts';
-export { createNode } from './node/reconfiguration/start.ts';
-export { type AdmissionOptions, awaitAdmission } from './node/reconfiguration/votes/admission.ts';
-export { type AnyMachine, machinesOf, replicate } from './node/replicate/index.ts';
-export type { PublicServer } from './node/server/http/public/server.ts';
-export type { PublicSettings } from './node/server/http/public/settings.ts';
-export type { HttpServer } from './node/server/http/server.ts';
-export {
-  type ServeHttpOptions,
-  type ServePublicOptions,
-  serveHttp,
-  servePublic,
-} from './node/server/serve.ts';
-export type { ApprovalReport } from './proof/definition.ts';
-export type { SignedCommand, UnsignedCommand } from './proof/signed-command.ts';
-export type { FaultCode } from './protocol/protocol.ts';
-export { Refusal } from './replica/machine/refusal.ts';
+} from './host/options/api.ts';
+export { ERROR_CODES, QuorumcastError, type QuorumcastErrorCode } from './host/platform/errors.ts';
+export { Refusal } from './machine/executor/refusal.ts';
 export {
   type CommandContext,
   type CommandOf,
@@ -116,7 +101,7 @@ export {
   type Transaction,
   type TransactRules,
   type VersionedRules,
-} from './replica/machine/rules.ts';
+} from './machine/executor/rules.ts';
 export type {
   ClientAccess,
   OutcomeReceipt,
@@ -130,6 +115,21 @@ export type {
   SignedOutcome,
   StateDifference,
   SubmitOptions,
-} from './replica/types.ts';
-export type { Key, KeyPart } from './state/key.ts';
-export type { ProvenValue } from './state/proven-value.ts';
+} from './machine/types.ts';
+export type { SignedRecordKey } from './node/calls/epochs.ts';
+export type { FetchProgress } from './node/calls/machines.ts';
+export { VERSION } from './node/calls/node.ts';
+export type { ApprovalReport } from './proof/definition.ts';
+export type { SignedCommand, UnsignedCommand } from './proof/signed-command.ts';
+export type { Key, KeyPart } from './proof/trie/key.ts';
+export type { ProvenValue } from './proof/trie/proven-value.ts';
+export type { FaultCode } from './protocol/protocol.ts';
+export type { PublicServer } from './server/http/public/server.ts';
+export type { PublicSettings } from './server/http/public/settings.ts';
+export type { HttpServer } from './server/http/server.ts';
+export {
+  type ServeHttpOptions,
+  type ServePublicOptions,
+  serveHttp,
+  servePublic,
+} from './server/serve.ts';

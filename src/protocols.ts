@@ -1,4 +1,29 @@
-export { type Bracha87WireMessage, decodeBracha87, encodeBracha87 } from './agreement/bracha87/codec.ts';
+export { AssertionError } from './base/assert.ts';
+export type { Bit } from './base/bit.ts';
+export {
+  type AgreementMessage,
+  type Bits,
+  decodeAgreement,
+  encodeAgreement,
+} from './base/codec/agreement-message.ts';
+export type { Decoded, DecodeError } from './base/codec/byte-reader.ts';
+export { decodeMessages, type MessageBounds } from './base/codec/frame-cursor.ts';
+export type { CodedMessage, InstanceMessage, MemberMessage } from './base/codec/message.ts';
+export { FramePacker, frameBytesMax } from './base/codec/message-codec.ts';
+export { Committee, MEMBERS_MAX, type NodeId } from './base/committee/committee.ts';
+export { LIMITS_DEFAULT, type Limits } from './base/committee/limits.ts';
+export { faultyMax, type Quorums, quorums } from './base/committee/quorum.ts';
+export { type Digest, PayloadHasher, portableSha256, type Sha256 } from './base/crypto/digest.ts';
+export { ErasureCode } from './base/crypto/erasure/code.ts';
+export { fastProduct, type WebAssemblyLike } from './base/crypto/erasure/kernel.ts';
+export { type GaloisProduct, portableProduct } from './base/crypto/erasure/portable.ts';
+export { Prng } from './base/prng.ts';
+export { UsageError } from './base/quorumcast-error.ts';
+export {
+  type Bracha87WireMessage,
+  decodeBracha87,
+  encodeBracha87,
+} from './protocol/agreement/bracha87/codec.ts';
 export {
   Bracha87,
   type Bracha87Options,
@@ -8,22 +33,21 @@ export {
   type Step,
   type StepValue,
   shortSteps,
-} from './agreement/bracha87/consensus.ts';
-export type { Bracha87Message, StepBroadcast, StepBroadcastFactory } from './agreement/bracha87/message.ts';
-export type { StepView } from './agreement/bracha87/step-validator.ts';
-export type { AgreementView } from './agreement/deprecated.ts';
+} from './protocol/agreement/bracha87/consensus.ts';
+export type {
+  Bracha87Message,
+  StepBroadcast,
+  StepBroadcastFactory,
+} from './protocol/agreement/bracha87/message.ts';
+export type { StepView } from './protocol/agreement/bracha87/step-validator.ts';
 export {
   AHEAD_ROUNDS,
   BinaryAgreement,
   type BinaryAgreementOptions,
   type BinaryAgreementView,
   type Waiting,
-} from './agreement/mmr/binary-agreement.ts';
-export type { Decision } from './agreement/output.ts';
-export { AssertionError } from './base/assert.ts';
-export type { Bit } from './base/bit.ts';
-export { Prng } from './base/prng.ts';
-export { UsageError } from './base/quorumcast-error.ts';
+} from './protocol/agreement/mmr/binary-agreement.ts';
+export type { Decision } from './protocol/agreement/output.ts';
 export {
   Bracha,
   type BrachaOptions,
@@ -31,21 +55,11 @@ export {
   type BroadcastView,
   type Phase,
   type ValueView,
-} from './broadcast/bracha.ts';
-export { Coding, type CodingOptions } from './broadcast/code-word.ts';
-export { Coded, type CodedOptions, type CodedOutput } from './broadcast/coded.ts';
-export { type BroadcastForm, type Rules, rulesOf } from './broadcast/rules.ts';
-export { ShortBroadcast, type ShortBroadcastOptions, type ShortMessage } from './broadcast/short.ts';
-export {
-  type AgreementMessage,
-  type Bits,
-  decodeAgreement,
-  encodeAgreement,
-} from './codec/agreement-message.ts';
-export type { Decoded, DecodeError } from './codec/byte-reader.ts';
-export { decodeMessages, type MessageBounds } from './codec/frame-cursor.ts';
-export type { CodedMessage, InstanceMessage, MemberMessage } from './codec/message.ts';
-export { FramePacker, frameBytesMax } from './codec/message-codec.ts';
+} from './protocol/broadcast/bracha.ts';
+export { Coding, type CodingOptions } from './protocol/broadcast/code-word.ts';
+export { Coded, type CodedOptions, type CodedOutput } from './protocol/broadcast/coded.ts';
+export { type BroadcastForm, type Rules, rulesOf } from './protocol/broadcast/rules.ts';
+export { ShortBroadcast, type ShortBroadcastOptions, type ShortMessage } from './protocol/broadcast/short.ts';
 export {
   type Coin,
   type CoinId,
@@ -53,8 +67,8 @@ export {
   type CoinScope,
   coinName,
   type ShareVerdict,
-} from './coin/coin.ts';
-export { decodeCoinShares, encodeCoinShares } from './coin/coin-shares.ts';
+} from './protocol/coin/coin.ts';
+export { decodeCoinShares, encodeCoinShares } from './protocol/coin/coin-shares.ts';
 export {
   type CoinShares,
   type DealOptions,
@@ -63,24 +77,18 @@ export {
   type DealtShare,
   dealCoins,
   dealDigest,
-} from './coin/dealt.ts';
-export { decodePurse, encodePurse, type Purse, type Toss } from './coin/deprecated.ts';
-export { LocalCoin } from './coin/local.ts';
-export { Committee, MEMBERS_MAX, type NodeId } from './committee/committee.ts';
-export { LIMITS_DEFAULT, type Limits } from './committee/limits.ts';
-export { faultyMax, type Quorums, quorums } from './committee/quorum.ts';
-export { type Digest, PayloadHasher, portableSha256, type Sha256 } from './crypto/digest.ts';
-export { ErasureCode } from './crypto/erasure/code.ts';
-export { fastProduct, type WebAssemblyLike } from './crypto/erasure/kernel.ts';
-export { type GaloisProduct, portableProduct } from './crypto/erasure/portable.ts';
-export type { MemberEffect } from './member/effect.ts';
+} from './protocol/coin/dealt.ts';
+export { LocalCoin } from './protocol/coin/local.ts';
+export type { AgreementView } from './protocol/legacy/agreement.ts';
+export { decodePurse, encodePurse, type Purse, type Toss } from './protocol/legacy/coin.ts';
+export type { MemberEffect } from './protocol/member/effect.ts';
 export {
   type Candidate,
   Member,
   type MemberMemory,
   type MemberOptions,
   type StreamStatus,
-} from './member/member.ts';
+} from './protocol/member/member.ts';
 export {
   type Effect,
   type Effects,
@@ -95,7 +103,7 @@ export {
   brachaSubset,
   type LocalSubsetOptions,
   localSubset,
-} from './subset/children.ts';
+} from './protocol/subset/children.ts';
 export {
   type Child,
   type ChildFactory,
@@ -104,6 +112,6 @@ export {
   type Proposal,
   type SubsetMessage,
   type ValueMessage,
-} from './subset/common-subset.ts';
-export { type Choice, MultiValuedAgreement } from './subset/multi-valued.ts';
-export { ValueAgreement, type ValueDecision } from './subset/value-agreement.ts';
+} from './protocol/subset/common-subset.ts';
+export { type Choice, MultiValuedAgreement } from './protocol/subset/multi-valued.ts';
+export { ValueAgreement, type ValueDecision } from './protocol/subset/value-agreement.ts';

@@ -16,6 +16,7 @@ export {
 } from './proof/portable.ts';
 export type { FetchPath } from './proof/reader.ts';
 export type { ChainBreak, RecoveredRecord } from './proof/recovery.ts';
+export { type ProvenValue, type VerifiedValue, verifyValue } from './proof/trie/proven-value.ts';
 export type {
   MachineTrust,
   VerifiedOutcome,
@@ -23,4 +24,3 @@ export type {
   VerifyOutcomeOptions,
 } from './proof/verify-outcome.ts';
 export type { Trust, VerifiedReceipt, VerifyReceiptOptions } from './proof/verify-receipt.ts';
-export { type ProvenValue, type VerifiedValue, verifyValue } from './state/proven-value.ts';

@@ -1,17 +1,17 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
-import { Bracha } from '../src/broadcast/bracha.ts';
-import { rulesOf } from '../src/broadcast/rules.ts';
-import { encodeBatch } from '../src/codec/batch.ts';
-import { FRAME_HEADER_BYTES } from '../src/codec/frame.ts';
-import { FrameCursor } from '../src/codec/frame-cursor.ts';
-import { FramePacker } from '../src/codec/message-codec.ts';
-import { Committee, type NodeId } from '../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../src/committee/limits.ts';
-import { faultyMax } from '../src/committee/quorum.ts';
-import { type Digest, PayloadHasher, portableSha256, type Sha256 } from '../src/crypto/digest.ts';
-import { Member } from '../src/member/member.ts';
+import { encodeBatch } from '../src/base/codec/batch.ts';
+import { FRAME_HEADER_BYTES } from '../src/base/codec/frame.ts';
+import { FrameCursor } from '../src/base/codec/frame-cursor.ts';
+import { FramePacker } from '../src/base/codec/message-codec.ts';
+import { Committee, type NodeId } from '../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../src/base/committee/limits.ts';
+import { faultyMax } from '../src/base/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256, type Sha256 } from '../src/base/crypto/digest.ts';
+import { Bracha } from '../src/protocol/broadcast/bracha.ts';
+import { rulesOf } from '../src/protocol/broadcast/rules.ts';
+import { Member } from '../src/protocol/member/member.ts';
 import { NOTHING } from '../src/protocol/protocol.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

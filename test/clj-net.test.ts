@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { encodeBatch, messagesOf } from '../src/codec/batch.ts';
-import { decodeMessages } from '../src/codec/frame-cursor.ts';
-import type { InstanceMessage, MemberMessage } from '../src/codec/message.ts';
-import { Committee, type NodeId } from '../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../src/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../src/crypto/digest.ts';
-import { Host, Network } from '../src/simulator/index.ts';
+import { encodeBatch, messagesOf } from '../src/base/codec/batch.ts';
+import { decodeMessages } from '../src/base/codec/frame-cursor.ts';
+import type { InstanceMessage, MemberMessage } from '../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../src/base/crypto/digest.ts';
+import { Host, Network } from '../src/simulator.ts';
 
 // What github.com/cnnrznn/clj-net, the program that this project takes its problem from, does wrong when it is run:
 // each item is a test of its own, at the level of whole members. What it takes links to show (a stranger is refused

@@ -11,17 +11,17 @@ import {
   parseClusterDefinition,
   serializeClusterDefinition,
   shortDigest,
-} from '../src/node/membership/cluster/definition.ts';
-import { type InitClusterOptions, initCluster } from '../src/node/membership/cluster/init.ts';
-import { diffClusters, nextCluster } from '../src/node/membership/cluster/next.ts';
+} from '../src/host/membership/definition/definition.ts';
+import { type InitClusterOptions, initCluster } from '../src/host/membership/definition/init.ts';
+import { diffClusters, nextCluster } from '../src/host/membership/definition/next.ts';
 import {
   requireMember,
   requireSignatures,
   signCluster,
   verifySignatures,
-} from '../src/node/membership/cluster/signatures.ts';
-import { makeCard } from '../src/node/membership/identity/card.ts';
-import { generateIdentity, Identity } from '../src/node/membership/identity/identity.ts';
+} from '../src/host/membership/definition/signatures.ts';
+import { makeCard } from '../src/host/membership/identity/card.ts';
+import { generateIdentity, Identity } from '../src/host/membership/identity/identity.ts';
 import { runs } from './kit/runs.ts';
 
 const NAMES = ['umbrella', 'acme', 'initech', 'globex'];

@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { bytesEqual } from '../src/base/bytes.ts';
+import type { InstanceMessage } from '../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../src/base/committee/committee.ts';
+import { faultyMax } from '../src/base/committee/quorum.ts';
+import { asDigest, type Digest, PayloadHasher, portableSha256 } from '../src/base/crypto/digest.ts';
 import type { Prng } from '../src/base/prng.ts';
-import { Bracha, type BrachaOutput } from '../src/broadcast/bracha.ts';
-import { type BroadcastForm, rulesOf } from '../src/broadcast/rules.ts';
-import type { InstanceMessage } from '../src/codec/message.ts';
-import { Committee, type NodeId } from '../src/committee/committee.ts';
-import { faultyMax } from '../src/committee/quorum.ts';
-import { asDigest, type Digest, PayloadHasher, portableSha256 } from '../src/crypto/digest.ts';
+import { Bracha, type BrachaOutput } from '../src/protocol/broadcast/bracha.ts';
+import { type BroadcastForm, rulesOf } from '../src/protocol/broadcast/rules.ts';
 import { NOTHING, type Protocol } from '../src/protocol/protocol.ts';
-import { CONFORMANCE, type ConformanceSubject } from '../src/testing/index.ts';
+import { CONFORMANCE, type ConformanceSubject } from '../src/testing.ts';
 
 const FORMS: readonly BroadcastForm[] = ['early', 'classic'];
 const PAYLOAD_BYTES_MAX = 64;

@@ -14,15 +14,15 @@ import {
   serializeCard,
   verifyCard,
   writeCard,
-} from '../src/node/membership/identity/card.ts';
+} from '../src/host/membership/identity/card.ts';
 import {
   generateIdentity,
   Identity,
   loadIdentity,
   rawPublicKey,
   writeIdentity,
-} from '../src/node/membership/identity/identity.ts';
-import { verifyBytes } from '../src/node/membership/identity/signature.ts';
+} from '../src/host/membership/identity/identity.ts';
+import { verifyBytes } from '../src/host/membership/identity/signature.ts';
 
 let folder: string;
 beforeEach(async () => {

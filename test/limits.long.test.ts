@@ -2,21 +2,21 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
 import { RETAINED_PER_SIXTEEN, retained } from '../src/base/bytes.ts';
+import { batchBytesMax, encodeBatch } from '../src/base/codec/batch.ts';
+import type { InstanceMessage } from '../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../src/base/committee/limits.ts';
+import { faultyMax } from '../src/base/committee/quorum.ts';
+import { asDigest, type Digest, PayloadHasher, portableSha256 } from '../src/base/crypto/digest.ts';
 import { Prng } from '../src/base/prng.ts';
-import { batchBytesMax, encodeBatch } from '../src/codec/batch.ts';
-import type { InstanceMessage } from '../src/codec/message.ts';
-import { Committee, type NodeId } from '../src/committee/committee.ts';
-import { LIMITS_DEFAULT, type Limits } from '../src/committee/limits.ts';
-import { faultyMax } from '../src/committee/quorum.ts';
-import { asDigest, type Digest, PayloadHasher, portableSha256 } from '../src/crypto/digest.ts';
+import { NODE_LIMITS_DEFAULT } from '../src/host/options/options.ts';
 import {
   agreementsBoundBytes,
   bitAgreementsBoundBytes,
   memoryBoundBytes,
-} from '../src/engine/memory-bound.ts';
-import { Agreements } from '../src/member/agreements/agreements.ts';
-import { Member } from '../src/member/member.ts';
-import { NODE_LIMITS_DEFAULT } from '../src/node/client/options.ts';
+} from '../src/node/engine/memory-bound.ts';
+import { Agreements } from '../src/protocol/member/agreements/agreements.ts';
+import { Member } from '../src/protocol/member/member.ts';
 
 // The ceiling of docs/limits.md against members that are flooded with all that peers can send.
 

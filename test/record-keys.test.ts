@@ -1,24 +1,24 @@
 import { hkdfSync } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../src/base/bytes.ts';
-import { portableSha256 } from '../src/crypto/digest.ts';
-import { approveCluster, requireSuccessor } from '../src/node/membership/cluster/approvals.ts';
+import { portableSha256 } from '../src/base/crypto/digest.ts';
+import { approveCluster, requireSuccessor } from '../src/host/membership/definition/approvals.ts';
 import {
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../src/node/membership/cluster/definition.ts';
-import { initCluster } from '../src/node/membership/cluster/init.ts';
+} from '../src/host/membership/definition/definition.ts';
+import { initCluster } from '../src/host/membership/definition/init.ts';
 import {
   diffClusters,
   joinCluster,
   missingRecordKeys,
   nextCluster,
-} from '../src/node/membership/cluster/next.ts';
-import { signCluster } from '../src/node/membership/cluster/signatures.ts';
-import { makeCard, parseCard, serializeCard } from '../src/node/membership/identity/card.ts';
-import { Identity } from '../src/node/membership/identity/identity.ts';
-import { signRecordKey } from '../src/node/membership/identity/record-key.ts';
-import { verifyBytes } from '../src/node/membership/identity/signature.ts';
+} from '../src/host/membership/definition/next.ts';
+import { signCluster } from '../src/host/membership/definition/signatures.ts';
+import { makeCard, parseCard, serializeCard } from '../src/host/membership/identity/card.ts';
+import { Identity } from '../src/host/membership/identity/identity.ts';
+import { signRecordKey } from '../src/host/membership/identity/record-key.ts';
+import { verifyBytes } from '../src/host/membership/identity/signature.ts';
 import { checkSignatures, readDefinition } from '../src/proof/definition.ts';
 
 const keys = ['anna', 'ben', 'cleo', 'dan', 'eve'].map(

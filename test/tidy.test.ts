@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ERROR_CODES, QuorumcastError } from '../src/node/platform/errors.ts';
+import { ERROR_CODES, QuorumcastError } from '../src/host/platform/errors.ts';
 import { FAULT_CODES } from '../src/protocol/protocol.ts';
 import { brandFindings, brandsOf, languageFindings } from './house/rules/language.ts';
 import { layerFindings } from './house/rules/layers.ts';
@@ -19,6 +19,12 @@ describe('code', () => {
   test('imports follow the order of layers', () => {
     expect(shipped.length).toBeGreaterThan(20);
     expect(shipped.flatMap(layerFindings)).toEqual([]);
+  });
+
+  test('no index file passes names on: imports name the defining file', () => {
+    expect(shipped.map(({ path }) => path).filter((path) => path.endsWith('/index.ts'))).toEqual([
+      'src/index.ts',
+    ]);
   });
 
   test('the core is deterministic and synchronous; no file uses any, enums, export * or silent suppressions', () => {

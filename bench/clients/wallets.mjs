@@ -3,7 +3,7 @@ import { generateKeyPairSync, randomBytes, randomInt, sign } from 'node:crypto';
 import { once } from 'node:events';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { nativeSha256 } from '../../dist/node/platform/sha256.js';
+import { nativeSha256 } from '../../dist/host/platform/sha256.js';
 import { commandBytes } from '../../dist/proof/signed-command.js';
 
 export const COMMANDS = '/v1/machines/ledger/commands';

@@ -9,14 +9,14 @@
 import { createHash, generateKeyPairSync, hash, sign } from 'node:crypto';
 import { connect, createServer } from 'node:tls';
 import { crc32 } from 'node:zlib';
+import { GROUP_MAX } from '../../dist/base/codec/batch.js';
+import { SIGNATURE_BYTES } from '../../dist/base/crypto/digest.js';
 import { giveHeapRoom } from '../../dist/cli/heap.js';
-import { GROUP_MAX } from '../../dist/codec/batch.js';
-import { SIGNATURE_BYTES } from '../../dist/crypto/digest.js';
-import { NODE_LIMITS_DEFAULT } from '../../dist/node/client/options.js';
-import { loadIdentity } from '../../dist/node/membership/identity/identity.js';
-import { LOG_DISK } from '../../dist/node/storage/disk.js';
-import { readSocket } from '../../dist/node/transport/connection.js';
-import { tlsOptions } from '../../dist/node/transport/tls.js';
+import { loadIdentity } from '../../dist/host/membership/identity/identity.js';
+import { NODE_LIMITS_DEFAULT } from '../../dist/host/options/options.js';
+import { LOG_DISK } from '../../dist/host/storage/disk.js';
+import { readSocket } from '../../dist/host/transport/connection.js';
+import { tlsOptions } from '../../dist/host/transport/tls.js';
 import { Bell, nowMs, serve, spent, steadily } from './calls.mjs';
 import { Counting } from './counting.mjs';
 

@@ -1,10 +1,10 @@
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { serializeClusterDefinition } from '../../dist/node/membership/cluster/definition.js';
-import { initCluster } from '../../dist/node/membership/cluster/init.js';
-import { signCluster } from '../../dist/node/membership/cluster/signatures.js';
-import { makeCard } from '../../dist/node/membership/identity/card.js';
-import { generateIdentity, writeIdentity } from '../../dist/node/membership/identity/identity.js';
+import { serializeClusterDefinition } from '../../dist/host/membership/definition/definition.js';
+import { initCluster } from '../../dist/host/membership/definition/init.js';
+import { signCluster } from '../../dist/host/membership/definition/signatures.js';
+import { makeCard } from '../../dist/host/membership/identity/card.js';
+import { generateIdentity, writeIdentity } from '../../dist/host/membership/identity/identity.js';
 import { percentile } from '../numbers.mjs';
 import { Helper } from './calls.mjs';
 

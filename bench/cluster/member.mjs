@@ -2,15 +2,15 @@
 import { createHash } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { corruptNode } from '../../dist/cli/adversary.js';
 import { giveHeapRoom } from '../../dist/cli/heap.js';
-import { NODE_LIMITS_DEFAULT } from '../../dist/node/client/options.js';
-import { loadClusterDefinition } from '../../dist/node/membership/cluster/definition.js';
-import { startNode } from '../../dist/node/reconfiguration/start.js';
+import { startNode } from '../../dist/cluster/create-node.js';
+import { loadClusterDefinition } from '../../dist/host/membership/definition/definition.js';
+import { NODE_LIMITS_DEFAULT } from '../../dist/host/options/options.js';
+import { corruptNode } from '../../dist/lab/sim/adversary.js';
 import { Bell, nowMs, serve, spent, steadily } from './calls.mjs';
 
 /** @import { MemberCalls } from '../types.ts' */
-/** @import { ClusterNode } from '../../dist/node/reconfiguration/internals.js' */
+/** @import { ClusterNode } from '../../dist/cluster/epochs/internals.js' */
 
 /** The member that broadcasts. */
 const SENDER = 0;

@@ -2,8 +2,8 @@
 import { createServer } from 'node:https';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { loadIdentity } from '../../dist/node/membership/identity/identity.js';
-import { tlsOptions } from '../../dist/node/transport/tls.js';
+import { loadIdentity } from '../../dist/host/membership/identity/identity.js';
+import { tlsOptions } from '../../dist/host/transport/tls.js';
 import { Bell, nowMs, serve, spent, steadily } from './calls.mjs';
 import { Counting } from './counting.mjs';
 

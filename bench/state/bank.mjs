@@ -2,10 +2,10 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { makeClusterFolder } from '../../dist/cli/cluster-folder.js';
-import { LABEL } from '../../dist/node/state/label.js';
-import { lmdbFiles } from '../../dist/node/state/lmdb-files.js';
-import { LmdbTable } from '../../dist/node/state/lmdb-table.js';
-import { openDiskState } from '../../dist/node/state/open.js';
+import { LABEL } from '../../dist/host/lmdb/label.js';
+import { lmdbFiles } from '../../dist/host/lmdb/lmdb-files.js';
+import { LmdbTable } from '../../dist/host/lmdb/lmdb-table.js';
+import { openDiskState } from '../../dist/host/lmdb/open.js';
 import { Helper } from '../cluster/calls.mjs';
 import { measured } from './usage.mjs';
 

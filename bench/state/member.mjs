@@ -1,10 +1,10 @@
 // One member of a bank with `transact`, and its callers.
 import { setImmediate } from 'node:timers/promises';
+import { HashThread } from '../../dist/host/platform/hash-thread.js';
+import { workerScript } from '../../dist/host/platform/worker-script.js';
 import { createNode, replicate } from '../../dist/index.js';
-import { HashThread } from '../../dist/node/platform/hash-thread.js';
-import { workerScript } from '../../dist/node/platform/worker-script.js';
-import { startHttp } from '../../dist/node/server/http/server.js';
-import { createMetrics } from '../../dist/node/server/metrics/metrics.js';
+import { startHttp } from '../../dist/server/http/server.js';
+import { createMetrics } from '../../dist/server/metrics/metrics.js';
 import { serve } from '../cluster/calls.mjs';
 import { anyTransfer, keepCalling } from './calling.mjs';
 import { watchStalls } from './stalls.mjs';

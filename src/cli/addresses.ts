@@ -1,5 +1,5 @@
-import type { ClusterDefinition } from '../node/membership/cluster/definition.ts';
-import { addressProblem, parseAddress, reachOf } from '../node/platform/address.ts';
+import type { ClusterDefinition } from '../host/membership/definition/definition.ts';
+import { addressProblem, parseAddress, reachOf } from '../host/platform/address.ts';
 import { usage } from './command-error.ts';
 import type { Terminal } from './terminal.ts';
 

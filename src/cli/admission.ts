@@ -2,24 +2,24 @@ import { rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { toHex } from '../base/bytes.ts';
 import { reasonOf } from '../base/reason.ts';
-import { namesDigest, plainDigest } from '../node/membership/cluster/ballot.ts';
-import { describeChanges } from '../node/membership/cluster/changes.ts';
+import { readEpochsOnDisk } from '../cluster/epochs/epochs-on-disk.ts';
+import { awaitAdmission } from '../cluster/votes/admission.ts';
+import { namesDigest, plainDigest } from '../host/membership/definition/ballot.ts';
+import { describeChanges } from '../host/membership/definition/changes.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../node/membership/cluster/definition.ts';
+} from '../host/membership/definition/definition.ts';
 import {
   generateIdentity,
   type Identity,
   loadIdentity,
   writeIdentity,
-} from '../node/membership/identity/identity.ts';
-import { syncFolder } from '../node/platform/durable-file.ts';
-import { QuorumcastError } from '../node/platform/errors.ts';
-import { readEpochsOnDisk } from '../node/reconfiguration/epochs-on-disk.ts';
-import { awaitAdmission } from '../node/reconfiguration/votes/admission.ts';
-import { type Config, requireIdentity } from '../node/server/config/load.ts';
+} from '../host/membership/identity/identity.ts';
+import { syncFolder } from '../host/platform/durable-file.ts';
+import { QuorumcastError } from '../host/platform/errors.ts';
+import { type Config, requireIdentity } from '../server/config/load.ts';
 import { requireAddress } from './addresses.ts';
 import type { Cli } from './cli.ts';
 import { CommandError, usage } from './command-error.ts';

@@ -1,16 +1,16 @@
-import type { SignedRecordKey } from '../api/epochs.ts';
 import { fromHex } from '../base/bytes.ts';
-import { pause } from '../http/pause.ts';
-import { type Ballot, signBallot } from '../node/membership/cluster/ballot.ts';
+import { pause } from '../client/requests/pause.ts';
+import type { ProposalsView, ProposalView } from '../cluster/epochs/changing-node.ts';
+import type { KnownMachines } from '../cluster/votes/machine-list.ts';
+import { type Ballot, signBallot } from '../host/membership/definition/ballot.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
   shortDigest,
-} from '../node/membership/cluster/definition.ts';
-import { notAMember } from '../node/membership/cluster/signatures.ts';
-import { type Identity, loadIdentity } from '../node/membership/identity/identity.ts';
-import type { ProposalsView, ProposalView } from '../node/reconfiguration/api.ts';
-import type { KnownMachines } from '../node/reconfiguration/votes/machine-list.ts';
+} from '../host/membership/definition/definition.ts';
+import { notAMember } from '../host/membership/definition/signatures.ts';
+import { type Identity, loadIdentity } from '../host/membership/identity/identity.ts';
+import type { SignedRecordKey } from '../node/calls/epochs.ts';
 import type { Cli } from './cli.ts';
 import { CommandError } from './command-error.ts';
 import { EXIT, type ExitCode } from './exit.ts';

@@ -1,7 +1,7 @@
-import { type ClusterDefinition, loadClusterDefinition } from '../node/membership/cluster/definition.ts';
-import { readEpochsOnDisk } from '../node/reconfiguration/epochs-on-disk.ts';
-import { loadConfig } from '../node/server/config/load.ts';
-import { storedMachines } from '../node/state/check.ts';
+import { readEpochsOnDisk } from '../cluster/epochs/epochs-on-disk.ts';
+import { storedMachines } from '../host/lmdb/check.ts';
+import { type ClusterDefinition, loadClusterDefinition } from '../host/membership/definition/definition.ts';
+import { loadConfig } from '../server/config/load.ts';
 import type { Cli } from './cli.ts';
 import { usage } from './command-error.ts';
 

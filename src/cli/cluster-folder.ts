@@ -1,18 +1,18 @@
 import { writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { reasonOf } from '../base/reason.ts';
+import { type CoinKeyShare, dealCoin, writeCoinKeyShare } from '../host/membership/coin-share.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../node/membership/cluster/definition.ts';
-import { initCluster } from '../node/membership/cluster/init.ts';
-import { signCluster } from '../node/membership/cluster/signatures.ts';
-import { type CoinKeyShare, dealCoin, writeCoinKeyShare } from '../node/membership/coin/share.ts';
-import { makeCard } from '../node/membership/identity/card.ts';
-import { generateIdentity, type Identity, writeIdentity } from '../node/membership/identity/identity.ts';
-import { makeFolder } from '../node/platform/durable-file.ts';
-import { loadConfig } from '../node/server/config/load.ts';
+} from '../host/membership/definition/definition.ts';
+import { initCluster } from '../host/membership/definition/init.ts';
+import { signCluster } from '../host/membership/definition/signatures.ts';
+import { makeCard } from '../host/membership/identity/card.ts';
+import { generateIdentity, type Identity, writeIdentity } from '../host/membership/identity/identity.ts';
+import { makeFolder } from '../host/platform/durable-file.ts';
+import { loadConfig } from '../server/config/load.ts';
 import { CommandError } from './command-error.ts';
 import { exists, replaceFile } from './files.ts';
 import { freePorts } from './ports.ts';

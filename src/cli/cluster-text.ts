@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import { toBase64 } from '../base/base64.ts';
-import { Committee } from '../committee/committee.ts';
-import type { ClusterInfo } from '../node/client/api.ts';
-import { verifyApprovals } from '../node/membership/cluster/approvals.ts';
-import { type ClusterDefinition, shortDigest } from '../node/membership/cluster/definition.ts';
-import { verifySignatures } from '../node/membership/cluster/signatures.ts';
-import { type Card, loadCard } from '../node/membership/identity/card.ts';
-import { QuorumcastError } from '../node/platform/errors.ts';
+import { Committee } from '../base/committee/committee.ts';
+import { verifyApprovals } from '../host/membership/definition/approvals.ts';
+import { type ClusterDefinition, shortDigest } from '../host/membership/definition/definition.ts';
+import { verifySignatures } from '../host/membership/definition/signatures.ts';
+import { type Card, loadCard } from '../host/membership/identity/card.ts';
+import type { ClusterInfo } from '../host/options/api.ts';
+import { QuorumcastError } from '../host/platform/errors.ts';
 import { CommandError } from './command-error.ts';
 import { count, formatBytes, type Terminal, table } from './terminal.ts';
 

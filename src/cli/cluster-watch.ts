@@ -1,6 +1,6 @@
-import { RESERVED_PREFIX } from '../api/reserved.ts';
 import { visible } from '../base/visible.ts';
-import { pause } from '../http/pause.ts';
+import { pause } from '../client/requests/pause.ts';
+import { RESERVED_PREFIX } from '../node/calls/reserved.ts';
 import type { MemberProcess } from './cluster-processes.ts';
 import { CommandError } from './command-error.ts';
 import { DeliveryClient, type DeliveryLine, type GapLine, numberOf, preview } from './delivery-log.ts';

@@ -1,4 +1,4 @@
-import type { QuorumcastErrorCode } from '../node/platform/errors.ts';
+import type { QuorumcastErrorCode } from '../host/platform/errors.ts';
 
 /**
  * An error of a command. Like a `QuorumcastError`, but it does not load the node, so that commands that only use HTTP start

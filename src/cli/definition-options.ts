@@ -1,5 +1,5 @@
-import type { NextClusterOptions } from '../node/membership/cluster/next.ts';
-import { loadCard } from '../node/membership/identity/card.ts';
+import type { NextClusterOptions } from '../host/membership/definition/next.ts';
+import { loadCard } from '../host/membership/identity/card.ts';
 import { requireAddress } from './addresses.ts';
 import { usage } from './command-error.ts';
 import { pathFrom } from './files.ts';

@@ -1,7 +1,7 @@
-import { cursorOf } from '../api/cursors.ts';
 import { visible } from '../base/visible.ts';
-import type { NodeStatus } from '../node/client/api.ts';
-import { describeMessage } from '../replica/machine/describe.ts';
+import type { NodeStatus } from '../host/options/api.ts';
+import { describeMessage } from '../machine/executor/describe.ts';
+import { cursorOf } from '../node/calls/cursors.ts';
 import type { NodeClient } from './http-client.ts';
 import { formatBytes } from './terminal.ts';
 

@@ -1,5 +1,5 @@
-import type { AgreementJson } from '../node/client/agreement-json.ts';
-import type { Evidence, InstanceView, NodeEvents } from '../node/client/api.ts';
+import type { AgreementJson } from '../host/options/agreement-json.ts';
+import type { Evidence, InstanceView, NodeEvents } from '../host/options/api.ts';
 import { decidedText } from './commands/agree.ts';
 import { count, type Style } from './terminal.ts';
 

@@ -28,7 +28,7 @@ export async function replaceFile(path: string, text: string | Uint8Array, mode 
     try {
       await file.writeFile(text);
       // Loaded lazily: commands that only use HTTP start much faster without it.
-      const { syncFile } = await import('../node/platform/durable-file.ts');
+      const { syncFile } = await import('../host/platform/durable-file.ts');
       await syncFile(file.fd);
     } finally {
       await file.close();

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { codeOf } from '../base/realm.ts';
 import { visible } from '../base/visible.ts';
-import { Endpoint, HttpError, type HttpRequest } from '../http/endpoint.ts';
-import type { QuorumcastErrorCode } from '../node/platform/errors.ts';
+import { Endpoint, HttpError, type HttpRequest } from '../client/requests/endpoint.ts';
+import type { QuorumcastErrorCode } from '../host/platform/errors.ts';
 import type { Cli } from './cli.ts';
 import { CommandError, usage } from './command-error.ts';
 import { exists, pathFrom, readText } from './files.ts';
@@ -36,7 +36,7 @@ export class NodeClient {
     let url = options.http ?? (env['QUORUMCAST_HTTP'] || undefined);
     let tokenFile = options.tokenFile ?? (env['QUORUMCAST_TOKEN_FILE'] || undefined);
     if (url === undefined && (await hasConfigFile(cli))) {
-      const { loadConfig } = await import('../node/server/config/load.ts');
+      const { loadConfig } = await import('../server/config/load.ts');
       const { http } = (await loadConfig({ cwd, env, flags: {} })).config;
       // For port 0 the system chose the port at the last start, and it is not known here.
       if (http.listen !== false && !http.listen.endsWith(':0')) url = reachableFrom(http.listen);

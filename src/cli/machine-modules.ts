@@ -4,12 +4,12 @@ import Module from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { codeOf, isError } from '../base/realm.ts';
 import { reasonOf } from '../base/reason.ts';
-import type { ClusterDefinition } from '../node/membership/cluster/definition.ts';
-import { QuorumcastError } from '../node/platform/errors.ts';
-import { runnableRules } from '../node/replicate/index.ts';
-import type { CheckedRules } from '../replica/machine/check-rules.ts';
-import { Refusal } from '../replica/machine/refusal.ts';
-import { defineRules } from '../replica/machine/rules.ts';
+import { runnableRules } from '../cluster/replicate.ts';
+import type { ClusterDefinition } from '../host/membership/definition/definition.ts';
+import { QuorumcastError } from '../host/platform/errors.ts';
+import type { CheckedRules } from '../machine/executor/check-rules.ts';
+import { Refusal } from '../machine/executor/refusal.ts';
+import { defineRules } from '../machine/executor/rules.ts';
 import { CommandError } from './command-error.ts';
 import { noteForeignCode } from './foreign-code.ts';
 

@@ -1,5 +1,5 @@
 import { visible } from '../base/visible.ts';
-import type { MachineStatus } from '../node/client/api.ts';
+import type { MachineStatus } from '../host/options/api.ts';
 import { count } from './terminal.ts';
 
 /** Says in one line how a state machine is doing, without its name and its reasons. */

@@ -1,7 +1,8 @@
 // A vote changes the epoch and leaves `cluster.json` as it is. The data directory shows whether that file is still in force.
-import { type ClusterDefinition, loadClusterDefinition } from '../node/membership/cluster/definition.ts';
-import { type EpochsOnDisk, readEpochsOnDisk } from '../node/reconfiguration/epochs-on-disk.ts';
-import { loadConfig } from '../node/server/config/load.ts';
+
+import { type EpochsOnDisk, readEpochsOnDisk } from '../cluster/epochs/epochs-on-disk.ts';
+import { type ClusterDefinition, loadClusterDefinition } from '../host/membership/definition/definition.ts';
+import { loadConfig } from '../server/config/load.ts';
 import type { Cli } from './cli.ts';
 
 /** The data directory of this folder's node, and its epoch; undefined if there is no such node of this cluster. */

@@ -1,6 +1,6 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { basename } from 'node:path';
-import { formatAddress } from '../node/platform/address.ts';
+import { formatAddress } from '../host/platform/address.ts';
 
 /**
  * The process that uses a local port, for a message: " by member p0", " by process 4711 (node)", or nothing if it is unknown.

@@ -1,12 +1,12 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
-import type { ClusterDefinition } from '../node/membership/cluster/definition.ts';
-import type { Identity } from '../node/membership/identity/identity.ts';
-import { formatAddress, listenHost, parseAddress } from '../node/platform/address.ts';
-import { QuorumcastError } from '../node/platform/errors.ts';
-import { listenAddress } from '../node/ports/links.ts';
-import type { Config, LoadedConfig } from '../node/server/config/load.ts';
+import type { ClusterDefinition } from '../host/membership/definition/definition.ts';
+import type { Identity } from '../host/membership/identity/identity.ts';
+import { formatAddress, listenHost, parseAddress } from '../host/platform/address.ts';
+import { QuorumcastError } from '../host/platform/errors.ts';
+import { listenAddress } from '../host/ports/links.ts';
+import type { Config, LoadedConfig } from '../server/config/load.ts';
 import { CommandError } from './command-error.ts';
 import { holderOf } from './port-holder.ts';
 

@@ -1,5 +1,5 @@
 import { visible } from '../base/visible.ts';
-import type { PostgresPool } from '../bridges/database.ts';
+import type { PostgresPool } from '../client/bridges/database.ts';
 import type { PostgresTarget, Server } from './postgres-url.ts';
 
 type Pool = PostgresPool & { end(): Promise<void> };

@@ -2,8 +2,8 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import type { BridgeEvent, BridgeOptions } from '../bridges/bridge.ts';
-import type { PostgresPool } from '../bridges/database.ts';
+import type { BridgeEvent, BridgeOptions } from '../client/bridges/bridge.ts';
+import type { PostgresPool } from '../client/bridges/database.ts';
 import type { Cli } from './cli.ts';
 import { CommandError } from './command-error.ts';
 import { NodeClient } from './http-client.ts';

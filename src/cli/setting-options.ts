@@ -1,4 +1,4 @@
-import type { ConfigSources } from '../node/server/config/load.ts';
+import type { ConfigSources } from '../server/config/load.ts';
 
 /** The flags that override the settings of a member, which `run` and `doctor` share. */
 export interface SettingOptions {

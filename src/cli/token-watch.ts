@@ -1,6 +1,6 @@
-import type { ClosableLogger } from '../node/client/log/logger.ts';
-import type { HttpServer } from '../node/server/http/server.ts';
-import { readToken } from '../node/server/token.ts';
+import type { ClosableLogger } from '../host/logging/logger.ts';
+import type { HttpServer } from '../server/http/server.ts';
+import { readToken } from '../server/token.ts';
 
 /** Interval for reading the file. It is opened by name each time, so that a replaced link is noticed. */
 const INTERVAL_MS = 2_000;

@@ -1,6 +1,6 @@
 import { toHex } from '../base/bytes.ts';
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import { decodeText } from '../base/text.ts';
-import type { ProofCrypto } from '../crypto/ed25519.ts';
 import { trustedDefinition } from '../proof/audit.ts';
 import { isPrevious, type SignedDefinition } from '../proof/definition.ts';
 import { EpochChain, parseDefinition } from '../proof/epochs.ts';

@@ -12,10 +12,10 @@ import {
   hexField,
   type SignedCommand,
 } from '../proof/signed-command.ts';
+import { encodeKey, type Key } from '../proof/trie/key.ts';
+import { verifyValueWith } from '../proof/trie/proven-value.ts';
+import { encodeValue } from '../proof/trie/value.ts';
 import { type VerifiedOutcome, type VerifiedSeal, verifyOutcomeWith } from '../proof/verify-outcome.ts';
-import { encodeKey, type Key } from '../state/key.ts';
-import { verifyValueWith } from '../state/proven-value.ts';
-import { encodeValue } from '../state/value.ts';
 import { aborted, afterSending, ClientError, RefusedError } from './errors.ts';
 import { type ClientKey, randomBytes } from './key.ts';
 import { Members } from './members.ts';

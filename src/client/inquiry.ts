@@ -1,7 +1,7 @@
 import { onAbort, type Signal } from '../base/signal.ts';
-import type { Endpoint } from '../http/endpoint.ts';
-import { pause } from '../http/pause.ts';
 import type { SignedCommand } from '../proof/signed-command.ts';
+import type { Endpoint } from './requests/endpoint.ts';
+import { pause } from './requests/pause.ts';
 import { Miss, missOf, Source } from './source.ts';
 import type { FaultKind } from './types.ts';
 

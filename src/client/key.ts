@@ -1,6 +1,6 @@
 import { fromHex, toHex } from '../base/bytes.ts';
+import { KEY_BYTES, portableCrypto } from '../base/crypto/ed25519.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
-import { KEY_BYTES, portableCrypto } from '../crypto/ed25519.ts';
 import { parseObject } from '../proof/lines.ts';
 
 /**

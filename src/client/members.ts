@@ -1,7 +1,7 @@
 import type { QuorumcastErrorCode } from '../base/quorumcast-error.ts';
-import { Endpoint, type Fetch } from '../http/endpoint.ts';
 import { aborted, afterSending, ClientError, undecided } from './errors.ts';
 import { Inquiry, type Member, type Question } from './inquiry.ts';
+import { Endpoint, type Fetch } from './requests/endpoint.ts';
 import type { Miss } from './source.ts';
 import type { Fault, FaultKind } from './types.ts';
 

@@ -1,7 +1,7 @@
 import { toHex } from '../base/bytes.ts';
+import { portableSha256 } from '../base/crypto/digest.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
-import { portableSha256 } from '../crypto/digest.ts';
 import { parseObject } from '../proof/lines.ts';
 import { sortedJson } from '../proof/outcome.ts';
 

@@ -1,7 +1,6 @@
 import { toHex } from '../base/bytes.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
-import { pause } from '../http/pause.ts';
 import { requireExtends } from '../proof/audit.ts';
 import { parseCheckpoint, type SignedCheckpoint } from '../proof/checkpoint.ts';
 import { decodeEntry, type Entry } from '../proof/entry.ts';
@@ -12,6 +11,7 @@ import { type BundledPayload, CHECKPOINT_PATH } from '../proof/layout.ts';
 import { RecordReader } from '../proof/reader.ts';
 import { TILE_WIDTH } from '../proof/tile.ts';
 import type { Members } from './members.ts';
+import { pause } from './requests/pause.ts';
 import { Miss, type Source } from './source.ts';
 import type { Trust } from './trust.ts';
 import type { OrderedMessage, OrderedOptions } from './types.ts';

@@ -1,10 +1,10 @@
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
 import { visible } from '../base/visible.ts';
-import { type Endpoint, type FetchResponse, HttpError, type HttpRequest } from '../http/endpoint.ts';
 import { ProofError } from '../proof/error.ts';
 import { fileBytesMax } from '../proof/layout.ts';
 import type { FetchPath } from '../proof/reader.ts';
+import { type Endpoint, type FetchResponse, HttpError, type HttpRequest } from './requests/endpoint.ts';
 import type { FaultKind } from './types.ts';
 
 const DETAIL_MAX = 300;

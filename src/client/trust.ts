@@ -1,6 +1,6 @@
 import { toHex } from '../base/bytes.ts';
+import { type KeyPair, type ProofCrypto, portableCrypto } from '../base/crypto/ed25519.ts';
 import type { Signal } from '../base/signal.ts';
-import { type KeyPair, type ProofCrypto, portableCrypto } from '../crypto/ed25519.ts';
 import { checkCosignatures, signedCheckpoint } from '../proof/checkpoint.ts';
 import type { SignedDefinition } from '../proof/definition.ts';
 import { type EpochChain, newestEpoch, parseDefinition, type RecordEpoch } from '../proof/epochs.ts';

@@ -1,10 +1,10 @@
 import type { Signal } from '../base/signal.ts';
-import type { Fetch } from '../http/endpoint.ts';
+import type { CommandOf, ResultOf } from '../machine/executor/rules.ts';
 import type { Signer } from '../proof/checkpoint.ts';
 import type { SignedCommand } from '../proof/signed-command.ts';
-import type { CommandOf, ResultOf } from '../replica/machine/rules.ts';
-import type { Key } from '../state/key.ts';
+import type { Key } from '../proof/trie/key.ts';
 import type { ClientKey } from './key.ts';
+import type { Fetch } from './requests/endpoint.ts';
 
 /** Options of `createClient`. */
 export interface ClientOptions {

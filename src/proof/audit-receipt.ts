@@ -1,6 +1,6 @@
 // Checks a receipt together with a source of the record, which tells later epochs and confirms what retired keys have signed.
 import { bytesEqual } from '../base/bytes.ts';
-import type { ProofCrypto } from '../crypto/ed25519.ts';
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import { type AuditOptions, fetchCheckpoint, fetchEpochs, trustedDefinition } from './audit.ts';
 import type { SignedCheckpoint } from './checkpoint.ts';
 import { type VerifiedEpochs, verifyInEpochs } from './epochs.ts';

@@ -1,7 +1,7 @@
 import { bytesEqual, toHex } from '../base/bytes.ts';
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import { QuorumcastError, UsageError } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
-import type { ProofCrypto } from '../crypto/ed25519.ts';
 import {
   formatCheckpoint,
   parseCheckpoint,

@@ -2,11 +2,11 @@
 
 import { toBase64 } from '../base/base64.ts';
 import { bytesEqual } from '../base/bytes.ts';
+import { ByteReader } from '../base/codec/byte-reader.ts';
+import { ByteWriter } from '../base/codec/byte-writer.ts';
+import { SIGNATURE_BYTES, type Sign } from '../base/crypto/digest.ts';
+import type { KeyPair, ProofCrypto } from '../base/crypto/ed25519.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
-import { ByteReader } from '../codec/byte-reader.ts';
-import { ByteWriter } from '../codec/byte-writer.ts';
-import { SIGNATURE_BYTES, type Sign } from '../crypto/digest.ts';
-import type { KeyPair, ProofCrypto } from '../crypto/ed25519.ts';
 import { ProofError } from './error.ts';
 import { excerpt, Lines, parseCount, parseHash, type TextInput } from './lines.ts';
 import {

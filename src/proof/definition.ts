@@ -1,9 +1,9 @@
 import { bytesEqual, concatBytes, fromHex, toHex } from '../base/bytes.ts';
+import { Committee } from '../base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../base/committee/limits.ts';
+import type { Sha256 } from '../base/crypto/digest.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
-import { Committee } from '../committee/committee.ts';
-import { LIMITS_DEFAULT } from '../committee/limits.ts';
-import type { Sha256 } from '../crypto/digest.ts';
 import { type RecoveredRecord, recoveredRecordOf } from './recovery.ts';
 
 /** What a definition says about the record of its cluster. */

@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
+import { ByteReader, type Decoded, refuse } from '../base/codec/byte-reader.ts';
+import { DIGEST_BYTES } from '../base/crypto/digest.ts';
 import { decodeUtf8 } from '../base/utf8.ts';
-import { ByteReader, type Decoded, refuse } from '../codec/byte-reader.ts';
-import { DIGEST_BYTES } from '../crypto/digest.ts';
 
 /** What the record keeps of a message. */
 export interface Entry {

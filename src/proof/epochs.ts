@@ -1,9 +1,9 @@
 import { assert } from '../base/assert.ts';
 import { bytesEqual, fromHex, toHex } from '../base/bytes.ts';
+import { DIGEST_BYTES } from '../base/crypto/digest.ts';
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import { UsageError } from '../base/quorumcast-error.ts';
 import { isBytes } from '../base/realm.ts';
-import { DIGEST_BYTES } from '../crypto/digest.ts';
-import type { ProofCrypto } from '../crypto/ed25519.ts';
 import {
   type Policy,
   requireOrigin,

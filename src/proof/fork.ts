@@ -2,7 +2,7 @@
 
 import { toBase64 } from '../base/base64.ts';
 import { bytesEqual } from '../base/bytes.ts';
-import type { ProofCrypto } from '../crypto/ed25519.ts';
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import {
   checkCosignatures,
   formatCheckpoint,

@@ -1,8 +1,8 @@
 import { bytesEqual, concatBytes, fromHex, toHex } from '../base/bytes.ts';
+import { ByteWriter } from '../base/codec/byte-writer.ts';
+import { DIGEST_BYTES, SIGNATURE_BYTES } from '../base/crypto/digest.ts';
+import type { VerifyBytes } from '../base/crypto/ed25519.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
-import { ByteWriter } from '../codec/byte-writer.ts';
-import { DIGEST_BYTES, SIGNATURE_BYTES } from '../crypto/digest.ts';
-import type { VerifyBytes } from '../crypto/ed25519.ts';
 import type { SignedDefinition } from './definition.ts';
 import { ProofError } from './error.ts';
 import { isObject, parseObject, type TextInput } from './lines.ts';

@@ -1,7 +1,7 @@
 // What an exported folder and `/v1/record/` hold beside `checkpoint` and `tile/`: docs/receipts.md.
 import { bytesEqual } from '../base/bytes.ts';
-import { ByteReader, type Decoded, refuse } from '../codec/byte-reader.ts';
-import { ByteWriter } from '../codec/byte-writer.ts';
+import { ByteReader, type Decoded, refuse } from '../base/codec/byte-reader.ts';
+import { ByteWriter } from '../base/codec/byte-writer.ts';
 import { ProofError } from './error.ts';
 import { parseObject, type TextInput } from './lines.ts';
 import { parseTilePath, TILE_WIDTH, type Tile, tilePath } from './tile.ts';

@@ -1,11 +1,11 @@
 import { fromBase64 } from '../base/base64.ts';
+import { DIGEST_BYTES } from '../base/crypto/digest.ts';
 import { UsageError } from '../base/quorumcast-error.ts';
 import { isBytes } from '../base/realm.ts';
 import { reasonOf } from '../base/reason.ts';
 import { decodeText } from '../base/text.ts';
 import { decodeUtf8 } from '../base/utf8.ts';
 import { visible } from '../base/visible.ts';
-import { DIGEST_BYTES } from '../crypto/digest.ts';
 import { ProofError } from './error.ts';
 import { isCount } from './tree.ts';
 

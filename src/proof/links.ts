@@ -1,6 +1,6 @@
 // Checks the files of epochs that come from a folder or a member, before they are stored or passed on.
 import { toHex } from '../base/bytes.ts';
-import type { ProofCrypto } from '../crypto/ed25519.ts';
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import {
   CLUSTER_BYTES_MAX,
   checkApprovals,

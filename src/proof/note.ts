@@ -2,9 +2,9 @@
 
 import { fromBase64, toBase64 } from '../base/base64.ts';
 import { concatBytes, toHex } from '../base/bytes.ts';
+import type { Sha256 } from '../base/crypto/digest.ts';
+import { KEY_BYTES } from '../base/crypto/ed25519.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
-import type { Sha256 } from '../crypto/digest.ts';
-import { KEY_BYTES } from '../crypto/ed25519.ts';
 import type { Lines } from './lines.ts';
 
 /** The type of a key that signs the text itself. */

@@ -1,7 +1,7 @@
 import { bytesEqual, toHex } from '../base/bytes.ts';
+import { ByteReader } from '../base/codec/byte-reader.ts';
+import type { Sha256 } from '../base/crypto/digest.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
-import { ByteReader } from '../codec/byte-reader.ts';
-import type { Sha256 } from '../crypto/digest.ts';
 import { parseCount } from './lines.ts';
 
 /** Splits the origin of an outcome log, `RECORD/state/MACHINE` or `RECORD/state/MACHINE@BEGINNING`; undefined if it is none. */

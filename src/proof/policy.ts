@@ -1,6 +1,6 @@
 // The file that tells outside verifiers whose signatures count: c2sp.org/tlog-policy.
 import { bytesEqual } from '../base/bytes.ts';
-import type { ProofCrypto } from '../crypto/ed25519.ts';
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import { type Cosigner, logKey, memberKey, type Policy } from './checkpoint.ts';
 import { ProofError } from './error.ts';
 import { Lines, parseCount, type TextInput } from './lines.ts';

@@ -1,5 +1,5 @@
 // The functions of `quorumcast/verify`, with cryptography that runs anywhere.
-import { portableCrypto } from '../crypto/ed25519.ts';
+import { portableCrypto } from '../base/crypto/ed25519.ts';
 import { type AuditOptions, type AuditReport, auditWith } from './audit.ts';
 import { type AuditReceiptOptions, auditReceiptWith } from './audit-receipt.ts';
 import { type FollowOptions, followEpochsWith, type VerifiedEpochs } from './epochs.ts';

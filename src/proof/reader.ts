@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import { bytesEqual } from '../base/bytes.ts';
-import type { Decoded } from '../codec/byte-reader.ts';
-import { DIGEST_BYTES, type Sha256 } from '../crypto/digest.ts';
+import type { Decoded } from '../base/codec/byte-reader.ts';
+import { DIGEST_BYTES, type Sha256 } from '../base/crypto/digest.ts';
 import { ProofError } from './error.ts';
 import { type BundledPayload, decodePayloads, longPayloadPath, payloadsPath } from './layout.ts';
 import {

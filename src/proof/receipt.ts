@@ -2,7 +2,7 @@
 
 import { fromBase64, toBase64 } from '../base/base64.ts';
 import { bytesEqual } from '../base/bytes.ts';
-import type { Sha256 } from '../crypto/digest.ts';
+import type { Sha256 } from '../base/crypto/digest.ts';
 import { formatCheckpoint, readCheckpoint, type SignedCheckpoint } from './checkpoint.ts';
 import { ProofError } from './error.ts';
 import { excerpt, Lines, parseCount, parseHash, type TextInput } from './lines.ts';

@@ -2,7 +2,7 @@
 
 import { fromBase64 } from '../base/base64.ts';
 import { bytesEqual } from '../base/bytes.ts';
-import type { Sha256 } from '../crypto/digest.ts';
+import type { Sha256 } from '../base/crypto/digest.ts';
 import type { ReceiptParts } from './receipt.ts';
 import { edgeSubtrees, isCount, leafHash, pathToRoot, TreeEdge, type TreeHead } from './tree.ts';
 

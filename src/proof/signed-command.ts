@@ -1,9 +1,9 @@
 // What a client signs to submit a command to a state machine. docs/protocols/signed-commands.md gives the reasons.
 import { concatBytes, fromHex } from '../base/bytes.ts';
+import { ByteWriter } from '../base/codec/byte-writer.ts';
+import type { Sha256 } from '../base/crypto/digest.ts';
 import { UsageError } from '../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
-import { ByteWriter } from '../codec/byte-writer.ts';
-import type { Sha256 } from '../crypto/digest.ts';
 import { type CommandSigner, sortedJson } from './outcome.ts';
 
 /** A command expires at most this long after the agreed time at which it is applied. */

@@ -1,8 +1,8 @@
 // The paths and contents of tiles: c2sp.org/tlog-tiles.
 import { assert } from '../base/assert.ts';
-import { ByteReader, type Decoded, refuse } from '../codec/byte-reader.ts';
-import { ByteWriter } from '../codec/byte-writer.ts';
-import type { Sha256 } from '../crypto/digest.ts';
+import { ByteReader, type Decoded, refuse } from '../base/codec/byte-reader.ts';
+import { ByteWriter } from '../base/codec/byte-writer.ts';
+import type { Sha256 } from '../base/crypto/digest.ts';
 import { isCount, type Subtree, TreeEdge } from './tree.ts';
 
 /** A tile spans this many levels of the tree. */

@@ -1,7 +1,7 @@
 // The Merkle tree of RFC 6962, §2.1. Sizes go up to 2^53 - 1, so nothing here uses the operators for 32 bits.
 import { assert } from '../base/assert.ts';
 import { bytesEqual, concatBytes } from '../base/bytes.ts';
-import { DIGEST_BYTES, type Sha256 } from '../crypto/digest.ts';
+import { DIGEST_BYTES, type Sha256 } from '../base/crypto/digest.ts';
 
 /** A tree by its number of leaves and its root. */
 export interface TreeHead {

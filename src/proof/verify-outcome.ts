@@ -1,5 +1,5 @@
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import { UsageError } from '../base/quorumcast-error.ts';
-import type { ProofCrypto } from '../crypto/ed25519.ts';
 import { type Signer, verifyCheckpoint } from './checkpoint.ts';
 import {
   breaksIn,

@@ -1,8 +1,8 @@
 import { bytesEqual, toHex } from '../base/bytes.ts';
+import type { ProofCrypto } from '../base/crypto/ed25519.ts';
 import { UsageError } from '../base/quorumcast-error.ts';
 import { isBytes } from '../base/realm.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
-import type { ProofCrypto } from '../crypto/ed25519.ts';
 import {
   type Policy,
   type SignedCheckpoint,

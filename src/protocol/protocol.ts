@@ -1,5 +1,5 @@
-import type { NodeId } from '../committee/committee.ts';
-import type { Digest } from '../crypto/digest.ts';
+import type { NodeId } from '../base/committee/committee.ts';
+import type { Digest } from '../base/crypto/digest.ts';
 
 /**
  * A deterministic state machine: the same calls in the same order give the same effects. No clock, no randomness, no I/O.

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { Committee } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
 import {
   AGREEMENT_PLANS,
   type AgreementPlan,
@@ -8,8 +8,8 @@ import {
   type AgreementScenario,
   drawAgreement,
   runAgreement,
-} from '../../src/simulator/index.ts';
-import { PredictableCoin } from '../../src/testing/index.ts';
+} from '../../src/simulator.ts';
+import { PredictableCoin } from '../../src/testing.ts';
 import { runs } from '../kit/runs.ts';
 import { MAKER, SCOPE } from './subject.ts';
 

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { fromHex, toHex } from '../../src/base/bytes.ts';
-import { Prng } from '../../src/base/prng.ts';
 import {
   type AgreementMessage,
   decodeAgreement,
   encodeAgreement,
-} from '../../src/codec/agreement-message.ts';
+} from '../../src/base/codec/agreement-message.ts';
+import { Prng } from '../../src/base/prng.ts';
 import { arbitraryMessage } from './subject.ts';
 
 test.each<[AgreementMessage, string]>([

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { BinaryAgreement } from '../../src/agreement/mmr/binary-agreement.ts';
 import type { Bit } from '../../src/base/bit.ts';
+import type { AgreementMessage } from '../../src/base/codec/agreement-message.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
 import { UsageError } from '../../src/base/quorumcast-error.ts';
-import type { AgreementMessage } from '../../src/codec/agreement-message.ts';
-import type { Coin } from '../../src/coin/coin.ts';
-import { LocalCoin } from '../../src/coin/local.ts';
-import { Committee } from '../../src/committee/committee.ts';
+import { BinaryAgreement } from '../../src/protocol/agreement/mmr/binary-agreement.ts';
+import type { Coin } from '../../src/protocol/coin/coin.ts';
+import { LocalCoin } from '../../src/protocol/coin/local.ts';
 import { NOTHING } from '../../src/protocol/protocol.ts';
 import { makeAgreement, SCOPE } from './subject.ts';
 

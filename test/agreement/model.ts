@@ -1,11 +1,14 @@
-import type { BinaryAgreement, BinaryAgreementOptions } from '../../src/agreement/mmr/binary-agreement.ts';
-import type { Decision } from '../../src/agreement/output.ts';
 import type { Bit } from '../../src/base/bit.ts';
-import type { AgreementMessage } from '../../src/codec/agreement-message.ts';
-import type { Coin } from '../../src/coin/coin.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import type { AgreementMessage } from '../../src/base/codec/agreement-message.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import type {
+  BinaryAgreement,
+  BinaryAgreementOptions,
+} from '../../src/protocol/agreement/mmr/binary-agreement.ts';
+import type { Decision } from '../../src/protocol/agreement/output.ts';
+import type { Coin } from '../../src/protocol/coin/coin.ts';
 import type { Effects } from '../../src/protocol/protocol.ts';
-import type { Model } from '../../src/simulator/index.ts';
+import type { Model } from '../../src/simulator.ts';
 import { SCOPE } from './subject.ts';
 
 // One agreement of three correct members and a liar, to the last state. The members are the real machines. What makes that

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { BinaryAgreement } from '../../src/agreement/mmr/binary-agreement.ts';
-import { copyMutant } from '../../src/cli/sim/mutant.ts';
-import { type AgreementMaker, drawAgreement, runAgreement } from '../../src/simulator/index.ts';
-import { PredictableCoin } from '../../src/testing/index.ts';
+import { copyMutant } from '../../src/lab/sim/mutant.ts';
+import { BinaryAgreement } from '../../src/protocol/agreement/mmr/binary-agreement.ts';
+import { type AgreementMaker, drawAgreement, runAgreement } from '../../src/simulator.ts';
+import { PredictableCoin } from '../../src/testing.ts';
 import { AGREEMENT_MUTANTS, type AgreementMutant, CAMPAIGNS } from './mutants.ts';
 import { SCOPE } from './subject.ts';
 
 type Agreements = Pick<typeof import('../../src/protocols.ts'), 'BinaryAgreement'>;
-type Testing = Pick<typeof import('../../src/testing/index.ts'), 'PredictableCoin'>;
+type Testing = Pick<typeof import('../../src/testing.ts'), 'PredictableCoin'>;
 
 const SEEDS_MAX = 3_000;
 
@@ -52,7 +52,7 @@ test.each(AGREEMENT_MUTANTS.filter(({ campaign }) => campaign !== undefined))(
     const copy = copyMutant(mutant);
     try {
       const agreements: Agreements = await import(copy.protocols);
-      const testing: Testing = await import(new URL('../testing/index.js', copy.url).href);
+      const testing: Testing = await import(new URL('testing.js', copy.url).href);
       const found = hunt(makerOf(agreements, testing, campaign === 'replay'), campaign, SEEDS_MAX);
       expect(found?.violated).toMatch(breaks);
       // The correct code passes the same.

@@ -1,4 +1,4 @@
-import type { AgreementScenario, Mutant } from '../../src/simulator/index.ts';
+import type { AgreementScenario, Mutant } from '../../src/simulator.ts';
 
 /** A named campaign: scenarios in which a bug has to show. */
 export const CAMPAIGNS = {
@@ -45,9 +45,9 @@ export interface AgreementMutant extends Mutant {
   readonly breaks?: RegExp;
 }
 
-const MACHINE = 'agreement/mmr/binary-agreement.js';
-const ROUND = 'agreement/mmr/round.js';
-const NAME = 'coin/coin.js';
+const MACHINE = 'protocol/agreement/mmr/binary-agreement.js';
+const ROUND = 'protocol/agreement/mmr/round.js';
+const NAME = 'protocol/coin/coin.js';
 
 const STUCK = /termination|halting/;
 

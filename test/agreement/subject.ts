@@ -1,18 +1,18 @@
-import { BinaryAgreement } from '../../src/agreement/mmr/binary-agreement.ts';
-import type { Decision } from '../../src/agreement/output.ts';
 import type { Bit } from '../../src/base/bit.ts';
 import { toHex } from '../../src/base/bytes.ts';
-import type { Prng } from '../../src/base/prng.ts';
 import {
   type AgreementMessage,
   decodeAgreement,
   encodeAgreement,
-} from '../../src/codec/agreement-message.ts';
-import type { CoinScope } from '../../src/coin/coin.ts';
-import type { Committee, NodeId } from '../../src/committee/committee.ts';
-import { asDigest } from '../../src/crypto/digest.ts';
-import type { AgreementMaker, TrialProperty, TrialSubject } from '../../src/simulator/index.ts';
-import { PredictableCoin } from '../../src/testing/index.ts';
+} from '../../src/base/codec/agreement-message.ts';
+import type { Committee, NodeId } from '../../src/base/committee/committee.ts';
+import { asDigest } from '../../src/base/crypto/digest.ts';
+import type { Prng } from '../../src/base/prng.ts';
+import { BinaryAgreement } from '../../src/protocol/agreement/mmr/binary-agreement.ts';
+import type { Decision } from '../../src/protocol/agreement/output.ts';
+import type { CoinScope } from '../../src/protocol/coin/coin.ts';
+import type { AgreementMaker, TrialProperty, TrialSubject } from '../../src/simulator.ts';
+import { PredictableCoin } from '../../src/testing.ts';
 
 const cluster = asDigest(new Uint8Array(32).fill(7));
 if (cluster === undefined) throw new Error('32 bytes are a digest');

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type AgreementScenario, drawAgreement, runAgreement } from '../../src/simulator/index.ts';
+import { type AgreementScenario, drawAgreement, runAgreement } from '../../src/simulator.ts';
 import { MAKER } from './subject.ts';
 
 const FOUR = {
@@ -11,7 +11,7 @@ const FOUR = {
   silent: false,
 } as const;
 
-// To be read: what the adversary has in mind stands in `src/simulator/agreement/plan.ts`.
+// To be read: what the adversary has in mind stands in `src/lab/simulator/agreement/plan.ts`.
 test.each<[string, number, Partial<AgreementScenario>]>([
   ['one-mind', 1, { ...FOUR, plan: 'uniform', silent: true, inputs: [1, 1, 1, 1] }],
   ['split', 3, { ...FOUR, plan: 'split', inputs: [0, 0, 1, 0] }],

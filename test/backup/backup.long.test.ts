@@ -5,12 +5,12 @@ import { toHex } from '../../src/base/bytes.ts';
 import { makeBackup } from '../../src/cli/backup/make.ts';
 import { runningMember } from '../../src/cli/backup/running-member.ts';
 import { NodeClient } from '../../src/cli/http-client.ts';
-import { openBackup } from '../../src/node/backup/backup.ts';
-import { backupMessages, verifyBackup } from '../../src/node/backup/contents.ts';
-import { restoreBackup } from '../../src/node/backup/restore.ts';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import { diskStorage } from '../../src/node/ports/storage.ts';
-import { MerkleLog } from '../../src/record/merkle-log.ts';
+import { openBackup } from '../../src/cluster/backup/backup.ts';
+import { backupMessages, verifyBackup } from '../../src/cluster/backup/contents.ts';
+import { restoreBackup } from '../../src/cluster/backup/restore.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
+import { diskStorage } from '../../src/host/ports/storage.ts';
+import { MerkleLog } from '../../src/node/record/merkle-log.ts';
 import { until } from '../kit/until.ts';
 import { Office } from './kit.ts';
 

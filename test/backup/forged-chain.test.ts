@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
-import { backupOf } from '../../src/node/backup/backup.ts';
-import { formatManifest } from '../../src/node/backup/layout.ts';
-import { parseClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import { makeCard, serializeCard } from '../../src/node/membership/identity/card.ts';
+import { backupOf } from '../../src/cluster/backup/backup.ts';
+import { formatManifest } from '../../src/cluster/backup/layout.ts';
+import { parseClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import { makeCard, serializeCard } from '../../src/host/membership/identity/card.ts';
 import { formatContents } from '../../src/proof/layout.ts';
 import { quorumcast, temporaryFolder } from '../cli/harness.ts';
 import {

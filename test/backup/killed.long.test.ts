@@ -2,12 +2,12 @@ import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
 import { makeBackup } from '../../src/cli/backup/make.ts';
-import { openBackup } from '../../src/node/backup/backup.ts';
-import { backupMessages, verifyBackup } from '../../src/node/backup/contents.ts';
-import { openStoppedMember } from '../../src/node/reconfiguration/stopped-member.ts';
-import { decodeNote } from '../../src/record/record-note.ts';
+import { openBackup } from '../../src/cluster/backup/backup.ts';
+import { backupMessages, verifyBackup } from '../../src/cluster/backup/contents.ts';
+import { openStoppedMember } from '../../src/cluster/epochs/stopped-member.ts';
+import { decodeNote } from '../../src/node/record/record-note.ts';
 import { temporaryFolder } from '../kit/folder.ts';
-import { bank, counter, Scene } from '../replica/scene.ts';
+import { bank, counter, Scene } from '../machine/scene.ts';
 
 /** Backs up the virtual disk of a member that is dead, and verifies that. */
 async function backUp(scene, id: number, dir = temporaryFolder()) {

@@ -1,8 +1,8 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatManifest } from '../../src/node/backup/layout.ts';
-import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { replicate } from '../../src/node/replicate/index.ts';
+import { formatManifest } from '../../src/cluster/backup/layout.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
+import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { jsonLines, quorumcast } from '../cli/harness.ts';
 import { serve } from '../http/harness.ts';
 import { TestCluster } from '../node/kit.ts';

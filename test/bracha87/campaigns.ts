@@ -1,7 +1,7 @@
+import { Committee } from '../../src/base/committee/committee.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { idealSteps } from '../../src/simulator/agreement/lockstep.ts';
-import { drawTrial, runTrial, type TrialScenario } from '../../src/simulator/index.ts';
+import { idealSteps } from '../../src/lab/campaigns/lockstep.ts';
+import { drawTrial, runTrial, type TrialScenario } from '../../src/simulator.ts';
 import { farBehind } from './far-behind.ts';
 import { type InStepOptions, playInStep } from './phases.ts';
 import { disagreement, type Validation } from './sets.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { BRACHA87_BYTES_MAX, decodeBracha87 } from '../../src/agreement/bracha87/codec.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { Committee } from '../../src/committee/committee.ts';
+import { BRACHA87_BYTES_MAX, decodeBracha87 } from '../../src/protocol/agreement/bracha87/codec.ts';
 import { arbitrary, decode, encode } from './subject.ts';
 
 const committee = new Committee(7, 2);

@@ -1,14 +1,14 @@
 import { describe, test } from 'vitest';
-import { Bracha87, shortSteps } from '../../src/agreement/bracha87/consensus.ts';
-import type { Bracha87Message, StepBroadcastFactory } from '../../src/agreement/bracha87/message.ts';
-import type { Decision } from '../../src/agreement/output.ts';
 import type { Bit } from '../../src/base/bit.ts';
 import { bytesEqual } from '../../src/base/bytes.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import type { Prng } from '../../src/base/prng.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { CONFORMANCE, type ConformanceSubject } from '../../src/testing/index.ts';
+import { Bracha87, shortSteps } from '../../src/protocol/agreement/bracha87/consensus.ts';
+import type { Bracha87Message, StepBroadcastFactory } from '../../src/protocol/agreement/bracha87/message.ts';
+import type { Decision } from '../../src/protocol/agreement/output.ts';
+import { CONFORMANCE, type ConformanceSubject } from '../../src/testing.ts';
 import { digestSteps } from './digest-steps.ts';
 import { arbitrary, contradicts } from './subject.ts';
 

@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { Bracha87, shortSteps } from '../../src/agreement/bracha87/consensus.ts';
-import type { Bracha87Message } from '../../src/agreement/bracha87/message.ts';
-import type { Decision } from '../../src/agreement/output.ts';
 import type { Bit } from '../../src/base/bit.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { type Effects, NOTHING } from '../../src/protocol/protocol.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
 import {
   type IdealMessage,
   idealSteps,
   measureLockstep,
   modelled,
-} from '../../src/simulator/agreement/lockstep.ts';
-import { drawTrial, runTrial, TRIAL_LIARS } from '../../src/simulator/index.ts';
+} from '../../src/lab/campaigns/lockstep.ts';
+import { Bracha87, shortSteps } from '../../src/protocol/agreement/bracha87/consensus.ts';
+import type { Bracha87Message } from '../../src/protocol/agreement/bracha87/message.ts';
+import type { Decision } from '../../src/protocol/agreement/output.ts';
+import { type Effects, NOTHING } from '../../src/protocol/protocol.ts';
+import { drawTrial, runTrial, TRIAL_LIARS } from '../../src/simulator.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { farBehind } from './far-behind.ts';
 import { mean } from './phases.ts';

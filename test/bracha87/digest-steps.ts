@@ -1,10 +1,10 @@
-import type { StepBroadcast, StepBroadcastFactory } from '../../src/agreement/bracha87/message.ts';
 import { bytesEqual } from '../../src/base/bytes.ts';
-import { Bracha } from '../../src/broadcast/bracha.ts';
-import { rulesOf } from '../../src/broadcast/rules.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import type { Committee, NodeId } from '../../src/committee/committee.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import type { Committee, NodeId } from '../../src/base/committee/committee.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import type { StepBroadcast, StepBroadcastFactory } from '../../src/protocol/agreement/bracha87/message.ts';
+import { Bracha } from '../../src/protocol/broadcast/bracha.ts';
+import { rulesOf } from '../../src/protocol/broadcast/rules.ts';
 import { type Effect, type Effects, NOTHING } from '../../src/protocol/protocol.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

@@ -1,10 +1,10 @@
-import type { Bracha87WireMessage } from '../../src/agreement/bracha87/codec.ts';
-import type { Bracha87 } from '../../src/agreement/bracha87/consensus.ts';
-import type { Decision } from '../../src/agreement/output.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { type InFlightMessage, InFlightMessages } from '../../src/lab/simulator/world/in-flight-messages.ts';
+import type { Bracha87WireMessage } from '../../src/protocol/agreement/bracha87/codec.ts';
+import type { Bracha87 } from '../../src/protocol/agreement/bracha87/consensus.ts';
+import type { Decision } from '../../src/protocol/agreement/output.ts';
 import type { Effects } from '../../src/protocol/protocol.ts';
-import { type InFlightMessage, InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
 import { type Code, randomBit } from './subject.ts';
 
 type Body = Extract<Bracha87WireMessage, { readonly kind: 'step' }>['body'];

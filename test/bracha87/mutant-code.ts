@@ -6,7 +6,7 @@ import type { WholeCode } from './campaigns.ts';
 import type { AgreementMutant } from './mutants.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
-const FOLDERS = ['agreement', 'base', 'broadcast', 'codec', 'coin', 'committee', 'crypto', 'protocol'];
+const FOLDERS = ['base', 'protocol'];
 
 /** A copy of the built code, with a bug if one is given. `remove` it afterwards. */
 export async function copyOf(
@@ -30,8 +30,8 @@ export async function copyOf(
     }
     const load = (path: string) => import(pathToFileURL(join(folder, path)).href);
     const [agreement, committee] = await Promise.all([
-      load('agreement/bracha87/consensus.js'),
-      load('committee/committee.js'),
+      load('protocol/agreement/bracha87/consensus.js'),
+      load('base/committee/committee.js'),
     ]);
     return { code: { agreement, committee, validation: agreement }, remove };
   } catch (error) {

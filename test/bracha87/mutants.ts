@@ -13,12 +13,12 @@ export interface AgreementMutant {
   readonly killedBy: readonly [CampaignName, number];
 }
 
-const QUORUM = 'committee/quorum.js';
-const STEPS = 'agreement/bracha87/consensus.js';
-const VALIDATION = 'agreement/bracha87/consensus.js';
-const VALIDATOR = 'agreement/bracha87/step-validator.js';
-const CONSENSUS = 'agreement/bracha87/consensus.js';
-const SHORT = 'broadcast/short.js';
+const QUORUM = 'base/committee/quorum.js';
+const STEPS = 'protocol/agreement/bracha87/consensus.js';
+const VALIDATION = 'protocol/agreement/bracha87/consensus.js';
+const VALIDATOR = 'protocol/agreement/bracha87/step-validator.js';
+const CONSENSUS = 'protocol/agreement/bracha87/consensus.js';
+const SHORT = 'protocol/broadcast/short.js';
 
 const quorum = (
   name: string,

@@ -1,4 +1,6 @@
-import type * as validation from '../../src/agreement/bracha87/consensus.ts';
+import type { Bit } from '../../src/base/bit.ts';
+import type { Committee } from '../../src/base/committee/committee.ts';
+import type * as validation from '../../src/protocol/agreement/bracha87/consensus.ts';
 import {
   afterStep1,
   afterStep2,
@@ -6,9 +8,7 @@ import {
   type Counts,
   type StepValue,
   total,
-} from '../../src/agreement/bracha87/consensus.ts';
-import type { Bit } from '../../src/base/bit.ts';
-import type { Committee } from '../../src/committee/committee.ts';
+} from '../../src/protocol/agreement/bracha87/consensus.ts';
 
 /** The closed forms of what is valid. */
 export type Validation = typeof validation;

@@ -1,15 +1,15 @@
+import type { Bit } from '../../src/base/bit.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import type { Prng } from '../../src/base/prng.ts';
 import {
   type Bracha87WireMessage,
   decodeBracha87,
   encodeBracha87,
-} from '../../src/agreement/bracha87/codec.ts';
-import type { Bracha87, Step } from '../../src/agreement/bracha87/consensus.ts';
-import * as agreement from '../../src/agreement/bracha87/consensus.ts';
-import type { Decision } from '../../src/agreement/output.ts';
-import type { Bit } from '../../src/base/bit.ts';
-import type { Prng } from '../../src/base/prng.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import type { TrialProperty, TrialSubject } from '../../src/simulator/index.ts';
+} from '../../src/protocol/agreement/bracha87/codec.ts';
+import type { Bracha87, Step } from '../../src/protocol/agreement/bracha87/consensus.ts';
+import * as agreement from '../../src/protocol/agreement/bracha87/consensus.ts';
+import type { Decision } from '../../src/protocol/agreement/output.ts';
+import type { TrialProperty, TrialSubject } from '../../src/simulator.ts';
 
 /** No run may take longer. */
 export const PHASES_LIMIT = 60;

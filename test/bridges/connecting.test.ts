@@ -3,11 +3,11 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { Database } from '../../src/bridges/database.ts';
-import { databaseError } from '../../src/bridges/database-errors.ts';
-import { Member } from '../../src/bridges/member.ts';
 import { FailoverPool } from '../../src/cli/postgres-pool.ts';
 import { parsePostgresUrl } from '../../src/cli/postgres-url.ts';
+import { Database } from '../../src/client/bridges/database.ts';
+import { databaseError } from '../../src/client/bridges/database-errors.ts';
+import { Member } from '../../src/client/bridges/member.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 
 const never = () => new Promise(() => undefined);

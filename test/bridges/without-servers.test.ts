@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import { Member } from '../../src/bridges/member.ts';
-import { requireContinuation } from '../../src/bridges/tables.ts';
-import { nativeHashBytes } from '../../src/node/platform/sha256.ts';
-import { HttpProblem } from '../../src/node/server/http/problem.ts';
-import { ChangeFeed } from '../../src/replica/change-feed.ts';
-import { encodeKey, USER_SPACE } from '../../src/state/key.ts';
-import { MemoryStates } from '../../src/state/memory.ts';
+import { Member } from '../../src/client/bridges/member.ts';
+import { requireContinuation } from '../../src/client/bridges/tables.ts';
+import { nativeHashBytes } from '../../src/host/platform/sha256.ts';
+import { ChangeFeed } from '../../src/machine/change-feed.ts';
+import { encodeKey, USER_SPACE } from '../../src/proof/trie/key.ts';
+import { MemoryStates } from '../../src/proof/trie/memory.ts';
+import { HttpProblem } from '../../src/server/http/problem.ts';
 import { quorumcast } from '../cli/harness.ts';
 
 /** A store whose commits write about so many of 6,000 keys, and a copy that reads one page at a time. */

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { deliveryTimes, firstAndLast, table } from '../../bench/delays.mjs';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
 
 const MEMBERS = [4, 5, 6, 7, 8, 9, 10, 16];
 

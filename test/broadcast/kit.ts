@@ -1,8 +1,8 @@
-import { Bracha } from '../../src/broadcast/bracha.ts';
-import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { Bracha } from '../../src/protocol/broadcast/bracha.ts';
+import { type BroadcastForm, rulesOf } from '../../src/protocol/broadcast/rules.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { Bracha } from '../../src/broadcast/bracha.ts';
-import { rulesOf } from '../../src/broadcast/rules.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { Bracha } from '../../src/protocol/broadcast/bracha.ts';
+import { rulesOf } from '../../src/protocol/broadcast/rules.ts';
 import { NOTHING } from '../../src/protocol/protocol.ts';
 import { digestOf, kinds, machineOf, p, votes, X, Y } from './kit.ts';
 

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { AssertionError } from '../../src/base/assert.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import { UsageError } from '../../src/base/quorumcast-error.ts';
-import { Bracha } from '../../src/broadcast/bracha.ts';
-import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { Bracha } from '../../src/protocol/broadcast/bracha.ts';
+import { type BroadcastForm, rulesOf } from '../../src/protocol/broadcast/rules.ts';
 import { NOTHING } from '../../src/protocol/protocol.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

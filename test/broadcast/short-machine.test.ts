@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { AssertionError } from '../../src/base/assert.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
 import { UsageError } from '../../src/base/quorumcast-error.ts';
-import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
-import { ShortBroadcast, type ShortMessage } from '../../src/broadcast/short.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
+import { type BroadcastForm, rulesOf } from '../../src/protocol/broadcast/rules.ts';
+import { ShortBroadcast, type ShortMessage } from '../../src/protocol/broadcast/short.ts';
 import { NOTHING } from '../../src/protocol/protocol.ts';
 import { p } from './kit.ts';
 

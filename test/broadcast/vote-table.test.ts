@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { DONE, ECHO, NO_VOTE, READY, VoteTable } from '../../src/broadcast/digest-tally.ts';
+import { DONE, ECHO, NO_VOTE, READY, VoteTable } from '../../src/protocol/broadcast/digest-tally.ts';
 
 const TYPES = [ECHO, READY, DONE] as const;
 

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { Bracha } from '../../src/broadcast/bracha.ts';
-import type { BroadcastForm } from '../../src/broadcast/rules.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import type { Bracha } from '../../src/protocol/broadcast/bracha.ts';
+import type { BroadcastForm } from '../../src/protocol/broadcast/rules.ts';
 import { Machines } from '../kit/machines.ts';
 import { BAD, digestOf, kinds, machineOf, p, votes, X, Y } from './kit.ts';
 

@@ -2,9 +2,9 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { retentionOf } from '../../src/node/client/store-notices.ts';
-import { loadConfig } from '../../src/node/server/config/load.ts';
-import { SETTINGS } from '../../src/node/server/config/settings.ts';
+import { retentionOf } from '../../src/host/options/store-notices.ts';
+import { loadConfig } from '../../src/server/config/load.ts';
+import { SETTINGS } from '../../src/server/config/settings.ts';
 import { jsonLines, quorumcast, temporaryFolder } from './harness.ts';
 
 const dir = temporaryFolder();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { judgeAgreement } from '../../src/cli/demo/agree/index.ts';
-import { AGREEMENT_LIARS } from '../../src/simulator/index.ts';
+import { judgeAgreement } from '../../src/lab/demo/agree.ts';
+import { AGREEMENT_LIARS } from '../../src/simulator.ts';
 import { jsonLines, quorumcast } from './harness.ts';
 
 describe('demo agree', () => {

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { buildProgram } from '../../src/cli/program.ts';
-import { SETTINGS } from '../../src/node/server/config/settings.ts';
+import { SETTINGS } from '../../src/server/config/settings.ts';
 import { jsonLines, quorumcast, temporaryFolder } from './harness.ts';
 
 test.each(['run', 'doctor'])('%s has the flag of every setting', (name) => {

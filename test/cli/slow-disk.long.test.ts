@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
-import { DISK } from '../../src/node/storage/disk.ts';
+import { DISK } from '../../src/host/storage/disk.ts';
 import { EpochCluster, moved, NAMES } from '../epochs/kit.ts';
 import { ask, serve } from '../http/harness.ts';
 import { begin, jsonLines, until } from './harness.ts';

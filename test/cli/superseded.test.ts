@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { EpochCluster } from '../epochs/kit.ts';
 import { until } from '../kit/until.ts';
 import { quorumcast } from './harness.ts';

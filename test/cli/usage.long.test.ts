@@ -3,8 +3,8 @@ import { closeSync, existsSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
+import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../src/base/codec/frame.ts';
 import { buildProgram } from '../../src/cli/program.ts';
-import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
 import { jsonLines, quorumcast, spawned, temporaryFolder } from './harness.ts';
 
 const dir = temporaryFolder();

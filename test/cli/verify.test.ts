@@ -4,17 +4,17 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { toBase64 } from '../../src/base/base64.ts';
 import { toHex } from '../../src/base/bytes.ts';
-import { blockPath, formatManifest } from '../../src/node/backup/layout.ts';
-import { recoverCluster } from '../../src/node/backup/recover.ts';
+import { blockPath, formatManifest } from '../../src/cluster/backup/layout.ts';
+import { recoverCluster } from '../../src/cluster/backup/recover.ts';
+import { encodeBlock } from '../../src/machine/outcome-block.ts';
 import { formatContents } from '../../src/proof/layout.ts';
 import { encodeSealEntry } from '../../src/proof/outcome.ts';
 import { commandBytes } from '../../src/proof/signed-command.ts';
 import { leafHash, TreeEdge } from '../../src/proof/tree.ts';
-import { encodeBlock } from '../../src/replica/outcome-block.ts';
-import { hashBytesWith, utf8Of } from '../../src/state/byte-string.ts';
-import { encodeKey } from '../../src/state/key.ts';
-import { MemoryStates } from '../../src/state/memory.ts';
-import { encodeValue } from '../../src/state/value.ts';
+import { hashBytesWith, utf8Of } from '../../src/proof/trie/byte-string.ts';
+import { encodeKey } from '../../src/proof/trie/key.ts';
+import { MemoryStates } from '../../src/proof/trie/memory.ts';
+import { encodeValue } from '../../src/proof/trie/value.ts';
 import {
   firstEpoch,
   identity,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hostMachine, runnableRules } from '../../src/node/replicate/index.ts';
+import { hostMachine, runnableRules } from '../../src/cluster/replicate.ts';
 import { ask, serve, until } from '../http/harness.ts';
 import { TestCluster } from '../node/kit.ts';
 import { jsonLines, quorumcast } from './harness.ts';

@@ -2,9 +2,9 @@
 import { toBase64 } from '../../src/base/base64.ts';
 import { toHex } from '../../src/base/bytes.ts';
 import { encodeSealEntry, sortedJson } from '../../src/proof/outcome.ts';
-import { hashBytesWith } from '../../src/state/byte-string.ts';
-import { encodeKey } from '../../src/state/key.ts';
-import { MemoryStates } from '../../src/state/memory.ts';
+import { hashBytesWith } from '../../src/proof/trie/byte-string.ts';
+import { encodeKey } from '../../src/proof/trie/key.ts';
+import { MemoryStates } from '../../src/proof/trie/memory.ts';
 import { firstEpoch, namesOf, SampleRecord, sha256 } from '../proof/kit.ts';
 import { notFound, user } from './kit.ts';
 

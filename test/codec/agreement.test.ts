@@ -1,21 +1,25 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import {
-  type Bracha87WireMessage,
-  decodeBracha87,
-  encodeBracha87,
-} from '../../src/agreement/bracha87/codec.ts';
 import { bytesEqual, toHex } from '../../src/base/bytes.ts';
-import { Prng } from '../../src/base/prng.ts';
 import {
   AGREEMENT_FORMS,
   decodeAgreementFrame,
   encodeAgreementFrames,
   type TopicMessage,
-} from '../../src/codec/agreement-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION } from '../../src/codec/frame.ts';
-import { asDigest } from '../../src/crypto/digest.ts';
-import { decodeValueMessage, encodeValueMessage, type ValueWireMessage } from '../../src/subset/codec.ts';
+} from '../../src/base/codec/agreement-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION } from '../../src/base/codec/frame.ts';
+import { asDigest } from '../../src/base/crypto/digest.ts';
+import { Prng } from '../../src/base/prng.ts';
+import {
+  type Bracha87WireMessage,
+  decodeBracha87,
+  encodeBracha87,
+} from '../../src/protocol/agreement/bracha87/codec.ts';
+import {
+  decodeValueMessage,
+  encodeValueMessage,
+  type ValueWireMessage,
+} from '../../src/protocol/subset/codec.ts';
 import { BOUNDS, hex } from './vectors.ts';
 
 // The vectors of docs/wire.md for agreements. `REWRITE=1` writes down what is encoded now.

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { bytesEqual } from '../../src/base/bytes.ts';
-import { Prng } from '../../src/base/prng.ts';
 import {
   batchBytesMax,
   decodeBatch,
@@ -9,15 +8,16 @@ import {
   groupSealBytes,
   sealOf,
   writeGroupSeal,
-} from '../../src/codec/batch.ts';
-import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
-import { decodeMessages } from '../../src/codec/frame-cursor.ts';
-import type { MemberMessage, ShardMessage } from '../../src/codec/message.ts';
-import { encodedBytes, FramePacker, frameBytesMax } from '../../src/codec/message-codec.ts';
-import { Committee, MEMBERS_MAX } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { asDigest, type Digest } from '../../src/crypto/digest.ts';
-import { proofHashes } from '../../src/crypto/merkle.ts';
+} from '../../src/base/codec/batch.ts';
+import { FRAME_HEADER_BYTES } from '../../src/base/codec/frame.ts';
+import { decodeMessages } from '../../src/base/codec/frame-cursor.ts';
+import type { MemberMessage, ShardMessage } from '../../src/base/codec/message.ts';
+import { encodedBytes, FramePacker, frameBytesMax } from '../../src/base/codec/message-codec.ts';
+import { Committee, MEMBERS_MAX } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { asDigest, type Digest } from '../../src/base/crypto/digest.ts';
+import { proofHashes } from '../../src/base/crypto/merkle.ts';
+import { Prng } from '../../src/base/prng.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { BOUNDS, bodyOf, frameOf, VECTORS } from './vectors.ts';
 

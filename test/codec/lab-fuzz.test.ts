@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
-import { Committee } from '../../src/committee/committee.ts';
-import { decodeBody, RECORD_KIND } from '../../src/node/storage/record.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { decodeBody, RECORD_KIND } from '../../src/host/storage/record.ts';
 
 const script = fileURLToPath(new URL('../../scripts/lab-fuzz.mjs', import.meta.url));
 

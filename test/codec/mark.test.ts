@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { countBatch, decodeBatch, encodeBatch } from '../../src/codec/batch.ts';
-import { encodeMark, markBytes, markOf } from '../../src/codec/mark.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
+import { countBatch, decodeBatch, encodeBatch } from '../../src/base/codec/batch.ts';
+import { encodeMark, markBytes, markOf } from '../../src/base/codec/mark.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
 
 const MARK = { round: 7, seen: [3, 0, 2 ** 40, 9], decided: 6, ordered: 1_234 };
 const ORDERED = { ...LIMITS_DEFAULT, ordered: true };

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { copyForBatch, encodeBatch } from '../../src/codec/batch.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import { encodeFrame, FramePacker } from '../../src/codec/message-codec.ts';
-import { Committee } from '../../src/committee/committee.ts';
+import { copyForBatch, encodeBatch } from '../../src/base/codec/batch.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import { encodeFrame, FramePacker } from '../../src/base/codec/message-codec.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
 
 const sender = new Committee(4, 1).member(2);
 

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
-import { decodeMessages, FrameCursor } from '../../src/codec/frame-cursor.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import { FramePacker } from '../../src/codec/message-codec.ts';
+import { FRAME_HEADER_BYTES } from '../../src/base/codec/frame.ts';
+import { decodeMessages, FrameCursor } from '../../src/base/codec/frame-cursor.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import { FramePacker } from '../../src/base/codec/message-codec.ts';
 import { runs } from '../kit/runs.ts';
 import { BOUNDS, bodyOf, digest, frameOf, VECTORS } from './vectors.ts';
 

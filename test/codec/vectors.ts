@@ -1,11 +1,11 @@
 import { fromHex, toHex } from '../../src/base/bytes.ts';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
-import type { MemberMessage, VoteKind } from '../../src/codec/message.ts';
-import { FramePacker } from '../../src/codec/message-codec.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { asDigest, type Digest } from '../../src/crypto/digest.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import { FRAME_HEADER_BYTES } from '../../src/base/codec/frame.ts';
+import type { MemberMessage, VoteKind } from '../../src/base/codec/message.ts';
+import { FramePacker } from '../../src/base/codec/message-codec.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { asDigest, type Digest } from '../../src/base/crypto/digest.ts';
 
 /** The cluster that the vectors are about. */
 export const BOUNDS = {

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { bytesEqual } from '../../src/base/bytes.ts';
-import { Coded, type CodedOutput } from '../../src/broadcast/coded.ts';
-import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
-import type { CodedMessage } from '../../src/codec/message.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { CONFORMANCE, type ConformanceSubject } from '../../src/testing/index.ts';
+import type { CodedMessage } from '../../src/base/codec/message.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { Coded, type CodedOutput } from '../../src/protocol/broadcast/coded.ts';
+import { type BroadcastForm, rulesOf } from '../../src/protocol/broadcast/rules.ts';
+import { CONFORMANCE, type ConformanceSubject } from '../../src/testing.ts';
 import { arbitraryCoded, codingOf, digestOf, PAYLOAD_BYTES_MAX, payloadOf } from './subject.ts';
 
 const FORMS: readonly BroadcastForm[] = ['early', 'classic'];

@@ -1,10 +1,10 @@
 import { bls12_381 } from '@noble/curves/bls12-381.js';
 import { describe, expect, test } from 'vitest';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { portableSha256 } from '../../src/base/crypto/digest.ts';
 import { UsageError } from '../../src/base/quorumcast-error.ts';
-import { BlsCoin } from '../../src/bls/bls-coin.ts';
-import { blsDeal } from '../../src/bls/curve.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { portableSha256 } from '../../src/crypto/digest.ts';
+import { BlsCoin } from '../../src/protocol/bls/bls-coin.ts';
+import { blsDeal } from '../../src/protocol/bls/curve.ts';
 import { id, randomOf } from './kit.ts';
 
 function coinsOf(committee: Committee, seed = 1): BlsCoin[] {

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { portableSha256 } from '../../src/base/crypto/digest.ts';
+import { shamirCombine, shamirDeal } from '../../src/base/crypto/shamir.ts';
 import { UsageError } from '../../src/base/quorumcast-error.ts';
-import { decodeCoinShares, encodeCoinShares } from '../../src/coin/coin-shares.ts';
-import { type CoinShares, DealtCoin, dealCoins, dealDigest } from '../../src/coin/dealt.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { portableSha256 } from '../../src/crypto/digest.ts';
-import { shamirCombine, shamirDeal } from '../../src/crypto/shamir.ts';
+import { decodeCoinShares, encodeCoinShares } from '../../src/protocol/coin/coin-shares.ts';
+import { type CoinShares, DealtCoin, dealCoins, dealDigest } from '../../src/protocol/coin/dealt.ts';
 import { runs } from '../kit/runs.ts';
 import { COMMITTEES, id, randomOf } from './kit.ts';
 

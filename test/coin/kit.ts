@@ -1,8 +1,8 @@
+import { Committee } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { asDigest, type Digest } from '../../src/base/crypto/digest.ts';
 import { Prng } from '../../src/base/prng.ts';
-import type { CoinId } from '../../src/coin/coin.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { asDigest, type Digest } from '../../src/crypto/digest.ts';
+import type { CoinId } from '../../src/protocol/coin/coin.ts';
 
 /** 32 equal bytes. */
 export function digest(fill: number): Digest {

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
-import { type CoinId, coinName } from '../../src/coin/coin.ts';
-import { LocalCoin } from '../../src/coin/local.ts';
-import { asDigest, type Digest, portableSha256 } from '../../src/crypto/digest.ts';
+import { asDigest, type Digest, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { type CoinId, coinName } from '../../src/protocol/coin/coin.ts';
+import { LocalCoin } from '../../src/protocol/coin/local.ts';
 
 const nameOf = (id: CoinId): string => toHex(coinName(portableSha256, id));
 

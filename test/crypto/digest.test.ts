@@ -1,11 +1,16 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { PayloadHasher, portableSha256, type Sha256, type Sha256Begin } from '../../src/crypto/digest.ts';
-import { Member } from '../../src/member/member.ts';
-import { nativeSha256, nativeSha256Begin } from '../../src/node/platform/sha256.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import {
+  PayloadHasher,
+  portableSha256,
+  type Sha256,
+  type Sha256Begin,
+} from '../../src/base/crypto/digest.ts';
+import { nativeSha256, nativeSha256Begin } from '../../src/host/platform/sha256.ts';
+import { Member } from '../../src/protocol/member/member.ts';
 
 const CLUSTER = new Uint8Array(32).fill(3);
 const LONG = 16_384;

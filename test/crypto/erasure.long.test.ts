@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { ErasureCode, type Shard } from '../../src/base/crypto/erasure/code.ts';
+import { fastProduct, type WebAssemblyLike } from '../../src/base/crypto/erasure/kernel.ts';
+import { type GaloisProduct, portableProduct } from '../../src/base/crypto/erasure/portable.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { ErasureCode, type Shard } from '../../src/crypto/erasure/code.ts';
-import { fastProduct, type WebAssemblyLike } from '../../src/crypto/erasure/kernel.ts';
-import { type GaloisProduct, portableProduct } from '../../src/crypto/erasure/portable.ts';
 import { runs } from '../kit/runs.ts';
 
 const engine = (globalThis as { readonly WebAssembly?: WebAssemblyLike }).WebAssembly;

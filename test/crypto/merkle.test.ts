@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { concatBytes } from '../../src/base/bytes.ts';
-import { portableSha256 } from '../../src/crypto/digest.ts';
-import { merkleTree, proofHashes, provenRoot } from '../../src/crypto/merkle.ts';
+import { portableSha256 } from '../../src/base/crypto/digest.ts';
+import { merkleTree, proofHashes, provenRoot } from '../../src/base/crypto/merkle.ts';
 
 function sha(...parts: readonly (Uint8Array | readonly number[])[]): Uint8Array {
   const hash = createHash('sha256');

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
+import { WIRE_VERSION_MAX } from '../../src/base/codec/frame.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import { encodeUtf8 } from '../../src/base/utf8.ts';
-import { WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { BacklogLimiter } from '../../src/engine/backlog/backlog-limiter.ts';
-import { backlogLimits } from '../../src/engine/backlog/limits.ts';
-import { OwnBacklog } from '../../src/engine/backlog/own-backlog.ts';
-import { PeerReports } from '../../src/engine/ordering/peer-reports.ts';
-import { framesIn } from '../../src/engine/virtual-links.ts';
-import { Member } from '../../src/member/member.ts';
-import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
+import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import { framesIn } from '../../src/lab/virtual-ports/links.ts';
+import { BacklogLimiter } from '../../src/node/engine/backlog/backlog-limiter.ts';
+import { backlogLimits } from '../../src/node/engine/backlog/limits.ts';
+import { OwnBacklog } from '../../src/node/engine/backlog/own-backlog.ts';
+import { PeerReports } from '../../src/node/engine/ordering/peer-reports.ts';
+import { Member } from '../../src/protocol/member/member.ts';
 
 const committee = new Committee(4, 1);
 const limits = { ...LIMITS_DEFAULT, ordered: true };

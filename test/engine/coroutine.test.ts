@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Coroutine, parked, resultOf, run, wait } from '../../src/engine/coroutine.ts';
+import { type Coroutine, parked, resultOf, run, wait } from '../../src/node/engine/coroutine.ts';
 
 function* sum(...values: readonly (number | Promise<number>)[]): Coroutine<number> {
   let total = 0;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Committee } from '../../src/committee/committee.ts';
-import { DeferredMarks } from '../../src/engine/ordering/deferred-marks.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { DeferredMarks } from '../../src/node/engine/ordering/deferred-marks.ts';
 
 const committee = new Committee(4, 1);
 const markOf = (sender: number, instance: number, round: number) => {

@@ -1,14 +1,14 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
-import { decodeMessages } from '../../src/codec/frame-cursor.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { FrameBatcher } from '../../src/engine/driver.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import { FRAME_HEADER_BYTES } from '../../src/base/codec/frame.ts';
+import { decodeMessages } from '../../src/base/codec/frame-cursor.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { FrameBatcher } from '../../src/node/engine/driver.ts';
 import { runs } from '../kit/runs.ts';
 
 const committee = new Committee(5, 1);

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { FRAME_COST_BYTES, INBOUND_BYTES_MAX, InboundQueue } from '../../src/engine/inbound-queue.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { FRAME_COST_BYTES, INBOUND_BYTES_MAX, InboundQueue } from '../../src/node/engine/inbound-queue.ts';
 
 const KIB = 1_024;
 

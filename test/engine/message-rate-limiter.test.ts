@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { MessageRateLimiter } from '../../src/engine/message-rate-limiter.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { MessageRateLimiter } from '../../src/node/engine/message-rate-limiter.ts';
 
 const LIMITS = { ...LIMITS_DEFAULT, window: 64 };
 const SECOND = 1_000;

@@ -1,16 +1,16 @@
 import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import { encodedBytes } from '../../src/codec/message-codec.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { CatchUpServer } from '../../src/engine/catch-up-server.ts';
-import { RequestRateLimiter } from '../../src/engine/request-rate-limiter.ts';
-import { CLOCK } from '../../src/node/platform/clock.ts';
-import type { Store } from '../../src/store/store.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import { encodedBytes } from '../../src/base/codec/message-codec.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { CLOCK } from '../../src/host/platform/clock.ts';
+import { CatchUpServer } from '../../src/node/engine/catch-up-server.ts';
+import { RequestRateLimiter } from '../../src/node/engine/request-rate-limiter.ts';
+import type { Store } from '../../src/node/log/store.ts';
 
 const HASHER = new PayloadHasher(portableSha256, new Uint8Array(32));
 const DIGEST = HASHER.digest(0, 1, new Uint8Array(0));

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { cursorOf, positionOf } from '../../src/api/cursors.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/frame.ts';
-import { ChainStore } from '../../src/node/reconfiguration/record/chain-store.ts';
-import { checksummedJson } from '../../src/node/storage/json-checksum.ts';
-import { counter } from '../replica/scene.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/base/codec/frame.ts';
+import { ChainStore } from '../../src/cluster/sync/chain-store.ts';
+import { checksummedJson } from '../../src/host/storage/json-checksum.ts';
+import { cursorOf, positionOf } from '../../src/node/calls/cursors.ts';
+import { counter } from '../machine/scene.ts';
 import { Bank } from './recovery-kit.ts';
 
 const first = async (bank: Bank, reader) => (await bank.settle(reader.next())).value;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { NodeOptions } from '../../src/node/client/api.ts';
+import type { NodeOptions } from '../../src/host/options/api.ts';
 import { take } from '../node/kit.ts';
 import { EpochCluster, moved, NAMES } from './kit.ts';
 

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { examineRunningEpoch, examineStoppedEpoch } from '../../src/cli/doctor/epochs.ts';
-import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
-import { readEpochsOnDisk } from '../../src/node/reconfiguration/epochs-on-disk.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import { readEpochsOnDisk } from '../../src/cluster/epochs/epochs-on-disk.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
 import { errorOf, take, until } from '../node/kit.ts';
 import { EpochCluster, freePorts } from './kit.ts';
 

@@ -2,13 +2,9 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } f
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
-import { writeIdentity } from '../../src/node/membership/identity/identity.ts';
-import {
-  historyFolder,
-  readStarts,
-  saveStarts,
-} from '../../src/node/reconfiguration/history/history-download.ts';
-import { DISK } from '../../src/node/storage/disk.ts';
+import { historyFolder, readStarts, saveStarts } from '../../src/cluster/sync/history-download.ts';
+import { writeIdentity } from '../../src/host/membership/identity/identity.ts';
+import { DISK } from '../../src/host/storage/disk.ts';
 import { until } from '../kit/until.ts';
 import { TestCluster } from '../node/kit.ts';
 import { EpochCluster, freePorts, NAMES } from './kit.ts';

@@ -2,7 +2,7 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
 import { until } from '../kit/until.ts';
 import { EpochCluster, moved, NAMES } from './kit.ts';
 

@@ -1,9 +1,9 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { checkLogs } from '../../src/node/reconfiguration/epochs-on-disk.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import { checkLogs } from '../../src/cluster/epochs/epochs-on-disk.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { errorOf, until } from '../node/kit.ts';
 import { addressesOf, EpochCluster } from './kit.ts';
 

@@ -4,10 +4,10 @@ import { expect, test } from 'vitest';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/node/membership/cluster/definition.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { writeIdentity } from '../../src/node/membership/identity/identity.ts';
-import { serveHttp } from '../../src/node/server/serve.ts';
+} from '../../src/host/membership/definition/definition.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { writeIdentity } from '../../src/host/membership/identity/identity.ts';
+import { serveHttp } from '../../src/server/serve.ts';
 import { quorumcast } from '../cli/harness.ts';
 import { until } from '../node/kit.ts';
 import { addressesOf, type EpochCluster, freePorts, scene } from './kit.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { countBatch, decodeBatch, messagesOf } from '../../src/base/codec/batch.ts';
+import { encodeEnd, successorOf } from '../../src/base/codec/end.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
 import { UsageError } from '../../src/base/quorumcast-error.ts';
-import { countBatch, decodeBatch, messagesOf } from '../../src/codec/batch.ts';
-import { encodeEnd, successorOf } from '../../src/codec/end.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
 import { runs } from '../kit/runs.ts';
 import { EpochSimulation, LIMITS } from './epoch-simulation.ts';
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { EpochDirectory } from '../../src/node/reconfiguration/epoch-directory.ts';
+import { EpochDirectory } from '../../src/cluster/epochs/epoch-directory.ts';
 import { EpochCluster } from './kit.ts';
 
 test('a start rewrites the files of known epochs with the same bytes', async () => {

@@ -1,16 +1,16 @@
+import { claimsOf, encodeEnd, type StreamClaim, successorOf } from '../../src/base/codec/end.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../src/base/committee/limits.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
-import { claimsOf, encodeEnd, type StreamClaim, successorOf } from '../../src/codec/end.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT, type Limits } from '../../src/committee/limits.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import type { MemberEffect } from '../../src/member/effect.ts';
-import type { Member, Participant } from '../../src/member/member.ts';
-import { Host, type Turn } from '../../src/simulator/index.ts';
-import { InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
-import { boundariesOf } from '../../src/stream/boundary.ts';
+import { InFlightMessages } from '../../src/lab/simulator/world/in-flight-messages.ts';
+import { type BroadcastForm, rulesOf } from '../../src/protocol/broadcast/rules.ts';
+import type { MemberEffect } from '../../src/protocol/member/effect.ts';
+import type { Member, Participant } from '../../src/protocol/member/member.ts';
+import { boundariesOf } from '../../src/protocol/stream/boundary.ts';
+import { Host, type Turn } from '../../src/simulator.ts';
 
 export const LIMITS: Limits = { ...LIMITS_DEFAULT, window: 6, messagesPerInstance: 2, payloadBytes: 8_192 };
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DISK } from '../../src/node/storage/disk.ts';
+import { DISK } from '../../src/host/storage/disk.ts';
 import { EpochCluster } from './kit.ts';
 
 test('a member that cannot write the end of its epoch to the order stops, and switches after a restart', async () => {

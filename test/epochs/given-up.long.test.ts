@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { messagesOf } from '../../src/codec/batch.ts';
-import { successorOf } from '../../src/codec/end.ts';
-import type { NodeId } from '../../src/committee/committee.ts';
+import { messagesOf } from '../../src/base/codec/batch.ts';
+import { successorOf } from '../../src/base/codec/end.ts';
+import type { NodeId } from '../../src/base/committee/committee.ts';
 import { runs } from '../kit/runs.ts';
 import { type Change, EpochSimulation, LIMITS, type WorldOptions } from './epoch-simulation.ts';
 

@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { Condition } from '../../src/api/wait.ts';
-import type { Delivery } from '../../src/node/client/api.ts';
-import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
-import { serveHttp } from '../../src/node/server/serve.ts';
-import { DISK, type Disk } from '../../src/node/storage/disk.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import type { Delivery } from '../../src/host/options/api.ts';
+import { DISK, type Disk } from '../../src/host/storage/disk.ts';
+import { Condition } from '../../src/node/calls/wait.ts';
+import { serveHttp } from '../../src/server/serve.ts';
 import { until } from '../node/kit.ts';
 import { EpochCluster, freePorts, moved, NAMES } from './kit.ts';
 

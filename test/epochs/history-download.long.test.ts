@@ -1,18 +1,18 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
+import type { ClosedEpoch } from '../../src/cluster/epochs/multi-epoch-store.ts';
 import {
   type HistoryDownload,
   historyFolder,
   readStarts,
   saveStarts,
-} from '../../src/node/reconfiguration/history/history-download.ts';
-import type { HistoryAnswer } from '../../src/node/reconfiguration/history/messages.ts';
-import type { ClosedEpoch } from '../../src/node/reconfiguration/multi-epoch-store.ts';
-import { DISK, type Disk } from '../../src/node/storage/disk.ts';
+} from '../../src/cluster/sync/history-download.ts';
+import type { HistoryAnswer } from '../../src/cluster/sync/history-messages.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
+import { DISK, type Disk } from '../../src/host/storage/disk.ts';
 import { until } from '../node/kit.ts';
 import { temporaryDirectory } from '../store/kit.ts';
 import { Archive, type Bend, type Line, textOf } from './history-kit.ts';

@@ -1,22 +1,18 @@
 import { onTestFinished } from 'vitest';
-import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
-import type { NodeId } from '../../src/committee/committee.ts';
-import { PayloadHasher } from '../../src/crypto/digest.ts';
-import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import { HistoryClient } from '../../src/node/reconfiguration/history/history-client.ts';
-import { HistoryDownload } from '../../src/node/reconfiguration/history/history-download.ts';
-import { HistoryServer } from '../../src/node/reconfiguration/history/history-server.ts';
-import {
-  answerFrame,
-  answerIn,
-  type HistoryAnswer,
-} from '../../src/node/reconfiguration/history/messages.ts';
-import { HOST } from '../../src/node/reconfiguration/internals.ts';
-import type { ClosedEpoch } from '../../src/node/reconfiguration/multi-epoch-store.ts';
-import type { Disk } from '../../src/node/storage/disk.ts';
-import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
-import type { Store } from '../../src/store/store.ts';
+import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/base/codec/frame.ts';
+import type { NodeId } from '../../src/base/committee/committee.ts';
+import { PayloadHasher } from '../../src/base/crypto/digest.ts';
+import { HOST } from '../../src/cluster/epochs/internals.ts';
+import type { ClosedEpoch } from '../../src/cluster/epochs/multi-epoch-store.ts';
+import { HistoryClient } from '../../src/cluster/sync/history-client.ts';
+import { HistoryDownload } from '../../src/cluster/sync/history-download.ts';
+import { answerFrame, answerIn, type HistoryAnswer } from '../../src/cluster/sync/history-messages.ts';
+import { HistoryServer } from '../../src/cluster/sync/history-server.ts';
+import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
+import type { Disk } from '../../src/host/storage/disk.ts';
+import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import type { Store } from '../../src/node/log/store.ts';
 import { temporaryDirectory } from '../store/kit.ts';
 import { EpochCluster } from './kit.ts';
 

@@ -1,10 +1,10 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { NodeOptions } from '../../src/node/client/api.ts';
-import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { readEpochsOnDisk } from '../../src/node/reconfiguration/epochs-on-disk.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import { readEpochsOnDisk } from '../../src/cluster/epochs/epochs-on-disk.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import type { NodeOptions } from '../../src/host/options/api.ts';
 import { until } from '../node/kit.ts';
 import { addressesOf, EpochCluster, freePorts } from './kit.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { DeliveryGap } from '../../src/node/client/api.ts';
+import type { DeliveryGap } from '../../src/host/options/api.ts';
 import { until } from '../node/kit.ts';
 import { EpochCluster, freePorts } from './kit.ts';
 

@@ -1,19 +1,19 @@
 import { expect, test } from 'vitest';
-import { FRAME_KIND } from '../../src/codec/frame.ts';
-import { decodeMessages } from '../../src/codec/frame-cursor.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import { encodeFrame, frameBytesMax } from '../../src/codec/message-codec.ts';
-import type { NodeId } from '../../src/committee/committee.ts';
+import { FRAME_KIND } from '../../src/base/codec/frame.ts';
+import { decodeMessages } from '../../src/base/codec/frame-cursor.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import { encodeFrame, frameBytesMax } from '../../src/base/codec/message-codec.ts';
+import type { NodeId } from '../../src/base/committee/committee.ts';
+import { startNode } from '../../src/cluster/create-node.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/node/membership/cluster/definition.ts';
-import type { Identity } from '../../src/node/membership/identity/identity.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
-import { startNode } from '../../src/node/reconfiguration/start.ts';
-import { startHttp } from '../../src/node/server/http/server.ts';
-import { createMetrics } from '../../src/node/server/metrics/metrics.ts';
-import { Links } from '../../src/node/transport/links.ts';
+} from '../../src/host/membership/definition/definition.ts';
+import type { Identity } from '../../src/host/membership/identity/identity.ts';
+import { Links } from '../../src/host/transport/links.ts';
+import { startHttp } from '../../src/server/http/server.ts';
+import { createMetrics } from '../../src/server/metrics/metrics.ts';
 import { afterwards, errorOf, until } from '../node/kit.ts';
 import { EpochCluster, freePorts, LINK_TIMES } from './kit.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_CLOSING } from '../../src/codec/frame.ts';
-import { replicate } from '../../src/node/replicate/index.ts';
-import { serveHttp } from '../../src/node/server/serve.ts';
+import { WIRE_VERSION_CLOSING } from '../../src/base/codec/frame.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
+import { serveHttp } from '../../src/server/serve.ts';
 import { VirtualEpochs } from './virtual-kit.ts';
 
 const counter = {

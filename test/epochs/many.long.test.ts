@@ -1,10 +1,10 @@
 import { queryObjects } from 'node:v8';
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { replicate } from '../../src/node/replicate/index.ts';
-import { FileStore } from '../../src/node/storage/file-store.ts';
-import { RunningEpoch } from '../../src/runtime/running-epoch.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
+import { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { FileStore } from '../../src/host/storage/file-store.ts';
+import { RunningEpoch } from '../../src/node/running-epoch.ts';
 import { runs } from '../kit/runs.ts';
 import { logsOf, readAll, SHORT, turn } from './past-kit.ts';
 import { VirtualEpochs } from './virtual-kit.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Member } from '../../src/member/member.ts';
+import type { Member } from '../../src/protocol/member/member.ts';
 import { until } from '../node/kit.ts';
 import { hearClosing } from './closing-lies.ts';
 import { EpochCluster, moved } from './kit.ts';

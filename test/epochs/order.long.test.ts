@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
-import { replicate } from '../../src/node/replicate/index.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
 import { until } from '../node/kit.ts';
 import { EpochCluster, freePorts, moved } from './kit.ts';
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { nextCluster } from '../../src/node/membership/cluster/next.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
-import { reasonsOf } from '../../src/node/reconfiguration/epoch-transition.ts';
+import { reasonsOf } from '../../src/cluster/epochs/epoch-transition.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { nextCluster } from '../../src/host/membership/definition/next.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
 
 const names = ['p0', 'p1', 'p2', 'p3'];
 const cards = names.map((name, i) => makeCard(generateIdentity(name), [`127.0.0.1:${7_000 + i}`]));

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
-import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { REFUSED } from '../../src/node/reconfiguration/history/messages.ts';
+import { REFUSED } from '../../src/cluster/sync/history-messages.ts';
+import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { CRASH_WAYS } from '../../src/lab/virtual/disk.ts';
 import { epochEndBytes, formatHandover, parseHandover } from '../../src/proof/handover.ts';
-import { CRASH_WAYS } from '../../src/virtual/disk.ts';
 import { overwrite, VirtualEpochs } from './virtual-kit.ts';
 
 const whole = (part, text: string) => ({ ...part, total: text.length, bytes: Buffer.from(text) });

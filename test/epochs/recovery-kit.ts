@@ -2,16 +2,16 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { makeBackup } from '../../src/cli/backup/make.ts';
-import { pieceIn, walkState } from '../../src/node/backup/contents.ts';
-import { listState } from '../../src/node/backup/layout.ts';
-import { recoverCluster } from '../../src/node/backup/recover.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import { HOST } from '../../src/node/reconfiguration/internals.ts';
-import { openStoppedMember } from '../../src/node/reconfiguration/stopped-member.ts';
-import { replicate } from '../../src/node/replicate/index.ts';
-import { snapshotPiece, takeSnapshot } from '../../src/replica/snapshot.ts';
+import { pieceIn, walkState } from '../../src/cluster/backup/contents.ts';
+import { listState } from '../../src/cluster/backup/layout.ts';
+import { recoverCluster } from '../../src/cluster/backup/recover.ts';
+import { HOST } from '../../src/cluster/epochs/internals.ts';
+import { openStoppedMember } from '../../src/cluster/epochs/stopped-member.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import { snapshotPiece, takeSnapshot } from '../../src/machine/snapshot.ts';
 import { temporaryFolder } from '../kit/folder.ts';
-import { bank } from '../replica/scene.ts';
+import { bank } from '../machine/scene.ts';
 import { VirtualEpochs } from './virtual-kit.ts';
 
 /** A cluster in virtual time whose members run a machine whenever they are up, and which can be lost and recovered. */

@@ -1,18 +1,18 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { channelFrame, channelMessageIn } from '../../src/base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/base/codec/frame.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { channelFrame, channelMessageIn } from '../../src/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/frame.ts';
-import { formatManifest } from '../../src/node/backup/layout.ts';
-import { recoverCluster } from '../../src/node/backup/recover.ts';
-import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
+import { formatManifest } from '../../src/cluster/backup/layout.ts';
+import { recoverCluster } from '../../src/cluster/backup/recover.ts';
+import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
 import { decodePayloads, encodePayloads } from '../../src/proof/layout.ts';
 import { followEpochs, verifyOutcome, verifyReceipt } from '../../src/verify.ts';
 import { runs } from '../kit/runs.ts';
+import { counter } from '../machine/scene.ts';
 import { verdict } from '../proof/kit.ts';
-import { counter } from '../replica/scene.ts';
 import { Bank } from './recovery-kit.ts';
 
 /** A cluster whose backup has a signed state, and after it commands in two epochs. One more command is in no backup. */

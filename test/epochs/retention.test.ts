@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { serveHttp } from '../../src/node/server/serve.ts';
+import { serveHttp } from '../../src/server/serve.ts';
 import { errorOf, until } from '../node/kit.ts';
 import { addressesOf, EpochCluster } from './kit.ts';
 

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { DISK } from '../../src/node/storage/disk.ts';
+import { DISK } from '../../src/host/storage/disk.ts';
 import { until } from '../kit/until.ts';
 import { EpochCluster, NAMES } from './kit.ts';
 

@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { examineRunningEpoch, examineStoppedEpoch } from '../../src/cli/doctor/epochs.ts';
-import { readEpochsOnDisk } from '../../src/node/reconfiguration/epochs-on-disk.ts';
+import { readEpochsOnDisk } from '../../src/cluster/epochs/epochs-on-disk.ts';
 import { errorOf, until } from '../node/kit.ts';
 import { EpochCluster, freePorts } from './kit.ts';
 

@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { approveCluster, requireSuccessor } from '../../src/node/membership/cluster/approvals.ts';
+import { approveCluster, requireSuccessor } from '../../src/host/membership/definition/approvals.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/node/membership/cluster/definition.ts';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { nextCluster } from '../../src/node/membership/cluster/next.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { generateIdentity, type Identity } from '../../src/node/membership/identity/identity.ts';
+} from '../../src/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { nextCluster } from '../../src/host/membership/definition/next.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { generateIdentity, type Identity } from '../../src/host/membership/identity/identity.ts';
 import { errorOf } from '../node/kit.ts';
 
 interface Setting {

@@ -1,18 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import type { NodeId } from '../../src/committee/committee.ts';
+import type { NodeId } from '../../src/base/committee/committee.ts';
+import { dueOf, EpochTransition, type TransitionView } from '../../src/cluster/epochs/epoch-transition.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
-} from '../../src/node/membership/cluster/definition.ts';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { nextCluster } from '../../src/node/membership/cluster/next.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
-import {
-  dueOf,
-  EpochTransition,
-  type TransitionView,
-} from '../../src/node/reconfiguration/epoch-transition.ts';
+} from '../../src/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { nextCluster } from '../../src/host/membership/definition/next.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
 import { runs } from '../kit/runs.ts';
 import { EpochSimulation, LIMITS } from './epoch-simulation.ts';
 

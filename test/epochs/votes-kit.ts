@@ -1,8 +1,8 @@
-import { channelFrame, channelMessageIn } from '../../src/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/frame.ts';
-import { QuorumcastError } from '../../src/node/platform/errors.ts';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import { admit } from '../../src/node/reconfiguration/votes/admission.ts';
+import { channelFrame, channelMessageIn } from '../../src/base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/base/codec/frame.ts';
+import { admit } from '../../src/cluster/votes/admission.ts';
+import { QuorumcastError } from '../../src/host/platform/errors.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
 import type { VirtualEpochs } from './virtual-kit.ts';
 
 /** Lets a future member ask `at` for its admission, as `run --join` does. Resolves to the complete definition. */

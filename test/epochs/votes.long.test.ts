@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { allowReserved, decisionMessage } from '../../src/api/reserved.ts';
 import { fromHex, toHex } from '../../src/base/bytes.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { nextCluster } from '../../src/node/membership/cluster/next.ts';
-import { Identity } from '../../src/node/membership/identity/identity.ts';
+import { nextCluster } from '../../src/host/membership/definition/next.ts';
+import { Identity } from '../../src/host/membership/identity/identity.ts';
+import { allowReserved, decisionMessage } from '../../src/node/calls/reserved.ts';
 import { runs } from '../kit/runs.ts';
 import { overwrite, VirtualEpochs } from './virtual-kit.ts';
 import { bendStances, elect, inForce, knock, propose, shown, stanceFrame, vote } from './votes-kit.ts';

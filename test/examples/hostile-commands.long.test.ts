@@ -5,13 +5,13 @@ import fc from 'fast-check';
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
 import bank from '../../examples/bank.mjs';
-import { ledgerOf } from '../../src/cli/demo/ledger/rules.ts';
+import { ledgerOf } from '../../src/lab/demo/ledger/rules.ts';
+import { Refusal } from '../../src/machine/executor/refusal.ts';
+import { defineRules } from '../../src/machine/executor/rules.ts';
 import { decodeOutcomeEntry } from '../../src/proof/outcome.ts';
-import { Refusal } from '../../src/replica/machine/refusal.ts';
-import { defineRules } from '../../src/replica/machine/rules.ts';
 import { ROOT } from '../house/rules/tree.ts';
 import { runs } from '../kit/runs.ts';
-import { alone, entryOf } from '../replica/machine/kit.ts';
+import { alone, entryOf } from '../machine/executor/kit.ts';
 
 // People copy the state machines of the docs and examples. Each gets here what a faulty member can send.
 

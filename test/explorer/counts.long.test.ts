@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { rulesOf } from '../../src/broadcast/rules.ts';
-import { copyMutant, type SimulatorModule } from '../../src/cli/sim/mutant.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { countModelOf } from '../../src/simulator/explorer/counts/index.ts';
-import type { SkipRules } from '../../src/simulator/explorer/counts/skip-rules.ts';
-import { settingOf } from '../../src/simulator/explorer/explore.ts';
-import { countedExplorations, explore, search } from '../../src/simulator/index.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { copyMutant, type SimulatorModule } from '../../src/lab/sim/mutant.ts';
+import { countModelOf } from '../../src/lab/simulator/explorer/counts/from-setup.ts';
+import type { SkipRules } from '../../src/lab/simulator/explorer/counts/skip-rules.ts';
+import { settingOf } from '../../src/lab/simulator/explorer/explore.ts';
+import { rulesOf } from '../../src/protocol/broadcast/rules.ts';
+import { countedExplorations, explore, search } from '../../src/simulator.ts';
 
 const HOLDS = { violations: [], complete: true };
 
@@ -33,7 +33,7 @@ describe('all reachable states of one broadcast, by counts of members', () => {
 describe('earlier bugs are detected', () => {
   const silent = {
     name: 'no-echo-on-delivery',
-    file: 'broadcast/bracha.js',
+    file: 'protocol/broadcast/bracha.js',
     find: `if (this.#echoed === undefined)
             this.#sayEcho(candidate, effects);
         else
@@ -43,7 +43,7 @@ describe('earlier bugs are detected', () => {
   };
   const silentCoded = {
     ...silent,
-    file: 'broadcast/coded.js',
+    file: 'protocol/broadcast/coded.js',
     find: 'this.#lift(this.#votes.vouch(), effects);',
     replace: '',
   };

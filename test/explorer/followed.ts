@@ -1,12 +1,16 @@
-import { type Rules, rulesOf } from '../../src/broadcast/rules.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { CODED_MEMBERS_MIN } from '../../src/member/coding.ts';
-import type { CountModel } from '../../src/simulator/explorer/counts/count-model.ts';
-import { countModelOf } from '../../src/simulator/explorer/counts/index.ts';
-import { DROPPED, SKIPPED } from '../../src/simulator/explorer/counts/skip-rules.ts';
-import { type ExplorationSetup, type ExploredKind, settingOf } from '../../src/simulator/explorer/explore.ts';
-import { bitsOf, labelBit } from '../../src/simulator/explorer/member-replay.ts';
-import type { Scenario, TraceEvent } from '../../src/simulator/index.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import type { CountModel } from '../../src/lab/simulator/explorer/counts/count-model.ts';
+import { countModelOf } from '../../src/lab/simulator/explorer/counts/from-setup.ts';
+import { DROPPED, SKIPPED } from '../../src/lab/simulator/explorer/counts/skip-rules.ts';
+import {
+  type ExplorationSetup,
+  type ExploredKind,
+  settingOf,
+} from '../../src/lab/simulator/explorer/explore.ts';
+import { bitsOf, labelBit } from '../../src/lab/simulator/explorer/member-replay.ts';
+import { type Rules, rulesOf } from '../../src/protocol/broadcast/rules.ts';
+import { CODED_MEMBERS_MIN } from '../../src/protocol/member/coding.ts';
+import type { Scenario, TraceEvent } from '../../src/simulator.ts';
 
 const VALUES = 2;
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { explore } from '../../src/simulator/index.ts';
+import { explore } from '../../src/simulator.ts';
 
 /** As `docs/explorer.md` has them: another count means that the order, or the model, is another one. */
 test.each([

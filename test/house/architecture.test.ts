@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LAYERS, ROOMS } from './rules/layers.ts';
+import { ROOMS } from './rules/layers.ts';
 import { sections } from './rules/prose.ts';
 import { read, tree } from './rules/tree.ts';
 
@@ -27,15 +27,6 @@ test('docs/architecture.md names files and folders that exist', () => {
   ).toEqual([]);
 });
 
-test('docs/architecture.md describes every layer, and every room in its order', () => {
-  const [folders = [], rooms = []] = tables(layers);
-  expect(folders.toSorted()).toEqual(LAYERS.flat().toSorted());
-  expect(rooms).toEqual(ROOMS);
-});
-
-test('CONTRIBUTING.md lists the layers in their order', () => {
-  const block = /^base < [^`]+/m.exec(read('CONTRIBUTING.md') ?? '')?.[0] ?? '';
-  expect(block.split('<').map((group) => group.trim().split(', ').toSorted())).toEqual(
-    LAYERS.map((group) => group.toSorted()),
-  );
+test('docs/architecture.md describes every room in its order', () => {
+  expect(tables(layers)[0]).toEqual(Object.keys(ROOMS));
 });

@@ -8,7 +8,7 @@ import { ROOT } from './rules/tree.ts';
 
 test('quorumcast/testing runs without Node: it needs the language and events', async () => {
   const { outputFiles } = buildSync({
-    entryPoints: [join(ROOT, 'dist/testing/index.js')],
+    entryPoints: [join(ROOT, 'dist/testing.js')],
     bundle: true,
     write: false,
     format: 'iife',

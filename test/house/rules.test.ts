@@ -44,41 +44,53 @@ describe('the parser of sources', () => {
 
 describe('layers', () => {
   test.each([
-    ['an import to the right', 'src/base/a.ts', "import { x } from '../codec/index.ts';"],
-    ['a neighbour in the group', 'src/crypto/a.ts', "import type { X } from '../committee/index.ts';"],
-    ['node from simulator', 'src/simulator/a.ts', "import { x } from '../node/index.ts';"],
-    ['transport from storage', 'src/node/transport/a.ts', "import { x } from '../storage/index.ts';"],
-    ['a loose file', 'src/node/a.ts', "import { x } from './platform/clock.ts';"],
-    ['simulator from node', 'src/node/a.ts', "import { x } from '../simulator/index.ts';"],
-    ['past an index', 'src/codec/a.ts', "import { x } from '../base/bytes.ts';"],
-    ['past an index, re-exported', 'src/codec/index.ts', "export { x } from '../base/bytes.ts';"],
-    ['past an index, as a type', 'src/codec/a.ts', "type X = import('../base/bytes.ts').X;"],
-    ['past an index, for its effects', 'src/codec/a.ts', "import '../base/bytes.ts';"],
-    ['a folder nobody placed', 'src/elsewhere/a.ts', "import { x } from '../base/index.ts';"],
+    ['a later room', 'src/base/a.ts', "import { x } from '../protocol/protocol.ts';"],
+    ['a later room, re-exported', 'src/base/a.ts', "export { x } from '../proof/note.ts';"],
+    ['a later room, as a type', 'src/base/a.ts', "type X = import('../proof/note.ts').X;"],
+    ['a later room, for its effects', 'src/base/a.ts', "import '../proof/note.ts';"],
+    ['a later layer', 'src/base/a.ts', "import { x } from './codec/frame.ts';"],
+    ['a neighbour in the layer', 'src/base/crypto/a.ts', "import type { X } from '../committee/quorum.ts';"],
+    ['storage from transport', 'src/host/transport/a.ts', "import { x } from '../storage/disk.ts';"],
+    ['a loose file', 'src/host/a.ts', "import { x } from './platform/clock.ts';"],
+    [
+      'the host from the simulator',
+      'src/lab/simulator/a.ts',
+      "import { x } from '../../host/platform/clock.ts';",
+    ],
+    ['the host from the client', 'src/client/a.ts', "import { x } from '../host/platform/clock.ts';"],
+    ['the laboratory at every start', 'src/cli/a.ts', "import { x } from '../lab/sim/sweep.ts';"],
+    ['a room nobody placed', 'src/elsewhere/a.ts', "import { x } from '../base/bytes.ts';"],
     ['out of src', 'src/cli/a.ts', "import { x } from '../../test/a.ts';"],
     ['an entry point', 'src/cli/a.ts', "import { createNode } from '../index.ts';"],
     ['no extension', 'src/base/a.ts', "import { x } from './b';"],
-    ['an entry point past an index', 'src/index.ts', "export { x } from './node/errors.ts';"],
-    ['the shell in an entry point of the core', 'src/protocols.ts', "export { x } from './node/index.ts';"],
-    ['node: in the core', 'src/stream/a.ts', "import { x } from 'node:fs';"],
-    ['a package in the core', 'src/stream/a.ts', "import { x } from 'pino';"],
+    [
+      'the host in an entry point of the core',
+      'src/protocols.ts',
+      "export { x } from './host/platform/clock.ts';",
+    ],
+    ['node: in the core', 'src/protocol/a.ts', "import { x } from 'node:fs';"],
+    ['a package in the core', 'src/protocol/a.ts', "import { x } from 'pino';"],
   ])('refuses %s', (_, path, text) => {
     expect(layers(path, text)).toHaveLength(1);
   });
 
   test.each([
-    ['src/codec/a.ts', "import type { NodeId } from '../committee/index.ts';\nimport { y } from './b.ts';"],
-    ['src/simulator/adversary/a.ts', "import { x } from '../network.ts';"],
-    ['src/crypto/a.ts', "import { sha256 } from '@noble/hashes/sha2.js';"],
-    ['src/node/a.ts', "import { readFileSync } from 'node:fs';\nimport { pino } from 'pino';"],
-    ['src/index.ts', "export { createNode } from './node/index.ts';"],
-    ['src/base/a.ts', "// import { x } from '../cli/index.ts'\nconst s = `from '../cli/index.ts'`;"],
+    [
+      'src/base/codec/a.ts',
+      "import type { NodeId } from '../committee/committee.ts';\nimport { y } from './b.ts';",
+    ],
+    ['src/lab/simulator/adversary/a.ts', "import { x } from '../network.ts';"],
+    ['src/base/crypto/a.ts', "import { sha256 } from '@noble/hashes/sha2.js';"],
+    ['src/host/storage/a.ts', "import { readFileSync } from 'node:fs';\nimport { pino } from 'pino';"],
+    ['src/cli/a.ts', "const { x } = await import('../lab/sim/sweep.ts');"],
+    ['src/index.ts', "export { createNode } from './cluster/create-node.ts';"],
+    ['src/base/a.ts', "// import { x } from '../cli/main.ts'\nconst s = `from '../cli/main.ts'`;"],
   ])('accepts %s', (path, text) => {
     expect(layers(path, text)).toEqual([]);
   });
 
   test('reports the line', () => {
-    expect(layers('src/base/a.ts', "\n\nimport { x } from '../cli/index.ts';")[0]).toMatch(
+    expect(layers('src/base/a.ts', "\n\nimport { x } from '../cli/main.ts';")[0]).toMatch(
       /^src\/base\/a\.ts:3: /,
     );
   });
@@ -105,24 +117,24 @@ describe('language', () => {
     ['Promise.all(x)'],
   ])('refuses %s in the core', (expression) => {
     const text = `const x = ${expression};`;
-    expect(language('src/stream/a.ts', text)).toHaveLength(1);
+    expect(language('src/protocol/a.ts', text)).toHaveLength(1);
     expect(language('src/protocols.ts', text)).toHaveLength(1);
-    expect(language('src/node/a.ts', text)).toEqual([]);
+    expect(language('src/host/a.ts', text)).toEqual([]);
     expect(language('test/a.test.ts', text)).toEqual([]);
   });
 
-  test('allows only api/ and testing/ to be asynchronous', () => {
-    expect(language('src/api/a.ts', 'export async function f(): Promise<void> {}')).toEqual([]);
-    expect(language('src/testing/a.ts', 'export async function f(): Promise<void> {}')).toEqual([]);
-    expect(language('src/testing/a.ts', 'const t = Date.now();')).toHaveLength(1);
+  test('allows the node and test clusters to be asynchronous', () => {
+    expect(language('src/node/a.ts', 'export async function f(): Promise<void> {}')).toEqual([]);
+    expect(language('src/lab/testing/a.ts', 'export async function f(): Promise<void> {}')).toEqual([]);
+    expect(language('src/lab/testing/a.ts', 'const t = Date.now();')).toHaveLength(1);
   });
 
   test('keeps what a node asks of its surroundings true in test runners', () => {
     for (const text of ['if (x instanceof Error) f();', 'queueMicrotask(f);'])
-      expect(language('src/node/a.ts', text)).toHaveLength(1);
-    expect(language('src/stream/a.ts', 'queueMicrotask(f);')).toHaveLength(1);
+      expect(language('src/host/a.ts', text)).toHaveLength(1);
+    expect(language('src/protocol/a.ts', 'queueMicrotask(f);')).toHaveLength(1);
     for (const text of ['if (x instanceof ErrorBook) f();', 'if (x instanceof QuorumcastError) f();'])
-      expect(language('src/node/a.ts', text)).toEqual([]);
+      expect(language('src/host/a.ts', text)).toEqual([]);
   });
 
   test.each([
@@ -165,8 +177,8 @@ describe('language', () => {
 
 describe('brands', () => {
   const brands = brandsOf([
-    parse('src/committee/committee.ts', "export type NodeId = Brand<number, 'NodeId'>;"),
-    parse('src/crypto/digest.ts', "export type Digest = Brand<Uint8Array, 'Digest'>;"),
+    parse('src/base/committee/committee.ts', "export type NodeId = Brand<number, 'NodeId'>;"),
+    parse('src/base/crypto/digest.ts', "export type Digest = Brand<Uint8Array, 'Digest'>;"),
   ]);
 
   test.each([
@@ -175,15 +187,15 @@ describe('brands', () => {
     'list as readonly NodeId[]',
     'new Uint8Array(32) as Digest',
   ])('refuses %s', (cast) => {
-    for (const path of ['src/stream/a.ts', 'test/a.test.ts']) {
+    for (const path of ['src/protocol/a.ts', 'test/a.test.ts']) {
       expect(brandFindings(parse(path, `f(${cast});`), brands)).toHaveLength(1);
     }
   });
 
   test('allows casts to a brand in the folder that checks it, and does not mistake a renamed import for a cast', () => {
-    expect(brandFindings(parse('src/crypto/a.ts', 'x as Digest'), brands)).toEqual([]);
-    expect(brandFindings(parse('src/crypto/a.ts', 'x as NodeId'), brands)).toHaveLength(1);
-    expect(brandFindings(parse('src/stream/a.ts', 'x as NodeIdentity'), brands)).toEqual([]);
+    expect(brandFindings(parse('src/base/crypto/a.ts', 'x as Digest'), brands)).toEqual([]);
+    expect(brandFindings(parse('src/base/crypto/a.ts', 'x as NodeId'), brands)).toHaveLength(1);
+    expect(brandFindings(parse('src/protocol/a.ts', 'x as NodeIdentity'), brands)).toEqual([]);
   });
 });
 

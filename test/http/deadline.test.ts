@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events';
 import { expect, test } from 'vitest';
-import { withSignal } from '../../src/api/wait.ts';
-import { Deadline, Trigger } from '../../src/node/server/http/deadline.ts';
+import { withSignal } from '../../src/node/calls/wait.ts';
+import { Deadline, Trigger } from '../../src/server/http/deadline.ts';
 
 const never = new Promise(() => undefined);
 

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import type { QuorumcastNode } from '../../src/node/client/api.ts';
-import { ROUTES } from '../../src/node/server/http/routes/index.ts';
+import type { QuorumcastNode } from '../../src/host/options/api.ts';
+import { ROUTES } from '../../src/server/http/routes/all.ts';
 import { four } from './four.ts';
 import { ask, openEvents, type Reply, serve, until } from './harness.ts';
 

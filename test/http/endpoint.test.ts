@@ -3,7 +3,7 @@ import { createServer, request } from 'node:http';
 import { Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeFetch } from '../../src/cli/node-fetch.ts';
-import { Endpoint } from '../../src/http/endpoint.ts';
+import { Endpoint } from '../../src/client/requests/endpoint.ts';
 import { quorumcast } from '../cli/harness.ts';
 import { stand } from './harness.ts';
 

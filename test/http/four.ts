@@ -1,9 +1,9 @@
-import type { QuorumcastNode } from '../../src/node/client/api.ts';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
-import { startNode } from '../../src/node/reconfiguration/start.ts';
+import { startNode } from '../../src/cluster/create-node.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
+import type { QuorumcastNode } from '../../src/host/options/api.ts';
 import { afterwards, until } from './harness.ts';
 
 /** Four members in one process, connected over loopback, in memory. They end after the test. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { plainFields } from '../../src/node/client/log/logger.ts';
-import { startHttp } from '../../src/node/server/http/server.ts';
-import { createMetrics } from '../../src/node/server/metrics/metrics.ts';
+import { plainFields } from '../../src/host/logging/logger.ts';
+import { startHttp } from '../../src/server/http/server.ts';
+import { createMetrics } from '../../src/server/metrics/metrics.ts';
 import { ask, dial, expectProblem, oneOf, serve, stand, until } from './harness.ts';
 
 const TOKEN = 'correct-horse-battery-staple';

@@ -3,17 +3,17 @@ import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:ht
 import { connect, type Socket } from 'node:net';
 import * as v from 'valibot';
 import { afterEach, expect } from 'vitest';
-import type { NodeOptions, QuorumcastNode } from '../../src/node/client/api.ts';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
-import { createNode } from '../../src/node/reconfiguration/start.ts';
-import { describeApi } from '../../src/node/server/http/openapi.ts';
-import { ROUTES } from '../../src/node/server/http/routes/index.ts';
-import { SCHEMAS, type SchemaName } from '../../src/node/server/http/schemas.ts';
-import { type HttpOptions, type HttpServer, startHttp } from '../../src/node/server/http/server.ts';
-import { createMetrics } from '../../src/node/server/metrics/metrics.ts';
+import { createNode } from '../../src/cluster/create-node.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
+import type { NodeOptions, QuorumcastNode } from '../../src/host/options/api.ts';
+import { describeApi } from '../../src/server/http/openapi.ts';
+import { ROUTES } from '../../src/server/http/routes/all.ts';
+import { SCHEMAS, type SchemaName } from '../../src/server/http/schemas.ts';
+import { type HttpOptions, type HttpServer, startHttp } from '../../src/server/http/server.ts';
+import { createMetrics } from '../../src/server/metrics/metrics.ts';
 
 export { until } from '../kit/until.ts';
 

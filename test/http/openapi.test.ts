@@ -2,7 +2,7 @@ import { Validator } from '@seriousme/openapi-schema-validator';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
-import { ROUTES } from '../../src/node/server/http/routes/index.ts';
+import { ROUTES } from '../../src/server/http/routes/all.ts';
 import { TestCluster } from '../node/kit.ts';
 import { ask, serve, stand } from './harness.ts';
 

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
-import { noteApproval } from '../../src/node/membership/cluster/approved.ts';
-import { signBallot } from '../../src/node/membership/cluster/ballot.ts';
-import { nextCluster } from '../../src/node/membership/cluster/next.ts';
-import { writeIdentity } from '../../src/node/membership/identity/identity.ts';
-import { visit } from '../../src/node/transport/visit.ts';
+import { noteApproval } from '../../src/host/membership/definition/approved.ts';
+import { signBallot } from '../../src/host/membership/definition/ballot.ts';
+import { nextCluster } from '../../src/host/membership/definition/next.ts';
+import { writeIdentity } from '../../src/host/membership/identity/identity.ts';
+import { visit } from '../../src/host/transport/visit.ts';
 import { quorumcast } from '../cli/harness.ts';
 import { EpochCluster } from '../epochs/kit.ts';
 import { ask, serve } from './harness.ts';

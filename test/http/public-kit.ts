@@ -1,9 +1,9 @@
 import { onTestFinished } from 'vitest';
-import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { replicate } from '../../src/node/replicate/index.ts';
-import { servePublic } from '../../src/node/server/serve.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
+import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { servePublic } from '../../src/server/serve.ts';
+import { ledger } from '../machine/signing.ts';
 import { TestCluster } from '../node/kit.ts';
-import { ledger } from '../replica/signing.ts';
 
 export const COMMANDS = '/v1/machines/state/commands';
 export const PAY = { to: 'bob', amount: 30 };

@@ -2,17 +2,17 @@
 import { EventEmitter, once } from 'node:events';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { FairPool } from '../../src/node/server/http/fair-pool.ts';
-import { SharedAllowance } from '../../src/node/server/http/public/allowance.ts';
-import { Connections } from '../../src/node/server/http/public/connections.ts';
-import { idPrice } from '../../src/node/server/http/public/id-price.ts';
-import { MemoryQueue } from '../../src/node/server/http/public/memory-queue.ts';
-import { startPublic } from '../../src/node/server/http/public/server.ts';
-import { createMetrics } from '../../src/node/server/metrics/metrics.ts';
-import { publicCountsOf } from '../../src/node/server/metrics/public.ts';
-import { serveHttp } from '../../src/node/server/serve.ts';
+import { FairPool } from '../../src/server/http/fair-pool.ts';
+import { SharedAllowance } from '../../src/server/http/public/allowance.ts';
+import { Connections } from '../../src/server/http/public/connections.ts';
+import { idPrice } from '../../src/server/http/public/id-price.ts';
+import { MemoryQueue } from '../../src/server/http/public/memory-queue.ts';
+import { startPublic } from '../../src/server/http/public/server.ts';
+import { createMetrics } from '../../src/server/metrics/metrics.ts';
+import { publicCountsOf } from '../../src/server/metrics/public.ts';
+import { serveHttp } from '../../src/server/serve.ts';
+import { newClient } from '../machine/signing.ts';
 import { until } from '../node/kit.ts';
-import { newClient } from '../replica/signing.ts';
 import { COMMANDS, listen, members, PAY } from './public-kit.ts';
 
 const BEHIND_PROXY = { proxies: ['127.0.0.1'] };

@@ -1,14 +1,14 @@
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { hostMachine, replicate } from '../../src/node/replicate/index.ts';
-import { Allowance } from '../../src/node/server/http/public/allowance.ts';
-import { ClientAddresses } from '../../src/node/server/http/public/client-address.ts';
-import { serveHttp, servePublic } from '../../src/node/server/serve.ts';
-import { checkRules } from '../../src/replica/machine/check-rules.ts';
+import { hostMachine, replicate } from '../../src/cluster/replicate.ts';
+import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { checkRules } from '../../src/machine/executor/check-rules.ts';
+import { Allowance } from '../../src/server/http/public/allowance.ts';
+import { ClientAddresses } from '../../src/server/http/public/client-address.ts';
+import { serveHttp, servePublic } from '../../src/server/serve.ts';
 import { audit, verifyOutcome, verifySeal, verifyValue } from '../../src/verify.ts';
+import { ledger, newClient } from '../machine/signing.ts';
 import { TestCluster, until } from '../node/kit.ts';
-import { ledger, newClient } from '../replica/signing.ts';
 import { COMMANDS, listen, members, PAY, proofOf } from './public-kit.ts';
 
 test('a client pays through one member, repeats through another, and verifies all that it is told', async () => {

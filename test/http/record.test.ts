@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
+import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { verifyReceipt } from '../../src/verify.ts';
 import { jsonLines, quorumcast, temporaryFolder } from '../cli/harness.ts';
 import { TestCluster } from '../node/kit.ts';

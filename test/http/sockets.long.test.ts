@@ -3,9 +3,9 @@ import { createServer as createHttpServer, type ServerResponse } from 'node:http
 import { createServer } from 'node:net';
 import { Readable } from 'node:stream';
 import { describe, expect, test } from 'vitest';
-import { HTTP_LIMITS_DEFAULT } from '../../src/node/server/http/limits.ts';
-import { ResponseBudget } from '../../src/node/server/http/response-budget.ts';
-import { StuckReaders } from '../../src/node/server/http/server.ts';
+import { HTTP_LIMITS_DEFAULT } from '../../src/server/http/limits.ts';
+import { ResponseBudget } from '../../src/server/http/response-budget.ts';
+import { StuckReaders } from '../../src/server/http/server.ts';
 import { afterwards, ask, dial, oneOf, openEvents, serve, stand, until } from './harness.ts';
 
 /** Deadlines as in production, a twentieth as long. */

@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
-import { SCHEMAS } from '../../src/node/server/http/schemas.ts';
+import { SCHEMAS } from '../../src/server/http/schemas.ts';
 import { ask, expectProblem, stand, until } from './harness.ts';
 
 describe('probes', () => {

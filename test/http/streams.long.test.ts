@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import * as v from 'valibot';
 import { describe, expect, test } from 'vitest';
-import { SCHEMAS } from '../../src/node/server/http/schemas.ts';
+import { SCHEMAS } from '../../src/server/http/schemas.ts';
 import { afterwards, ask, dial, expectProblem, openEvents, type Stand, stand, until } from './harness.ts';
 
 async function broadcastAll(node: Stand['node'], texts: readonly string[]): Promise<void> {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { startStudio } from '../../src/node/server/http/studio-server.ts';
+import { startStudio } from '../../src/server/http/studio-server.ts';
 import { afterwards, ask, expectProblem } from './harness.ts';
 
 test('serves the studio and traces only to this machine, and to no page of another origin', async () => {

@@ -1,6 +1,6 @@
-import type { Committee, NodeId } from '../../src/committee/committee.ts';
+import type { Committee, NodeId } from '../../src/base/committee/committee.ts';
+import { type InFlightMessage, InFlightMessages } from '../../src/lab/simulator/world/in-flight-messages.ts';
 import type { Effect, Effects, Protocol } from '../../src/protocol/protocol.ts';
-import { type InFlightMessage, InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
 
 /**
  * Machines of one protocol. What they say to each other is in flight until `run`, and arrives in the order in which it was sent; their

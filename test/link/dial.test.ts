@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { formatAddress, networkOf, parseAddress } from '../../src/node/platform/address.ts';
-import { dialOptions } from '../../src/node/transport/dialler.ts';
+import { formatAddress, networkOf, parseAddress } from '../../src/host/platform/address.ts';
+import { dialOptions } from '../../src/host/transport/dialler.ts';
 
 type Lookup = NonNullable<Parameters<typeof dialOptions>[2]>;
 

@@ -2,14 +2,14 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fromHex, toHex } from '../../src/base/bytes.ts';
-import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/codec/frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/base/codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
   HANDSHAKE_FRAME_BYTES_MAX,
   type HandshakeMessage,
   REJECT_REASONS,
-} from '../../src/codec/handshake.ts';
+} from '../../src/base/codec/handshake.ts';
 import { runs } from '../kit/runs.ts';
 
 const GOLDEN = new URL('../golden/handshake.json', import.meta.url);

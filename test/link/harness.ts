@@ -1,21 +1,21 @@
 import { once } from 'node:events';
 import { type ConnectionOptions, connect, type TLSSocket } from 'node:tls';
 import { afterEach } from 'vitest';
-import { FRAME_HEADER_BYTES, FRAME_KIND, versionOf, WIRE_VERSION } from '../../src/codec/frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND, versionOf, WIRE_VERSION } from '../../src/base/codec/frame.ts';
 import {
   decodeHandshake,
   encodeHandshake,
   type HandshakeMessage,
   type Hello,
-} from '../../src/codec/handshake.ts';
-import type { NodeId } from '../../src/committee/committee.ts';
-import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { generateIdentity, type Identity } from '../../src/node/membership/identity/identity.ts';
-import { Links } from '../../src/node/transport/links.ts';
-import type { LinksOptions, Refusal } from '../../src/node/transport/options.ts';
+} from '../../src/base/codec/handshake.ts';
+import type { NodeId } from '../../src/base/committee/committee.ts';
+import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { generateIdentity, type Identity } from '../../src/host/membership/identity/identity.ts';
+import { Links } from '../../src/host/transport/links.ts';
+import type { LinksOptions, Refusal } from '../../src/host/transport/options.ts';
 import { until } from '../kit/until.ts';
 
 export { until };

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { FRAME_KIND } from '../../src/codec/frame.ts';
-import { HANDSHAKE_FRAME_BYTES_MAX } from '../../src/codec/handshake.ts';
-import { FrameReader } from '../../src/node/transport/frame-reader.ts';
-import { SendQueue, WRITE_BYTES_MAX } from '../../src/node/transport/send-queue.ts';
+import { FRAME_KIND } from '../../src/base/codec/frame.ts';
+import { HANDSHAKE_FRAME_BYTES_MAX } from '../../src/base/codec/handshake.ts';
+import { FrameReader } from '../../src/host/transport/frame-reader.ts';
+import { SendQueue, WRITE_BYTES_MAX } from '../../src/host/transport/send-queue.ts';
 import { runs } from '../kit/runs.ts';
 import { frame, rawFrame } from './harness.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type ClosableLogger, createLogger, type LoggerOptions } from '../../src/node/client/log/logger.ts';
-import { QuorumcastError } from '../../src/node/platform/errors.ts';
+import { type ClosableLogger, createLogger, type LoggerOptions } from '../../src/host/logging/logger.ts';
+import { QuorumcastError } from '../../src/host/platform/errors.ts';
 import { until } from '../http/harness.ts';
 
 /** A logger and the lines it wrote. */

@@ -1,15 +1,16 @@
 import type { Bit } from '../../src/base/bit.ts';
 import { toHex } from '../../src/base/bytes.ts';
-import { Prng } from '../../src/base/prng.ts';
 import {
   type AgreementForm,
   decodeAgreementFrame,
   encodeAgreementFrames,
-} from '../../src/codec/agreement-frame.ts';
-import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { asDigest, type Digest, portableSha256 } from '../../src/crypto/digest.ts';
+} from '../../src/base/codec/agreement-frame.ts';
+import { FRAME_HEADER_BYTES } from '../../src/base/codec/frame.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { asDigest, type Digest, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { Prng } from '../../src/base/prng.ts';
+import { InFlightMessages } from '../../src/lab/simulator/world/in-flight-messages.ts';
 import {
   type AgreementEffect,
   type AgreementParticipant,
@@ -19,11 +20,10 @@ import {
   type Subject,
   type TopicDecision,
   type TopicValue,
-} from '../../src/member/agreements/agreements.ts';
-import { aboutBytes } from '../../src/member/agreements/forms.ts';
-import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator/index.ts';
-import { InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
-import { PredictableCoin } from '../../src/testing/index.ts';
+} from '../../src/protocol/member/agreements/agreements.ts';
+import { aboutBytes } from '../../src/protocol/member/agreements/forms.ts';
+import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator.ts';
+import { PredictableCoin } from '../../src/testing.ts';
 
 export const bit = (prng: Prng): Bit => (prng.below(2) === 0 ? 0 : 1);
 

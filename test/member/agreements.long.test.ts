@@ -1,15 +1,15 @@
 import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
-import { AGREEMENT_FORMS } from '../../src/codec/agreement-frame.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
+import { AGREEMENT_FORMS } from '../../src/base/codec/agreement-frame.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
 import {
   Agreements,
   type AgreementsOptions,
   type TopicValue,
-} from '../../src/member/agreements/agreements.ts';
-import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator/index.ts';
-import { PredictableCoin } from '../../src/testing/index.ts';
+} from '../../src/protocol/member/agreements/agreements.ts';
+import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator.ts';
+import { PredictableCoin } from '../../src/testing.ts';
 import { runs } from '../kit/runs.ts';
 import { AgreementCluster, SURROUNDINGS, shown } from './agreements-cluster.ts';
 

@@ -1,13 +1,13 @@
+import type { MemberMessage, SkipMessage } from '../../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../src/base/committee/limits.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import { Prng } from '../../src/base/prng.ts';
-import type { MemberMessage, SkipMessage } from '../../src/codec/message.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT, type Limits } from '../../src/committee/limits.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import type { MemberEffect } from '../../src/member/effect.ts';
-import type { Member } from '../../src/member/member.ts';
-import { Host, isDurable } from '../../src/simulator/index.ts';
-import { InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
-import { Links } from '../../src/simulator/world/links.ts';
+import { InFlightMessages } from '../../src/lab/simulator/world/in-flight-messages.ts';
+import { Links } from '../../src/lab/simulator/world/links.ts';
+import type { MemberEffect } from '../../src/protocol/member/effect.ts';
+import type { Member } from '../../src/protocol/member/member.ts';
+import { Host, isDurable } from '../../src/simulator.ts';
 
 export const LIMITS: Limits = { ...LIMITS_DEFAULT, window: 6, messagesPerInstance: 2, payloadBytes: 64 };
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import type { NodeId } from '../../src/committee/committee.ts';
+import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../src/base/codec/frame.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import type { NodeId } from '../../src/base/committee/committee.ts';
 import { Timed, type TimedOptions } from './timed.ts';
 
 const ROUND_TRIP_MS = 200;

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { batchBytesMax } from '../../src/codec/batch.ts';
-import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
+import { batchBytesMax } from '../../src/base/codec/batch.ts';
+import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/base/codec/frame.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
 import { Timed, type TimedOptions } from './timed.ts';
 
 const NEXT = new Uint8Array(32).fill(7);

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import { encodeEnd } from '../../src/codec/end.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { Member } from '../../src/member/member.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import { encodeEnd } from '../../src/base/codec/end.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { Member } from '../../src/protocol/member/member.ts';
 import { NOTHING } from '../../src/protocol/protocol.ts';
 
 const committee = new Committee(4, 1);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { codingOf } from '../../src/broadcast/code-word.ts';
-import { ErasureCode } from '../../src/crypto/erasure/code.ts';
-import { provenRoot } from '../../src/crypto/merkle.ts';
+import { ErasureCode } from '../../src/base/crypto/erasure/code.ts';
+import { provenRoot } from '../../src/base/crypto/merkle.ts';
+import { codingOf } from '../../src/protocol/broadcast/code-word.ts';
 import { Timed } from './timed.ts';
 
 /** What one member can have others hold, and whose room that takes. */

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import { claimsOf, successorOf } from '../../src/codec/end.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import type { Participant } from '../../src/member/member.ts';
-import { Host, type Turn } from '../../src/simulator/index.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import { claimsOf, successorOf } from '../../src/base/codec/end.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import type { Participant } from '../../src/protocol/member/member.ts';
+import { Host, type Turn } from '../../src/simulator.ts';
 
 // What p0 says of p3, which is given up.
 

@@ -62,7 +62,7 @@ export const HASH_PLOTS = {
 export const HASH_MUTANTS = [
   {
     name: 'hash-on-one-word',
-    file: 'member/hash-poll.js',
+    file: 'protocol/member/hash-poll.js',
     find: '>= this.#committee.quorums.adopt)',
     replace: '>= this.#committee.quorums.adopt - 1)',
     wrong: 'f members vouch for a hash, which may all lie',
@@ -70,7 +70,7 @@ export const HASH_MUTANTS = [
   },
   {
     name: 'hash-needs-one-more',
-    file: 'member/hash-poll.js',
+    file: 'protocol/member/hash-poll.js',
     find: '>= this.#committee.quorums.adopt)',
     replace: '> this.#committee.quorums.adopt)',
     wrong: 'f+1 vouchers are too few',
@@ -78,7 +78,7 @@ export const HASH_MUTANTS = [
   },
   {
     name: 'hashes-not-compared',
-    file: 'member/hash-poll.js',
+    file: 'protocol/member/hash-poll.js',
     find: '(bytesEqual(said, hash) ? [id] : [])',
     replace: '[id]',
     wrong: 'any f+1 answers count as equal',
@@ -86,7 +86,7 @@ export const HASH_MUTANTS = [
   },
   {
     name: 'hash-accuses-vouchers',
-    file: 'member/hash-poll.js',
+    file: 'protocol/member/hash-poll.js',
     find: 'if (!vouchers.includes(id))',
     replace: 'if (vouchers.includes(id))',
     wrong: 'those that state the right hash are accused',
@@ -94,7 +94,7 @@ export const HASH_MUTANTS = [
   },
   {
     name: 'piece-unchecked',
-    file: 'member/proven-digests.js',
+    file: 'protocol/member/proven-digests.js',
     find: 'return bytesEqual(running.value, to);',
     replace: 'return true;',
     wrong: "a holder's digests need not lead to the vouched hash",
@@ -102,7 +102,7 @@ export const HASH_MUTANTS = [
   },
   {
     name: 'hash-forgets-blocks',
-    file: 'crypto/running-hash.js',
+    file: 'base/crypto/running-hash.js',
     find: 'portableSha256(this.#bytes)',
     replace: 'portableSha256(this.#bytes.subarray(DIGEST_BYTES))',
     wrong: 'the hash of a block does not cover the blocks before it',
@@ -110,7 +110,7 @@ export const HASH_MUTANTS = [
   },
   {
     name: 'holder-never-changes',
-    file: 'member/proven-digests.js',
+    file: 'protocol/member/proven-digests.js',
     find: '!failed.has(id)',
     replace: 'true',
     wrong: 'a holder that does not answer is asked again and again',
@@ -118,7 +118,7 @@ export const HASH_MUTANTS = [
   },
   {
     name: 'skips-despite-holder',
-    file: 'member/skip-ahead.js',
+    file: 'protocol/member/skip-ahead.js',
     find: 'if (triesHolder && !isOverdue)',
     replace: 'if (false)',
     wrong: 'a member skips what a slow holder is sending',
@@ -126,7 +126,7 @@ export const HASH_MUTANTS = [
   },
   {
     name: 'hash-not-learned',
-    file: 'member/hash-learner.js',
+    file: 'protocol/member/hash-learner.js',
     find: "effects.push({ kind: 'hashed'",
     replace: "void ({ kind: 'hashed'",
     wrong: 'a member that skipped never vouches again',

@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
 import {
   ASK_TICKS,
   BEYOND_TICKS,
   type ResumePoint,
   SkipAhead,
   type SkipStep,
-} from '../../src/member/skip-ahead.ts';
+} from '../../src/protocol/member/skip-ahead.ts';
 import { runs } from '../kit/runs.ts';
 
 const HOUR = 72_000;

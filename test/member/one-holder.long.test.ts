@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import { HOLDER_TICKS } from '../../src/member/skip-ahead.ts';
+import { WIRE_VERSION_HISTORY, WIRE_VERSION_MAX } from '../../src/base/codec/frame.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import { HOLDER_TICKS } from '../../src/protocol/member/skip-ahead.ts';
 import {
   ALL,
   broadcast,

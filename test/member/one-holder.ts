@@ -1,4 +1,4 @@
-import type { MemberMessage } from '../../src/codec/message.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
 import { Timed, type TimedOptions } from './timed.ts';
 
 export const LIMITS = { window: 16, messagesPerInstance: 1 };

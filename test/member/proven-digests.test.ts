@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { PeerState } from '../../src/member/member.ts';
-import { ProvenDigests } from '../../src/member/proven-digests.ts';
-import { StreamHashes } from '../../src/store/stream-hashes.ts';
+import { WIRE_VERSION_MAX } from '../../src/base/codec/frame.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { StreamHashes } from '../../src/node/log/stream-hashes.ts';
+import { PeerState } from '../../src/protocol/member/member.ts';
+import { ProvenDigests } from '../../src/protocol/member/proven-digests.ts';
 
 const COUNT = 30_000;
 const all = new Uint8Array(32 * COUNT);

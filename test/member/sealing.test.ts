@@ -13,12 +13,12 @@ import {
   sealOf,
   signatureOf,
   unsignedBatch,
-} from '../../src/codec/batch.ts';
-import { encodeEnd } from '../../src/codec/end.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher, portableSha256, type Sign, type Verify } from '../../src/crypto/digest.ts';
-import { type Batch, type Draft, sealed } from '../../src/member/batcher.ts';
-import { batchSigner, equivocationProof, proves } from '../../src/member/proof.ts';
+} from '../../src/base/codec/batch.ts';
+import { encodeEnd } from '../../src/base/codec/end.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256, type Sign, type Verify } from '../../src/base/crypto/digest.ts';
+import { type Batch, type Draft, sealed } from '../../src/protocol/member/batcher.ts';
+import { batchSigner, equivocationProof, proves } from '../../src/protocol/member/proof.ts';
 import { runs } from '../kit/runs.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32).fill(9));

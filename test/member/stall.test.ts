@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { Member } from '../../src/member/member.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { Member } from '../../src/protocol/member/member.ts';
 
 const committee = new Committee(4, 1);
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

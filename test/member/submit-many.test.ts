@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { decodeBatch, encodeBatch } from '../../src/base/codec/batch.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
 import { UsageError } from '../../src/base/quorumcast-error.ts';
-import { decodeBatch, encodeBatch } from '../../src/codec/batch.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { Batcher } from '../../src/member/batcher.ts';
+import { Batcher } from '../../src/protocol/member/batcher.ts';
 import { runs } from '../kit/runs.ts';
 
 const LIMITS = { ...LIMITS_DEFAULT, payloadBytes: 6_000, messagesPerInstance: 300, window: 8 };

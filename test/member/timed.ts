@@ -1,15 +1,15 @@
-import { WIRE_VERSION_MAX } from '../../src/codec/frame.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT, type Limits } from '../../src/committee/limits.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import type { MemberCoding } from '../../src/member/coding.ts';
-import type { MemberEffect } from '../../src/member/effect.ts';
-import type { Member, MemberOptions, Participant } from '../../src/member/member.ts';
-import { Host, type Turn } from '../../src/simulator/index.ts';
-import { InFlightMessages } from '../../src/simulator/world/in-flight-messages.ts';
-import { Links } from '../../src/simulator/world/links.ts';
+import { WIRE_VERSION_MAX } from '../../src/base/codec/frame.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../src/base/committee/limits.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { InFlightMessages } from '../../src/lab/simulator/world/in-flight-messages.ts';
+import { Links } from '../../src/lab/simulator/world/links.ts';
+import type { MemberCoding } from '../../src/protocol/member/coding.ts';
+import type { MemberEffect } from '../../src/protocol/member/effect.ts';
+import type { Member, MemberOptions, Participant } from '../../src/protocol/member/member.ts';
+import { Host, type Turn } from '../../src/simulator.ts';
 
 const TICK_MS = 50;
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

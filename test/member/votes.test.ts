@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import type { MemberMessage, VoteKind } from '../../src/codec/message.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import type { MemberEffect } from '../../src/member/effect.ts';
-import { Member, type MemberOptions } from '../../src/member/member.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import type { MemberMessage, VoteKind } from '../../src/base/codec/message.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import type { MemberEffect } from '../../src/protocol/member/effect.ts';
+import { Member, type MemberOptions } from '../../src/protocol/member/member.ts';
 import { runs } from '../kit/runs.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import { WIRE_VERSION_RANGES } from '../../src/codec/frame.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT, type Limits } from '../../src/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import type { MemberEffect } from '../../src/member/effect.ts';
-import { Member, type MemberOptions } from '../../src/member/member.ts';
-import { Host } from '../../src/simulator/index.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import { WIRE_VERSION_RANGES } from '../../src/base/codec/frame.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import type { MemberEffect } from '../../src/protocol/member/effect.ts';
+import { Member, type MemberOptions } from '../../src/protocol/member/member.ts';
+import { Host } from '../../src/simulator.ts';
 
 const committee = new Committee(4, 1);
 const p0 = committee.member(0);

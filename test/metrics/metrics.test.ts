@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import type { Evidence, NodeStatus, PeerView } from '../../src/node/client/api.ts';
-import { createMetrics } from '../../src/node/server/metrics/metrics.ts';
+import type { Evidence, NodeStatus, PeerView } from '../../src/host/options/api.ts';
+import { createMetrics } from '../../src/server/metrics/metrics.ts';
 import { ask, oneOf, stand, until } from '../http/harness.ts';
 
 /** The values of one metric by the text of its labels. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Samples } from '../../src/node/server/metrics/samples.ts';
+import { Samples } from '../../src/server/metrics/samples.ts';
 import { ask, stand, until } from '../http/harness.ts';
 
 test('a sample has the rate and the mean latency since the one before', () => {

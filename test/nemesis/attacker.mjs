@@ -4,10 +4,10 @@ import { connect as connectPlain } from 'node:net';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { connect } from 'node:tls';
-import { FRAME_HEADER_BYTES, WIRE_VERSION } from '../../dist/codec/frame.js';
-import { decodeHandshake, encodeHandshake } from '../../dist/codec/handshake.js';
-import { loadClusterDefinition } from '../../dist/node/membership/cluster/definition.js';
-import { loadIdentity } from '../../dist/node/membership/identity/identity.js';
+import { FRAME_HEADER_BYTES, WIRE_VERSION } from '../../dist/base/codec/frame.js';
+import { decodeHandshake, encodeHandshake } from '../../dist/base/codec/handshake.js';
+import { loadClusterDefinition } from '../../dist/host/membership/definition/definition.js';
+import { loadIdentity } from '../../dist/host/membership/identity/identity.js';
 import { BRIEF, CALLER_ATTACKS, DEAF, MEMBER_ATTACKS, PAUSE_MS, STRANGER_ATTACKS } from './attacks.mjs';
 
 /** @import { TLSSocket } from 'node:tls' */
@@ -82,8 +82,8 @@ async function flood(port, order, over, report) {
 
 /**
  * A link that is up, or undefined if it was refused. The answers are not read: that is one more thing to bear.
- * @param {number} port @param {import('../../dist/node/membership/identity/identity.js').Identity} identity
- * @param {import('../../dist/codec/handshake.js').Hello} hello @returns {Promise<TLSSocket | undefined>}
+ * @param {number} port @param {import('../../dist/host/membership/identity/identity.js').Identity} identity
+ * @param {import('../../dist/base/codec/handshake.js').Hello} hello @returns {Promise<TLSSocket | undefined>}
  */
 async function enter(port, identity, hello) {
   const socket = connect({

@@ -1,15 +1,15 @@
 // What somebody with a valid key can throw at a member, and what somebody without one can.
 import { randomBytes } from 'node:crypto';
-import { encodeAgreementFrames } from '../../dist/codec/agreement-frame.js';
-import { encodeBatch } from '../../dist/codec/batch.js';
-import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION } from '../../dist/codec/frame.js';
-import { encodeHandshake } from '../../dist/codec/handshake.js';
-import { encodeFrame, FramePacker } from '../../dist/codec/message-codec.js';
+import { encodeAgreementFrames } from '../../dist/base/codec/agreement-frame.js';
+import { encodeBatch } from '../../dist/base/codec/batch.js';
+import { FRAME_HEADER_BYTES, FRAME_KIND, WIRE_VERSION } from '../../dist/base/codec/frame.js';
+import { encodeHandshake } from '../../dist/base/codec/handshake.js';
+import { encodeFrame, FramePacker } from '../../dist/base/codec/message-codec.js';
 
-/** @import { ClusterDefinition } from '../../dist/node/membership/cluster/definition.js' */
-/** @import { NodeId } from '../../dist/committee/committee.js' */
-/** @import { Digest } from '../../dist/crypto/digest.js' */
-/** @import { InstanceMessage, MemberMessage } from '../../dist/codec/message.js' */
+/** @import { ClusterDefinition } from '../../dist/host/membership/definition/definition.js' */
+/** @import { NodeId } from '../../dist/base/committee/committee.js' */
+/** @import { Digest } from '../../dist/base/crypto/digest.js' */
+/** @import { InstanceMessage, MemberMessage } from '../../dist/base/codec/message.js' */
 
 /** Votes in what is written at once. */
 const VOTES = 2_048;

@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freeRow } from '../../dist/cli/ports.js';
-import { serializeClusterDefinition } from '../../dist/node/membership/cluster/definition.js';
-import { initCluster } from '../../dist/node/membership/cluster/init.js';
-import { signCluster } from '../../dist/node/membership/cluster/signatures.js';
-import { makeCard } from '../../dist/node/membership/identity/card.js';
-import { generateIdentity, writeIdentity } from '../../dist/node/membership/identity/identity.js';
+import { serializeClusterDefinition } from '../../dist/host/membership/definition/definition.js';
+import { initCluster } from '../../dist/host/membership/definition/init.js';
+import { signCluster } from '../../dist/host/membership/definition/signatures.js';
+import { makeCard } from '../../dist/host/membership/identity/card.js';
+import { generateIdentity, writeIdentity } from '../../dist/host/membership/identity/identity.js';
 import { Life, OrderFailed } from './life.mjs';
 import { Wire } from './wire.mjs';
 
-/** @import { AdversaryName } from '../../dist/simulator/index.js' */
-/** @import { Limits } from '../../dist/committee/limits.js' */
+/** @import { AdversaryName } from '../../dist/simulator.js' */
+/** @import { Limits } from '../../dist/base/committee/limits.js' */
 /** @import { DiskName, ProcessStatus, Setup } from '../process/orders.ts' */
 
 /** What a broadcast carries, and how often a member makes one. */

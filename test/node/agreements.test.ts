@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Agreement } from '../../src/node/client/api.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
-import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator/index.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { Agreement } from '../../src/host/options/api.ts';
+import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator.ts';
 import { alone, errorOf, TestCluster, until } from './kit.ts';
 
 /** Counted from the call on. */

@@ -1,13 +1,13 @@
 import assert from 'node:assert';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { LimitViolations } from '../../src/api/health.ts';
-import { deliveryProblems } from '../../src/api/status.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { Member } from '../../src/member/member.ts';
-import type { DeliveryGap, NodeOptions } from '../../src/node/client/api.ts';
-import { serveHttp } from '../../src/node/server/serve.ts';
-import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import type { DeliveryGap, NodeOptions } from '../../src/host/options/api.ts';
+import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import { LimitViolations } from '../../src/node/calls/health.ts';
+import { deliveryProblems } from '../../src/node/calls/status.ts';
+import { Member } from '../../src/protocol/member/member.ts';
+import { serveHttp } from '../../src/server/serve.ts';
 import { quorumcast } from '../cli/harness.ts';
 import { errorOf, TestCluster, take, until } from './kit.ts';
 

@@ -1,14 +1,19 @@
 import assert from 'node:assert';
 import { describe, expect, test } from 'vitest';
-import { LimitViolations, StallWatch } from '../../src/api/health.ts';
-import { deliveryProblems, type Inspectable, inspectMessage, workStatus } from '../../src/api/status.ts';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import type { NodeId } from '../../src/committee/committee.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import type { MemberEffect } from '../../src/member/effect.ts';
-import { Member } from '../../src/member/member.ts';
-import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import type { NodeId } from '../../src/base/committee/committee.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import { LimitViolations, StallWatch } from '../../src/node/calls/health.ts';
+import {
+  deliveryProblems,
+  type Inspectable,
+  inspectMessage,
+  workStatus,
+} from '../../src/node/calls/status.ts';
+import type { MemberEffect } from '../../src/protocol/member/effect.ts';
+import { Member } from '../../src/protocol/member/member.ts';
 import { TestCluster } from './kit.ts';
 
 /** Twenty seconds: four times as long as a stream may stand still. */

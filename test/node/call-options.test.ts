@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createTestCluster } from '../../src/testing/index.ts';
+import { createTestCluster } from '../../src/testing.ts';
 import { alone, errorOf } from './kit.ts';
 
 /** What both a node and one of a test's cluster can be asked, with options as callers without types write them. */

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { CatchUpServer } from '../../src/engine/catch-up-server.ts';
-import { CLOCK } from '../../src/node/platform/clock.ts';
-import type { Store } from '../../src/store/store.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { CLOCK } from '../../src/host/platform/clock.ts';
+import { CatchUpServer } from '../../src/node/engine/catch-up-server.ts';
+import type { Store } from '../../src/node/log/store.ts';
 import { TestCluster, until } from './kit.ts';
 
 const HASHER = new PayloadHasher(portableSha256, new Uint8Array(32));

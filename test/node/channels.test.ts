@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { channelFrame, channelMessageIn } from '../../src/codec/channel-frame.ts';
-import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
-import { Channels } from '../../src/runtime/channels.ts';
+import { channelFrame, channelMessageIn } from '../../src/base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES } from '../../src/base/codec/frame.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
+import { Channels } from '../../src/node/channels.ts';
 import { TestCluster, until } from './kit.ts';
 
 const bodyOf = (topic: string, body: Uint8Array) =>

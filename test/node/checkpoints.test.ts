@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { portableSha256 } from '../../src/crypto/digest.ts';
-import { Checkpoints } from '../../src/engine/ordering/checkpoints.ts';
+import { portableSha256 } from '../../src/base/crypto/digest.ts';
+import { Checkpoints } from '../../src/node/engine/ordering/checkpoints.ts';
 import { TestCluster } from './kit.ts';
 
 test('of each peer only the last answer counts, however many it sends', () => {

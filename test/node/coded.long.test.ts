@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { CodedMessage, MemberMessage } from '../../src/codec/message.ts';
-import type { Member, Participant } from '../../src/member/member.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import type { CodedMessage, MemberMessage } from '../../src/base/codec/message.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { Member, Participant } from '../../src/protocol/member/member.ts';
 import { connected, TestCluster, until } from './kit.ts';
 
 const LARGE = 200_000;

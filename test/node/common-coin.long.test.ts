@@ -1,15 +1,15 @@
 import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { createNode } from '../../src/index.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import { dealCoin } from '../../src/host/membership/coin-share.ts';
 import {
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/node/membership/cluster/definition.ts';
-import { nextCluster } from '../../src/node/membership/cluster/next.ts';
-import { dealCoin } from '../../src/node/membership/coin/share.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
-import { AGREEMENT_LIARS } from '../../src/simulator/index.ts';
+} from '../../src/host/membership/definition/definition.ts';
+import { nextCluster } from '../../src/host/membership/definition/next.ts';
+import { createNode } from '../../src/index.ts';
+import { AGREEMENT_LIARS } from '../../src/simulator.ts';
 import { errorOf, TestCluster, until } from './kit.ts';
 
 /** Counted from the call on. */

@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { freePorts } from '../../src/cli/ports.ts';
-import type { NodeOptions } from '../../src/node/client/api.ts';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
-import { ERROR_CODES } from '../../src/node/platform/errors.ts';
-import { createNode } from '../../src/node/reconfiguration/start.ts';
+import { createNode } from '../../src/cluster/create-node.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
+import type { NodeOptions } from '../../src/host/options/api.ts';
+import { ERROR_CODES } from '../../src/host/platform/errors.ts';
 import { afterwards, errorOf, openFilesIn, TestCluster, turns, watchProcess } from './kit.ts';
 
 /** What a caller without types may pass. */

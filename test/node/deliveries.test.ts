@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import type { Delivery } from '../../src/node/client/api.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { Delivery } from '../../src/host/options/api.ts';
 import { alone, errorOf, TestCluster, take, turns } from './kit.ts';
 
 async function deliver(node: ClusterNode, ...texts: readonly string[]): Promise<Delivery[]> {

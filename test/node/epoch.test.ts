@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { generateIdentity } from '../../src/node/membership/identity/identity.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { generateIdentity } from '../../src/host/membership/identity/identity.ts';
 import { connected, errorOf, TestCluster, until } from './kit.ts';
 
 // The change of epoch of docs/operations.md: all stop, a new definition, empty data directories.

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { codingOf } from '../../src/broadcast/code-word.ts';
-import { type EncodedMark, encodeMark } from '../../src/codec/mark.ts';
-import type { CodedMessage } from '../../src/codec/message.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { ErasureCode } from '../../src/crypto/erasure/code.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import { type EncodedMark, encodeMark } from '../../src/base/codec/mark.ts';
+import type { CodedMessage } from '../../src/base/codec/message.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { ErasureCode } from '../../src/base/crypto/erasure/code.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import { codingOf } from '../../src/protocol/broadcast/code-word.ts';
 import { TestCluster, until } from './kit.ts';
 
 // Logs keep all that is unordered. One faulty member tries to leave instances of its stream so.

@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { makeFolder } from '../../src/node/platform/durable-file.ts';
+import { makeFolder } from '../../src/host/platform/durable-file.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'quorumcast-folder-'));
 afterAll(() => rmSync(dir, { recursive: true, force: true }));

@@ -1,27 +1,27 @@
 import { readdirSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect } from 'vitest';
+import { frameBytesMax } from '../../src/base/codec/message-codec.ts';
+import type { Limits } from '../../src/base/committee/limits.ts';
 import { QuorumcastError } from '../../src/base/quorumcast-error.ts';
-import { frameBytesMax } from '../../src/codec/message-codec.ts';
-import type { Limits } from '../../src/committee/limits.ts';
-import type { NodeOptions } from '../../src/node/client/api.ts';
+import { startNode } from '../../src/cluster/create-node.ts';
+import type { ClusterNode, NodeInternals } from '../../src/cluster/epochs/internals.ts';
+import { dealCoin, writeCoinKeyShare } from '../../src/host/membership/coin-share.ts';
 import {
   type ClusterDefinition,
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/node/membership/cluster/definition.ts';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import { dealCoin, writeCoinKeyShare } from '../../src/node/membership/coin/share.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
+} from '../../src/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
 import {
   generateIdentity,
   type Identity,
   writeIdentity,
-} from '../../src/node/membership/identity/identity.ts';
-import type { ClusterNode, NodeInternals } from '../../src/node/reconfiguration/internals.ts';
-import { startNode } from '../../src/node/reconfiguration/start.ts';
-import { Links } from '../../src/node/transport/links.ts';
+} from '../../src/host/membership/identity/identity.ts';
+import type { NodeOptions } from '../../src/host/options/api.ts';
+import { Links } from '../../src/host/transport/links.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { until } from '../kit/until.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { LagMonitor } from '../../src/runtime/lag-monitor.ts';
+import { LagMonitor } from '../../src/node/lag-monitor.ts';
 
 /** What is said after one look a second, each with what two streams have here and what they lack. */
 function told(...looks: readonly (readonly [here: number, behind: number])[]): readonly string[] {

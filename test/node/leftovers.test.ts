@@ -3,10 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PerformanceObserver } from 'node:perf_hooks';
 import { describe, expect, test, vi } from 'vitest';
-import type { Logger } from '../../src/node/client/api.ts';
-import { replicate } from '../../src/node/replicate/index.ts';
-import { serveHttp } from '../../src/node/server/serve.ts';
-import { createTestCluster } from '../../src/testing/index.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
+import type { Logger } from '../../src/host/options/api.ts';
+import { serveHttp } from '../../src/server/serve.ts';
+import { createTestCluster } from '../../src/testing.ts';
 import { stillHeld } from '../kit/garbage.ts';
 import { alone, errorOf, openFilesIn, TestCluster, turns, until, watchProcess } from './kit.ts';
 

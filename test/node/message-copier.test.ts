@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { MessageCopier } from '../../src/api/message-copier.ts';
+import { MessageCopier } from '../../src/node/calls/message-copier.ts';
 
 test('copies of any length stay as they are when the caller reuses its buffer and more are made', () => {
   const copier = new MessageCopier();

@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { limitsOf } from '../../src/node/client/options.ts';
-import { keepsAll, RETENTION_DEFAULT, retentionOf } from '../../src/node/client/store-notices.ts';
-import { servePublic } from '../../src/node/server/serve.ts';
+import { limitsOf } from '../../src/host/options/options.ts';
+import { keepsAll, RETENTION_DEFAULT, retentionOf } from '../../src/host/options/store-notices.ts';
+import { servePublic } from '../../src/server/serve.ts';
 import { TestCluster } from './kit.ts';
 
 test('the library reads sizes, durations and `all` as the settings do', () => {

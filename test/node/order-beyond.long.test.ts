@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { NodeOptions } from '../../src/node/client/api.ts';
-import { replicate } from '../../src/node/replicate/index.ts';
-import type { StateMachine } from '../../src/replica/machine/rules.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
+import type { NodeOptions } from '../../src/host/options/api.ts';
+import type { StateMachine } from '../../src/machine/executor/rules.ts';
 import { errorOf, TestCluster, until } from './kit.ts';
 
 const LONG = 'x'.repeat(900_000);

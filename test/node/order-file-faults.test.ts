@@ -1,8 +1,8 @@
 import { cpSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { QuorumcastNode } from '../../src/node/client/api.ts';
-import { DISK } from '../../src/node/storage/disk.ts';
+import type { QuorumcastNode } from '../../src/host/options/api.ts';
+import { DISK } from '../../src/host/storage/disk.ts';
 import { TestCluster } from './kit.ts';
 
 /** A single member with one ordered message. */

@@ -2,10 +2,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { OrderLog, type OrderState } from '../../src/engine/ordering/order-log.ts';
-import { DISK } from '../../src/node/storage/disk.ts';
-import { lastOrderedEpoch, openOrderLog } from '../../src/node/storage/order-file.ts';
-import { decodeOrder } from '../../src/node/storage/order-format.ts';
+import { DISK } from '../../src/host/storage/disk.ts';
+import { lastOrderedEpoch, openOrderLog } from '../../src/host/storage/order-file.ts';
+import { decodeOrder } from '../../src/host/storage/order-format.ts';
+import { OrderLog, type OrderState } from '../../src/node/engine/ordering/order-log.ts';
 import { errorOf, temporaryFolder } from './kit.ts';
 
 const OWNER = { cluster: { epoch: 1, digest: new Uint8Array(32) }, member: 'p0', logId: new Uint8Array(16) };

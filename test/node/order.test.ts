@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { markOf } from '../../src/codec/mark.ts';
-import type { OrderedDelivery } from '../../src/node/client/api.ts';
-import type { ClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import { markOf } from '../../src/base/codec/mark.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { ClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import type { OrderedDelivery } from '../../src/host/options/api.ts';
 import { alone, errorOf, TestCluster, until, withOrderVersion } from './kit.ts';
 
 /** The order as a node has it: "7 p1#3 text". */

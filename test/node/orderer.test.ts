@@ -1,12 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { encodeMark } from '../../src/codec/mark.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import type { OrderedCheckpoint } from '../../src/engine/ordering/checkpoints.ts';
-import { OrderLog, type OrderRecord } from '../../src/engine/ordering/order-log.ts';
-import { Orderer } from '../../src/engine/ordering/orderer.ts';
-import { Member } from '../../src/member/member.ts';
-import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
-import { MemoryLog } from '../../src/store/memory-log.ts';
+import { encodeMark } from '../../src/base/codec/mark.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import type { OrderedCheckpoint } from '../../src/node/engine/ordering/checkpoints.ts';
+import { OrderLog, type OrderRecord } from '../../src/node/engine/ordering/order-log.ts';
+import { Orderer } from '../../src/node/engine/ordering/orderer.ts';
+import { MemoryLog } from '../../src/node/log/memory-log.ts';
+import { Member } from '../../src/protocol/member/member.ts';
 import { payloadOf, sha256 } from '../store/kit.ts';
 import { TestCluster, turns } from './kit.ts';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { replicate } from '../../src/node/replicate/index.ts';
-import type { StateMachine } from '../../src/replica/machine/rules.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
+import type { StateMachine } from '../../src/machine/executor/rules.ts';
 import { errorOf, TestCluster, turns, until, watchProcess } from './kit.ts';
 
 interface Transfer {

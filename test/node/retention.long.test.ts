@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { NodeEvents } from '../../src/node/client/api.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
-import { serveHttp } from '../../src/node/server/serve.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { NodeEvents } from '../../src/host/options/api.ts';
+import { serveHttp } from '../../src/server/serve.ts';
 import { alone, errorOf, TestCluster, temporaryFolder, until } from './kit.ts';
 
 const PAYLOAD = Buffer.alloc(900_000, 'x');

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import { type Scenario, SMALL_LIMITS, type Strike, scenario } from '../../src/simulator/index.ts';
-import { STRIKES } from '../../src/virtual/machine.ts';
-import { type NodesOptions, runNodes } from '../../src/virtual/run.ts';
+import { STRIKES } from '../../src/lab/virtual/machine.ts';
+import { type NodesOptions, runNodes } from '../../src/lab/virtual/run.ts';
+import { type Scenario, SMALL_LIMITS, type Strike, scenario } from '../../src/simulator.ts';
 
 // A process that ends at the k-th call to its disk, for every k of a run, in every way a call can end.
 

@@ -5,23 +5,23 @@ import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
 import { bytesToNumberLE, hexToBytes, numberToBytesLE } from '@noble/curves/utils.js';
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
-import { isWeakKey, isWeakSignature, portableCrypto } from '../../src/crypto/ed25519.ts';
-import { createNode } from '../../src/index.ts';
+import { isWeakKey, isWeakSignature, portableCrypto } from '../../src/base/crypto/ed25519.ts';
 import {
   parseClusterDefinition,
   serializeClusterDefinition,
-} from '../../src/node/membership/cluster/definition.ts';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
+} from '../../src/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
 import {
   requireSignatures,
   signCluster,
   verifySignatures,
   withoutWeakSignatures,
-} from '../../src/node/membership/cluster/signatures.ts';
-import { makeCard, parseCard, serializeCard } from '../../src/node/membership/identity/card.ts';
-import { Identity } from '../../src/node/membership/identity/identity.ts';
-import { hasPrimeOrder } from '../../src/node/membership/identity/prime-order.ts';
-import { nativeCrypto, verifyInPool } from '../../src/node/membership/identity/signature.ts';
+} from '../../src/host/membership/definition/signatures.ts';
+import { makeCard, parseCard, serializeCard } from '../../src/host/membership/identity/card.ts';
+import { Identity } from '../../src/host/membership/identity/identity.ts';
+import { hasPrimeOrder } from '../../src/host/membership/identity/prime-order.ts';
+import { nativeCrypto, verifyInPool } from '../../src/host/membership/identity/signature.ts';
+import { createNode } from '../../src/index.ts';
 import { temporaryFolder } from '../cli/harness.ts';
 
 // The vectors are of the kinds in "Taming the many EdDSAs" (Chalkias, Garillot and Nikolaenko, 2020).

@@ -1,7 +1,7 @@
 import { assert, expect, test } from 'vitest';
-import { describeSlowLink } from '../../src/api/health.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
 import { peerFinding } from '../../src/cli/doctor/peers.ts';
-import { Committee } from '../../src/committee/committee.ts';
+import { describeSlowLink } from '../../src/node/calls/health.ts';
 
 const MIB = 1_048_576;
 

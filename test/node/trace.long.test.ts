@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { PayloadHasher } from '../../src/crypto/digest.ts';
-import type { NodeOptions } from '../../src/node/client/api.ts';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
-import { ADVERSARIES } from '../../src/simulator/index.ts';
+import { PayloadHasher } from '../../src/base/crypto/digest.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
+import type { NodeOptions } from '../../src/host/options/api.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
+import { ADVERSARIES } from '../../src/simulator.ts';
 import { alone, errorOf, TestCluster, until } from './kit.ts';
 
 const noX = ({ payload }: { readonly payload: Uint8Array }): boolean => payload[0] !== 120;

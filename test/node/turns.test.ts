@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest';
-import { FRAME_HEADER_BYTES } from '../../src/codec/frame.ts';
-import { decodeMessages } from '../../src/codec/frame-cursor.ts';
-import type { MemberMessage } from '../../src/codec/message.ts';
-import { encodeFrame } from '../../src/codec/message-codec.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher } from '../../src/crypto/digest.ts';
-import { Driver, WRITTEN_BYTES_MAX } from '../../src/engine/driver.ts';
-import { OwnStream } from '../../src/engine/own-stream.ts';
-import { PeerLogs } from '../../src/engine/peer-logs.ts';
-import { storedOf } from '../../src/member/coding.ts';
-import { Member } from '../../src/member/member.ts';
-import { CLOCK } from '../../src/node/platform/clock.ts';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import type { Disk } from '../../src/node/storage/disk.ts';
-import { DISK } from '../../src/node/storage/disk.ts';
-import { FileStore } from '../../src/node/storage/file-store.ts';
+import { FRAME_HEADER_BYTES } from '../../src/base/codec/frame.ts';
+import { decodeMessages } from '../../src/base/codec/frame-cursor.ts';
+import type { MemberMessage } from '../../src/base/codec/message.ts';
+import { encodeFrame } from '../../src/base/codec/message-codec.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher } from '../../src/base/crypto/digest.ts';
+import { CLOCK } from '../../src/host/platform/clock.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
+import type { Disk } from '../../src/host/storage/disk.ts';
+import { DISK } from '../../src/host/storage/disk.ts';
+import { FileStore } from '../../src/host/storage/file-store.ts';
+import { Driver, WRITTEN_BYTES_MAX } from '../../src/node/engine/driver.ts';
+import { OwnStream } from '../../src/node/engine/own-stream.ts';
+import { PeerLogs } from '../../src/node/engine/peer-logs.ts';
+import { storedOf } from '../../src/protocol/member/coding.ts';
+import { Member } from '../../src/protocol/member/member.ts';
 import { afterwards, temporaryFolder } from './kit.ts';
 
 // What a member says and tells while its disk takes its time. Each sync ends when the test says so.

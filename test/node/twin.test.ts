@@ -1,10 +1,10 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { MemberMessage, VoteKind } from '../../src/codec/message.ts';
-import { encodeFrame } from '../../src/codec/message-codec.ts';
-import { asDigest } from '../../src/crypto/digest.ts';
-import type { ClusterNode } from '../../src/node/reconfiguration/internals.ts';
+import type { MemberMessage, VoteKind } from '../../src/base/codec/message.ts';
+import { encodeFrame } from '../../src/base/codec/message-codec.ts';
+import { asDigest } from '../../src/base/crypto/digest.ts';
+import type { ClusterNode } from '../../src/cluster/epochs/internals.ts';
 import { stranger, TestCluster, until } from './kit.ts';
 
 /** Addresses at which nobody listens. */

@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { replicate } from '../../src/node/replicate/index.ts';
-import { DISK, type Disk } from '../../src/node/storage/disk.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
+import { DISK, type Disk } from '../../src/host/storage/disk.ts';
 import { EpochCluster, NAMES } from '../epochs/kit.ts';
 import { until, watchProcess } from './kit.ts';
 

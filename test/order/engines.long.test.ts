@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { FRAME_KIND } from '../../src/base/codec/frame.ts';
 import { encodeUtf8 } from '../../src/base/utf8.ts';
-import { FRAME_KIND } from '../../src/codec/frame.ts';
 import { TimedCluster } from './timed-cluster.ts';
 import { leads } from './timed-liars.ts';
 

@@ -1,5 +1,5 @@
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
 import { Prng } from '../../src/base/prng.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
 import {
   type Mark,
   type OrderCheckpoint,
@@ -7,7 +7,7 @@ import {
   type OrderOptions,
   type OrderVersion,
   TotalOrder,
-} from '../../src/order/total-order.ts';
+} from '../../src/protocol/order/total-order.ts';
 import { type Lie, PLANS } from './plans.ts';
 
 /**

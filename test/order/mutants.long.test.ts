@@ -1,12 +1,12 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { copyMutant, type SimulatorModule } from '../../src/cli/sim/mutant.ts';
-import { type OrderOptions, TotalOrder } from '../../src/order/total-order.ts';
+import { copyMutant, type SimulatorModule } from '../../src/lab/sim/mutant.ts';
+import { type OrderOptions, TotalOrder } from '../../src/protocol/order/total-order.ts';
 import { findSeed } from '../kit/search.mjs';
 import { playOrder } from './ideal-streams.ts';
 import { ORDER_MUTANTS } from './mutants.ts';
 import { PLOTS } from './plots.ts';
 
-type Built = Pick<typeof import('../../src/order/total-order.ts'), 'TotalOrder'>;
+type Built = Pick<typeof import('../../src/protocol/order/total-order.ts'), 'TotalOrder'>;
 type Make = (options: OrderOptions) => TotalOrder;
 
 const BUDGET = 20_000;
@@ -19,7 +19,7 @@ test.each(ORDER_MUTANTS.filter(({ killedBy }) => !('equivalent' in killedBy)))(
     const kill = mutant.killedBy;
     const copy = copyMutant(mutant);
     onTestFinished(copy.remove);
-    const built: Built = await import(new URL('../../protocol/order/total-order.js', copy.url).href);
+    const built: Built = await import(new URL('protocol/order/total-order.js', copy.url).href);
     const withBug: Make = (options) => new built.TotalOrder(options);
     if ('seed' in kill) {
       const { version } = kill;

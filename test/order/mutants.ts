@@ -1,7 +1,7 @@
-import type { Mutant } from '../../src/simulator/index.ts';
+import type { Mutant } from '../../src/simulator.ts';
 import type { PLOTS } from './plots.ts';
 
-const ORDER = 'order/total-order.js';
+const ORDER = 'protocol/order/total-order.js';
 
 /** What tells a mutant from the correct order. */
 export type OrderKill =

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Committee } from '../../src/committee/committee.ts';
-import { type Mark, type OrderCut, TotalOrder } from '../../src/order/total-order.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { type Mark, type OrderCut, TotalOrder } from '../../src/protocol/order/total-order.ts';
 import { runs } from '../kit/runs.ts';
 import { playOrder } from './ideal-streams.ts';
 import { isOneOrder, isReleased, isWholeAfterCheckpoint, THIRD_VERSION_PLOTS } from './plots.ts';

@@ -1,6 +1,6 @@
+import type { Committee, NodeId } from '../../src/base/committee/committee.ts';
 import type { Prng } from '../../src/base/prng.ts';
-import type { Committee, NodeId } from '../../src/committee/committee.ts';
-import type { Mark } from '../../src/order/total-order.ts';
+import type { Mark } from '../../src/protocol/order/total-order.ts';
 
 /** What a liar knows when it is to mark a round. */
 export interface Situation {

@@ -1,5 +1,10 @@
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { type Mark, type OrderCut, type OrderOptions, TotalOrder } from '../../src/order/total-order.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import {
+  type Mark,
+  type OrderCut,
+  type OrderOptions,
+  TotalOrder,
+} from '../../src/protocol/order/total-order.ts';
 
 /** Makes the order, which may have a bug in it. */
 type Make = (options: OrderOptions) => TotalOrder;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { Committee } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { canWait, deliversWithoutReady } from '../../src/engine/can-wait.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { canWait, deliversWithoutReady } from '../../src/node/engine/can-wait.ts';
 import { TimedCluster } from './timed-cluster.ts';
 
 const SIZES = [4, 5, 6, 7, 8, 9, 10, 11, 12];

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ADVERSARIES, type AdversaryName } from '../../src/simulator/index.ts';
+import { ADVERSARIES, type AdversaryName } from '../../src/simulator.ts';
 import { ProcessCluster } from './harness.ts';
 
 const ADVERSARY_NAMES = Object.keys(ADVERSARIES) as AdversaryName[];

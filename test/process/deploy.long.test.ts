@@ -12,9 +12,9 @@ import {
 } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { writeIdentity } from '../../src/host/membership/identity/identity.ts';
 import { generateIdentity, initCluster, makeCard, signCluster, VERSION } from '../../src/index.ts';
-import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { writeIdentity } from '../../src/node/membership/identity/identity.ts';
 import { temporaryFolder } from '../cli/harness.ts';
 import { CAN_CONTAIN, Container, type ContainerOptions, type User } from '../deploy/container.ts';
 import { ROOT } from '../house/rules/tree.ts';

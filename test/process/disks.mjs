@@ -1,8 +1,8 @@
 // Disks that fail as real ones do, to stand under the log of a member.
 import { setTimeout as pause } from 'node:timers/promises';
-import { DISK } from '../../dist/node/storage/disk.js';
+import { DISK } from '../../dist/host/storage/disk.js';
 
-/** @import { Disk } from '../../dist/node/storage/disk.js' */
+/** @import { Disk } from '../../dist/host/storage/disk.js' */
 
 /** How long a sync of the volatile disk takes besides. */
 const SYNC_MS = 5;

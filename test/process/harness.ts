@@ -4,17 +4,17 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, onTestFinished } from 'vitest';
+import type { Limits } from '../../src/base/committee/limits.ts';
 import { freePorts } from '../../src/cli/ports.ts';
-import type { Limits } from '../../src/committee/limits.ts';
-import { serializeClusterDefinition } from '../../src/node/membership/cluster/definition.ts';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
+import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
 import {
   generateIdentity,
   type Identity,
   writeIdentity,
-} from '../../src/node/membership/identity/identity.ts';
+} from '../../src/host/membership/identity/identity.ts';
 import { Member } from './member.ts';
 import type { Setup } from './orders.ts';
 

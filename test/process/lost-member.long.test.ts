@@ -2,7 +2,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import type { NodeStatus } from '../../src/api/node.ts';
+import type { NodeStatus } from '../../src/node/calls/node.ts';
 import { freePorts } from '../epochs/kit.ts';
 import { Operators, type Told } from './operators.ts';
 

@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { QuorumcastError, type QuorumcastErrorCode } from '../../src/node/platform/errors.ts';
+import { QuorumcastError, type QuorumcastErrorCode } from '../../src/host/platform/errors.ts';
 import type { Event, Order, OrderName, Orders, PlainError, Setup, Telling } from './orders.ts';
 
 const SCRIPT = fileURLToPath(new URL('member.mjs', import.meta.url));

@@ -1,24 +1,24 @@
 // One member in a process of its own, on the orders of the test that forked it; orders.ts says which. Ends with it.
 import { createHash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
-import { PayloadHasher } from '../../dist/crypto/digest.js';
+import { PayloadHasher } from '../../dist/base/crypto/digest.js';
+import { startNode } from '../../dist/cluster/create-node.js';
 // Not all of the node's index: tests start more than a hundred of these, and most of it is for people.
-import { loadClusterDefinition } from '../../dist/node/membership/cluster/definition.js';
-import { QuorumcastError } from '../../dist/node/platform/errors.js';
-import { nativeSha256 } from '../../dist/node/platform/sha256.js';
-import { startNode } from '../../dist/node/reconfiguration/start.js';
-import { DISK } from '../../dist/node/storage/disk.js';
+import { loadClusterDefinition } from '../../dist/host/membership/definition/definition.js';
+import { QuorumcastError } from '../../dist/host/platform/errors.js';
+import { nativeSha256 } from '../../dist/host/platform/sha256.js';
+import { DISK } from '../../dist/host/storage/disk.js';
 import { FailingDisk, lyingDisk, volatileDisk } from './disks.mjs';
 
 /** @import { DiskName, Order, Orders, Setup, Event, Telling, PlainError, PlainReport } from './orders.ts' */
-/** @import { Participant, Member } from '../../dist/member/member.js' */
-/** @import { MemberMessage } from '../../dist/codec/message.js' */
-/** @import { Disk } from '../../dist/node/storage/disk.js' */
-/** @import { NodeInternals } from '../../dist/node/reconfiguration/internals.js' */
-/** @import { NodeId } from '../../dist/committee/committee.js' */
-/** @import { ClusterNode } from '../../dist/node/reconfiguration/internals.js' */
-/** @import { CloseReport } from '../../dist/node/client/api.js' */
-/** @import { ClusterDefinition } from '../../dist/node/membership/cluster/definition.js' */
+/** @import { Participant, Member } from '../../dist/protocol/member/member.js' */
+/** @import { MemberMessage } from '../../dist/base/codec/message.js' */
+/** @import { Disk } from '../../dist/host/storage/disk.js' */
+/** @import { NodeInternals } from '../../dist/cluster/epochs/internals.js' */
+/** @import { NodeId } from '../../dist/base/committee/committee.js' */
+/** @import { ClusterNode } from '../../dist/cluster/epochs/internals.js' */
+/** @import { CloseReport } from '../../dist/host/options/api.js' */
+/** @import { ClusterDefinition } from '../../dist/host/membership/definition/definition.js' */
 
 /** As in the field, but for waits that add up when members are killed again and again. */
 const LINK_TIMES = { backoffMaxMs: 500 };
@@ -112,7 +112,7 @@ async function participantOf({ adversary }, cluster) {
         Buffer.from(hasher.digest(sender, instance, payload)).toString('hex'),
       );
   }
-  const { ADVERSARIES } = await import('../../dist/simulator/index.js');
+  const { ADVERSARIES } = await import('../../dist/simulator.js');
   return (honest) =>
     ADVERSARIES[adversary].make({
       committee: cluster.committee,
@@ -133,7 +133,7 @@ async function internalsOf(setup, cluster) {
     ...(addresses === undefined ? {} : { addressOverrides: new Map(addresses) }),
   };
   if (trace !== undefined && adversary === undefined) {
-    const { recordNode } = await import('../../dist/cli/sim/recorder.js');
+    const { recordNode } = await import('../../dist/lab/sim/recorder.js');
     return { ...common, ...recordNode(trace) };
   }
   return unwitnessed === true ? common : { ...common, participant: await participantOf(setup, cluster) };
@@ -155,8 +155,8 @@ function watch(running) {
 /** Answers over HTTP as `quorumcast run` does; says where. @param {ClusterNode} running @param {ClusterDefinition} cluster */
 async function serve(running, { limits }) {
   const [{ startHttp }, { createMetrics }] = await Promise.all([
-    import('../../dist/node/server/http/server.js'),
-    import('../../dist/node/server/metrics/metrics.js'),
+    import('../../dist/server/http/server.js'),
+    import('../../dist/server/metrics/metrics.js'),
   ]);
   const quiet = () => undefined;
   const { address } = await startHttp({

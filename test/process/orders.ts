@@ -4,8 +4,8 @@ import type {
   InstanceView,
   NodeLimits,
   NodeStatus,
-} from '../../dist/node/client/api.js';
-import type { AdversaryName } from '../../dist/simulator/index.js';
+} from '../../dist/host/options/api.js';
+import type { AdversaryName } from '../../dist/simulator.js';
 import type { Operation } from './history.ts';
 
 /**

@@ -63,7 +63,7 @@ test('the build fails if the program would look for its pages in files', () => {
   for (const name of ['dist', 'scripts', 'package.json', 'LICENSE'])
     cpSync(join(ROOT, name), join(copy, name), { recursive: true });
   symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
-  const http = join(copy, 'dist/node/server/http');
+  const http = join(copy, 'dist/server/http');
   renameSync(join(http, 'page-text.js'), join(http, 'moved.js'));
   const pages = join(http, 'pages.js');
   writeFileSync(pages, readFileSync(pages, 'utf8').replace('./page-text.js', './moved.js'));

@@ -7,9 +7,9 @@ import {
   replicate,
   signCluster,
 } from '../../dist/index.js';
-import { startPublic } from '../../dist/node/server/http/public/server.js';
-import { createMetrics } from '../../dist/node/server/metrics/metrics.js';
-import { publicCountsOf } from '../../dist/node/server/metrics/public.js';
+import { startPublic } from '../../dist/server/http/public/server.js';
+import { createMetrics } from '../../dist/server/metrics/metrics.js';
+import { publicCountsOf } from '../../dist/server/metrics/public.js';
 
 const identity = generateIdentity('p0');
 const cluster = signCluster(

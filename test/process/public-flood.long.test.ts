@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { until } from '../kit/until.ts';
-import { newClient } from '../replica/signing.ts';
+import { newClient } from '../machine/signing.ts';
 
 const HEAP_MIB = 160;
 /** The listener's 128 MiB, and what the collector has not freed yet. */

@@ -6,7 +6,7 @@ import { ClusterProcesses } from '../../src/cli/cluster-processes.ts';
 import { quorumcast, temporaryFolder } from '../cli/harness.ts';
 import { ROOT } from '../house/rules/tree.ts';
 import { until } from '../http/harness.ts';
-import { newClient } from '../replica/signing.ts';
+import { newClient } from '../machine/signing.ts';
 
 test('`run --public` serves the rules of docs/public.md, also after kill -9, and `state verify` checks its answers', async () => {
   const cwd = temporaryFolder();

@@ -1,9 +1,9 @@
 // A list that all members share and take tickets from, with a record of when who asked and was answered.
 import { hrtime } from 'node:process';
-import { replicate } from '../../dist/node/replicate/index.js';
+import { replicate } from '../../dist/cluster/replicate.js';
 
-/** @import { ClusterNode } from '../../dist/node/reconfiguration/internals.js' */
-/** @import { StateMachine } from '../../dist/replica/machine/rules.js' */
+/** @import { ClusterNode } from '../../dist/cluster/epochs/internals.js' */
+/** @import { StateMachine } from '../../dist/machine/executor/rules.js' */
 /** @import { Operation } from './history.ts' */
 
 /** @type {StateMachine<string[], string, number>} */

@@ -9,7 +9,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { shortDigest } from '../../src/node/membership/cluster/definition.ts';
+import { shortDigest } from '../../src/host/membership/definition/definition.ts';
 import { begin, jsonLines, quorumcast, type Running, temporaryFolder, until } from '../cli/harness.ts';
 import { freePorts } from '../epochs/kit.ts';
 

@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
 import { toBase64 } from '../../src/base/base64.ts';
 import { toHex } from '../../src/base/bytes.ts';
-import { MACHINE_PLATFORM } from '../../src/node/platform/machine.ts';
+import { MACHINE_PLATFORM } from '../../src/host/platform/machine.ts';
+import { checkRules } from '../../src/machine/executor/check-rules.ts';
+import { Machine } from '../../src/machine/executor/machine.ts';
+import { Refusal } from '../../src/machine/executor/refusal.ts';
 import { encodeSealEntry } from '../../src/proof/outcome.ts';
-import { checkRules } from '../../src/replica/machine/check-rules.ts';
-import { Machine } from '../../src/replica/machine/machine.ts';
-import { Refusal } from '../../src/replica/machine/refusal.ts';
-import { hashBytesWith } from '../../src/state/byte-string.ts';
-import { encodeKey } from '../../src/state/key.ts';
-import { MemoryStates } from '../../src/state/memory.ts';
+import { hashBytesWith } from '../../src/proof/trie/byte-string.ts';
+import { encodeKey } from '../../src/proof/trie/key.ts';
+import { MemoryStates } from '../../src/proof/trie/memory.ts';
 import { followEpochs, verifyOutcome, verifyReceipt, verifySeal, verifyValue } from '../../src/verify.ts';
-import { entryOf } from '../replica/machine/kit.ts';
+import { entryOf } from '../machine/executor/kit.ts';
 import { firstEpoch, namesOf, nextEpoch, SampleRecord, sha256, textOf, verdict } from './kit.ts';
 
 const first = firstEpoch();

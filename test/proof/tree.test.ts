@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fromBase64, toBase64 } from '../../src/base/base64.ts';
 import { fromHex, toHex } from '../../src/base/bytes.ts';
-import { nativeSha256 as sha256 } from '../../src/node/platform/sha256.ts';
+import { nativeSha256 as sha256 } from '../../src/host/platform/sha256.ts';
 import { decodeEntry, encodeEntry } from '../../src/proof/entry.ts';
 import { longPayloadPath, parseLongPayloadPath } from '../../src/proof/layout.ts';
 import { parseTilePath, tilePath, tilesAdded } from '../../src/proof/tile.ts';

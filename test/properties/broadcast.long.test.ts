@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { type BroadcastForm, type Rules, rulesOf } from '../../src/broadcast/rules.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { drawTrial, runTrial } from '../../src/simulator/index.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { type BroadcastForm, type Rules, rulesOf } from '../../src/protocol/broadcast/rules.ts';
+import { drawTrial, runTrial } from '../../src/simulator.ts';
 import { runs } from '../kit/runs.ts';
 import { brachaSubject } from '../simulator/bracha-subject.ts';
 import { plannedLies } from './lies.ts';

@@ -1,10 +1,10 @@
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import type { CodedMessage, MemberMessage } from '../../src/base/codec/message.ts';
+import type { Committee, NodeId } from '../../src/base/committee/committee.ts';
+import type { PayloadHasher } from '../../src/base/crypto/digest.ts';
 import type { Prng } from '../../src/base/prng.ts';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import type { CodedMessage, MemberMessage } from '../../src/codec/message.ts';
-import type { Committee, NodeId } from '../../src/committee/committee.ts';
-import type { PayloadHasher } from '../../src/crypto/digest.ts';
-import type { MemberEffect } from '../../src/member/effect.ts';
-import type { Member, MemberMemory, Participant } from '../../src/member/member.ts';
+import type { MemberEffect } from '../../src/protocol/member/effect.ts';
+import type { Member, MemberMemory, Participant } from '../../src/protocol/member/member.ts';
 
 /** What a chaotic member works with. */
 export interface ChaosOptions {

@@ -1,6 +1,6 @@
-import type { BrachaOutput } from '../../src/broadcast/bracha.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import type { TrialAttackerFactory } from '../../src/simulator/index.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import type { BrachaOutput } from '../../src/protocol/broadcast/bracha.ts';
+import type { TrialAttackerFactory } from '../../src/simulator.ts';
 import { digestOf } from '../simulator/bracha-subject.ts';
 
 /**

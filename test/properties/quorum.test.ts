@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { faultyMax, quorums } from '../../src/committee/quorum.ts';
+import { faultyMax, quorums } from '../../src/base/committee/quorum.ts';
 
 /** Every n up to 40 with every f it tolerates. */
 const COMMITTEES: readonly (readonly [n: number, f: number])[] = Array.from(

@@ -1,10 +1,10 @@
 import assert from 'node:assert';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { portableSha256 } from '../../src/crypto/digest.ts';
-import { type AttackerFactory, run, type Scenario, STRATEGIES, scenario } from '../../src/simulator/index.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { portableSha256 } from '../../src/base/crypto/digest.ts';
+import { type AttackerFactory, run, type Scenario, STRATEGIES, scenario } from '../../src/simulator.ts';
 import { runs } from '../kit/runs.ts';
 import { Chaos } from './chaos.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Scene } from '../replica/scene.ts';
+import { Scene } from '../machine/scene.ts';
 
 async function afterOneMessage() {
   const scene = await Scene.open();

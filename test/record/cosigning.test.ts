@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import { nativeCrypto } from '../../src/node/membership/identity/signature.ts';
+import { nativeCrypto } from '../../src/host/membership/identity/signature.ts';
+import { Cosigning } from '../../src/node/record/cosigning.ts';
+import { decodeCosigningMessage, encodeCosigningMessage } from '../../src/node/record/statement.ts';
 import { checkCosignatures, cosign, verifyCheckpoint } from '../../src/proof/checkpoint.ts';
-import { Cosigning } from '../../src/record/cosigning.ts';
-import { decodeCosigningMessage, encodeCosigningMessage } from '../../src/record/statement.ts';
 import { sha256 } from './kit.ts';
 
 const origin = 'quorumcast/test/0';

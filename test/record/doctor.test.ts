@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { examineOrderAndRecord } from '../../src/cli/doctor/record.ts';
-import { DISK } from '../../src/node/storage/disk.ts';
-import { DiskFolder } from '../../src/node/storage/disk-folder.ts';
-import { openOrderLog } from '../../src/node/storage/order-file.ts';
+import { DISK } from '../../src/host/storage/disk.ts';
+import { DiskFolder } from '../../src/host/storage/disk-folder.ts';
+import { openOrderLog } from '../../src/host/storage/order-file.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { openLog } from './kit.ts';
 

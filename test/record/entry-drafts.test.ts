@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import { HashThread } from '../../src/node/platform/hash-thread.ts';
-import { MACHINE_PLATFORM } from '../../src/node/platform/machine.ts';
+import { HashThread } from '../../src/host/platform/hash-thread.ts';
+import { MACHINE_PLATFORM } from '../../src/host/platform/machine.ts';
+import { EntryHasher } from '../../src/machine/entry-hasher.ts';
+import { hashDrafts, packDrafts } from '../../src/node/record/entry-drafts.ts';
 import { leafHash, verifyInclusion } from '../../src/proof/tree.ts';
-import { hashDrafts, packDrafts } from '../../src/record/entry-drafts.ts';
-import { EntryHasher } from '../../src/replica/entry-hasher.ts';
 import { temporaryFolder } from '../node/kit.ts';
 import { hex, openLog, plainRoot, sha256, textHash } from './kit.ts';
 
 const { digest } = MACHINE_PLATFORM;
-const SCRIPT = fileURLToPath(new URL('../../dist/node/platform/hash-worker.js', import.meta.url));
+const SCRIPT = fileURLToPath(new URL('../../dist/host/platform/hash-worker.js', import.meta.url));
 /** The halves of a pair must not meet when texts are joined. */
 const TEXTS = ['a', '{"to":"Zoë"}', '😀', 'x\ud83d', '\ude00y', '', undefined];
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
-import { nativeSha256, nativeTextHash } from '../../src/node/platform/sha256.ts';
-import { MemoryFolder } from '../../src/record/folder.ts';
-import { MerkleLog } from '../../src/record/merkle-log.ts';
+import { nativeSha256, nativeTextHash } from '../../src/host/platform/sha256.ts';
+import { MemoryFolder } from '../../src/node/record/folder.ts';
+import { MerkleLog } from '../../src/node/record/merkle-log.ts';
 
 export const sha256 = nativeSha256;
 export const textHash = nativeTextHash;

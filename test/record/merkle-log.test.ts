@@ -1,12 +1,12 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import { DISK } from '../../src/node/storage/disk.ts';
-import { DiskFolder } from '../../src/node/storage/disk-folder.ts';
+import { DISK } from '../../src/host/storage/disk.ts';
+import { DiskFolder } from '../../src/host/storage/disk-folder.ts';
+import { CRASH_WAYS, VirtualDisk } from '../../src/lab/virtual/disk.ts';
+import { withChecksum } from '../../src/node/record/checksum.ts';
+import { MemoryFolder } from '../../src/node/record/folder.ts';
 import { leafHash, verifyConsistency, verifyInclusion } from '../../src/proof/tree.ts';
-import { withChecksum } from '../../src/record/checksum.ts';
-import { MemoryFolder } from '../../src/record/folder.ts';
-import { CRASH_WAYS, VirtualDisk } from '../../src/virtual/disk.ts';
 import { temporaryFolder } from '../kit/folder.ts';
 import { entryAt, grow, hex, openLog, plainRoot, sha256 } from './kit.ts';
 

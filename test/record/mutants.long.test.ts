@@ -1,12 +1,12 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import { Orderer } from '../../src/engine/ordering/orderer.ts';
+import { falseRoots } from '../../src/lab/virtual/false-roots.ts';
+import { RecordChecker } from '../../src/lab/virtual/record-checker.ts';
+import { Cosignings } from '../../src/node/cosignings.ts';
+import { Orderer } from '../../src/node/engine/ordering/orderer.ts';
+import { entriesOf } from '../../src/node/record/batch-entries.ts';
+import { Cosigning } from '../../src/node/record/cosigning.ts';
 import { leafHash, TreeEdge } from '../../src/proof/tree.ts';
-import { entriesOf } from '../../src/record/batch-entries.ts';
-import { Cosigning } from '../../src/record/cosigning.ts';
-import { Cosignings } from '../../src/runtime/cosignings.ts';
-import { falseRoots } from '../../src/virtual/false-roots.ts';
-import { RecordChecker } from '../../src/virtual/record-checker.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
 import { sha256, textHash } from './kit.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { decodeCosigningMessage } from '../../src/node/record/statement.ts';
 import { encodeEntry } from '../../src/proof/entry.ts';
-import { decodeCosigningMessage } from '../../src/record/statement.ts';
 import { verifyReceipt } from '../../src/verify.ts';
 import { VirtualEpochs } from '../epochs/virtual-kit.ts';
 import { sha256 } from './kit.ts';

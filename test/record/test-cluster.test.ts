@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { createTestCluster } from '../../src/testing/index.ts';
+import { createTestCluster } from '../../src/testing.ts';
 import { verifyReceipt } from '../../src/verify.ts';
 
 test.each([4, 5, 6, 7, 10])(

@@ -6,19 +6,19 @@
  * `hashes`: the hash of the trace of some runs of every campaign.
  */
 import { createHash } from 'node:crypto';
-import { importSimulator } from '../../dist/cli/sim/selection.js';
-import { nativeSha256 } from '../../dist/node/platform/sha256.js';
-import * as simulator from '../../dist/simulator/index.js';
+import { nativeSha256 } from '../../dist/host/platform/sha256.js';
+import { importSimulator } from '../../dist/lab/sim/selection.js';
+import * as simulator from '../../dist/simulator.js';
 import { findKill } from '../../scripts/kill-search.mjs';
 
 const sha256 = nativeSha256;
 /** Where thresholds stand. */
-const THRESHOLDS = ['committee/quorum.js', 'broadcast/rules.js'];
+const THRESHOLDS = ['base/committee/quorum.js', 'protocol/broadcast/rules.js'];
 /** Decisions that a reader can follow. */
 const DECISIONS_MAX = 25;
 const { CAMPAIGNS, KILLS, MUTANTS, PRESETS } = simulator;
 
-/** @param {import('../../dist/simulator/index.js').RunResult} result */
+/** @param {import('../../dist/simulator.js').RunResult} result */
 function outcome({ violated, quiescent }) {
   return violated?.property ?? (quiescent ? 'holds' : 'undecided');
 }
@@ -71,7 +71,7 @@ async function shrinks() {
 }
 
 function hashes() {
-  for (const name of /** @type {import('../../dist/simulator/index.js').CampaignName[]} */ (
+  for (const name of /** @type {import('../../dist/simulator.js').CampaignName[]} */ (
     Object.keys(CAMPAIGNS)
   )) {
     const hash = createHash('sha256');

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { KILLS, MUTANTS } from '../../src/simulator/index.ts';
+import { KILLS, MUTANTS } from '../../src/simulator.ts';
 import { lab } from './lab.ts';
 
 interface KillLine {

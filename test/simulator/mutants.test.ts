@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { mutate } from '../../src/cli/sim/mutant.ts';
-import { KILLS, MUTANTS } from '../../src/simulator/index.ts';
+import { mutate } from '../../src/lab/sim/mutant.ts';
+import { KILLS, MUTANTS } from '../../src/simulator.ts';
 import { AGREEMENT_MUTANTS } from '../agreement/mutants.ts';
 import { BRACHA87_MUTANTS } from '../bracha87/mutants.ts';
 import { HASH_MUTANTS } from '../member/hash-mutants.ts';

@@ -1,4 +1,4 @@
-import { type AttackerFactory, ScriptedAttacker } from '../../src/simulator/index.ts';
+import { type AttackerFactory, ScriptedAttacker } from '../../src/simulator.ts';
 
 /** Says READY for the first digest it hears of, to every other correct member. The example of `docs/laboratory.md`. */
 export const halfReady: AttackerFactory = (context) =>

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Ranks, removeAt } from '../../src/simulator/world/schedule.ts';
+import { Ranks, removeAt } from '../../src/lab/simulator/world/schedule.ts';
 import { runs } from '../kit/runs.ts';
 
 type Step =

@@ -3,20 +3,13 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type RecordedCluster, Recorder } from '../../src/cli/sim/recorder.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher } from '../../src/crypto/digest.ts';
-import { Member, type MemberOptions } from '../../src/member/member.ts';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import {
-  checkTraces,
-  Host,
-  Network,
-  parseTrace,
-  type Trace,
-  type TraceEvent,
-} from '../../src/simulator/index.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher } from '../../src/base/crypto/digest.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
+import { type RecordedCluster, Recorder } from '../../src/lab/sim/recorder.ts';
+import { Member, type MemberOptions } from '../../src/protocol/member/member.ts';
+import { checkTraces, Host, Network, parseTrace, type Trace, type TraceEvent } from '../../src/simulator.ts';
 
 const CLUSTER: RecordedCluster = {
   committee: new Committee(4, 1),

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { missedPaths, REACHING_RUNS, SIMULATOR_URL, sweep } from '../../src/cli/sim/sweep.ts';
-import { CAMPAIGNS, type CampaignName, RARE_PATHS, type RarePath } from '../../src/simulator/index.ts';
+import { missedPaths, REACHING_RUNS, SIMULATOR_URL, sweep } from '../../src/lab/sim/sweep.ts';
+import { CAMPAIGNS, type CampaignName, RARE_PATHS, type RarePath } from '../../src/simulator.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';
 
 /** Runs of each campaign. `npm run lab` runs a million. */

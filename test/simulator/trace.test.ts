@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { traceText } from '../../src/cli/sim/trace-file.ts';
-import { portableSha256 } from '../../src/crypto/digest.ts';
+import { portableSha256 } from '../../src/base/crypto/digest.ts';
+import { traceText } from '../../src/lab/sim/trace-file.ts';
 import {
   CAMPAIGNS,
   checkTraces,
@@ -12,7 +12,7 @@ import {
   simulatedHeader,
   type Trace,
   type TraceEvent,
-} from '../../src/simulator/index.ts';
+} from '../../src/simulator.ts';
 
 function recorded(scenario: Scenario): Trace & { readonly decisions: readonly RunDecision[] } {
   const events: TraceEvent[] = [];

@@ -1,11 +1,5 @@
 import { expect, test } from 'vitest';
-import {
-  drawTrial,
-  runTrial,
-  shrinkTrial,
-  TRIAL_LIARS,
-  type TrialSubject,
-} from '../../src/simulator/index.ts';
+import { drawTrial, runTrial, shrinkTrial, TRIAL_LIARS, type TrialSubject } from '../../src/simulator.ts';
 import { FULL_SIZE, seeds } from '../kit/runs.ts';
 import { brachaSubject } from './bracha-subject.ts';
 

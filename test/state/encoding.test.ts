@@ -1,8 +1,8 @@
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodeKey, encodeKey, MACHINE_SPACE } from '../../dist/state/key.js';
-import { encodeValue } from '../../dist/state/value.js';
+import { decodeKey, encodeKey, MACHINE_SPACE } from '../../dist/proof/trie/key.js';
+import { encodeValue } from '../../dist/proof/trie/value.js';
 import { runs } from '../kit/runs.ts';
 
 const refused = (reason, message = '') =>

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { nativeHashBytes } from '../../dist/node/platform/sha256.js';
-import { MemoryBackend, MemoryStates } from '../../dist/state/memory.js';
-import { TrieStore } from '../../dist/state/store.js';
+import { nativeHashBytes } from '../../dist/host/platform/sha256.js';
+import { MemoryBackend, MemoryStates } from '../../dist/proof/trie/memory.js';
+import { TrieStore } from '../../dist/proof/trie/store.js';
 import { runs } from '../kit/runs.ts';
 import { expectContents, histories, playAgainstModel } from './model.ts';
 

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import { nativeSha256 } from '../../dist/node/platform/sha256.js';
-import { checkKeyProof } from '../../dist/state/proof.js';
+import { nativeSha256 } from '../../dist/host/platform/sha256.js';
+import { checkKeyProof } from '../../dist/proof/trie/proof.js';
 
 const sha = (...parts) => createHash('sha256').update(Buffer.concat(parts)).digest();
 const bytes = (text) => Buffer.from(text, 'latin1');

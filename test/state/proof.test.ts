@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { nativeHashBytes, nativeSha256 } from '../../dist/node/platform/sha256.js';
-import { checkTrie } from '../../dist/state/check.js';
-import { MemoryBackend } from '../../dist/state/memory.js';
-import { checkKeyProof } from '../../dist/state/proof.js';
-import { TrieStore } from '../../dist/state/store.js';
+import { nativeHashBytes, nativeSha256 } from '../../dist/host/platform/sha256.js';
+import { checkTrie } from '../../dist/proof/trie/check.js';
+import { MemoryBackend } from '../../dist/proof/trie/memory.js';
+import { checkKeyProof } from '../../dist/proof/trie/proof.js';
+import { TrieStore } from '../../dist/proof/trie/store.js';
 
 /** The even numbers below 100 have a value. */
 async function evens() {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { nativeHashBytes } from '../../src/node/platform/sha256.ts';
-import { Trie } from '../../src/state/trie.ts';
-import { sortWrites, TrieWriter } from '../../src/state/update.ts';
+import { nativeHashBytes } from '../../src/host/platform/sha256.ts';
+import { Trie } from '../../src/proof/trie/trie.ts';
+import { sortWrites, TrieWriter } from '../../src/proof/trie/update.ts';
 
 test.each(['bucket', 'branch'])('a read notices a %s whose last write the disk has lost', (kind) => {
   const records = new Map();

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { AssertionError } from '../../src/base/assert.ts';
 import { Prng } from '../../src/base/prng.ts';
-import type { TopicDecision } from '../../src/member/agreements/agreements.ts';
-import type { FileStore } from '../../src/node/storage/file-store.ts';
-import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
-import { KEEP_ALL } from '../../src/node/storage/retention.ts';
-import type { Store, StoreRecord } from '../../src/store/store.ts';
+import type { FileStore } from '../../src/host/storage/file-store.ts';
+import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import { KEEP_ALL } from '../../src/host/storage/retention.ts';
+import type { Store, StoreRecord } from '../../src/node/log/store.ts';
+import type { TopicDecision } from '../../src/protocol/member/agreements/agreements.ts';
 import { HASTY_DISK } from './images.ts';
 import { COMMITTEE, openStore, payloadOf, SELF, sha256, temporaryDirectory } from './kit.ts';
 

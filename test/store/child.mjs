@@ -3,9 +3,9 @@
 //   write   appends and syncs for ever, and says each position once it is durable
 //   fill    as `write` with payloads of 64 KiB, until that fails: then says "failed <code>" and what still works
 import { createHash } from 'node:crypto';
-import { Committee } from '../../dist/committee/committee.js';
-import { asDigest } from '../../dist/crypto/digest.js';
-import { FileStore } from '../../dist/node/storage/file-store.js';
+import { Committee } from '../../dist/base/committee/committee.js';
+import { asDigest } from '../../dist/base/crypto/digest.js';
+import { FileStore } from '../../dist/host/storage/file-store.js';
 
 const [, , dir = '', task] = process.argv;
 const committee = new Committee(4, 1);

@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Disk } from '../../src/node/storage/disk.ts';
-import { DISK, LOG_DISK } from '../../src/node/storage/disk.ts';
-import type { Store, StoreRecord } from '../../src/store/store.ts';
+import type { Disk } from '../../src/host/storage/disk.ts';
+import { DISK, LOG_DISK } from '../../src/host/storage/disk.ts';
+import type { Store, StoreRecord } from '../../src/node/log/store.ts';
 import { DumbStore } from './dumb-store.ts';
 import { RecordingDisk } from './images.ts';
 import { openStore, payloadOf, sha256, someHistory, temporaryDirectory, told } from './kit.ts';

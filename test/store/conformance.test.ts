@@ -1,9 +1,9 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { NAME_BYTES_MAX } from '../../src/api/log.ts';
 import { AssertionError } from '../../src/base/assert.ts';
 import { UsageError } from '../../src/base/quorumcast-error.ts';
-import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
-import type { Store, StoreRecord } from '../../src/store/store.ts';
+import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import { NAME_BYTES_MAX } from '../../src/node/calls/log.ts';
+import type { Store, StoreRecord } from '../../src/node/log/store.ts';
 import { DumbStore } from './dumb-store.ts';
 import {
   COMMITTEE,

@@ -1,10 +1,10 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { QuorumcastError } from '../../src/node/platform/errors.ts';
-import { recover } from '../../src/node/storage/recovery.ts';
-import { LogIndex } from '../../src/store/log-index.ts';
-import type { StoreRecord } from '../../src/store/store.ts';
+import { QuorumcastError } from '../../src/host/platform/errors.ts';
+import { recover } from '../../src/host/storage/recovery.ts';
+import { LogIndex } from '../../src/node/log/log-index.ts';
+import type { StoreRecord } from '../../src/node/log/store.ts';
 import { DumbStore } from './dumb-store.ts';
 import { crashImage, HASTY_DISK } from './images.ts';
 import { CLUSTER, COMMITTEE, openStore, SELF, someHistory, temporaryDirectory, told } from './kit.ts';

@@ -2,10 +2,10 @@ import { copyFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import type { Disk } from '../../src/node/storage/disk.ts';
-import type { FileStore } from '../../src/node/storage/file-store.ts';
-import { KEEP_ALL } from '../../src/node/storage/retention.ts';
-import type { StoreRecord } from '../../src/store/store.ts';
+import type { Disk } from '../../src/host/storage/disk.ts';
+import type { FileStore } from '../../src/host/storage/file-store.ts';
+import { KEEP_ALL } from '../../src/host/storage/retention.ts';
+import type { StoreRecord } from '../../src/node/log/store.ts';
 import { HASTY_DISK } from './images.ts';
 import { COMMITTEE, openStore, payloadOf, sha256, temporaryDirectory } from './kit.ts';
 

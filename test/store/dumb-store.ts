@@ -1,8 +1,8 @@
 import { bytesEqual } from '../../src/base/bytes.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import type { NodeId } from '../../src/committee/committee.ts';
-import type { Digest } from '../../src/crypto/digest.ts';
-import type { StoreMemory, StoreRecord } from '../../src/store/store.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import type { NodeId } from '../../src/base/committee/committee.ts';
+import type { Digest } from '../../src/base/crypto/digest.ts';
+import type { StoreMemory, StoreRecord } from '../../src/node/log/store.ts';
 import { COMMITTEE, legible, SELF } from './kit.ts';
 
 type Of<Kind extends StoreRecord['kind']> = Extract<StoreRecord, { kind: Kind }>;

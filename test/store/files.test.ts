@@ -13,10 +13,10 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
-import { Committee } from '../../src/committee/committee.ts';
-import type { Disk } from '../../src/node/storage/disk.ts';
-import type { FileStore } from '../../src/node/storage/file-store.ts';
-import type { StoreRecord } from '../../src/store/store.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import type { Disk } from '../../src/host/storage/disk.ts';
+import type { FileStore } from '../../src/host/storage/file-store.ts';
+import type { StoreRecord } from '../../src/node/log/store.ts';
 import { DumbStore } from './dumb-store.ts';
 import { HASTY_DISK, RecordingDisk } from './images.ts';
 import {

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { Disk } from '../../src/node/storage/disk.ts';
-import { DISK } from '../../src/node/storage/disk.ts';
-import { FileStore, type FileStoreOptions } from '../../src/node/storage/file-store.ts';
-import type { StoreRecord } from '../../src/store/store.ts';
+import type { Disk } from '../../src/host/storage/disk.ts';
+import { DISK } from '../../src/host/storage/disk.ts';
+import { FileStore, type FileStoreOptions } from '../../src/host/storage/file-store.ts';
+import type { StoreRecord } from '../../src/node/log/store.ts';
 import { CLUSTER, COMMITTEE, SELF } from './kit.ts';
 import { ReadsFiles } from './reads.ts';
 

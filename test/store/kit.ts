@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { assert } from '../../src/base/assert.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { asDigest, type Digest } from '../../src/crypto/digest.ts';
-import { FileStore, type FileStoreOptions } from '../../src/node/storage/file-store.ts';
-import type { Store, StoreRecord } from '../../src/store/store.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { asDigest, type Digest } from '../../src/base/crypto/digest.ts';
+import { FileStore, type FileStoreOptions } from '../../src/host/storage/file-store.ts';
+import type { Store, StoreRecord } from '../../src/node/log/store.ts';
 
 export const COMMITTEE = new Committee(4, 1);
 export const SELF = COMMITTEE.member(0);

@@ -1,8 +1,8 @@
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { Disk } from '../../src/node/storage/disk.ts';
-import { segmentName } from '../../src/node/storage/segment.ts';
+import type { Disk } from '../../src/host/storage/disk.ts';
+import { segmentName } from '../../src/host/storage/segment.ts';
 import { HASTY_DISK } from './images.ts';
 import { COMMITTEE, legible, openStore, payloadOf, sha256, temporaryDirectory } from './kit.ts';
 

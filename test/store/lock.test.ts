@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setImmediate as breathe } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { DirectoryLock } from '../../src/node/storage/lock.ts';
+import { DirectoryLock } from '../../src/host/storage/lock.ts';
 import { temporaryDirectory } from './kit.ts';
 
 test('the lock has at most one holder among many contenders, and one of them gets it', async () => {

@@ -2,9 +2,9 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { PayloadHasher } from '../../src/crypto/digest.ts';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import { chainOn } from '../../src/node/storage/commit-group.ts';
+import { PayloadHasher } from '../../src/base/crypto/digest.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
+import { chainOn } from '../../src/host/storage/commit-group.ts';
 import {
   COMMIT_BYTES,
   HEAD_BYTES,
@@ -12,10 +12,10 @@ import {
   RECORD_KIND,
   readHead,
   writeHead,
-} from '../../src/node/storage/record.ts';
-import { recover } from '../../src/node/storage/recovery.ts';
-import { LogIndex } from '../../src/store/log-index.ts';
-import type { StoreRecord } from '../../src/store/store.ts';
+} from '../../src/host/storage/record.ts';
+import { recover } from '../../src/host/storage/recovery.ts';
+import { LogIndex } from '../../src/node/log/log-index.ts';
+import type { StoreRecord } from '../../src/node/log/store.ts';
 import { undump } from './golden/dump.ts';
 import { crashImage } from './images.ts';
 import { CLUSTER, COMMITTEE, openStore, payloadOf, SELF, sha256, temporaryDirectory } from './kit.ts';

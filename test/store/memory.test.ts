@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
-import { MemoryLog } from '../../src/store/memory-log.ts';
+import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import { MemoryLog } from '../../src/node/log/memory-log.ts';
 import { DumbStore } from './dumb-store.ts';
 import { COMMITTEE, legible, payloadOf, SELF, sha256, someHistory, told } from './kit.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { asDigest, type Digest } from '../../src/crypto/digest.ts';
-import { MemoryPayloads } from '../../src/store/memory-store.ts';
-import { PayloadTable } from '../../src/store/payload-table.ts';
+import { asDigest, type Digest } from '../../src/base/crypto/digest.ts';
+import { MemoryPayloads } from '../../src/node/log/memory-store.ts';
+import { PayloadTable } from '../../src/node/log/payload-table.ts';
 
 /** Payload number `i`: its bytes say which one it is. */
 const payloadOf = (i: number, length: number): Uint8Array => new Uint8Array(length).fill(i % 251);

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
-import { MemoryLog } from '../../src/store/memory-log.ts';
-import type { StoreRecord } from '../../src/store/store.ts';
+import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import { MemoryLog } from '../../src/node/log/memory-log.ts';
+import type { StoreRecord } from '../../src/node/log/store.ts';
 import { runs } from '../kit/runs.ts';
 import { DumbStore } from './dumb-store.ts';
 import { HASTY_DISK } from './images.ts';

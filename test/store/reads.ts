@@ -1,4 +1,4 @@
-import { DISK, type Disk } from '../../src/node/storage/disk.ts';
+import { DISK, type Disk } from '../../src/host/storage/disk.ts';
 
 type Reading = 'makeDirectory' | 'lock' | 'list' | 'read' | 'openToRead';
 

@@ -1,7 +1,7 @@
 import { unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { segmentName } from '../../src/node/storage/segment.ts';
+import { segmentName } from '../../src/host/storage/segment.ts';
 import { COMMITTEE, openStore, payloadOf, sha256, temporaryDirectory } from './kit.ts';
 
 const sender = COMMITTEE.member(1);

@@ -2,11 +2,11 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import type { Disk } from '../../src/node/storage/disk.ts';
-import type { FileStore } from '../../src/node/storage/file-store.ts';
-import type { StoreNotice } from '../../src/node/storage/open-log.ts';
-import { KEEP_ALL, type Retention } from '../../src/node/storage/retention.ts';
-import type { StoreRecord } from '../../src/store/store.ts';
+import type { Disk } from '../../src/host/storage/disk.ts';
+import type { FileStore } from '../../src/host/storage/file-store.ts';
+import type { StoreNotice } from '../../src/host/storage/open-log.ts';
+import { KEEP_ALL, type Retention } from '../../src/host/storage/retention.ts';
+import type { StoreRecord } from '../../src/node/log/store.ts';
 import { DumbStore } from './dumb-store.ts';
 import { HASTY_DISK } from './images.ts';
 import {

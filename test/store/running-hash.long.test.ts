@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
-import { KEEP_ALL } from '../../src/node/storage/retention.ts';
-import type { Store } from '../../src/store/store.ts';
+import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import { KEEP_ALL } from '../../src/host/storage/retention.ts';
+import type { Store } from '../../src/node/log/store.ts';
 import { undump } from './golden/dump.ts';
 import { HASTY_DISK } from './images.ts';
 import { COMMITTEE, openStore, payloadOf, SELF, sha256, temporaryDirectory } from './kit.ts';

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher } from '../../src/base/crypto/digest.ts';
 import { Prng } from '../../src/base/prng.ts';
-import type { NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher } from '../../src/crypto/digest.ts';
-import type { MemberEffect } from '../../src/member/effect.ts';
-import type { Member, MemberMemory, Participant } from '../../src/member/member.ts';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import { type Durable, isDurable, SimulatedDisk } from '../../src/simulator/disk.ts';
-import { Host, Network } from '../../src/simulator/index.ts';
-import type { StoreMemory, StoreRecord } from '../../src/store/store.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
+import { type Durable, isDurable, SimulatedDisk } from '../../src/lab/simulator/disk.ts';
+import type { StoreMemory, StoreRecord } from '../../src/node/log/store.ts';
+import type { MemberEffect } from '../../src/protocol/member/effect.ts';
+import type { Member, MemberMemory, Participant } from '../../src/protocol/member/member.ts';
+import { Host, Network } from '../../src/simulator.ts';
 import { crashImage, HASTY_DISK, lay } from './images.ts';
 import { CLUSTER, COMMITTEE, legible, openStore, SELF, temporaryDirectory } from './kit.ts';
 

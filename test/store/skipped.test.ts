@@ -1,9 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { openMemoryStore } from '../../src/node/storage/memory-store.ts';
-import { KEEP_ALL } from '../../src/node/storage/retention.ts';
-import type { Store, StoreRecord } from '../../src/store/store.ts';
+import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
+import { KEEP_ALL } from '../../src/host/storage/retention.ts';
+import type { Store, StoreRecord } from '../../src/node/log/store.ts';
 import { HASTY_DISK } from './images.ts';
 import { COMMITTEE, openStore, payloadOf, SELF, sha256, temporaryDirectory } from './kit.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { Committee } from '../../src/committee/committee.ts';
-import { AnsweredPulls } from '../../src/stream/stream.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { AnsweredPulls } from '../../src/protocol/stream/stream.ts';
 
 const committee = new Committee(4, 1);
 const p1 = committee.member(1);

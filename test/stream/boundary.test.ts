@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { rulesOf } from '../../src/broadcast/rules.ts';
-import { countBatch, decodeBatch } from '../../src/codec/batch.ts';
+import { countBatch, decodeBatch } from '../../src/base/codec/batch.ts';
 import {
   claimsOf,
   encodeEnd,
@@ -9,12 +8,13 @@ import {
   type OpenClaim,
   type StreamClaim,
   successorOf,
-} from '../../src/codec/end.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { boundariesOf, boundaryOf } from '../../src/stream/boundary.ts';
+} from '../../src/base/codec/end.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { rulesOf } from '../../src/protocol/broadcast/rules.ts';
+import { boundariesOf, boundaryOf } from '../../src/protocol/stream/boundary.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));
 const digestOf = (value: number): Digest => hasher.digest(0, 1, Uint8Array.of(value));

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { rulesOf } from '../../src/broadcast/rules.ts';
-import { batchBytesMax, encodeBatch } from '../../src/codec/batch.ts';
-import { encodeEnd } from '../../src/codec/end.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { batchBytesMax, encodeBatch } from '../../src/base/codec/batch.ts';
+import { encodeEnd } from '../../src/base/codec/end.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { rulesOf } from '../../src/protocol/broadcast/rules.ts';
 import { NOTHING } from '../../src/protocol/protocol.ts';
 import { ListedStream } from './listed.ts';
 

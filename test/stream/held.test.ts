@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
-import { badEncodingProof, codingOf } from '../../src/broadcast/code-word.ts';
-import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
-import { batchBytesMax, encodeBatch } from '../../src/codec/batch.ts';
-import type { CodedMessage } from '../../src/codec/message.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { ErasureCode } from '../../src/crypto/erasure/code.ts';
-import { createInstance, HeldAnswers, validIn } from '../../src/stream/stream.ts';
+import { batchBytesMax, encodeBatch } from '../../src/base/codec/batch.ts';
+import type { CodedMessage } from '../../src/base/codec/message.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { ErasureCode } from '../../src/base/crypto/erasure/code.ts';
+import { badEncodingProof, codingOf } from '../../src/protocol/broadcast/code-word.ts';
+import { type BroadcastForm, rulesOf } from '../../src/protocol/broadcast/rules.ts';
+import { createInstance, HeldAnswers, validIn } from '../../src/protocol/stream/stream.ts';
 import { crooked } from '../coded/subject.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

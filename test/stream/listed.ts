@@ -1,9 +1,14 @@
 import { expect } from 'vitest';
-import type { CodedMessage, VoteKind } from '../../src/codec/message.ts';
-import type { NodeId } from '../../src/committee/committee.ts';
+import type { CodedMessage, VoteKind } from '../../src/base/codec/message.ts';
+import type { NodeId } from '../../src/base/committee/committee.ts';
 import { type Effect, type Effects, NOTHING } from '../../src/protocol/protocol.ts';
-import type { Boundary } from '../../src/stream/boundary.ts';
-import { Stream, type StreamMessage, type StreamOutput, type StreamSink } from '../../src/stream/stream.ts';
+import type { Boundary } from '../../src/protocol/stream/boundary.ts';
+import {
+  Stream,
+  type StreamMessage,
+  type StreamOutput,
+  type StreamSink,
+} from '../../src/protocol/stream/stream.ts';
 
 /** What a stream asks for, as a list of effects. */
 export type Outs = Effects<StreamMessage, StreamOutput>;

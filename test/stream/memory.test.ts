@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { AssertionError } from '../../src/base/assert.ts';
-import { rulesOf } from '../../src/broadcast/rules.ts';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher, portableSha256, SIGNATURE_BYTES } from '../../src/crypto/digest.ts';
-import { ByteBudget, FifoOutput } from '../../src/stream/stream.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256, SIGNATURE_BYTES } from '../../src/base/crypto/digest.ts';
+import { rulesOf } from '../../src/protocol/broadcast/rules.ts';
+import { ByteBudget, FifoOutput } from '../../src/protocol/stream/stream.ts';
 import { ListedStream } from './listed.ts';
 
 const committee = new Committee(7, 2);

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { rulesOf } from '../../src/broadcast/rules.ts';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { rulesOf } from '../../src/protocol/broadcast/rules.ts';
 import { NOTHING } from '../../src/protocol/protocol.ts';
 import { ListedStream } from './listed.ts';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { AssertionError } from '../../src/base/assert.ts';
-import { RingBuffer } from '../../src/stream/ring-buffer.ts';
+import { RingBuffer } from '../../src/protocol/stream/ring-buffer.ts';
 
 const PLACES_MIN = 16;
 

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { codingOf } from '../../src/broadcast/code-word.ts';
-import { rulesOf } from '../../src/broadcast/rules.ts';
-import { batchBytesMax, encodeBatch } from '../../src/codec/batch.ts';
-import { STORED_SHARDS_HEAD_BYTES } from '../../src/codec/coded-codec.ts';
-import type { CodedMessage } from '../../src/codec/message.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
-import { type Digest, PayloadHasher, portableSha256, SIGNATURE_BYTES } from '../../src/crypto/digest.ts';
-import { ErasureCode } from '../../src/crypto/erasure/code.ts';
+import { batchBytesMax, encodeBatch } from '../../src/base/codec/batch.ts';
+import { STORED_SHARDS_HEAD_BYTES } from '../../src/base/codec/coded-codec.ts';
+import type { CodedMessage } from '../../src/base/codec/message.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
+import { type Digest, PayloadHasher, portableSha256, SIGNATURE_BYTES } from '../../src/base/crypto/digest.ts';
+import { ErasureCode } from '../../src/base/crypto/erasure/code.ts';
+import { codingOf } from '../../src/protocol/broadcast/code-word.ts';
+import { rulesOf } from '../../src/protocol/broadcast/rules.ts';
 import { NOTHING } from '../../src/protocol/protocol.ts';
-import { earlyBytesMax } from '../../src/stream/stream.ts';
+import { earlyBytesMax } from '../../src/protocol/stream/stream.ts';
 import { ListedStream } from './listed.ts';
 
 const SIZES = [7, 8, 9] as const;

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { AssertionError } from '../../src/base/assert.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import { Committee } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import { UsageError } from '../../src/base/quorumcast-error.ts';
-import { rulesOf } from '../../src/broadcast/rules.ts';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import { Committee } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+import { rulesOf } from '../../src/protocol/broadcast/rules.ts';
 import { NOTHING } from '../../src/protocol/protocol.ts';
 import { ListedStream } from './listed.ts';
 

@@ -1,10 +1,12 @@
-import type { Bracha87WireMessage } from '../../src/agreement/bracha87/codec.ts';
 import { toHex } from '../../src/base/bytes.ts';
+import type { AgreementMessage } from '../../src/base/codec/agreement-message.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import type { NodeId } from '../../src/base/committee/committee.ts';
 import type { Prng } from '../../src/base/prng.ts';
-import type { AgreementMessage } from '../../src/codec/agreement-message.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import type { NodeId } from '../../src/committee/committee.ts';
+import type { Bracha87WireMessage } from '../../src/protocol/agreement/bracha87/codec.ts';
 import type { Effects } from '../../src/protocol/protocol.ts';
+import type { Proposal, ValueMessage } from '../../src/protocol/subset/common-subset.ts';
+import type { ValueDecision } from '../../src/protocol/subset/value-agreement.ts';
 import {
   drawTrial,
   runTrial,
@@ -12,9 +14,7 @@ import {
   type TrialProperty,
   type TrialScenario,
   type TrialSubject,
-} from '../../src/simulator/index.ts';
-import type { Proposal, ValueMessage } from '../../src/subset/common-subset.ts';
-import type { ValueDecision } from '../../src/subset/value-agreement.ts';
+} from '../../src/simulator.ts';
 import { arbitrary as arbitraryStep, randomBit } from '../bracha87/subject.ts';
 import { brokenLinks, choice, coinNames, inputs, lateMember, refused, type SubsetCode } from './played.ts';
 import {

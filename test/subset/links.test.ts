@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { AGREEMENT_SUBJECTS } from '../../scripts/agreement-subjects.mjs';
-import { runTrial } from '../../src/simulator/index.ts';
+import { runTrial } from '../../src/simulator.ts';
 import { findSeed } from '../kit/search.mjs';
 
 const { subset } = AGREEMENT_SUBJECTS;

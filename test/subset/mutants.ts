@@ -1,4 +1,4 @@
-import type { Mutant } from '../../src/simulator/index.ts';
+import type { Mutant } from '../../src/simulator.ts';
 import type { SubsetCampaign } from './campaigns.ts';
 
 /** A bug of common subset or of the agreement on a value, and what tells it from the correct code. */
@@ -7,10 +7,10 @@ export interface SubsetMutant extends Mutant {
   readonly killedBy: readonly [SubsetCampaign, number];
 }
 
-const SUBSET = 'subset/common-subset.js';
-const VALUE = 'subset/value-agreement.js';
-const CHOICE = 'subset/multi-valued.js';
-const CHILDREN = 'subset/children.js';
+const SUBSET = 'protocol/subset/common-subset.js';
+const VALUE = 'protocol/subset/value-agreement.js';
+const CHOICE = 'protocol/subset/multi-valued.js';
+const CHILDREN = 'protocol/subset/children.js';
 
 /**
  * Every one is killed. One more would change nothing: to end when n-f members said DECIDED of any value. At least f+1 of them are correct

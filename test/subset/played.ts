@@ -1,16 +1,16 @@
 import type { Bit } from '../../src/base/bit.ts';
 import { toHex } from '../../src/base/bytes.ts';
-import type { AgreementMessage } from '../../src/codec/agreement-message.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
+import type { AgreementMessage } from '../../src/base/codec/agreement-message.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import type { InFlightMessage } from '../../src/lab/simulator/world/in-flight-messages.ts';
 import { type Effect, NOTHING } from '../../src/protocol/protocol.ts';
-import type { InFlightMessage } from '../../src/simulator/world/in-flight-messages.ts';
-import { brachaSubset, localSubset } from '../../src/subset/children.ts';
-import type { Child, ValueMessage } from '../../src/subset/common-subset.ts';
-import { CommonSubset } from '../../src/subset/common-subset.ts';
-import { choose } from '../../src/subset/multi-valued.ts';
-import type { ValueDecision } from '../../src/subset/value-agreement.ts';
-import { ValueAgreement } from '../../src/subset/value-agreement.ts';
+import { brachaSubset, localSubset } from '../../src/protocol/subset/children.ts';
+import type { Child, ValueMessage } from '../../src/protocol/subset/common-subset.ts';
+import { CommonSubset } from '../../src/protocol/subset/common-subset.ts';
+import { choose } from '../../src/protocol/subset/multi-valued.ts';
+import type { ValueDecision } from '../../src/protocol/subset/value-agreement.ts';
+import { ValueAgreement } from '../../src/protocol/subset/value-agreement.ts';
 import { Machines } from '../kit/machines.ts';
 import { brachaOptions, REFUSED } from './subject.ts';
 

@@ -1,25 +1,25 @@
 import { concatBytes, toHex } from '../../src/base/bytes.ts';
-import type { Prng } from '../../src/base/prng.ts';
 import {
   type AgreementMessage,
   decodeAgreement,
   encodeAgreement,
-} from '../../src/codec/agreement-message.ts';
-import { decodeMessages } from '../../src/codec/frame-cursor.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import { encodeFrame } from '../../src/codec/message-codec.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT } from '../../src/committee/limits.ts';
-import { type Digest, PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
+} from '../../src/base/codec/agreement-message.ts';
+import { decodeMessages } from '../../src/base/codec/frame-cursor.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import { encodeFrame } from '../../src/base/codec/message-codec.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
+import { type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import type { Prng } from '../../src/base/prng.ts';
 import type { Effect } from '../../src/protocol/protocol.ts';
-import { type BrachaSubsetOptions, brachaSubset } from '../../src/subset/children.ts';
+import { type BrachaSubsetOptions, brachaSubset } from '../../src/protocol/subset/children.ts';
 import {
   CommonSubset,
   type CommonSubsetOptions,
   type SubsetMessage,
-} from '../../src/subset/common-subset.ts';
-import { MultiValuedAgreement } from '../../src/subset/multi-valued.ts';
-import { PredictableCoin } from '../../src/testing/index.ts';
+} from '../../src/protocol/subset/common-subset.ts';
+import { MultiValuedAgreement } from '../../src/protocol/subset/multi-valued.ts';
+import { PredictableCoin } from '../../src/testing.ts';
 import { contradicts as agreementContradicts, arbitraryMessage, SCOPE } from '../agreement/subject.ts';
 
 /** What these tests say to each other. */

@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { faultyMax } from '../../src/committee/quorum.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { faultyMax } from '../../src/base/committee/quorum.ts';
 import type { Effects } from '../../src/protocol/protocol.ts';
+import type { Proposal } from '../../src/protocol/subset/common-subset.ts';
+import { type Choice, choose } from '../../src/protocol/subset/multi-valued.ts';
 import {
   drawTrial,
   runTrial,
   type TrialMember,
   type TrialProperty,
   type TrialSubject,
-} from '../../src/simulator/index.ts';
-import type { Proposal } from '../../src/subset/common-subset.ts';
-import { type Choice, choose } from '../../src/subset/multi-valued.ts';
-import { CONFORMANCE, type ConformanceSubject } from '../../src/testing/index.ts';
+} from '../../src/simulator.ts';
+import { CONFORMANCE, type ConformanceSubject } from '../../src/testing.ts';
 import { Machines } from '../kit/machines.ts';
 import { runs } from '../kit/runs.ts';
 import {

@@ -1,18 +1,22 @@
 import {
-  type Bracha87WireMessage,
-  decodeBracha87,
-  encodeBracha87,
-} from '../../src/agreement/bracha87/codec.ts';
-import type { Prng } from '../../src/base/prng.ts';
-import {
   type AgreementMessage,
   decodeAgreement,
   encodeAgreement,
-} from '../../src/codec/agreement-message.ts';
-import type { InstanceMessage } from '../../src/codec/message.ts';
-import type { Committee } from '../../src/committee/committee.ts';
-import { type AgreementCodec, decodeValueMessage, encodeValueMessage } from '../../src/subset/codec.ts';
-import type { ValueMessage } from '../../src/subset/common-subset.ts';
+} from '../../src/base/codec/agreement-message.ts';
+import type { InstanceMessage } from '../../src/base/codec/message.ts';
+import type { Committee } from '../../src/base/committee/committee.ts';
+import type { Prng } from '../../src/base/prng.ts';
+import {
+  type Bracha87WireMessage,
+  decodeBracha87,
+  encodeBracha87,
+} from '../../src/protocol/agreement/bracha87/codec.ts';
+import {
+  type AgreementCodec,
+  decodeValueMessage,
+  encodeValueMessage,
+} from '../../src/protocol/subset/codec.ts';
+import type { ValueMessage } from '../../src/protocol/subset/common-subset.ts';
 import { arbitraryMessage } from '../agreement/subject.ts';
 import { arbitraryBroadcast } from './subject.ts';
 

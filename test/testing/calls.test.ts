@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
-import { createTestCluster, type TestDelivery, type TestNode, UsageError } from '../../src/testing/index.ts';
+import { createTestCluster, type TestDelivery, type TestNode, UsageError } from '../../src/testing.ts';
 
 /** The texts of the next `count` deliveries. */
 async function take(deliveries: AsyncIterable<TestDelivery>, count: number): Promise<string[]> {

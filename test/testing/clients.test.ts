@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { replicate } from '../../src/node/replicate/index.ts';
-import { createTestCluster } from '../../src/testing/index.ts';
-import { ledger, newClient } from '../replica/signing.ts';
+import { replicate } from '../../src/cluster/replicate.ts';
+import { createTestCluster } from '../../src/testing.ts';
+import { ledger, newClient } from '../machine/signing.ts';
 
 test('a test cluster takes the real signature of a client, and no false one', async () => {
   const cluster = await createTestCluster({ ordered: true });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { QuorumcastNode } from '../../src/node/client/api.ts';
-import { createTestCluster, QuorumcastError, type TestNode } from '../../src/testing/index.ts';
+import type { QuorumcastNode } from '../../src/host/options/api.ts';
+import { createTestCluster, QuorumcastError, type TestNode } from '../../src/testing.ts';
 
 /** Compiles as long as a test node can stand wherever a node is expected. */
 const asNode = (node: TestNode): QuorumcastNode => node;

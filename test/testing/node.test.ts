@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { QuorumcastNode } from '../../src/node/client/api.ts';
-import { createNode } from '../../src/node/reconfiguration/start.ts';
-import { createTestCluster } from '../../src/testing/index.ts';
+import { createNode } from '../../src/cluster/create-node.ts';
+import type { QuorumcastNode } from '../../src/host/options/api.ts';
+import { createTestCluster } from '../../src/testing.ts';
 import { TestCluster } from '../node/kit.ts';
 
 /** A program of somebody who knows `QuorumcastNode` alone: it pays, and says what it saw. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { replicate } from '../../src/index.ts';
-import { createTestCluster } from '../../src/testing/index.ts';
+import { createTestCluster } from '../../src/testing.ts';
 
 /** Has a member add three items, restart, and add a fourth. */
 async function fourthAfterRestart(rules) {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { isError } from '../../src/base/realm.ts';
-import type { QuorumcastNode } from '../../src/node/client/api.ts';
-import { createTestCluster } from '../../src/testing/index.ts';
+import type { QuorumcastNode } from '../../src/host/options/api.ts';
+import { createTestCluster } from '../../src/testing.ts';
 import { until } from '../kit/until.ts';
 import { TestCluster } from '../node/kit.ts';
 

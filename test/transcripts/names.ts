@@ -1,11 +1,11 @@
 import { bytesEqual } from '../../src/base/bytes.ts';
-import type { CodeWord } from '../../src/broadcast/code-word.ts';
-import { encodeBatch } from '../../src/codec/batch.ts';
-import type { CodedMessage, MemberMessage } from '../../src/codec/message.ts';
-import type { Committee } from '../../src/committee/committee.ts';
-import { type Digest, type PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { ErasureCode } from '../../src/crypto/erasure/code.ts';
-import { merkleTree } from '../../src/crypto/merkle.ts';
+import { encodeBatch } from '../../src/base/codec/batch.ts';
+import type { CodedMessage, MemberMessage } from '../../src/base/codec/message.ts';
+import type { Committee } from '../../src/base/committee/committee.ts';
+import { type Digest, type PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { ErasureCode } from '../../src/base/crypto/erasure/code.ts';
+import { merkleTree } from '../../src/base/crypto/merkle.ts';
+import type { CodeWord } from '../../src/protocol/broadcast/code-word.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();

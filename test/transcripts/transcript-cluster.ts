@@ -1,12 +1,12 @@
-import { type BroadcastForm, rulesOf } from '../../src/broadcast/rules.ts';
-import { messagesOf } from '../../src/codec/batch.ts';
-import type { InstanceMessage, MemberMessage } from '../../src/codec/message.ts';
-import { Committee, type NodeId } from '../../src/committee/committee.ts';
-import { LIMITS_DEFAULT, type Limits } from '../../src/committee/limits.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import type { MemberEffect } from '../../src/member/effect.ts';
-import type { Participant } from '../../src/member/member.ts';
-import { Host, type Turn } from '../../src/simulator/index.ts';
+import { messagesOf } from '../../src/base/codec/batch.ts';
+import type { InstanceMessage, MemberMessage } from '../../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../src/base/committee/limits.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { type BroadcastForm, rulesOf } from '../../src/protocol/broadcast/rules.ts';
+import type { MemberEffect } from '../../src/protocol/member/effect.ts';
+import type { Participant } from '../../src/protocol/member/member.ts';
+import { Host, type Turn } from '../../src/simulator.ts';
 import { Names } from './names.ts';
 
 /** What the first command of a transcript sets up. */

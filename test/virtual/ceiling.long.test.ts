@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { batchBytesMax, encodeBatch } from '../../src/codec/batch.ts';
-import { PayloadHasher } from '../../src/crypto/digest.ts';
-import { backlogLimits } from '../../src/engine/backlog/limits.ts';
-import { Member } from '../../src/member/member.ts';
-import { nativeSha256 } from '../../src/node/platform/sha256.ts';
-import { markingBy } from '../../src/virtual/false-marks.ts';
+import { batchBytesMax, encodeBatch } from '../../src/base/codec/batch.ts';
+import { PayloadHasher } from '../../src/base/crypto/digest.ts';
+import { nativeSha256 } from '../../src/host/platform/sha256.ts';
+import { markingBy } from '../../src/lab/virtual/false-marks.ts';
+import { backlogLimits } from '../../src/node/engine/backlog/limits.ts';
+import { Member } from '../../src/protocol/member/member.ts';
 import { hearClosing } from '../epochs/closing-lies.ts';
 import { LIMITS, Servers } from './servers.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import { Member } from '../../src/member/member.ts';
-import { CRASH_WAYS } from '../../src/virtual/disk.ts';
+import { CRASH_WAYS } from '../../src/lab/virtual/disk.ts';
+import { Member } from '../../src/protocol/member/member.ts';
 import { hearClosing } from '../epochs/closing-lies.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';
 import { Servers } from './servers.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { CAMPAIGNS, STRATEGIES } from '../../src/simulator/index.ts';
-import { measureLatency } from '../../src/virtual/latency.ts';
-import { runNodes } from '../../src/virtual/run.ts';
-import { nodesScenario } from '../../src/virtual/scenario.ts';
+import { measureLatency } from '../../src/lab/campaigns/latency.ts';
+import { runNodes } from '../../src/lab/virtual/run.ts';
+import { nodesScenario } from '../../src/lab/virtual/scenario.ts';
+import { CAMPAIGNS, STRATEGIES } from '../../src/simulator.ts';
 import { runs } from '../kit/runs.ts';
 
 const COMMANDS = 80;

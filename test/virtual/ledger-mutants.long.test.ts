@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
-import { SITUATIONS } from '../../src/virtual/ledger/plan.ts';
+import { SITUATIONS } from '../../src/lab/campaigns/ledger/plan.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 /** Most runs of these plans expose their bug, so one of so many seeds does. */
@@ -33,7 +33,7 @@ const HALF = { ...SITUATIONS.half, form: 'object', changeMs: 400, patienceMs: 20
 const MUTANTS = [
   {
     name: 'pieces are not checked',
-    file: 'state/piece.js',
+    file: 'proof/trie/piece.js',
     find: 'subtreeHash(hash, entries) === wanted.hash',
     replace: 'true',
     plan: { ...FETCHING, lies: ['false piece'] },
@@ -41,7 +41,7 @@ const MUTANTS = [
   },
   {
     name: 'f offers are believed',
-    file: 'replica/seal-search.js',
+    file: 'machine/seal-search.js',
     find: 'first - 1), epoch.f + 1)',
     replace: 'first - 1), epoch.f)',
     plan: { ...FETCHING, lies: ['false seal', 'false edge'] },
@@ -50,7 +50,7 @@ const MUTANTS = [
   },
   {
     name: 'proofs of seals are not checked',
-    file: 'replica/seal-search.js',
+    file: 'machine/seal-search.js',
     find: 'if (isTrue)',
     replace: 'if (true)',
     plan: { ...HALF, lies: ['false seal'] },
@@ -58,7 +58,7 @@ const MUTANTS = [
   },
   {
     name: 'members do not state their seals before an epoch ends',
-    file: 'replica/replica.js',
+    file: 'machine/replica.js',
     find: 'this.#keeper?.state();',
     replace: ';',
     plan: HALF,
@@ -66,7 +66,7 @@ const MUTANTS = [
   },
   {
     name: 'members do not keep the signatures of a seal',
-    file: 'replica/seal-keeper.js',
+    file: 'machine/seal-keeper.js',
     find: 'signatures.length === 0',
     replace: 'true',
     plan: { ...SITUATIONS.away, form: 'object', patienceMs: 30_000 },
@@ -74,7 +74,7 @@ const MUTANTS = [
   },
   {
     name: 'the time is that of the highest clock',
-    file: 'replica/machine/statements.js',
+    file: 'machine/executor/statements.js',
     find: '.sort((a, b) => b - a)[f]',
     replace: '.sort((a, b) => b - a)[0]',
     plan: { lies: ['false clock'] },
@@ -82,7 +82,7 @@ const MUTANTS = [
   },
   {
     name: 'the rules change once f+1 members are ready',
-    file: 'replica/machine/statements.js',
+    file: 'machine/executor/statements.js',
     find: 'alike.length === n',
     replace: 'alike.length > epoch.f',
     plan: { faultsMs: 8_000, changeMs: 6_000, upgrade: 'short', lies: ['false ready'] },
@@ -90,7 +90,7 @@ const MUTANTS = [
   },
   {
     name: 'the revision is not stored',
-    file: 'replica/machine/machine.js',
+    file: 'machine/executor/machine.js',
     find: 'this.#head.format = LATEST_REVISION.number;',
     replace: '',
     plan: FETCHING,
@@ -98,7 +98,7 @@ const MUTANTS = [
   },
   {
     name: 'the order is acknowledged before the commit',
-    file: 'replica/applier.js',
+    file: 'machine/applier.js',
     find: 'this.#markSaving(index);',
     replace: 'this.#markSaving(index); void this.#options.order.acknowledge(index);',
     plan: {},
@@ -118,7 +118,7 @@ function laboratoryWith({ file, find, replace }) {
   const parts = readFileSync(path, 'utf8').split(find);
   expect(parts, `the place of the bug in ${file}`).toHaveLength(2);
   writeFileSync(path, parts.join(replace));
-  return import(pathToFileURL(join(folder, 'dist/virtual/ledger/run.js')).href);
+  return import(pathToFileURL(join(folder, 'dist/lab/campaigns/ledger/run.js')).href);
 }
 
 test.each(MUTANTS)('the ledger finds out that $name', async (mutant) => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { SITUATIONS } from '../../src/virtual/ledger/plan.ts';
-import { runLedger } from '../../src/virtual/ledger/run.ts';
-import { ledgerSweep } from '../../src/virtual/ledger/sweep.ts';
+import { SITUATIONS } from '../../src/lab/campaigns/ledger/plan.ts';
+import { runLedger } from '../../src/lab/campaigns/ledger/run.ts';
+import { ledgerSweep } from '../../src/lab/campaigns/ledger/sweep.ts';
 
 const USUAL = { seed: 1, faultsMs: 4_000, attacksBroadcast: false, upgrade: 'none', startsLate: false };
 /** The member errs early in the run, and no crash takes that back. */

@@ -1,4 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { runNodes } from '../../src/lab/virtual/run.ts';
+import { nodesScenario } from '../../src/lab/virtual/scenario.ts';
+import { shrinkNodes } from '../../src/lab/virtual/shrink.ts';
 import {
   CAMPAIGNS,
   type Campaign,
@@ -6,10 +9,7 @@ import {
   type Scenario,
   scenario,
   type TraceEvent,
-} from '../../src/simulator/index.ts';
-import { runNodes } from '../../src/virtual/run.ts';
-import { nodesScenario } from '../../src/virtual/scenario.ts';
-import { shrinkNodes } from '../../src/virtual/shrink.ts';
+} from '../../src/simulator.ts';
 import { FULL_SIZE, runs } from '../kit/runs.ts';
 
 // The engine and the log of a node, several of them, in virtual time.

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { TamperingParticipant } from '../../src/simulator/adversary/adversary.ts';
+import { TamperingParticipant } from '../../src/lab/simulator/adversary/adversary.ts';
+import { type NodesOptions, runNodes } from '../../src/lab/virtual/run.ts';
+import { nodesScenario } from '../../src/lab/virtual/scenario.ts';
 import {
   type AttackerFactory,
   CAMPAIGNS,
@@ -7,9 +9,7 @@ import {
   ScriptedAttacker,
   scenario,
   type TraceEvent,
-} from '../../src/simulator/index.ts';
-import { type NodesOptions, runNodes } from '../../src/virtual/run.ts';
-import { nodesScenario } from '../../src/virtual/scenario.ts';
+} from '../../src/simulator.ts';
 import { findSeed } from '../kit/search.mjs';
 
 // Each test asserts that its rare path was taken, so none goes stale when schedules change.

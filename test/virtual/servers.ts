@@ -1,14 +1,14 @@
 import { nextTick } from 'node:process';
 import { Prng } from '../../src/base/prng.ts';
-import { approveCluster } from '../../src/node/membership/cluster/approvals.ts';
-import { initCluster } from '../../src/node/membership/cluster/init.ts';
-import { nextCluster } from '../../src/node/membership/cluster/next.ts';
-import { signCluster } from '../../src/node/membership/cluster/signatures.ts';
-import { makeCard } from '../../src/node/membership/identity/card.ts';
-import { Identity } from '../../src/node/membership/identity/identity.ts';
-import { ORDER_VERSION } from '../../src/order/total-order.ts';
-import { VirtualNetwork } from '../../src/virtual/network.ts';
-import { VirtualServer } from '../../src/virtual/server.ts';
+import { approveCluster } from '../../src/host/membership/definition/approvals.ts';
+import { initCluster } from '../../src/host/membership/definition/init.ts';
+import { nextCluster } from '../../src/host/membership/definition/next.ts';
+import { signCluster } from '../../src/host/membership/definition/signatures.ts';
+import { makeCard } from '../../src/host/membership/identity/card.ts';
+import { Identity } from '../../src/host/membership/identity/identity.ts';
+import { VirtualNetwork } from '../../src/lab/campaigns/network.ts';
+import { VirtualServer } from '../../src/lab/campaigns/server.ts';
+import { ORDER_VERSION } from '../../src/protocol/order/total-order.ts';
 import { withOrderVersion } from '../node/kit.ts';
 
 const STEP_MS = 10;

@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import { describeMessage } from '../../src/replica/machine/describe.ts';
+import { describeMessage } from '../../src/machine/executor/describe.ts';
 import { Icon } from '../common/icon.tsx';
 import { Text } from '../common/text.tsx';
 import { bytes } from '../common/words.ts';

@@ -1,5 +1,5 @@
-import { cursorOf } from '../../src/api/cursors.ts';
-import type { JsonOf } from '../../src/node/server/http/schemas.ts';
+import { cursorOf } from '../../src/node/calls/cursors.ts';
+import type { JsonOf } from '../../src/server/http/schemas.ts';
 import { node, statusOf } from './server.ts';
 
 type Status = JsonOf<'Status'>;

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { JsonOf } from '../../src/node/server/http/schemas.ts';
+import type { JsonOf } from '../../src/server/http/schemas.ts';
 import { Text } from '../common/text.tsx';
 import { list } from '../common/words.ts';
 import { node } from './server.ts';

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import { useCallback, useEffect, useMemo, useState } from 'preact/hooks';
-import { VERSION } from '../../src/api/node.ts';
+import { VERSION } from '../../src/node/calls/node.ts';
 import { useAddressBar } from './address-bar.ts';
 import { Board } from './board.tsx';
 import { Controls } from './controls.tsx';

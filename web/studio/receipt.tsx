@@ -1,10 +1,10 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { Endpoint } from '../../src/http/endpoint.ts';
+import { Endpoint } from '../../src/client/requests/endpoint.ts';
 import { ProofError } from '../../src/proof/error.ts';
 import { CONTENTS_PATH, fileBytesMax } from '../../src/proof/layout.ts';
 import { breakText } from '../../src/proof/recovery.ts';
+import type { VerifiedFile } from '../../src/proof/trie/proof-file.ts';
 import type { VerifiedReceipt } from '../../src/proof/verify-receipt.ts';
-import type { VerifiedFile } from '../../src/state/proof-file.ts';
 import { Icon } from '../common/icon.tsx';
 import { Text } from '../common/text.tsx';
 import { bytes, count, list } from '../common/words.ts';

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact';
-import type { PropertyName } from '../../src/simulator/index.ts';
+import type { PropertyName } from '../../src/simulator.ts';
 import { presetNamed } from './engine/presets.ts';
 import type { Setup } from './engine/setup.ts';
 

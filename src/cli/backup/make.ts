@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
 import { codeOf, isError } from '../../base/realm.ts';
-import { pause } from '../../http/pause.ts';
-import { type Backup, backupOf } from '../../node/backup/backup.ts';
-import { type BackupWork, checkRecord, reportProgress } from '../../node/backup/contents.ts';
+import { pause } from '../../client/requests/pause.ts';
+import { type Backup, backupOf } from '../../cluster/backup/backup.ts';
+import { type BackupWork, checkRecord, reportProgress } from '../../cluster/backup/contents.ts';
 import {
   formatManifest,
   type ListedState,
@@ -12,11 +12,11 @@ import {
   type Manifest,
   parseManifest,
   REPAIR_HINT,
-} from '../../node/backup/layout.ts';
-import type { BackupSource, MachineSource } from '../../node/backup/source.ts';
-import { makeFolder } from '../../node/platform/durable-file.ts';
-import { nativeSha256 } from '../../node/platform/sha256.ts';
-import { DISK } from '../../node/storage/disk.ts';
+} from '../../cluster/backup/layout.ts';
+import type { BackupSource, MachineSource } from '../../cluster/backup/source.ts';
+import { makeFolder } from '../../host/platform/durable-file.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { DISK } from '../../host/storage/disk.ts';
 import type { OpenRecord } from '../../proof/audit.ts';
 import { parseCheckpoint } from '../../proof/checkpoint.ts';
 import { newestEpoch } from '../../proof/epochs.ts';

@@ -1,10 +1,10 @@
 // How the commands under `quorumcast backup` show their work.
-import type { Backup } from '../../node/backup/backup.ts';
-import type { BackupWork } from '../../node/backup/contents.ts';
-import { REPAIR_HINT } from '../../node/backup/layout.ts';
+import type { Backup } from '../../cluster/backup/backup.ts';
+import type { BackupWork } from '../../cluster/backup/contents.ts';
+import { REPAIR_HINT } from '../../cluster/backup/layout.ts';
 import { ProofError } from '../../proof/error.ts';
+import { StatusLine } from '../progress.ts';
 import { signersText } from '../record/passes.ts';
-import { StatusLine } from '../sim/progress.ts';
 import type { Terminal } from '../terminal.ts';
 
 /** Runs work with a line that shows its progress. */

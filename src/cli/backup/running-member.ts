@@ -1,4 +1,4 @@
-import type { BackupSource, MachineSource } from '../../node/backup/source.ts';
+import type { BackupSource, MachineSource } from '../../cluster/backup/source.ts';
 import type { NodeClient } from '../http-client.ts';
 import { FILE_TIMES, nodeSource } from '../record/sources.ts';
 

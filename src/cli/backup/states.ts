@@ -2,14 +2,14 @@
 import { readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { fromBase64 } from '../../base/base64.ts';
-import { type BackupWork, pieceIn, reportProgress, walkState } from '../../node/backup/contents.ts';
-import { hasLink } from '../../node/backup/folder-source.ts';
-import { blockPath, type ListedState, piecePath, piecesFolder } from '../../node/backup/layout.ts';
-import type { MachineSource } from '../../node/backup/source.ts';
-import { nativeSha256 } from '../../node/platform/sha256.ts';
+import { type BackupWork, pieceIn, reportProgress, walkState } from '../../cluster/backup/contents.ts';
+import { hasLink } from '../../cluster/backup/folder-source.ts';
+import { blockPath, type ListedState, piecePath, piecesFolder } from '../../cluster/backup/layout.ts';
+import type { MachineSource } from '../../cluster/backup/source.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { BLOCK_ENTRIES, checkBlock, encodeBlock, type OutcomeBlock } from '../../machine/outcome-block.ts';
 import { ProofError } from '../../proof/error.ts';
 import { TreeEdge } from '../../proof/tree.ts';
-import { BLOCK_ENTRIES, checkBlock, encodeBlock, type OutcomeBlock } from '../../replica/outcome-block.ts';
 import { CommandError } from '../command-error.ts';
 import type { ExportFolder } from '../record/folder.ts';
 

@@ -1,6 +1,6 @@
+import { VALUE_BYTES_MAX } from '../../base/codec/agreement-frame.ts';
 import { visible } from '../../base/visible.ts';
-import { VALUE_BYTES_MAX } from '../../codec/agreement-frame.ts';
-import type { AgreementJson, AgreementViewJson } from '../../node/client/agreement-json.ts';
+import type { AgreementJson, AgreementViewJson } from '../../host/options/agreement-json.ts';
 import type { Cli } from '../cli.ts';
 import { describeError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import type { AgreementViewJson } from '../../node/client/agreement-json.ts';
+import type { AgreementViewJson } from '../../host/options/agreement-json.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { NodeClient } from '../http-client.ts';

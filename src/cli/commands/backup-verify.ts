@@ -1,6 +1,6 @@
 import { visible } from '../../base/visible.ts';
-import { openBackup } from '../../node/backup/backup.ts';
-import { verifyBackup } from '../../node/backup/contents.ts';
+import { openBackup } from '../../cluster/backup/backup.ts';
+import { verifyBackup } from '../../cluster/backup/contents.ts';
 import { ProofError } from '../../proof/error.ts';
 import { backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
 import type { Cli } from '../cli.ts';

@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import { openStoppedMember } from '../../node/reconfiguration/stopped-member.ts';
+import { openStoppedMember } from '../../cluster/epochs/stopped-member.ts';
 import { makeBackup } from '../backup/make.ts';
 import { backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
 import { runningMember } from '../backup/running-member.ts';

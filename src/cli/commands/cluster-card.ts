@@ -1,5 +1,5 @@
-import { makeCard, serializeCard, writeCard } from '../../node/membership/identity/card.ts';
-import { loadIdentity } from '../../node/membership/identity/identity.ts';
+import { makeCard, serializeCard, writeCard } from '../../host/membership/identity/card.ts';
+import { loadIdentity } from '../../host/membership/identity/identity.ts';
 import { remarkOnReach, requireAddress } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { reasonOf } from '../../base/reason.ts';
+import { dealCoin, writeCoinKeyShare } from '../../host/membership/coin-share.ts';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../node/membership/cluster/definition.ts';
-import { dealCoin, writeCoinKeyShare } from '../../node/membership/coin/share.ts';
-import { makeFolder } from '../../node/platform/durable-file.ts';
+} from '../../host/membership/definition/definition.ts';
+import { makeFolder } from '../../host/platform/durable-file.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject, describeCluster } from '../cluster-text.ts';
 import { CommandError } from '../command-error.ts';

@@ -1,5 +1,5 @@
-import { loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
-import { diffClusters } from '../../node/membership/cluster/next.ts';
+import { loadClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { diffClusters } from '../../host/membership/definition/next.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';

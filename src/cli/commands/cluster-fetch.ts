@@ -2,7 +2,7 @@ import { visible } from '../../base/visible.ts';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../node/membership/cluster/definition.ts';
+} from '../../host/membership/definition/definition.ts';
 import { presentAt } from '../ballots.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject } from '../cluster-text.ts';

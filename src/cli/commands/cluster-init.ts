@@ -1,10 +1,10 @@
 import {
   type ClusterDefinition,
   serializeClusterDefinition,
-} from '../../node/membership/cluster/definition.ts';
-import { initCluster } from '../../node/membership/cluster/init.ts';
-import type { Card } from '../../node/membership/identity/card.ts';
-import { QuorumcastError } from '../../node/platform/errors.ts';
+} from '../../host/membership/definition/definition.ts';
+import { initCluster } from '../../host/membership/definition/init.ts';
+import type { Card } from '../../host/membership/identity/card.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import { requireConsentToBeginAnew } from '../begin-anew.ts';
 import type { Cli } from '../cli.ts';

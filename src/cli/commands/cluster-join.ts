@@ -1,8 +1,8 @@
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../node/membership/cluster/definition.ts';
-import { joinCluster } from '../../node/membership/cluster/next.ts';
+} from '../../host/membership/definition/definition.ts';
+import { joinCluster } from '../../host/membership/definition/next.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject, describeCluster, loadCards, remarkOnRecord } from '../cluster-text.ts';

@@ -2,9 +2,9 @@ import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../node/membership/cluster/definition.ts';
-import { diffClusters } from '../../node/membership/cluster/next.ts';
-import { verifySignatures } from '../../node/membership/cluster/signatures.ts';
+} from '../../host/membership/definition/definition.ts';
+import { diffClusters } from '../../host/membership/definition/next.ts';
+import { verifySignatures } from '../../host/membership/definition/signatures.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject, signatureLine } from '../cluster-text.ts';
 import { CommandError } from '../command-error.ts';

@@ -1,16 +1,16 @@
-import { describeChanges } from '../../node/membership/cluster/changes.ts';
+import type { EpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
+import { readRecordKeys } from '../../cluster/sync/record-keys.ts';
+import { describeChanges } from '../../host/membership/definition/changes.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../node/membership/cluster/definition.ts';
+} from '../../host/membership/definition/definition.ts';
 import {
   missingRecordKeys,
   type NextClusterOptions,
   nextCluster,
-} from '../../node/membership/cluster/next.ts';
-import type { EpochsOnDisk } from '../../node/reconfiguration/epochs-on-disk.ts';
-import { readRecordKeys } from '../../node/reconfiguration/record/record-keys.ts';
+} from '../../host/membership/definition/next.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject, describeCluster } from '../cluster-text.ts';

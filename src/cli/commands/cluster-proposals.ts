@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import type { ProposalsView } from '../../node/reconfiguration/api.ts';
+import type { ProposalsView } from '../../cluster/epochs/changing-node.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { NodeClient } from '../http-client.ts';

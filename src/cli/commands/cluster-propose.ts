@@ -1,7 +1,7 @@
 import { toHex } from '../../base/bytes.ts';
-import { noteVote } from '../../node/membership/cluster/approved.ts';
-import { missingRecordKeys, nextCluster } from '../../node/membership/cluster/next.ts';
-import { type KnownMachines, machinesToName } from '../../node/reconfiguration/votes/machine-list.ts';
+import { type KnownMachines, machinesToName } from '../../cluster/votes/machine-list.ts';
+import { noteVote } from '../../host/membership/definition/approved.ts';
+import { missingRecordKeys, nextCluster } from '../../host/membership/definition/next.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import { type BallotOptions, Voter } from '../ballots.ts';
 import type { Cli } from '../cli.ts';

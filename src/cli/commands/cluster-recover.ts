@@ -1,15 +1,15 @@
 import { stat } from 'node:fs/promises';
 import { basename, relative } from 'node:path';
 import { visible } from '../../base/visible.ts';
-import type { BackupWork } from '../../node/backup/contents.ts';
-import { MANIFEST_PATH } from '../../node/backup/layout.ts';
-import { type RecoveredCluster, type RecoverySource, recoverCluster } from '../../node/backup/recover.ts';
+import type { BackupWork } from '../../cluster/backup/contents.ts';
+import { MANIFEST_PATH } from '../../cluster/backup/layout.ts';
+import { type RecoveredCluster, type RecoverySource, recoverCluster } from '../../cluster/backup/recover.ts';
+import { readEpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
+import { openStoppedMember } from '../../cluster/epochs/stopped-member.ts';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../node/membership/cluster/definition.ts';
-import { readEpochsOnDisk } from '../../node/reconfiguration/epochs-on-disk.ts';
-import { openStoppedMember } from '../../node/reconfiguration/stopped-member.ts';
+} from '../../host/membership/definition/definition.ts';
 import { remarkOnMembers } from '../addresses.ts';
 import { makeBackup } from '../backup/make.ts';
 import { withProgress } from '../backup/report.ts';

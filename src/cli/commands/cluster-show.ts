@@ -1,4 +1,4 @@
-import { loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
+import { loadClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { Cli } from '../cli.ts';
 import { clusterObject, describeCluster } from '../cluster-text.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,15 +1,15 @@
 import { dirname, join } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
-import { approveCluster, verifyApprovals } from '../../node/membership/cluster/approvals.ts';
-import { noteApproval } from '../../node/membership/cluster/approved.ts';
+import { approveCluster, verifyApprovals } from '../../host/membership/definition/approvals.ts';
+import { noteApproval } from '../../host/membership/definition/approved.ts';
 import {
   type ClusterDefinition,
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../node/membership/cluster/definition.ts';
-import { requireMember, signCluster, verifySignatures } from '../../node/membership/cluster/signatures.ts';
-import { loadCard } from '../../node/membership/identity/card.ts';
-import { type Identity, loadIdentity } from '../../node/membership/identity/identity.ts';
+} from '../../host/membership/definition/definition.ts';
+import { requireMember, signCluster, verifySignatures } from '../../host/membership/definition/signatures.ts';
+import { loadCard } from '../../host/membership/identity/card.ts';
+import { type Identity, loadIdentity } from '../../host/membership/identity/identity.ts';
 import { follows } from '../../proof/definition.ts';
 import { requireConsentToBeginAnew } from '../begin-anew.ts';
 import type { Cli } from '../cli.ts';

@@ -1,9 +1,9 @@
 import { setTimeout as pause } from 'node:timers/promises';
+import type { EpochsView } from '../../cluster/epochs/changing-node.ts';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../node/membership/cluster/definition.ts';
-import type { EpochsView } from '../../node/reconfiguration/api.ts';
+} from '../../host/membership/definition/definition.ts';
 import type { Cli } from '../cli.ts';
 import { requireDigest } from '../digest-check.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

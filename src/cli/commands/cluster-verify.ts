@@ -1,6 +1,6 @@
-import { requireSuccessor, verifyApprovals } from '../../node/membership/cluster/approvals.ts';
-import { loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
-import { verifySignatures } from '../../node/membership/cluster/signatures.ts';
+import { requireSuccessor, verifyApprovals } from '../../host/membership/definition/approvals.ts';
+import { loadClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { verifySignatures } from '../../host/membership/definition/signatures.ts';
 import { follows } from '../../proof/definition.ts';
 import type { Cli } from '../cli.ts';
 import { approvalLine, clusterObject, signatureLine } from '../cluster-text.ts';

@@ -1,10 +1,10 @@
 import { fromHex } from '../../base/bytes.ts';
-import { pause } from '../../http/pause.ts';
-import { noteVote } from '../../node/membership/cluster/approved.ts';
-import { namesDigest, plainDigest } from '../../node/membership/cluster/ballot.ts';
-import { shortDigest } from '../../node/membership/cluster/definition.ts';
-import { unknownProposal } from '../../node/reconfiguration/votes/explain.ts';
-import { proposalNamed } from '../../node/reconfiguration/votes/short-digests.ts';
+import { pause } from '../../client/requests/pause.ts';
+import { unknownProposal } from '../../cluster/votes/explain.ts';
+import { proposalNamed } from '../../cluster/votes/short-digests.ts';
+import { noteVote } from '../../host/membership/definition/approved.ts';
+import { namesDigest, plainDigest } from '../../host/membership/definition/ballot.ts';
+import { shortDigest } from '../../host/membership/definition/definition.ts';
 import { type BallotOptions, POLL_MS, Voter } from '../ballots.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

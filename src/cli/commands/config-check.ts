@@ -2,20 +2,18 @@ import { constants } from 'node:fs';
 import { access, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { reasonOf } from '../../base/reason.ts';
-import { type ClusterDefinition, loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
-import { requireMember, requireSignatures } from '../../node/membership/cluster/signatures.ts';
-import { openCoin } from '../../node/membership/coin/share.ts';
-import { type Identity, loadIdentity } from '../../node/membership/identity/identity.ts';
-import { parseAddress } from '../../node/platform/address.ts';
-import { checkDataDir } from '../../node/reconfiguration/epochs-on-disk.ts';
-import { refuseJoiningInMemory } from '../../node/reconfiguration/refusals.ts';
+import { checkDataDir } from '../../cluster/epochs/epochs-on-disk.ts';
+import { refuseJoiningInMemory } from '../../cluster/epochs/refusals.ts';
+import { openCoin } from '../../host/membership/coin-share.ts';
 import {
-  type Config,
-  type LoadedConfig,
-  loadConfig,
-  requireIdentity,
-} from '../../node/server/config/load.ts';
-import { readToken } from '../../node/server/token.ts';
+  type ClusterDefinition,
+  loadClusterDefinition,
+} from '../../host/membership/definition/definition.ts';
+import { requireMember, requireSignatures } from '../../host/membership/definition/signatures.ts';
+import { type Identity, loadIdentity } from '../../host/membership/identity/identity.ts';
+import { parseAddress } from '../../host/platform/address.ts';
+import { type Config, type LoadedConfig, loadConfig, requireIdentity } from '../../server/config/load.ts';
+import { readToken } from '../../server/token.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, describeError } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

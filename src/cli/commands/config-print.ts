@@ -1,5 +1,5 @@
-import { loadConfig } from '../../node/server/config/load.ts';
-import { SETTINGS } from '../../node/server/config/settings.ts';
+import { loadConfig } from '../../server/config/load.ts';
+import { SETTINGS } from '../../server/config/settings.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 

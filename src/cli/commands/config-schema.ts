@@ -1,4 +1,4 @@
-import { configJsonSchema } from '../../node/server/config/schema.ts';
+import { configJsonSchema } from '../../server/config/schema.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 

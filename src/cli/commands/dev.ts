@@ -1,7 +1,7 @@
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { faultyMax, quorums } from '../../committee/quorum.ts';
+import { faultyMax, quorums } from '../../base/committee/quorum.ts';
 import { openBrowser } from '../browser.ts';
 import type { Cli } from '../cli.ts';
 import { type ClusterFolder, makeClusterFolder, openClusterFolder } from '../cluster-folder.ts';
@@ -218,7 +218,7 @@ async function liars(
 ): Promise<ReadonlyMap<string, string>> {
   const found = new Map<string, string>();
   if (given.length === 0) return found;
-  const { requireAdversary } = await import('../adversary.ts');
+  const { requireAdversary } = await import('../../lab/sim/adversary.ts');
   for (const item of given.flatMap((list) => list.split(','))) {
     const [name = '', kind = ''] = item.split('=');
     if (definition.memberNamed(name) === undefined) {

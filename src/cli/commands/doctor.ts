@@ -1,19 +1,22 @@
-import type { NodeStatus, PeerView } from '../../node/client/api.ts';
-import { type ClusterDefinition, loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
-import { openCoin } from '../../node/membership/coin/share.ts';
-import { loadIdentity } from '../../node/membership/identity/identity.ts';
-import { formatAddress } from '../../node/platform/address.ts';
-import { listenAddress } from '../../node/ports/links.ts';
-import type { EpochsView } from '../../node/reconfiguration/api.ts';
+import type { EpochsView } from '../../cluster/epochs/changing-node.ts';
 import {
   readEpochsOnDisk,
   type StartingMember,
   startingMember,
-} from '../../node/reconfiguration/epochs-on-disk.ts';
-import { JOIN_HINT } from '../../node/reconfiguration/joining-node.ts';
-import { refuseJoiningInMemory } from '../../node/reconfiguration/refusals.ts';
-import { type LoadedConfig, loadConfig, requireIdentity } from '../../node/server/config/load.ts';
-import { readToken } from '../../node/server/token.ts';
+} from '../../cluster/epochs/epochs-on-disk.ts';
+import { refuseJoiningInMemory } from '../../cluster/epochs/refusals.ts';
+import { JOIN_HINT } from '../../cluster/joining-node.ts';
+import { openCoin } from '../../host/membership/coin-share.ts';
+import {
+  type ClusterDefinition,
+  loadClusterDefinition,
+} from '../../host/membership/definition/definition.ts';
+import { loadIdentity } from '../../host/membership/identity/identity.ts';
+import type { NodeStatus, PeerView } from '../../host/options/api.ts';
+import { formatAddress } from '../../host/platform/address.ts';
+import { listenAddress } from '../../host/ports/links.ts';
+import { type LoadedConfig, loadConfig, requireIdentity } from '../../server/config/load.ts';
+import { readToken } from '../../server/token.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';
 import { refuseRootIn } from '../data-owner.ts';

@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { reasonOf } from '../../base/reason.ts';
-import type { Evidence } from '../../node/client/api.ts';
+import type { Evidence } from '../../host/options/api.ts';
 import { parseCheckpoint } from '../../proof/checkpoint.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError } from '../command-error.ts';

@@ -1,8 +1,11 @@
 import { visible } from '../../base/visible.ts';
-import { type ClusterDefinition, loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
-import { verifySignatures } from '../../node/membership/cluster/signatures.ts';
-import { checkProof, parseProof } from '../../node/membership/document.ts';
-import { nativeCrypto } from '../../node/membership/identity/signature.ts';
+import {
+  type ClusterDefinition,
+  loadClusterDefinition,
+} from '../../host/membership/definition/definition.ts';
+import { verifySignatures } from '../../host/membership/definition/signatures.ts';
+import { checkProof, parseProof } from '../../host/membership/document.ts';
+import { nativeCrypto } from '../../host/membership/identity/signature.ts';
 import { policyOf } from '../../proof/epochs.ts';
 import { ProofError } from '../../proof/error.ts';
 import { judgeFork, parseFork } from '../../proof/fork.ts';

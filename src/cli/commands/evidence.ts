@@ -1,4 +1,4 @@
-import type { Evidence } from '../../node/client/api.ts';
+import type { Evidence } from '../../host/options/api.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { NodeClient } from '../http-client.ts';

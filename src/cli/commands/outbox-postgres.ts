@@ -1,4 +1,4 @@
-import { relayOutbox } from '../../bridges/outbox.ts';
+import { relayOutbox } from '../../client/bridges/outbox.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { type PostgresOptions, withPostgres } from '../postgres.ts';

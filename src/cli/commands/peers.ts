@@ -1,5 +1,5 @@
-import { violationsOf } from '../../api/health.ts';
-import type { PeerView } from '../../node/client/api.ts';
+import type { PeerView } from '../../host/options/api.ts';
+import { violationsOf } from '../../node/calls/health.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { NodeClient } from '../http-client.ts';

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { toHex } from '../../base/bytes.ts';
-import { shortDigest } from '../../node/membership/cluster/definition.ts';
-import { nativeCrypto } from '../../node/membership/identity/signature.ts';
+import { shortDigest } from '../../host/membership/definition/definition.ts';
+import { nativeCrypto } from '../../host/membership/identity/signature.ts';
 import { type AuditReport, auditWith, firstDefinition } from '../../proof/audit.ts';
 import { parseCheckpoint } from '../../proof/checkpoint.ts';
 import { ProofError } from '../../proof/error.ts';

@@ -1,15 +1,18 @@
-import type { ClosableLogger } from '../../node/client/log/logger.ts';
-import { type ClusterDefinition, loadClusterDefinition } from '../../node/membership/cluster/definition.ts';
-import { loadIdentity } from '../../node/membership/identity/identity.ts';
-import { QuorumcastError } from '../../node/platform/errors.ts';
-import type { ClusterNode, NodeInternals } from '../../node/reconfiguration/internals.ts';
-import { startNode } from '../../node/reconfiguration/start.ts';
-import { hostMachine } from '../../node/replicate/index.ts';
-import { type Config, type LoadedConfig, loadConfig } from '../../node/server/config/load.ts';
-import type { PublicServer } from '../../node/server/http/public/server.ts';
-import type { HttpServer } from '../../node/server/http/server.ts';
-import { loadNodeService, type NodeService } from '../../node/server/service.ts';
-import { readToken } from '../../node/server/token.ts';
+import { startNode } from '../../cluster/create-node.ts';
+import type { ClusterNode, NodeInternals } from '../../cluster/epochs/internals.ts';
+import { hostMachine } from '../../cluster/replicate.ts';
+import type { ClosableLogger } from '../../host/logging/logger.ts';
+import {
+  type ClusterDefinition,
+  loadClusterDefinition,
+} from '../../host/membership/definition/definition.ts';
+import { loadIdentity } from '../../host/membership/identity/identity.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import { type Config, type LoadedConfig, loadConfig } from '../../server/config/load.ts';
+import type { PublicServer } from '../../server/http/public/server.ts';
+import type { HttpServer } from '../../server/http/server.ts';
+import { loadNodeService, type NodeService } from '../../server/service.ts';
+import { readToken } from '../../server/token.ts';
 import { type JoinOptions, joinIfAsked } from '../admission.ts';
 import type { Cli } from '../cli.ts';
 import { quorumText } from '../cluster-text.ts';
@@ -151,11 +154,11 @@ async function internalsOf(
   logger: ClosableLogger,
 ): Promise<NodeInternals> {
   if (byzantine !== undefined) {
-    const { corruptNode, requireAdversary } = await import('../adversary.ts');
+    const { corruptNode, requireAdversary } = await import('../../lab/sim/adversary.ts');
     return corruptNode(requireAdversary(byzantine), cluster, logger);
   }
   if (trace === undefined) return {};
-  const { recordNode } = await import('../sim/recorder.ts');
+  const { recordNode } = await import('../../lab/sim/recorder.ts');
   return recordNode(pathFrom(cwd, trace));
 }
 

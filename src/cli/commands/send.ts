@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { pause } from '../../http/pause.ts';
+import { pause } from '../../client/requests/pause.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, describeError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,4 +1,4 @@
-import { sinkToPostgres } from '../../bridges/sink.ts';
+import { sinkToPostgres } from '../../client/bridges/sink.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { type PostgresOptions, withPostgres } from '../postgres.ts';

@@ -1,4 +1,4 @@
-import type { DeliveryGap } from '../../node/client/api.ts';
+import type { DeliveryGap } from '../../host/options/api.ts';
 import type { Cli } from '../cli.ts';
 import { usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import type { StateDifference } from '../../replica/types.ts';
+import type { StateDifference } from '../../machine/types.ts';
 import type { Cli } from '../cli.ts';
 import { usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

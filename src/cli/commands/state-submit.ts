@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { reasonOf } from '../../base/reason.ts';
 import { decodeText } from '../../base/text.ts';
 import { visible } from '../../base/visible.ts';
-import type { QuorumcastErrorCode } from '../../node/platform/errors.ts';
+import type { QuorumcastErrorCode } from '../../host/platform/errors.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

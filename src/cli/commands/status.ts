@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { pause } from '../../http/pause.ts';
-import type { NodeStatus, PeerView } from '../../node/client/api.ts';
+import { pause } from '../../client/requests/pause.ts';
+import type { NodeStatus, PeerView } from '../../host/options/api.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, describeError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

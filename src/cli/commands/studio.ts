@@ -1,11 +1,10 @@
 import { readFile } from 'node:fs/promises';
-import { loadNodeService } from '../../node/server/service.ts';
+import { loadNodeService } from '../../server/service.ts';
 import { openBrowser } from '../browser.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom } from '../files.ts';
 import { aborted, interruptSignal } from '../interrupt.ts';
-import { openTraces } from '../sim/trace-file.ts';
 
 interface StudioOptions {
   readonly open: boolean;
@@ -14,6 +13,7 @@ interface StudioOptions {
 /** Shows a broadcast, or recorded ones, in the browser until Ctrl-C. */
 export async function run(cli: Cli, args: readonly string[], options: StudioOptions): Promise<ExitCode> {
   const signal = interruptSignal();
+  const { openTraces } = await import('../../lab/sim/trace-file.ts');
   const traces = args.map((path) => {
     // Reports an invalid trace here, and not in the browser.
     openTraces(cli, path);

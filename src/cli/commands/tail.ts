@@ -1,6 +1,6 @@
 import { visible } from '../../base/visible.ts';
-import { pause } from '../../http/pause.ts';
-import type { NodeStatus } from '../../node/client/api.ts';
+import { pause } from '../../client/requests/pause.ts';
+import type { NodeStatus } from '../../host/options/api.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
 import {

@@ -1,5 +1,5 @@
 import { visible } from '../../base/visible.ts';
-import type { InstanceView } from '../../node/client/api.ts';
+import type { InstanceView } from '../../host/options/api.ts';
 import type { Cli } from '../cli.ts';
 import { usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,5 +1,5 @@
-import { VERSION } from '../../api/node.ts';
-import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../codec/frame.ts';
+import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../base/codec/frame.ts';
+import { VERSION } from '../../node/calls/node.ts';
 import type { Cli } from '../cli.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 

@@ -1,4 +1,4 @@
-import { pause } from '../../http/pause.ts';
+import { pause } from '../../client/requests/pause.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,9 +1,9 @@
-import type { NodeStatus } from '../../node/client/api.ts';
-import type { ClusterDefinition } from '../../node/membership/cluster/definition.ts';
-import type { EpochsView } from '../../node/reconfiguration/api.ts';
-import type { EpochsOnDisk } from '../../node/reconfiguration/epochs-on-disk.ts';
-import { JOIN_HINT } from '../../node/reconfiguration/joining-node.ts';
-import type { Config } from '../../node/server/config/load.ts';
+import type { EpochsView } from '../../cluster/epochs/changing-node.ts';
+import type { EpochsOnDisk } from '../../cluster/epochs/epochs-on-disk.ts';
+import { JOIN_HINT } from '../../cluster/joining-node.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { NodeStatus } from '../../host/options/api.ts';
+import type { Config } from '../../server/config/load.ts';
 import { formatBytes } from '../terminal.ts';
 import { type DoctorFinding, fail, ok, warn } from './finding.ts';
 

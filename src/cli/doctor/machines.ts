@@ -1,6 +1,6 @@
-import { CLOCK_HINT } from '../../api/machines.ts';
 import { visible } from '../../base/visible.ts';
-import type { MachineStatus } from '../../node/client/api.ts';
+import type { MachineStatus } from '../../host/options/api.ts';
+import { CLOCK_HINT } from '../../node/calls/machines.ts';
 import { machineText } from '../machine-text.ts';
 import { type DoctorFinding, fail, ok, warn } from './finding.ts';
 

@@ -1,9 +1,9 @@
-import { describeSlowLink, violationsOf } from '../../api/health.ts';
-import type { PeerView } from '../../node/client/api.ts';
-import type { ClusterMember } from '../../node/membership/cluster/definition.ts';
-import { requireMember } from '../../node/membership/cluster/signatures.ts';
-import type { StartingMember } from '../../node/reconfiguration/epochs-on-disk.ts';
-import { type PeerProbe, probePeer } from '../../node/transport/probe.ts';
+import type { StartingMember } from '../../cluster/epochs/epochs-on-disk.ts';
+import type { ClusterMember } from '../../host/membership/definition/definition.ts';
+import { requireMember } from '../../host/membership/definition/signatures.ts';
+import type { PeerView } from '../../host/options/api.ts';
+import { type PeerProbe, probePeer } from '../../host/transport/probe.ts';
+import { describeSlowLink, violationsOf } from '../../node/calls/health.ts';
 import { formatDuration } from '../terminal.ts';
 import { type DoctorFinding, fail, ok, warn } from './finding.ts';
 

@@ -1,11 +1,11 @@
 // Checks the order, the record and the outcome logs of a stopped member.
 import { join } from 'node:path';
-import { nativeSha256 } from '../../node/platform/sha256.ts';
-import { storedMachines } from '../../node/state/check.ts';
-import { DISK } from '../../node/storage/disk.ts';
-import { DiskFolder } from '../../node/storage/disk-folder.ts';
-import { checkOrderFile } from '../../node/storage/order-file.ts';
-import { checkMerkleLog } from '../../record/check.ts';
+import { storedMachines } from '../../host/lmdb/check.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { DISK } from '../../host/storage/disk.ts';
+import { DiskFolder } from '../../host/storage/disk-folder.ts';
+import { checkOrderFile } from '../../host/storage/order-file.ts';
+import { checkMerkleLog } from '../../node/record/check.ts';
 import { exists } from '../files.ts';
 import type { Terminal } from '../terminal.ts';
 import { type DoctorFinding, failed, ok, warn } from './finding.ts';

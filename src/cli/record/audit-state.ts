@@ -1,6 +1,6 @@
 // The file of `record audit --state`.
 import { toHex } from '../../base/bytes.ts';
-import { nativeSha256 } from '../../node/platform/sha256.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
 import type { AuditMemory } from '../../proof/audit.ts';
 import { ProofError } from '../../proof/error.ts';
 import { PROOF_BYTES_MAX, parseObject } from '../../proof/lines.ts';

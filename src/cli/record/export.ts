@@ -1,6 +1,6 @@
 // An export is an audit that keeps what it has verified.
 import { concatBytes } from '../../base/bytes.ts';
-import { nativeCrypto } from '../../node/membership/identity/signature.ts';
+import { nativeCrypto } from '../../host/membership/identity/signature.ts';
 import {
   type AuditMemory,
   type CheckedBundle,

@@ -1,6 +1,6 @@
 import { toHex } from '../../base/bytes.ts';
-import { pause } from '../../http/pause.ts';
-import { nativeSha256 } from '../../node/platform/sha256.ts';
+import { pause } from '../../client/requests/pause.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
 import type { Signer } from '../../proof/checkpoint.ts';
 import { ProofError } from '../../proof/error.ts';
 import { ForkError } from '../../proof/fork.ts';
@@ -9,7 +9,7 @@ import { describeError } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';
 import { pathFrom, replaceFile } from '../files.ts';
 import { interrupted } from '../http-client.ts';
-import { StatusLine } from '../sim/progress.ts';
+import { StatusLine } from '../progress.ts';
 
 /** Between two passes of `--follow`. */
 const PAUSE_MS = 1_000;

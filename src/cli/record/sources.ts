@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { reasonOf } from '../../base/reason.ts';
-import { folderSource } from '../../node/backup/folder-source.ts';
+import { folderSource } from '../../cluster/backup/folder-source.ts';
 import { ProofError } from '../../proof/error.ts';
 import { fileBytesMax } from '../../proof/layout.ts';
 import type { FetchPath } from '../../proof/reader.ts';

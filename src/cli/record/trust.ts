@@ -3,7 +3,7 @@ import { toHex } from '../../base/bytes.ts';
 import {
   loadClusterDefinition,
   serializeClusterDefinition,
-} from '../../node/membership/cluster/definition.ts';
+} from '../../host/membership/definition/definition.ts';
 import { ProofError } from '../../proof/error.ts';
 import { breakText, type ChainBreak } from '../../proof/recovery.ts';
 import type { Cli } from '../cli.ts';

@@ -1,8 +1,8 @@
 // Says in words what a verified file proves.
 import { toHex } from '../../base/bytes.ts';
 import { visible } from '../../base/visible.ts';
+import type { VerifiedFile } from '../../proof/trie/proof-file.ts';
 import type { VerifiedReceipt } from '../../proof/verify-receipt.ts';
-import type { VerifiedFile } from '../../state/proof-file.ts';
 import { shown } from '../state/words.ts';
 import { cut } from '../terminal.ts';
 import { signersText } from './passes.ts';

@@ -1,11 +1,11 @@
 // What `verify`, `record verify` and `state verify` do.
 import { stat } from 'node:fs/promises';
 import { bytesEqual } from '../../base/bytes.ts';
-import { openBackup } from '../../node/backup/backup.ts';
-import { certifiedOutcome } from '../../node/backup/contents.ts';
-import { MANIFEST_PATH } from '../../node/backup/layout.ts';
-import { parseClusterDefinition } from '../../node/membership/cluster/definition.ts';
-import { nativeCrypto } from '../../node/membership/identity/signature.ts';
+import { openBackup } from '../../cluster/backup/backup.ts';
+import { certifiedOutcome } from '../../cluster/backup/contents.ts';
+import { MANIFEST_PATH } from '../../cluster/backup/layout.ts';
+import { parseClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { nativeCrypto } from '../../host/membership/identity/signature.ts';
 import { allEpochs, requireInRecord } from '../../proof/audit-receipt.ts';
 import { EpochChain, newestEpoch, type VerifiedEpochs } from '../../proof/epochs.ts';
 import { ProofError } from '../../proof/error.ts';
@@ -19,7 +19,7 @@ import {
   parseProofFile,
   type VerifiedFile,
   verifyProofFile,
-} from '../../state/proof-file.ts';
+} from '../../proof/trie/proof-file.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { EXIT, type ExitCode } from '../exit.ts';

@@ -1,4 +1,4 @@
-import type { MachineStatus } from '../../node/client/api.ts';
+import type { MachineStatus } from '../../host/options/api.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
 import { type Ask, NodeClient } from '../http-client.ts';

@@ -56,7 +56,7 @@ function demo(program: Command, lazily: LoadCommand): void {
       'after',
       jsonHelp('{"event":"cluster",…}, …, at last {"event":"verdict","agreement":"holds",…}'),
     )
-    .action(lazily(() => import('../demo/index.ts')));
+    .action(lazily(() => import('../../lab/demo/broadcast.ts')));
   command
     .command('ledger')
     .summary('watch members keep one ledger while one lies and one is killed')
@@ -68,7 +68,7 @@ function demo(program: Command, lazily: LoadCommand): void {
       'after',
       jsonHelp('{"event":"member",…} each, at last {"event":"verdict","ledger":"holds",…}'),
     )
-    .action(lazily(() => import('../demo/ledger/index.ts')));
+    .action(lazily(() => import('../../lab/demo/ledger/ledger.ts')));
   command
     .command('agree')
     .summary('watch members agree on 0 or 1 while some of them lie')
@@ -87,7 +87,7 @@ function demo(program: Command, lazily: LoadCommand): void {
       'after',
       jsonHelp('{"event":"member",…} each, at last {"event":"verdict","agreement":"holds",…}'),
     )
-    .action(lazily(() => import('../demo/agree/index.ts')));
+    .action(lazily(() => import('../../lab/demo/agree.ts')));
 }
 
 function dev(program: Command, lazily: LoadCommand): void {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Coded } from '../../../src/broadcast/coded.ts';
+import type { Coded } from '../../../src/protocol/broadcast/coded.ts';
 import { Setting, X, Y } from './kit.ts';
 
 /**

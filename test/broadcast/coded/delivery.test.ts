@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
+import { PayloadHasher, portableSha256 } from '../../../src/base/crypto/digest.ts';
+import { ErasureCode } from '../../../src/base/crypto/erasure/code.ts';
+import { type GaloisProduct, portableProduct } from '../../../src/base/crypto/erasure/portable.ts';
 import {
   badEncodingProof,
   badEncodingProofBytesMax,
   type CodeWord,
   codingOf,
-} from '../../../src/broadcast/code-word.ts';
-import type { Coded } from '../../../src/broadcast/coded.ts';
-import { PayloadHasher, portableSha256 } from '../../../src/crypto/digest.ts';
-import { ErasureCode } from '../../../src/crypto/erasure/code.ts';
-import { type GaloisProduct, portableProduct } from '../../../src/crypto/erasure/portable.ts';
+} from '../../../src/protocol/broadcast/code-word.ts';
+import type { Coded } from '../../../src/protocol/broadcast/coded.ts';
 import { crooked, PAYLOAD_BYTES_MAX, REFUSED, wordOf } from '../../coded/subject.ts';
 import { keptIn, Setting, SIZES, X, Y } from './kit.ts';
 

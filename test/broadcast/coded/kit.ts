@@ -1,12 +1,12 @@
 import { expect } from 'vitest';
 import { bytesEqual, toHex } from '../../../src/base/bytes.ts';
-import type { CodeWord, Coding } from '../../../src/broadcast/code-word.ts';
-import { Coded } from '../../../src/broadcast/coded.ts';
-import { type BroadcastForm, rulesOf } from '../../../src/broadcast/rules.ts';
-import type { CodedMessage } from '../../../src/codec/message.ts';
-import { Committee, type NodeId } from '../../../src/committee/committee.ts';
-import { faultyMax } from '../../../src/committee/quorum.ts';
-import type { Digest } from '../../../src/crypto/digest.ts';
+import type { CodedMessage } from '../../../src/base/codec/message.ts';
+import { Committee, type NodeId } from '../../../src/base/committee/committee.ts';
+import { faultyMax } from '../../../src/base/committee/quorum.ts';
+import type { Digest } from '../../../src/base/crypto/digest.ts';
+import type { CodeWord, Coding } from '../../../src/protocol/broadcast/code-word.ts';
+import { Coded } from '../../../src/protocol/broadcast/coded.ts';
+import { type BroadcastForm, rulesOf } from '../../../src/protocol/broadcast/rules.ts';
 import { NOTHING } from '../../../src/protocol/protocol.ts';
 import { codingOf, crooked, digestOf, PAYLOAD_BYTES_MAX, payloadOf, REFUSED } from '../../coded/subject.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { badEncodingProof } from '../../../src/broadcast/code-word.ts';
-import type { Coded } from '../../../src/broadcast/coded.ts';
-import type { CodedMessage } from '../../../src/codec/message.ts';
+import type { CodedMessage } from '../../../src/base/codec/message.ts';
+import { badEncodingProof } from '../../../src/protocol/broadcast/code-word.ts';
+import type { Coded } from '../../../src/protocol/broadcast/coded.ts';
 import { keptIn, Setting, X, Y } from './kit.ts';
 
 const seven = new Setting(7);

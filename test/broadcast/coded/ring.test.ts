@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { type CodeWord, codingOf } from '../../../src/broadcast/code-word.ts';
-import { sendsShardTo } from '../../../src/broadcast/coded.ts';
-import { PayloadHasher, portableSha256 } from '../../../src/crypto/digest.ts';
-import { ErasureCode } from '../../../src/crypto/erasure/code.ts';
+import { PayloadHasher, portableSha256 } from '../../../src/base/crypto/digest.ts';
+import { ErasureCode } from '../../../src/base/crypto/erasure/code.ts';
+import { type CodeWord, codingOf } from '../../../src/protocol/broadcast/code-word.ts';
+import { sendsShardTo } from '../../../src/protocol/broadcast/coded.ts';
 import { wordOf } from '../../coded/subject.ts';
 import { Setting, SIZES, X } from './kit.ts';
 

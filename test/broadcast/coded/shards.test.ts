@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { concatBytes } from '../../../src/base/bytes.ts';
-import { copyDigest } from '../../../src/crypto/digest.ts';
+import { copyDigest } from '../../../src/base/crypto/digest.ts';
 import { PAYLOAD_BYTES_MAX, REFUSED } from '../../coded/subject.ts';
 import { keptIn, Setting, SIZES, X, Y } from './kit.ts';
 

@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { isCore } from './layers.ts';
 import { type Finding, report, type Source } from './source.ts';
 
@@ -24,7 +25,7 @@ const DETERMINISM: readonly Ban[] = [
 ];
 
 /** The folders of the core whose calls programs await, or which wait for a disk. */
-const MAY_WAIT = /^src\/(?:state|api|store|engine|record|runtime|replica|testing)\//;
+const MAY_WAIT = /^src\/(?:proof\/trie|node|machine|lab\/(?:testing|virtual-ports))\//;
 
 /** An audit waits for the files that it fetches. */
 const FETCHES = /^src\/proof\/(?:audit|audit-receipt|reader|portable)\.ts$/;
@@ -45,7 +46,7 @@ const EVERYWHERE: readonly Ban[] = [
 ];
 
 /** Jest and Vitest run programs in realms of their own, and put fake timers in the place of globals. */
-const RUNS_IN_TESTS = /^src\/(?:api|store|engine|record|runtime|node)\//;
+const RUNS_IN_TESTS = /^src\/(?:node|host|cluster|server|lab\/virtual-ports)\//;
 
 const EMBEDDING: readonly Ban[] = [
   {
@@ -80,7 +81,7 @@ export function brandsOf(sources: readonly Source[]): Map<string, string> {
   const brands = new Map<string, string>();
   for (const { path, code } of sources) {
     for (const match of code.matchAll(/\btype\s+(\w+)\s*=\s*Brand</g)) {
-      brands.set(match[1] ?? '', path.split('/').slice(0, 2).join('/'));
+      brands.set(match[1] ?? '', posix.dirname(path));
     }
   }
   return brands;

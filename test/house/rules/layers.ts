@@ -1,125 +1,130 @@
 import { posix } from 'node:path';
 import { type Finding, lineOf, type Source } from './source.ts';
 
-/** Left to right: a folder may import from those further left, never from a neighbour in its own group. */
-export const LAYERS: readonly (readonly string[])[] = [
-  ['base'],
-  ['committee', 'crypto', 'http'],
-  ['codec', 'order'],
-  ['proof'],
-  ['state'],
-  ['protocol'],
-  ['broadcast', 'coin'],
-  ['stream', 'agreement', 'bls'],
-  ['subset'],
-  ['member'],
-  ['api'],
-  ['store'],
-  ['engine'],
-  ['record'],
-  ['runtime'],
-  ['replica'],
-  ['simulator', 'node', 'client', 'bridges'],
-  ['virtual'],
-  ['testing'],
-  ['cli'],
-];
+type Layers = readonly (readonly string[])[];
 
-/** The same for the rooms of `src/node/`, each of which is alone in its place. */
-export const ROOMS: readonly string[] = [
-  'platform',
-  'membership',
-  'transport',
-  'storage',
-  'state',
-  'client',
-  'evidence',
-  'ports',
-  'backup',
-  'reconfiguration',
-  'replicate',
-  'server',
-];
+/**
+ * The top folders of `src/`, each with the layers of its own folders; `.` stands for the files that lie in the room itself. A file
+ * may import from earlier rooms and from earlier layers of its room, never from another folder of its own layer.
+ * A room without layers has no inner order.
+ */
+export const ROOMS: Readonly<Record<string, Layers>> = {
+  base: [['.'], ['committee', 'crypto'], ['codec']],
+  protocol: [
+    ['.', 'order'],
+    ['broadcast', 'coin'],
+    ['stream', 'agreement', 'bls'],
+    ['subset'],
+    ['member', 'legacy'],
+  ],
+  proof: [['.'], ['trie']],
+  node: [['calls'], ['log'], ['engine'], ['record'], ['.']],
+  machine: [],
+  host: [
+    ['platform'],
+    ['membership'],
+    ['transport', 'storage'],
+    ['lmdb', 'options', 'evidence'],
+    ['logging', 'ports'],
+  ],
+  cluster: [],
+  client: [['requests'], ['.', 'bridges']],
+  server: [],
+  cli: [],
+  lab: [['simulator', 'virtual-ports'], ['testing', 'virtual'], ['campaigns', 'sim'], ['demo']],
+};
 
-/** The folders that need `fetch` and timers and nothing of Node, so that they run in browsers too. */
-const WEB = new Set(['http', 'client']);
+const ORDER = Object.keys(ROOMS);
 
-/** The folders that touch the world. All others are the core, which runs anywhere and is deterministic. */
-const SHELL = new Set([...WEB, 'node', 'bridges', 'virtual', 'cli']);
+/** The core runs anywhere and is deterministic. Everything else touches the world. */
+const CORE = /^src\/(?:base|protocol|proof|node|machine|lab\/(?:simulator|virtual-ports|testing))\//;
+
+/** The entry points that may reach beyond the core. */
+const SHELL_ENTRIES = new Set(['src/client.ts', 'src/index.ts', 'src/postgres.ts']);
+
+/** These need `fetch` and timers and nothing of Node, so that they run in browsers too. */
+const WEB = /^src\/client\/(?!bridges\/)/;
+
+/** What runs in browsers stands on these. */
+const PORTABLE = /^src\/(?:base|protocol|proof|node|machine|client)\//;
 
 /** The folders of the core that stand on a package: portable hashing, a curve with pairings, and the distance of two names. */
-const MAY_USE_PACKAGES = new Set(['crypto', 'bls', 'api']);
+const MAY_USE_PACKAGES = ['base/crypto', 'protocol/bls', 'node/calls'];
 
-/** The entry points that may reach the shell. */
-const SHELL_ENTRIES = new Set(['src/client.ts', 'src/index.ts', 'src/postgres.ts']);
+const isEntry = (path: string): boolean => /^src\/[^/]+$/.test(path);
 
 /** Whether a path under `src/` belongs to the core. */
 export function isCore(path: string): boolean {
-  const [, folder] = path.split('/');
-  return path.startsWith('src/') && !SHELL.has(folder ?? '') && !SHELL_ENTRIES.has(path);
+  return CORE.test(path) || (isEntry(path) && !SHELL_ENTRIES.has(path));
 }
 
-/** The specifiers a file imports or re-exports from, static and dynamic, with their offsets. */
-export function imports(source: Source): { specifier: string; offset: number }[] {
-  const pattern = /\b(?:from|import)\s*\(?\s*(['"])(\s*)\1/g;
+interface Import {
+  readonly specifier: string;
+  readonly offset: number;
+  /** Whether it is written `import(…)`, which loads nothing until it is reached. */
+  readonly isLazy: boolean;
+}
+
+/** The specifiers a file imports or re-exports from, static and dynamic. */
+export function imports(source: Source): Import[] {
+  const pattern = /\b(?:from|import)\s*(\(?)\s*(['"])(\s*)\2/g;
   return [...source.code.matchAll(pattern)].map((match) => {
     const end = match.index + match[0].length - 1;
-    const offset = end - (match[2]?.length ?? 0);
-    return { specifier: source.text.slice(offset, end), offset };
+    const offset = end - (match[3]?.length ?? 0);
+    return { specifier: source.text.slice(offset, end), offset, isLazy: match[1] === '(' };
   });
 }
 
 /** Checks every import of a file under `src/` against the layers. */
 export function layerFindings(source: Source): Finding[] {
-  return imports(source).flatMap(({ specifier, offset }) => {
-    const complaint = specifier.startsWith('.')
-      ? relativeComplaint(source.path, specifier)
-      : packageComplaint(source.path, specifier);
-    return complaint === undefined ? [] : [`${source.path}:${lineOf(source.text, offset)}: ${complaint}`];
+  return imports(source).flatMap((one) => {
+    const complaint = one.specifier.startsWith('.')
+      ? relativeComplaint(source.path, one)
+      : packageComplaint(source.path, one.specifier);
+    return complaint === undefined ? [] : [`${source.path}:${lineOf(source.text, one.offset)}: ${complaint}`];
   });
 }
 
 function packageComplaint(path: string, specifier: string): string | undefined {
-  if (WEB.has(path.split('/')[1] ?? '')) return `what runs in browsers does not import ${specifier}`;
+  if (WEB.test(path)) return `what runs in browsers does not import ${specifier}`;
   if (!isCore(path)) return undefined;
   if (specifier.startsWith('node:')) return `the core does not import ${specifier}`;
-  const folder = path.split('/')[1] ?? '';
-  if (MAY_USE_PACKAGES.has(folder)) return undefined;
-  return `in the core only ${[...MAY_USE_PACKAGES].join(', ')} may import a package: ${specifier}`;
+  if (MAY_USE_PACKAGES.some((folder) => path.startsWith(`src/${folder}/`))) return undefined;
+  return `in the core only ${MAY_USE_PACKAGES.join(', ')} may import a package: ${specifier}`;
 }
 
-function relativeComplaint(path: string, specifier: string): string | undefined {
+function relativeComplaint(path: string, { specifier, isLazy }: Import): string | undefined {
   const target = posix.join(posix.dirname(path), specifier);
   if (!target.startsWith('src/')) return `${specifier} leaves src/`;
   if (!target.endsWith('.ts')) return `${specifier} does not end in .ts`;
-  const [, from = ''] = path.split('/');
-  const [, to = '', ...rest] = target.split('/');
-  const isEntry = path.split('/').length === 2;
-  if (!isEntry && from === to) return from === 'node' ? roomComplaint(path, target) : undefined;
-  if (rest.length === 0) return `${specifier} is an entry point: nothing inside imports it`;
-  // `virtual/` is the second back end of the simulator's world, whose base is no public name.
-  if (from === 'virtual' && target === 'src/simulator/world/index.ts') return undefined;
-  if (rest.join('/') !== 'index.ts') return `${specifier}: import it through ${to}/index.ts`;
-  if (isEntry) {
-    return isCore(path) && SHELL.has(to) ? `this entry point runs anywhere and cannot hold ${to}` : undefined;
+  if (isCore(path) && !isCore(target)) return `the core does not import ${specifier}`;
+  if (WEB.test(path) && !PORTABLE.test(target)) return `what runs in browsers does not import ${specifier}`;
+  // The commands of the laboratory load an entry point from a copy that has a planted bug, and so need its type.
+  if (isEntry(target) && !(isLazy && path.startsWith('src/lab/sim/'))) {
+    return `${specifier} is an entry point: nothing inside imports it`;
   }
-  const fromLayer = layerOf(from);
-  const toLayer = layerOf(to);
-  if (fromLayer === -1) return `${from}/ has no place among the layers`;
-  if (toLayer === -1) return `${to}/ has no place among the layers`;
-  return toLayer < fromLayer ? undefined : `${from} may not import ${to}: imports go to the left only`;
+  if (isEntry(path) || isEntry(target)) return undefined;
+  const [from, to] = [placeOf(path), placeOf(target)];
+  const unknown = [from, to].find(({ room }) => !ORDER.includes(room));
+  if (unknown !== undefined) return `${unknown.room}/ is none of the rooms`;
+  if (from.room === to.room) return folderComplaint(from.room, from.folder, to.folder);
+  // The command line loads the laboratory only when one of its commands is called.
+  if (isLazy && from.room === 'cli' && to.room === 'lab') return undefined;
+  if (ORDER.indexOf(to.room) < ORDER.indexOf(from.room)) return undefined;
+  return `${from.room} may not import ${to.room}: a room imports from earlier rooms only`;
 }
 
-/** Between rooms any file may be imported, to the left only. */
-function roomComplaint(path: string, target: string): string | undefined {
-  const [from, to] = [path, target].map((file) => file.split('/')[2] ?? '') as [string, string];
-  if (path === 'src/node/index.ts' || from === to) return undefined;
-  const [fromRoom, toRoom] = [ROOMS.indexOf(from), ROOMS.indexOf(to)];
-  if (fromRoom === -1) return `${from} is in no room of node/`;
-  if (toRoom === -1) return `${to} is in no room of node/: nothing inside imports the entry`;
-  return toRoom < fromRoom ? undefined : `${from} may not import ${to}: rooms import to the left only`;
+function folderComplaint(room: string, from: string, to: string): string | undefined {
+  const layers = ROOMS[room] ?? [];
+  if (from === to || layers.length === 0) return undefined;
+  const layerOf = (folder: string): number => layers.findIndex((layer) => layer.includes(folder));
+  const unknown = [from, to].find((folder) => layerOf(folder) === -1);
+  if (unknown !== undefined) return `${room}/${unknown} has no place among the layers`;
+  if (layerOf(to) < layerOf(from)) return undefined;
+  return `${room}/${from} may not import ${room}/${to}: a folder imports from earlier layers only`;
 }
 
-function layerOf(folder: string): number {
-  return LAYERS.findIndex((group) => group.includes(folder));
+function placeOf(path: string): { room: string; folder: string } {
+  const [, room = '', folder = '', file] = path.split('/');
+  return { room, folder: file === undefined ? '.' : folder };
 }

@@ -1,4 +1,4 @@
-import { type Mark, type OrderCut, TotalOrder } from '../../../src/order/total-order.ts';
+import { type Mark, type OrderCut, TotalOrder } from '../../../src/protocol/order/total-order.ts';
 import { Committee, type NodeId, Prng } from '../../../src/protocols.ts';
 import { PAYMENTS } from './ledger.ts';
 

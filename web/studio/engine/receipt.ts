@@ -1,6 +1,6 @@
 import { toHex } from '../../../src/base/bytes.ts';
+import { portableCrypto } from '../../../src/base/crypto/ed25519.ts';
 import { QuorumcastError } from '../../../src/base/quorumcast-error.ts';
-import { portableCrypto } from '../../../src/crypto/ed25519.ts';
 import { allEpochs, requireInRecord } from '../../../src/proof/audit-receipt.ts';
 import { decodeEntry } from '../../../src/proof/entry.ts';
 import { EpochChain, parseDefinition, type VerifiedEpochs } from '../../../src/proof/epochs.ts';
@@ -15,7 +15,7 @@ import {
   parseProofFile,
   type VerifiedFile,
   verifyProofFile,
-} from '../../../src/state/proof-file.ts';
+} from '../../../src/proof/trie/proof-file.ts';
 
 /** What a user has given to the view. `trust` is a cluster file or a policy. */
 export interface ReceiptFiles {

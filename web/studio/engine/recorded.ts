@@ -11,7 +11,7 @@ import {
   type TraceEvent,
   type TraceHeader,
   type Verdict,
-} from '../../../src/simulator/index.ts';
+} from '../../../src/simulator.ts';
 import { judgedEvents, once, type Scene } from './scene.ts';
 
 /** An instance of broadcast in a recording. */

@@ -9,7 +9,7 @@ import {
   type NodeId,
   Prng,
 } from '../../../src/protocols.ts';
-import type { CheckContext, TraceEvent } from '../../../src/simulator/index.ts';
+import type { CheckContext, TraceEvent } from '../../../src/simulator.ts';
 import { digestOf, hexOf, type Lies, payloadOf, rulesIn, type Setup, VALUES, type Value } from './setup.ts';
 
 /** A message under way. */

@@ -6,7 +6,7 @@ import {
   Tally,
   type TraceEvent,
   type Verdict,
-} from '../../../src/simulator/index.ts';
+} from '../../../src/simulator.ts';
 import { contextOfRun, type Letter, type Run } from './run.ts';
 import { rulesIn, type Setup, valueOfDigest } from './setup.ts';
 

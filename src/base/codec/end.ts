@@ -1,0 +1,154 @@
+import { bytesEqual } from '../bytes.ts';
+import type { Limits } from '../committee/limits.ts';
+import { copyDigest, DIGEST_BYTES, type Digest, SIGNATURE_BYTES } from '../crypto/digest.ts';
+import { ByteReader } from './byte-reader.ts';
+import { ByteWriter } from './byte-writer.ts';
+
+/** An END is the last instance of a sender: no messages, and the digest of the next cluster definition. */
+const COUNT_BYTES = 2;
+const SUCCESSOR_BYTES = 32;
+const CLAIMS_AT = COUNT_BYTES + SUCCESSOR_BYTES;
+
+/** Bytes of an END that gives up no members. */
+export const END_BYTES = CLAIMS_AT + SIGNATURE_BYTES;
+
+/** The state of one instance of a given-up stream at one member. */
+export interface OpenClaim {
+  readonly instance: number;
+  /** The digests of its ECHO and READY; undefined if it sent none. */
+  readonly echo: Digest | undefined;
+  readonly ready: Digest | undefined;
+}
+
+/** The progress of a member in one given-up stream: docs/protocols/epochs.md. */
+export interface StreamClaim {
+  /** Its member number. */
+  readonly sender: number;
+  /** The lowest instance that it has not delivered. */
+  readonly base: number;
+  /** The digests that it delivered in the instances right before `base`, in order; at most `limits.window`. */
+  readonly delivered: readonly Digest[];
+  /** Instances from `base` on in which it made a statement, in order, less than `limits.window` above it. */
+  readonly open: readonly OpenClaim[];
+}
+
+const ECHO = 1;
+const READY = 2;
+/** ECHO and READY have the same digest, which is stored once. */
+const ALIKE = 4;
+
+/** Bytes of a claim in addition to the digests and the instances: sender, base, two counts. */
+const CLAIM_BYTES = 2 + 8 + 4 + 4;
+const OPEN_BYTES = 4 + 1;
+
+/** The longest END that gives up this many members, with these limits. */
+export function endBytesMax(givenUp: number, { window }: Limits): number {
+  if (givenUp === 0) return END_BYTES;
+  return END_BYTES + 2 + givenUp * (CLAIM_BYTES + window * (DIGEST_BYTES + OPEN_BYTES + 2 * DIGEST_BYTES));
+}
+
+/**
+ * Encodes the last instance of a sender in an epoch: no messages (count 0), the digest of the next cluster definition (32
+ * bytes), and, if that gives up members, the progress in their streams, in the order of their numbers. The sender's
+ * signature is at the same place as in every batch.
+ */
+export function encodeEnd(successor: Uint8Array, claims: readonly StreamClaim[] = []): Uint8Array {
+  const writer = new ByteWriter(END_BYTES).u16(0).raw(successor.subarray(0, SUCCESSOR_BYTES));
+  if (claims.length > 0) writer.u16(claims.length);
+  for (const claim of claims) writeClaim(writer, claim);
+  return writer.raw(UNSIGNED).take();
+}
+
+function writeClaim(writer: ByteWriter, { sender, base, delivered, open }: StreamClaim): void {
+  writer.u16(sender).u64(base).u32(delivered.length);
+  for (const digest of delivered) writer.raw(digest);
+  writer.u32(open.length);
+  for (const { instance, echo, ready } of open) {
+    const alike = echo !== undefined && ready !== undefined && bytesEqual(echo, ready);
+    const said = (echo === undefined ? 0 : ECHO) + (ready === undefined ? 0 : READY);
+    writer.u32(instance - base).u8(alike ? said + ALIKE : said);
+    if (echo !== undefined) writer.raw(echo);
+    if (ready !== undefined && !alike) writer.raw(ready);
+  }
+}
+
+/** The digest of the next definition, as a copy; undefined if this is no END. */
+export function successorOf(payload: Uint8Array): Uint8Array | undefined {
+  return isEnd(payload) ? payload.slice(COUNT_BYTES, CLAIMS_AT) : undefined;
+}
+
+/** Whether this is a valid END; with `limits`, also within those. */
+export function isEnd(payload: Uint8Array, limits?: Limits): boolean {
+  if (payload.length < END_BYTES || payload[0] !== 0 || payload[1] !== 0) return false;
+  if (payload.length === END_BYTES) return true;
+  return readClaims(payload, limits?.window ?? Number.POSITIVE_INFINITY, undefined);
+}
+
+/**
+ * The claims of an END, in the order of the senders; empty if it gives up no members, or is no END within `limits`. Copies.
+ */
+export function claimsOf(payload: Uint8Array, { window }: Limits): readonly StreamClaim[] {
+  const claims: StreamClaim[] = [];
+  if (payload.length <= END_BYTES || payload[0] !== 0 || payload[1] !== 0) return [];
+  return readClaims(payload, window, claims) ? claims : [];
+}
+
+/**
+ * Checks all claims, and appends them to `into` if that is given. Without it no memory is allocated. False if any of them is
+ * invalid.
+ */
+function readClaims(payload: Uint8Array, window: number, into: StreamClaim[] | undefined): boolean {
+  const reader = new ByteReader(payload, CLAIMS_AT, payload.length - SIGNATURE_BYTES);
+  const count = reader.u16();
+  let last = -1;
+  for (let i = 0; i < count && reader.error === undefined; i += 1) {
+    const sender = reader.u16();
+    if (sender <= last) reader.fail('not-canonical');
+    last = sender;
+    const base = reader.u64();
+    const behind = reader.u32();
+    // A false count must not cost more memory than the received bytes.
+    if (behind > Math.min(window, base - 1) || behind * DIGEST_BYTES > reader.remaining)
+      reader.fail('out-of-range');
+    const deliveredAt = reader.at;
+    reader.skip(behind * DIGEST_BYTES);
+    const open = readOpen(reader, base, window, into === undefined ? undefined : []);
+    if (into === undefined || open === undefined || reader.error !== undefined) continue;
+    const delivered = Array.from({ length: behind }, (_, k) =>
+      copyDigest(payload, deliveredAt + k * DIGEST_BYTES),
+    );
+    into.push({ sender, base, delivered, open });
+  }
+  if (count === 0) reader.fail('not-canonical');
+  return reader.end() === undefined;
+}
+
+function readOpen(
+  reader: ByteReader,
+  base: number,
+  window: number,
+  into: OpenClaim[] | undefined,
+): OpenClaim[] | undefined {
+  const count = reader.u32();
+  if (count * (OPEN_BYTES + DIGEST_BYTES) > reader.remaining) reader.fail('truncated');
+  let last = -1;
+  for (let i = 0; i < count && reader.error === undefined; i += 1) {
+    const offset = reader.u32();
+    const said = reader.u8();
+    const known = said === ECHO || said === READY || said === ECHO + READY || said === ECHO + READY + ALIKE;
+    if (offset <= last || offset >= window || !known || !Number.isSafeInteger(base + offset))
+      reader.fail('out-of-range');
+    last = offset;
+    const at = reader.at;
+    const both = said === ECHO + READY;
+    reader.skip(both ? 2 * DIGEST_BYTES : DIGEST_BYTES);
+    if (into === undefined || reader.error !== undefined) continue;
+    const first = copyDigest(reader.bytes, at);
+    const echo = said === READY ? undefined : first;
+    const ready = said === ECHO ? undefined : both ? copyDigest(reader.bytes, at + DIGEST_BYTES) : first;
+    into.push({ instance: base + offset, echo, ready });
+  }
+  return into;
+}
+
+const UNSIGNED = new Uint8Array(SIGNATURE_BYTES);

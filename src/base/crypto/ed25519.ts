@@ -1,0 +1,105 @@
+import { ED25519_TORSION_SUBGROUP, ed25519 } from '@noble/curves/ed25519.js';
+import { bytesToNumberLE, hexToBytes, numberToBytesLE } from '@noble/curves/utils.js';
+import { sha512 } from '@noble/hashes/sha2.js';
+import { concatBytes, toHex } from '../bytes.ts';
+import { portableSha256, type Sha256, SIGNATURE_BYTES, type Sign } from './digest.ts';
+
+/** Length of a raw Ed25519 public key, and of the seed of a secret key (RFC 8032). */
+export const KEY_BYTES = 32;
+
+/** Decides whether `signature` is a signature of `message` by this raw Ed25519 key. */
+export type VerifyBytes = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
+
+/** An Ed25519 key that can sign. */
+export interface KeyPair {
+  readonly publicKey: Uint8Array;
+  readonly sign: Sign;
+}
+
+/** The cryptography that proofs need. All implementations give the same results, and differ in speed alone. */
+export interface ProofCrypto {
+  readonly sha256: Sha256;
+  readonly verify: VerifyBytes;
+  /** Derives the key of a seed of 32 bytes. */
+  keyPair(seed: Uint8Array): KeyPair;
+}
+
+const { Point } = ed25519;
+type CurvePoint = typeof Point.BASE;
+
+/** An encoded point is its y coordinate in 255 bits, and the sign of x in the last one. */
+const Y_MASK = (1n << 255n) - 1n;
+const SMALL_ORDER_YS = ED25519_TORSION_SUBGROUP.map((hex) => bytesToNumberLE(hexToBytes(hex)) & Y_MASK);
+
+/** The check of a key takes milliseconds, so its result is kept: undefined for a weak key. */
+const checkedKeys = new Map<string, CurvePoint | undefined>();
+const CHECKED_KEYS_MAX = 4_096;
+
+/**
+ * Whether these bytes are anything but the canonical encoding of a point of prime order, which every generated key is. Anybody
+ * can sign for a key of small order, and a key of mixed order makes the result depend on how a verifier reduces its scalars.
+ */
+export function isWeakKey(publicKey: Uint8Array): boolean {
+  return checkedKey(publicKey) === undefined;
+}
+
+/** Returns u = (1 + y) / (1 − y), which stands for this key in X25519; undefined if y is 1 or not encoded canonically. */
+export function montgomeryOf(publicKey: Uint8Array): Uint8Array | undefined {
+  const { Fp } = Point;
+  const y = publicKey.length === KEY_BYTES ? bytesToNumberLE(publicKey) & Y_MASK : Fp.ORDER;
+  if (y >= Fp.ORDER || y === 1n) return undefined;
+  return numberToBytesLE(Fp.div(Fp.add(1n, y), Fp.sub(1n, y)), KEY_BYTES);
+}
+
+/**
+ * Whether R has small order, or R or S is not encoded canonically. No signer that follows RFC 8032 makes such a signature. An R of
+ * mixed order needs no check: with a key of prime order it cannot satisfy the equation without cofactor, which all verifiers here check.
+ */
+export function isWeakSignature(signature: Uint8Array): boolean {
+  if (signature.length !== SIGNATURE_BYTES) return true;
+  const y = bytesToNumberLE(signature.subarray(0, KEY_BYTES)) & Y_MASK;
+  const s = bytesToNumberLE(signature.subarray(KEY_BYTES));
+  return y >= Point.Fp.ORDER || SMALL_ORDER_YS.includes(y) || s >= Point.Fn.ORDER;
+}
+
+/**
+ * Checks R = [S]B - [k]A, as Node and Go do. The library's own `verify` multiplies by the cofactor, and so accepts signatures
+ * that those refuse.
+ */
+const portableVerify: VerifyBytes = (publicKey, message, signature) => {
+  const key = isWeakSignature(signature) ? undefined : checkedKey(publicKey);
+  if (key === undefined) return false;
+  const r = signature.subarray(0, KEY_BYTES);
+  const s = bytesToNumberLE(signature.subarray(KEY_BYTES));
+  const k = Point.Fn.create(bytesToNumberLE(sha512(concatBytes(r, publicKey, message))));
+  return toHex(Point.BASE.multiplyUnsafe(s).subtract(key.multiplyUnsafe(k)).toBytes()) === toHex(r);
+};
+
+/** Plain JavaScript, for browsers and tests. A signature takes about ten times as long as with Node's own functions. */
+export const portableCrypto: ProofCrypto = {
+  sha256: portableSha256,
+  verify: portableVerify,
+  keyPair: (seed) => ({
+    publicKey: ed25519.getPublicKey(seed),
+    sign: (message) => ed25519.sign(message, seed),
+  }),
+};
+
+function checkedKey(publicKey: Uint8Array): CurvePoint | undefined {
+  const hex = toHex(publicKey);
+  if (!checkedKeys.has(hex)) {
+    if (checkedKeys.size >= CHECKED_KEYS_MAX) checkedKeys.clear();
+    checkedKeys.set(hex, pointOfPrimeOrder(publicKey));
+  }
+  return checkedKeys.get(hex);
+}
+
+function pointOfPrimeOrder(publicKey: Uint8Array): CurvePoint | undefined {
+  try {
+    const point = Point.fromBytes(publicKey);
+    return !point.isSmallOrder() && point.isTorsionFree() ? point : undefined;
+  } catch {
+    // The bytes are no point, or not its canonical encoding.
+    return undefined;
+  }
+}

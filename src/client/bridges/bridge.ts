@@ -1,0 +1,125 @@
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { onAbort } from '../../base/signal.ts';
+import { abortError } from '../../node/calls/wait.ts';
+import { pause } from '../requests/pause.ts';
+import { Database, type PostgresClient, type PostgresPool } from './database.ts';
+import { Member } from './member.ts';
+
+const RETRY_MS_MIN = 100;
+const RETRY_MS_MAX = 2_000;
+/** Without `follow` a bridge gives up after so long without progress. */
+const PATIENCE_MS = 30_000;
+
+/** What a bridge tells its operator. */
+export type BridgeEvent =
+  /** A transaction has written so many rows of `quorumcast.messages`, up to this index. */
+  | { readonly event: 'messages'; readonly index: number; readonly rows: number }
+  /** So many keys of a state were compared or written, and `quorumcast.state` now shows this index. */
+  | { readonly event: 'state'; readonly machine: string; readonly index: number; readonly keys: number }
+  /** All keys of a state are being compared, and so many are done. Readers still see the state before. */
+  | { readonly event: 'copying'; readonly machine: string; readonly keys: number }
+  /** The option `skipGap` has left out these indexes. */
+  | { readonly event: 'skipped'; readonly from: number; readonly to: number }
+  /** So many rows of the outbox are broadcast and marked. */
+  | { readonly event: 'sent'; readonly rows: number }
+  /** This row of the outbox can never be broadcast, and has the reason in its column `error`. */
+  | { readonly event: 'refused'; readonly id: string; readonly message: string }
+  /** Something is in the way, and the bridge tries again. It says each reason once. */
+  | { readonly event: 'waiting'; readonly code: string; readonly message: string; readonly hint: string }
+  | { readonly event: 'resumed' }
+  /** The bridge goes on, and its operator should know this. */
+  | { readonly event: 'warning'; readonly message: string; readonly hint: string };
+
+/** Options of both bridges. */
+export interface BridgeOptions {
+  /** The URL of your member's HTTP interface. Default: http://127.0.0.1:7480 */
+  readonly member?: string | undefined;
+  /** Its token, if it has one. */
+  readonly token?: string | undefined;
+  /** If false, the call resolves when all is done that was there at its start. Default: true. */
+  readonly follow?: boolean | undefined;
+  /** Ends the work. A call that follows then resolves; any other rejects with ERR_ABORTED or ERR_TIMEOUT. */
+  readonly signal?: AbortSignal | undefined;
+  readonly onEvent?: ((event: BridgeEvent) => void) | undefined;
+}
+
+export const BRIDGE_OPTIONS = ['member', 'token', 'follow', 'signal', 'onEvent'] as const;
+
+/** What the parts of one running bridge share. */
+export class Bridge {
+  readonly database: Database;
+  readonly member: Member;
+  readonly follows: boolean;
+  readonly report: (event: BridgeEvent) => void;
+  readonly #ending = new AbortController();
+
+  private constructor(client: PostgresClient | PostgresPool, options: BridgeOptions) {
+    this.member = new Member(options.member ?? 'http://127.0.0.1:7480', options.token, this.signal);
+    this.database = new Database(client, this.signal);
+    this.follows = options.follow !== false;
+    this.report = options.onEvent ?? (() => undefined);
+  }
+
+  /** Runs `work` until it ends or the caller's signal fires. */
+  static async run(
+    client: PostgresClient | PostgresPool,
+    options: BridgeOptions,
+    work: (bridge: Bridge) => Promise<void>,
+  ): Promise<void> {
+    const { signal } = options;
+    const bridge = new Bridge(client, options);
+    const forget = signal && onAbort(signal, () => bridge.#ending.abort());
+    try {
+      signal?.throwIfAborted();
+      await work(bridge);
+    } catch (error) {
+      if (signal?.aborted !== true) throw error;
+      if (!bridge.follows) throw abortError(signal, 'the bridge');
+    } finally {
+      forget?.();
+      bridge.database.close();
+    }
+  }
+
+  get signal(): AbortSignal {
+    return this.#ending.signal;
+  }
+
+  /** Waits for all parts. The first that fails ends the others. */
+  async together(parts: readonly Promise<void>[]): Promise<void> {
+    try {
+      await Promise.all(parts);
+    } finally {
+      this.#ending.abort();
+      await Promise.allSettled(parts);
+    }
+  }
+
+  /** Calls `attempt` again after each error that passes. It calls `progressed` whenever something has worked. */
+  async persist<Value>(attempt: (progressed: () => void) => Promise<Value>): Promise<Value> {
+    let trouble: { readonly sinceMs: number; readonly said: Set<string>; pauseMs: number } | undefined;
+    const progressed = (): void => {
+      if (trouble !== undefined) this.report({ event: 'resumed' });
+      trouble = undefined;
+    };
+    for (;;) {
+      this.signal.throwIfAborted();
+      try {
+        return await attempt(progressed);
+      } catch (error) {
+        if (this.signal.aborted || !(error instanceof QuorumcastError) || !error.retryable) throw error;
+        trouble ??= { sinceMs: performance.now(), said: new Set(), pauseMs: RETRY_MS_MIN };
+        if (!this.follows && performance.now() - trouble.sinceMs > PATIENCE_MS) throw error;
+        const { code, message, hint } = error;
+        const reason = message.replaceAll(/\d+/g, '');
+        if (!trouble.said.has(reason)) this.report({ event: 'waiting', code, message, hint });
+        trouble.said.add(reason);
+        await pause(trouble.pauseMs, this.signal);
+        trouble.pauseMs = Math.min(2 * trouble.pauseMs, RETRY_MS_MAX);
+      }
+    }
+  }
+}
+
+/** The place before the first message. */
+export const START = { index: 0, cursor: undefined } as const;

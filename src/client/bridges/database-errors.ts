@@ -1,0 +1,122 @@
+// Sorts the errors of PostgreSQL, PgBouncer and the package pg into those that pass and those that an operator has to mend.
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { visible } from '../../base/visible.ts';
+
+/** The SQLSTATEs of a lost connection or a server that stops or starts. */
+const LOST = /^(08|57P0[1-35]|25P03)/;
+/** Those of other troubles that pass: a conflict of transactions, a lack of room, a timeout, a standby that awaits its promotion. */
+const PASSING = /^(40|53|55P03|57014|25006)/;
+/** PgBouncer reports every error of its own with this code, so only the text tells them apart. */
+const PROTOCOL_VIOLATION = '08P01';
+
+const PASSWORD_HINT = 'check the user and the password; PGPASSWORD and ~/.pgpass can hold it';
+const LOG_HINT = 'the log of the database may say more';
+
+const HINTS: Readonly<Record<string, string>> = {
+  '23505':
+    'the table has rows beyond its position in quorumcast.position: drop the table to copy everything again',
+  '25006': 'this server is a standby, or read-only: name the primary, or all servers with commas',
+  '28000':
+    'check the name of the user, and pg_hba.conf, which may demand TLS (sslmode) or a certificate (sslcert)',
+  '28P01': PASSWORD_HINT,
+  '3D000': 'create the database first',
+  '42501':
+    'the user needs CREATE on the database once, and then the right to read and write the tables of the schema quorumcast',
+  '42P01': 'a table was dropped: start again, which creates it',
+  '53100': 'make room on the disk of the database',
+  '55P03': 'another bridge or session holds a lock on a table of the schema quorumcast: see pg_stat_activity',
+  '57014': 'the database is slow, and the next attempt gets more time',
+};
+
+/** The errors of PgBouncer that do not pass, with their remedies. */
+const POOLER_REFUSALS: readonly (readonly [RegExp, string])[] = [
+  [
+    /no such database|database .* does not exist/,
+    'check the name of the database, and [databases] in pgbouncer.ini',
+  ],
+  [
+    /(SSL|TLS connection|certificate) required|certificate authentication/,
+    'check sslmode and sslcert in the URL',
+  ],
+  [
+    /authentication failed|no such user|login rejected|too long|^not allowed/,
+    `${PASSWORD_HINT}. PgBouncer has its own auth_file`,
+  ],
+  [/statement pooling/, 'set pool_mode to transaction or session in pgbouncer.ini'],
+  [
+    /unsupported startup parameter/,
+    'take it out of the URL, or add it to ignore_startup_parameters in pgbouncer.ini',
+  ],
+  [
+    /bouncer config error|admin console|use SHOW HELP/,
+    'check the name of the database, and the log of PgBouncer',
+  ],
+];
+
+/** The errors of pg and of TLS that do not pass. Each pattern is tried on the code and the message. */
+const CLIENT_REFUSALS: readonly (readonly [RegExp, string])[] = [
+  [/does not support SSL/, 'the server has no TLS: switch on `ssl` there, or write sslmode=prefer'],
+  [/ERR_TLS_CERT_ALTNAME/, 'name the host as its certificate does, or write sslmode=verify-ca'],
+  [/CERT_(HAS_EXPIRED|NOT_YET_VALID|REVOKED)/, 'renew the certificate of the server, and check the clock'],
+  [
+    /SELF_SIGNED|UNABLE_TO_(GET|VERIFY)|CERT_(UNTRUSTED|SIGNATURE)|INVALID_(CA|PURPOSE)/,
+    "give the certificate of the server's authority with sslrootcert=FILE",
+  ],
+  [/ERR_O?SSL_/, 'check the settings of TLS on both sides: sslmode, sslcert, sslkey'],
+  [/password must be a/i, PASSWORD_HINT],
+];
+
+/** What decides whether a lost connection is worth another attempt. */
+export interface Circumstances {
+  readonly canReconnect: boolean;
+  /** An address that has never answered is more likely wrong than down. */
+  readonly hasAnswered: boolean;
+  /** Messages name the user and the database, and the password is sometimes the same word. */
+  readonly passwords: readonly string[];
+}
+
+/** The result has no cause, since that could hold the password. */
+export function databaseError(error: unknown, circumstances: Circumstances): QuorumcastError {
+  const { canReconnect, hasAnswered, passwords } = circumstances;
+  const { code = '', message = '', severity, routine } = Object(error) as Partial<Record<string, string>>;
+  const text = visible(passwords.reduce((rest, secret) => rest.replaceAll(secret, '***'), message || code));
+  const isOfServer = severity !== undefined;
+  // Only PostgreSQL itself names the routine that has failed.
+  const isOfPooler = isOfServer && code === PROTOCOL_VIOLATION && routine === undefined;
+  const [, remedy] =
+    (isOfPooler ? POOLER_REFUSALS.find(([pattern]) => pattern.test(message)) : undefined) ??
+    (isOfServer ? undefined : CLIENT_REFUSALS.find(([pattern]) => pattern.test(`${code} ${message}`))) ??
+    [];
+  if (remedy !== undefined) return new QuorumcastError('ERR_CONFIG', `PostgreSQL: ${text}`, { hint: remedy });
+  if (isOfServer && !isOfPooler && (code === PROTOCOL_VIOLATION || !LOST.test(code))) {
+    const retryable = PASSING.test(code);
+    return new QuorumcastError(
+      retryable ? 'ERR_STORAGE_FAILED' : 'ERR_CONFIG',
+      `PostgreSQL: ${text} (${code})`,
+      {
+        hint: HINTS[code] ?? LOG_HINT,
+        retryable,
+      },
+    );
+  }
+  const hint = isOfPooler ? 'the log of PgBouncer may say more' : 'check its address, and that it runs';
+  return new QuorumcastError('ERR_UNREACHABLE', `no connection to PostgreSQL: ${text}`, {
+    hint: canReconnect
+      ? hint
+      : 'call again with a new client, or pass a `Pool`, which connects again by itself',
+    retryable: canReconnect && (hasAnswered || isOfServer),
+  });
+}
+
+/** The passwords that a client or pool of pg may use. */
+export function passwordsOf(given: object): string[] {
+  const { options = given } = given as { options?: unknown };
+  const { password, connectionString } = Object(options) as Record<string, unknown>;
+  const url = URL.canParse(String(connectionString)) ? new URL(String(connectionString)) : undefined;
+  const decoded = new URLSearchParams(
+    `p=${url?.password.replaceAll('+', '%2B').replaceAll('&', '%26') ?? ''}`,
+  );
+  return [password, decoded.get('p'), url?.searchParams.get('password'), process.env['PGPASSWORD']].filter(
+    (secret): secret is string => typeof secret === 'string' && secret !== '',
+  );
+}

@@ -1,0 +1,349 @@
+// Rows are first claimed for one member, then broadcast with idempotency keys, then marked. A row between claim and mark is "in
+// doubt". Keys belong to one member and are forgotten in time, so the claim says whom to ask, and from which index to look.
+
+import { checkCall } from '../../base/call-options.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { visible } from '../../base/visible.ts';
+import type { FeedHead } from '../../node/calls/feed.ts';
+import { pause } from '../requests/pause.ts';
+import { BRIDGE_OPTIONS, Bridge, type BridgeEvent, type BridgeOptions, START } from './bridge.ts';
+import type { PostgresClient, PostgresPool, Sql } from './database.ts';
+import type { OrderPage } from './member.ts';
+import { openTable, readPosition, requireContinuation } from './tables.ts';
+
+/** A list fits into one request, in base64, and into the keys that a member with the least retention remembers. */
+const LIST_ROWS = 500;
+const LIST_BYTES = 524_288;
+const POLL_MS = 100;
+/** Rows that are in doubt are looked for this often. */
+const SETTLE_MS = 2_000;
+/** The member refuses a list with these because of what a row has in it. */
+const REFUSALS: readonly string[] = ['ERR_USAGE', 'ERR_PAYLOAD_TOO_LARGE', 'ERR_IDEMPOTENCY_CONFLICT'];
+
+const OPEN = 'sent_at is null and error is null';
+
+/** It takes all rows that are visible, never those after some id: transactions commit in another order than they number their rows. */
+const CLAIM = `
+  with next as (
+    select id, octet_length(payload) as bytes from quorumcast.outbox
+    where sender is null and ${OPEN} and id <= $4 order by id limit ${LIST_ROWS} for no key update skip locked),
+  sized as (select id, bytes, sum(bytes) over (order by id) as total, row_number() over (order by id) as n from next),
+  claimed as (
+    update quorumcast.outbox set sender = $1, claim = $2,
+      error = case when octet_length(payload) > $3::bigint
+        then 'its ' || octet_length(payload) || ' bytes are over the limit of ' || $3::bigint end
+    where id = any (array (select id from sized where n = 1 or total <= ${LIST_BYTES})) returning *)
+  select id::text, 'outbox-' || key as key, case when error is null then payload end as payload, error
+  from claimed order by claimed.id`;
+
+interface Row {
+  readonly id: string;
+  readonly key: string;
+  readonly payload: Buffer;
+}
+
+/** Whom a list was given to, and when. */
+interface Claim {
+  /** The beginning of the member's public key. It changes if the member loses its disk. */
+  readonly key: string | undefined;
+  readonly epoch: number;
+  /** Its messages can only come after this index. */
+  readonly after: number;
+}
+
+/** The rows of one claim that are in doubt. */
+interface List {
+  readonly sender: string;
+  readonly claim: string;
+  readonly rows: Row[];
+}
+
+/** How far the order was searched for a list, and the numbers of the messages that were found for its first rows. */
+interface Search {
+  index: number;
+  readonly seqs: number[];
+}
+
+/** What one call has done. */
+export interface OutboxReport {
+  readonly sent: number;
+  /** Rows that can never be broadcast. Their column `error` says why. */
+  readonly refused: number;
+  /** Rows of which it cannot tell whether they were broadcast. They stay as they are. */
+  readonly inDoubt: number;
+}
+
+/**
+ * Broadcasts each row of `quorumcast.outbox` once, in the name of a member, and marks it. It creates the table. With a `Pool` it
+ * outlasts a restart of the database; a `Client` must be connected, and serve nothing else meanwhile.
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_DIVERGED, ERR_CONFIG, ERR_UNREACHABLE, ERR_USAGE
+ */
+export async function relayOutbox(
+  client: PostgresClient | PostgresPool,
+  options: BridgeOptions = {},
+): Promise<OutboxReport> {
+  checkCall('relayOutbox', options, BRIDGE_OPTIONS);
+  const report = { sent: 0, refused: 0, inDoubt: 0 };
+  await Bridge.run(client, options, (bridge) => {
+    const relay = new Relay(bridge, report);
+    return bridge.persist((progressed) => relay.run(progressed));
+  });
+  return report;
+}
+
+class Relay {
+  readonly #bridge: Bridge;
+  readonly #report: Record<keyof OutboxReport, number>;
+  readonly #searches = new Map<string, Search>();
+  /** The ids of the rows that stay in doubt. */
+  #unsettled: string[] = [];
+  /** The greatest id that it takes. */
+  #lastId: string | undefined;
+
+  constructor(bridge: Bridge, report: Record<keyof OutboxReport, number>) {
+    this.#bridge = bridge;
+    this.#report = report;
+  }
+
+  async run(progressed: () => void): Promise<void> {
+    const { database, member, follows, signal } = this.#bridge;
+    await openTable(this.#bridge, 'outbox', await member.order(START, 'skip'));
+    const bound = follows ? '9223372036854775807' : 'coalesce(max(id), 0) from quorumcast.outbox';
+    const [last] = await database.sql<{ id: string }>(`select id::text from (select ${bound}) as bound (id)`);
+    this.#lastId ??= last?.id;
+    for (let settledMs = Number.NEGATIVE_INFINITY; ; signal.throwIfAborted()) {
+      if (performance.now() - settledMs >= SETTLE_MS) {
+        await this.#settle();
+        settledMs = performance.now();
+      }
+      const [waiting] = await database.sql(
+        `select from quorumcast.outbox where sender is null and ${OPEN} and id <= $1 order by id limit 1`,
+        [this.#lastId],
+      );
+      const isBusy = waiting !== undefined && (await this.#sendNext());
+      progressed();
+      if (isBusy) continue;
+      if (waiting === undefined && !follows) return this.#settle();
+      await pause(POLL_MS, signal);
+    }
+  }
+
+  /** Asks who the member is and how far, and checks that the cluster still has all that was marked as sent. */
+  async #head(): Promise<OrderPage> {
+    const { database, member } = this.#bridge;
+    const position = await readPosition(database.sql, 'outbox');
+    const head = await member.order(position, 'skip');
+    requireContinuation(position, head);
+    return head;
+  }
+
+  /** Returns whether there was something to claim. */
+  async #sendNext(): Promise<boolean> {
+    const head = await this.#head();
+    const { member: name, keys, payloadBytes } = head;
+    const claimed = await this.#bridge.database.transaction(async (sql) => {
+      const { index } = await readPosition(sql, 'outbox', 'for update');
+      // One list at a time keeps the rows in their order, also with a second relay.
+      const [earlier] = await sql(
+        `select from quorumcast.outbox where sender = $1 and ${OPEN} and id <> all ($2::bigint[]) limit 1`,
+        [name, this.#unsettled],
+      );
+      if (earlier !== undefined) return [];
+      await requireDurable(sql);
+      const claim: Claim = {
+        key: keys[name],
+        epoch: head.cluster.epoch,
+        after: Math.max(index, head.length),
+      };
+      const values = [name, JSON.stringify(claim), payloadBytes, this.#lastId];
+      return sql<Row & { error: string | null }>(CLAIM, values);
+    });
+    for (const { id, error } of claimed) if (error !== null) this.#refused(id, error);
+    await this.#send(
+      claimed.filter(({ error }) => error === null),
+      head,
+    );
+    return claimed.length > 0;
+  }
+
+  async #send(rows: readonly Row[], head: FeedHead): Promise<void> {
+    const seqs = await this.#broadcast(rows, head);
+    await this.#mark(
+      rows.filter((_, i) => seqs[i] !== undefined),
+      seqs.filter((seq) => seq !== undefined),
+    );
+  }
+
+  /** Returns the number of each row's message, or undefined if it is refused. */
+  async #broadcast(rows: readonly Row[], head: FeedHead): Promise<(number | undefined)[]> {
+    const { database, member } = this.#bridge;
+    const [first] = rows;
+    if (first === undefined) return [];
+    const accepted = await member
+      .broadcast(rows, head.ordered ? 'ordered' : 'delivered')
+      .catch((error: unknown) => {
+        if (error instanceof QuorumcastError && REFUSALS.includes(error.code)) return error;
+        throw error instanceof QuorumcastError ? aboutRows(error, rows) : error;
+      });
+    if (accepted instanceof QuorumcastError) {
+      if (rows.length > 1) {
+        // Halving finds the rows that are at fault, and keeps the order of the others.
+        const early = await this.#broadcast(rows.slice(0, rows.length >> 1), head);
+        return [...early, ...(await this.#broadcast(rows.slice(rows.length >> 1), head))];
+      }
+      // A proxy refuses without asking the member, which may have got the row from an earlier relay.
+      if (accepted.code === 'ERR_PAYLOAD_TOO_LARGE' && (await member.knows(first.key)))
+        throw aboutRows(accepted, rows);
+      const refuse = `update quorumcast.outbox set error = $2 where id = $1 and ${OPEN} returning 1`;
+      const [isOurs] = await database.sql(refuse, [first.id, accepted.message]);
+      if (isOurs !== undefined) this.#refused(first.id, accepted.message);
+      return [undefined];
+    }
+    if (!accepted.delivered)
+      throw new QuorumcastError(
+        'ERR_TIMEOUT',
+        `${head.member} has accepted ${rows.length} rows, and waits for the other members`,
+        {
+          hint: '`quorumcast status` shows who is missing',
+          retryable: true,
+        },
+      );
+    return accepted.messages.map(({ seq }) => seq);
+  }
+
+  /** Marks rows as sent, and notes a place in the order that is behind them. */
+  async #mark(rows: readonly Row[], seqs: readonly number[]): Promise<void> {
+    const { database, member, report } = this.#bridge;
+    if (rows.length === 0) return;
+    const { ordered, index, fingerprint, cluster } = await member.order(START, 'skip');
+    const marked = await database.transaction(async (sql) => {
+      const position = await readPosition(sql, 'outbox', 'for update');
+      const place = ordered && index >= position.index ? { index, cursor: fingerprint } : position;
+      await sql(
+        "update quorumcast.position set index = $1, cursor = $2, cluster = $3, updated_at = now() where name = 'outbox'",
+        [
+          place.index,
+          place.cursor ?? null,
+          JSON.stringify(place === position && ordered ? position.cluster : cluster),
+        ],
+      );
+      return sql(
+        `update quorumcast.outbox set sent_at = now(), seq = ($2::bigint[])[array_position($1::bigint[], id)]
+         where id = any ($1::bigint[]) and ${OPEN} returning 1`,
+        [rows.map(({ id }) => id), seqs],
+      );
+    });
+    this.#report.sent += marked.length;
+    if (marked.length > 0) report({ event: 'sent', rows: marked.length });
+  }
+
+  #refused(id: string, message: string): void {
+    this.#report.refused += 1;
+    this.#bridge.report({ event: 'refused', id, message });
+  }
+
+  /** Finishes what a relay has left in doubt, as far as that is safe, and says what is left. */
+  async #settle(): Promise<void> {
+    const { database, report } = this.#bridge;
+    const head = await this.#head();
+    const rows = await database.sql<Row & Omit<List, 'rows'>>(
+      `select id::text, 'outbox-' || key as key, payload, sender, claim::text
+       from quorumcast.outbox where sender is not null and ${OPEN} order by outbox.id`,
+    );
+    const lists = new Map<string, List>();
+    for (const row of rows) {
+      const list = lists.get(row.sender + row.claim) ?? { sender: row.sender, claim: row.claim, rows: [] };
+      lists.set(row.sender + row.claim, list);
+      list.rows.push(row);
+    }
+    for (const name of this.#searches.keys()) if (!lists.has(name)) this.#searches.delete(name);
+    const unsettled: List[] = [];
+    for (const list of lists.values()) if (!(await this.#settleList(list, head))) unsettled.push(list);
+    // A list that another relay is sending at this moment is gone by the next look.
+    const stuck = unsettled.filter((list) => this.#unsettled.includes((list.rows[0] as Row).id));
+    const count = stuck.flatMap((list) => list.rows).length;
+    if (count !== this.#report.inDoubt) for (const list of stuck) report(doubtOf(list, head));
+    this.#report.inDoubt = count;
+    this.#unsettled = unsettled.flatMap((list) => list.rows.map(({ id }) => id));
+  }
+
+  /** Returns false if the list stays in doubt. */
+  async #settleList(list: List, head: FeedHead): Promise<boolean> {
+    const { database, member } = this.#bridge;
+    const { sender, rows } = list;
+    const { key, epoch, after }: Claim = JSON.parse(list.claim) ?? {};
+    const isMember = key === head.keys[sender];
+    // A member remembers an idempotency key at least as long as it keeps the message.
+    const isKept = isMember && head.first <= after + 1;
+    if (sender === head.member && (isKept || (await member.knows((rows[0] as Row).key)))) {
+      await this.#send(rows, head);
+      return true;
+    }
+    if (!head.ordered || !Number.isSafeInteger(after)) return false;
+    const { index, seqs } = await this.#search(list, after, head.length);
+    if (seqs.length < rows.length) {
+      if (isMember || head.cluster.epoch <= epoch || index < head.length) return false;
+      // That member has left, or has lost its disk, so nothing more can come of what it was given.
+      await database.sql(
+        `update quorumcast.outbox set sender = null, claim = null where id = any ($1::bigint[]) and claim = $2 and ${OPEN}`,
+        [rows.slice(seqs.length).map(({ id }) => id), list.claim],
+      );
+    }
+    await this.#mark(rows.slice(0, seqs.length), seqs);
+    return true;
+  }
+
+  /** Looks for the bytes of the rows, one after another, among what their sender has had ordered since the claim. It ends at a gap. */
+  async #search({ sender, claim, rows }: List, after: number, end: number): Promise<Search> {
+    const search = this.#searches.get(sender + claim) ?? { index: after, seqs: [] };
+    this.#searches.set(sender + claim, search);
+    while (search.seqs.length < rows.length && search.index < end) {
+      const { index, runs, payloads } = await this.#bridge.member.order({
+        index: search.index,
+        cursor: undefined,
+      });
+      if (index === search.index) break;
+      let at = 0;
+      for (const run of runs)
+        for (const [i, length] of run.lengths.entries()) {
+          const next = run.sender === sender ? rows[search.seqs.length] : undefined;
+          if (next?.payload.equals(payloads.subarray(at, at + length))) search.seqs.push(run.seq + i);
+          at += length;
+        }
+      search.index = index;
+    }
+    return search;
+  }
+}
+
+/** A claim that a crash of the database takes back could be made again for another member. */
+async function requireDurable(sql: Sql): Promise<void> {
+  await sql(
+    "select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off'",
+  );
+}
+
+/** Names the rows in an error that holds them up, and all later ones. */
+function aboutRows(
+  { code, message, hint, retryable }: QuorumcastError,
+  rows: readonly Row[],
+): QuorumcastError {
+  const which = rows.length === 1 ? `row ${rows[0]?.id}` : `rows ${rows[0]?.id} to ${rows.at(-1)?.id}`;
+  return new QuorumcastError(code, `${which} of the outbox: ${message}`, {
+    hint,
+    retryable,
+    definite: false,
+  });
+}
+
+function doubtOf({ sender, rows }: List, { member }: FeedHead): BridgeEvent {
+  const name = visible(sender);
+  const remedy =
+    sender === member ? `${name} no longer has the messages of that time` : `run a relay at ${name} once`;
+  return {
+    event: 'waiting',
+    code: 'ERR_NOT_READY',
+    message: `${rows.length} rows from id ${rows[0]?.id} on were given to ${name}, and may or may not have been broadcast`,
+    hint: `${remedy}; see "Rows in doubt" in docs/postgres.md`,
+  };
+}

@@ -1,0 +1,67 @@
+import { checkCall } from '../../base/call-options.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { BRIDGE_OPTIONS, Bridge, type BridgeOptions } from './bridge.ts';
+import type { PostgresClient, PostgresPool } from './database.ts';
+import { sinkMessages } from './message-sink.ts';
+import { sinkState } from './state-sink.ts';
+
+/** Options of `sinkToPostgres`. */
+export interface SinkOptions extends BridgeOptions {
+  /** The state machines whose keys go into `quorumcast.state`. `all`: those that the member runs at the start. */
+  readonly machines?: readonly string[] | 'all' | undefined;
+  /** If false, only states are copied. */
+  readonly messages?: boolean | undefined;
+  /** If the member lacks the next messages at the start, the sink does without them for good. */
+  readonly skipGap?: boolean | undefined;
+}
+
+/** What the tables show. */
+export interface SinkReport {
+  /** The last index in `quorumcast.messages`. */
+  readonly index: number | undefined;
+  /** By machine, the index of its state in `quorumcast.state`. */
+  readonly machines: Readonly<Record<string, number>>;
+}
+
+/**
+ * Copies the order, and the states of machines, from a member into PostgreSQL, exactly once. It creates its tables. With a `Pool` it
+ * outlasts a restart of the database; a `Client` must be connected, and serve nothing else meanwhile. The report is empty if a
+ * signal has ended a sink that follows.
+ * @throws QuorumcastError ERR_GAP, ERR_CLUSTER_MISMATCH, ERR_DIVERGED, ERR_CONFIG, ERR_UNREACHABLE, ERR_NOT_FOUND, ERR_USAGE
+ */
+export async function sinkToPostgres(
+  client: PostgresClient | PostgresPool,
+  options: SinkOptions = {},
+): Promise<SinkReport> {
+  checkCall('sinkToPostgres', options, [...BRIDGE_OPTIONS, 'machines', 'messages', 'skipGap']);
+  const { machines: wanted = [], messages = true, skipGap = false } = options;
+  if (wanted !== 'all' && !Array.isArray(wanted))
+    throw new QuorumcastError('ERR_USAGE', "`machines` is a list of names, or 'all'");
+  if (!messages && wanted.length === 0)
+    throw new QuorumcastError('ERR_USAGE', 'without messages and without a machine there is nothing to copy');
+  const report = { index: undefined as number | undefined, machines: {} as Record<string, number> };
+  await Bridge.run(client, options, async (bridge) => {
+    const names = wanted.length === 0 ? [] : await bridge.persist(() => machinesOf(bridge, wanted));
+    const parts = names.map(async (name) => {
+      report.machines[name] = await sinkState(bridge, name);
+    });
+    const order = async (): Promise<void> => {
+      report.index = await sinkMessages(bridge, skipGap);
+    };
+    await bridge.together(messages ? [order(), ...parts] : parts);
+  });
+  return report;
+}
+
+async function machinesOf({ member }: Bridge, wanted: readonly string[] | 'all'): Promise<readonly string[]> {
+  const running = await member.machines();
+  const names = wanted === 'all' ? running : [...new Set(wanted)];
+  if (names.length > 0 && names.every((name) => running.includes(name))) return names;
+  throw new QuorumcastError(
+    'ERR_NOT_FOUND',
+    `the member runs no ${running.length > 0 ? 'such ' : ''}state machine`,
+    {
+      hint: running.length > 0 ? `it runs ${running.join(', ')}` : 'start it with --machine FILE',
+    },
+  );
+}

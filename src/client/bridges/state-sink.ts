@@ -1,0 +1,176 @@
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { FeedHead } from '../../node/calls/feed.ts';
+import { encodeKey, type Key } from '../../proof/trie/key.ts';
+import { type Bridge, START } from './bridge.ts';
+import { byteaArray, type Sql } from './database.ts';
+import type { StatePage } from './member.ts';
+import {
+  fileOf,
+  keptBefore,
+  MOVE,
+  moveValues,
+  openTable,
+  type Position,
+  readPosition,
+  requireContinuation,
+} from './tables.ts';
+
+/**
+ * A row that has its value already stays as it is, so comparing all keys creates no new versions of rows. The count is of the keys
+ * that were there before: the parts of one statement do not see each other's changes.
+ */
+const PUT = `
+  with put as (
+    insert into quorumcast.state as old (machine, id, key, value, exact)
+    select $1, id, entry -> 0, entry -> 1, entry ->> 2
+    from rows from (unnest($2::bytea[]), jsonb_array_elements($3::jsonb)) as page (id, entry)
+    on conflict (machine, id) do update set value = excluded.value, exact = excluded.exact
+    where (old.value, old.exact) is distinct from (excluded.value, excluded.exact))
+  select count(*)::text as known from quorumcast.state where $4 and machine = $1 and id = any ($2::bytea[])`;
+const DELETE = 'delete from quorumcast.state where machine = $1 and id = any ($2::bytea[]) returning 1';
+/** Counts up to $2 rows. Its lock keeps `truncate` waiting until the transaction ends. */
+const INSPECT = `
+  select ${fileOf('state')} as file, count(*)::text as rows
+  from (select from quorumcast.state where machine = $1 limit $2) as counted`;
+const DELETE_OTHERS = `
+  delete from quorumcast.state
+  where machine = $1 and id > $3 and id <= $4 and id not in (select unnest($2::bytea[]))`;
+
+/** Every encoded key lies between these. */
+const [BEFORE_ALL, AFTER_ALL] = [Buffer.alloc(0), Buffer.of(0xff)];
+/** The escapes of JSON. The group matches those that `jsonb` refuses: NUL, and half a surrogate pair, which alone is escaped. */
+const ESCAPES = /\\(?:(u0000|ud[89a-f][0-9a-f]{2})|.)/g;
+
+/** Copies a state into `quorumcast.state`. Resolves to the index that the table shows, unless the bridge follows. */
+export function sinkState(bridge: Bridge, machine: string): Promise<number> {
+  const { database, member, follows } = bridge;
+  const name = `state/${machine}` as const;
+  /** How many the last transaction has written or compared. */
+  let keys = 0;
+
+  /**
+   * Locks the position, and takes its cursor away unless the table still has what that stands for: all keys are then compared. Counting
+   * the rows takes long, so only a start does it, and gives `head`. Later calls only notice a table that is empty or has a new file.
+   */
+  const checkedPosition = async (sql: Sql, head?: FeedHead): Promise<Position> => {
+    const stored = await readPosition(sql, name, 'for update');
+    const isVoid = head !== undefined && keptBefore(stored, head) !== undefined;
+    if (stored.cursor === undefined && !isVoid) return stored;
+    const limit = head === undefined ? 1 : Number.MAX_SAFE_INTEGER;
+    const { file, rows } = await inspect(sql, machine, limit);
+    const { notes } = stored;
+    const hasItsRows = notes.rows === undefined || rows === Math.min(notes.rows, limit);
+    if (file === notes.file && hasItsRows && !isVoid) return stored;
+    if (isVoid || !hasItsRows) {
+      const reason = isVoid ? 'has commands that a recovery has lost' : 'has lost or gained rows';
+      const message = `quorumcast.state of ${machine} ${reason}`;
+      bridge.report({ event: 'warning', message, hint: 'all keys are compared, which mends it' });
+    }
+    const reset = { ...stored, index: isVoid ? 0 : stored.index, cursor: undefined };
+    await sql(MOVE, moveValues(stored, reset));
+    return reset;
+  };
+
+  /** Writes pages until the table is one state again. Returns undefined if the first one no longer fits the table. */
+  const write = (position: Position, first: StatePage): Promise<Position | undefined> =>
+    database.transaction(async (sql) => {
+      const stored = await checkedPosition(sql);
+      if (stored.index !== position.index || stored.cursor !== position.cursor) return undefined;
+      keys = 0;
+      let { notes } = stored;
+      let hasComparedAll = false;
+      for (let page = first; ; page = await member.state(machine, page.cursor)) {
+        requireContinuation(position, page, page.index);
+        notes = { ...notes, rows: (notes.rows ?? 0) + (await writePage(sql, machine, page)) };
+        hasComparedAll ||= page.range !== undefined;
+        keys += page.entries.length;
+        if (page.range?.through) bridge.report({ event: 'copying', machine, keys });
+        if (!page.complete) continue;
+        if (hasComparedAll) notes = { ...notes, ...(await inspect(sql, machine, Number.MAX_SAFE_INTEGER)) };
+        const next = { ...stored, index: page.index, cursor: page.cursor, cluster: page.cluster, notes };
+        await sql(MOVE, moveValues(stored, next));
+        return next;
+      }
+    });
+
+  return bridge.persist(async (progressed) => {
+    await requireUtf8(database.sql);
+    const head = await member.order(START, 'skip');
+    await openTable(bridge, name, head);
+    let position = await database.transaction((sql) => checkedPosition(sql, head));
+    for (let how: 'current' | 'wait' = 'current'; ; ) {
+      const page = await member.state(machine, position.cursor, how);
+      requireContinuation(position, page, page.index);
+      const isSame = page.complete && page.cursor === position.cursor && page.index === position.index;
+      const next = isSame ? undefined : await write(position, page);
+      if (next !== undefined) bridge.report({ event: 'state', machine, index: next.index, keys });
+      position = next ?? (await database.transaction(checkedPosition));
+      progressed();
+      if (position.index < page.index || position.cursor === undefined) continue;
+      if (!follows) return position.index;
+      how = 'wait';
+    }
+  });
+}
+
+async function inspect(sql: Sql, machine: string, limit: number): Promise<{ file: string; rows: number }> {
+  const [found] = await sql<{ file: string; rows: string }>(INSPECT, [machine, limit]);
+  return { file: String(found?.file), rows: Number(found?.rows) };
+}
+
+/** Returns by how many rows the table has grown. That is right only for a page without a range. */
+async function writePage(sql: Sql, machine: string, { entries, range }: StatePage): Promise<number> {
+  const present = entries.filter(([, json]) => json !== null);
+  const deleted = entries.filter(([, json]) => json === null);
+  const ids = idsOf(present);
+  if (range !== undefined) {
+    const { after, through } = range;
+    await sql(DELETE_OTHERS, [
+      machine,
+      ids,
+      after ? idOf(after) : BEFORE_ALL,
+      through ? idOf(through) : AFTER_ALL,
+    ]);
+  }
+  const gone = deleted.length > 0 ? await sql(DELETE, [machine, idsOf(deleted)]) : [];
+  if (present.length === 0) return -gone.length;
+  const values = [machine, ids, `[${present.map(rowOf).join()}]`, range === undefined];
+  const [before] = await sql<{ known: string }>(PUT, values);
+  return present.length - Number(before?.known) - gone.length;
+}
+
+/** Returns the JSON of the columns `key`, `value` and `exact`. */
+function rowOf([key, json]: StatePage['entries'][number]): string {
+  const exact = `[${JSON.stringify(key)},${json}]`;
+  if (!exact.includes('\\u')) return exact;
+  const storable = exact.replace(ESCAPES, (text, refused) => (refused === undefined ? text : '\ufffd'));
+  return storable === exact ? exact : `${storable.slice(0, -1)},${JSON.stringify(exact)}]`;
+}
+
+/** The bytes of a key sort as the machine's keys do, and keep keys apart that `jsonb` cannot. */
+function idOf(key: Key): Buffer {
+  return Buffer.from(encodeKey(key), 'latin1');
+}
+
+function idsOf(entries: StatePage['entries']): Buffer {
+  const ids = entries.map(([key]) => encodeKey(key));
+  return byteaArray(
+    Buffer.from(ids.join(''), 'latin1'),
+    ids.map(({ length }) => length),
+  );
+}
+
+/** In another encoding any user could stop the sink with one character. */
+async function requireUtf8(sql: Sql): Promise<void> {
+  const [{ encoding = '' } = {}] = await sql<{ encoding: string }>(
+    "select current_setting('server_encoding') as encoding",
+  );
+  if (encoding !== 'UTF8')
+    throw new QuorumcastError(
+      'ERR_CONFIG',
+      `this database has the encoding ${encoding}, and a state needs UTF8`,
+      {
+        hint: 'create one with `createdb --encoding UTF8 --template template0`',
+      },
+    );
+}

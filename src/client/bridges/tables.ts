@@ -1,0 +1,288 @@
+// The tables of the schema quorumcast, and the positions that say what they hold: docs/postgres.md.
+
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { visible } from '../../base/visible.ts';
+import type { RecoveryMark } from '../../node/calls/cursors.ts';
+import type { FeedCluster, FeedHead } from '../../node/calls/feed.ts';
+import type { Bridge, BridgeEvent } from './bridge.ts';
+import type { Sql } from './database.ts';
+
+/** The version of these tables. */
+const FORMAT = 1;
+/** Bridges that start together create the tables one after another. The number spells "quorum". */
+const CREATION_LOCK = 0x71_75_6f_72_75_6d;
+
+const TABLES = {
+  position: `
+    create table quorumcast.position (
+      name text primary key,
+      index bigint not null default 0,
+      cursor text,
+      cluster jsonb not null,
+      consumer text not null default 'postgres-' || left(gen_random_uuid()::text, 8),
+      format integer not null default ${FORMAT},
+      updated_at timestamptz not null default now())`,
+  messages: `
+    create table quorumcast.messages (
+      index bigint primary key,
+      sender text not null,
+      seq bigint not null,
+      payload bytea not null)`,
+  state: `
+    create table quorumcast.state (
+      machine text collate "C" not null,
+      key jsonb not null,
+      value jsonb not null,
+      exact text,
+      id bytea not null,
+      primary key (machine, id)) with (fillfactor = 85)`,
+  outbox: `
+    create table quorumcast.outbox (
+      id bigint generated always as identity primary key,
+      payload bytea not null,
+      key uuid not null default gen_random_uuid(),
+      sender text,
+      claim jsonb,
+      seq bigint,
+      sent_at timestamptz,
+      error text);
+    create index outbox_waiting on quorumcast.outbox (id) where sender is null and sent_at is null and error is null;
+    create index outbox_in_doubt on quorumcast.outbox (id) where sender is not null and sent_at is null and error is null`,
+} as const;
+
+/** Which table a position belongs to, and for a state, which machine. */
+export type PositionName = 'messages' | 'outbox' | `state/${string}`;
+
+/**
+ * What a position was written for. It is stored as the key `notes` of the column `cluster`, so that tables of earlier releases need
+ * no change, for which a bridge may lack the right. Those releases write no notes.
+ */
+export interface Notes {
+  /** The identifiers of the server and of the database. A copy of the database has others. */
+  readonly database?: string | undefined;
+  /** The timeline of the server. A base backup that is started as a primary gets another, and so does a standby that takes over. */
+  readonly timeline?: string | undefined;
+  /** The file of the table. `truncate` and a restore give it another. */
+  readonly file?: string | undefined;
+  /** The number of keys of a state. */
+  readonly rows?: number | undefined;
+}
+
+/** How far a table has the cluster's data. It moves in the same transaction as they do. */
+export interface Position {
+  readonly name: PositionName;
+  readonly index: number;
+  /** The fingerprint of the order, or the cursor of a state. */
+  readonly cursor: string | undefined;
+  /** As the member has named it at the last move. */
+  readonly cluster: FeedCluster;
+  /** The name under which members keep messages for this table. */
+  readonly consumer: string;
+  readonly notes: Notes;
+}
+
+/** The expression for `Notes.file`. A partitioned table has no file of its own. */
+export function fileOf(table: 'messages' | 'state'): string {
+  return `coalesce(pg_relation_filenode('quorumcast.${table}'), 0)::text`;
+}
+
+/** Moves the position $1 from the index $2 and the cursor $3 to $4 and $5 of the cluster $6, unless another bridge has moved it. */
+export const MOVE = `
+  update quorumcast.position set index = $4, cursor = $5, cluster = $6, updated_at = now()
+  where name = $1 and index = $2 and cursor is not distinct from $3`;
+
+/** The values for `MOVE`. */
+export function moveValues(from: Position, to: Position): unknown[] {
+  return [
+    from.name,
+    from.index,
+    from.cursor ?? null,
+    to.index,
+    to.cursor ?? null,
+    JSON.stringify({ ...to.cluster, notes: to.notes }),
+  ];
+}
+
+/** Creates what is missing. @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CONFIG */
+export async function openTable(
+  { database, report }: Bridge,
+  name: PositionName,
+  { cluster }: FeedHead,
+): Promise<void> {
+  const table = name.replace(/\/.*/, '') as keyof typeof TABLES;
+  const formerConsumer = await database.transaction(async (sql) => {
+    await sql(`select pg_advisory_xact_lock(${CREATION_LOCK})`);
+    // `if not exists` would need the right to create, also where everything is there.
+    const [schema] = await sql("select from pg_namespace where nspname = 'quorumcast'");
+    if (schema === undefined) await sql('create schema quorumcast');
+    await create(sql, 'position');
+    const all = await sql<{ cluster: string; format: unknown }>(
+      'select cluster::text, format from quorumcast.position',
+    );
+    if (all.some(({ format }) => Number(format) !== FORMAT))
+      throw new QuorumcastError('ERR_CONFIG', 'a later release has written the schema quorumcast', {
+        hint: 'run that release',
+      });
+    for (const other of all) requireCluster(JSON.parse(other.cluster), cluster);
+    // The position of a table that was dropped would leave a hole in the new one.
+    if (await create(sql, table))
+      await sql("delete from quorumcast.position where split_part(name, '/', 1) = $1", [table]);
+    await sql(
+      `insert into quorumcast.position (name, cluster)
+       select $1, $2 where not exists (select from quorumcast.position where name = $1)`,
+      [name, JSON.stringify(cluster)],
+    );
+    return name === 'outbox' ? undefined : noteDatabase(sql, name);
+  });
+  if (formerConsumer !== undefined && name === 'messages') report(newConsumer(formerConsumer));
+}
+
+/** The warning of a sink that has left this consumer to the original of its database. */
+export function newConsumer(former: string): BridgeEvent {
+  return {
+    event: 'warning',
+    message: 'this database is a copy of another one, so its sink is a new consumer',
+    hint: `if the original has no sink any more, run \`quorumcast consumers delete ${visible(former)}\``,
+  };
+}
+
+/** Returns `Notes.timeline`; undefined if the user may not ask. Until its next checkpoint a new primary has it only in the second place. */
+export async function timelineOf(sql: Sql): Promise<string | undefined> {
+  const [mayAsk] = await sql(`
+    select where has_function_privilege('pg_control_checkpoint()', 'execute')
+      and has_function_privilege('pg_control_recovery()', 'execute')`);
+  if (mayAsk === undefined) return undefined;
+  const [found] = await sql<{ timeline: string }>(`
+    select greatest(timeline_id, min_recovery_end_timeline)::text as timeline
+    from pg_control_checkpoint(), pg_control_recovery()`);
+  return found?.timeline;
+}
+
+/**
+ * Notes which database this is. A copy gets a consumer of its own, or its acknowledgements would release messages that the original
+ * still needs. Returns the consumer of the original in that case.
+ */
+async function noteDatabase(sql: Sql, name: PositionName): Promise<string | undefined> {
+  const [mayAsk] = await sql("select where has_function_privilege('pg_control_system()', 'execute')");
+  const server = mayAsk === undefined ? '0' : '(select system_identifier from pg_control_system())';
+  const [{ database = '' } = {}] = await sql<{ database: string }>(
+    `select ${server} || '/' || oid as database from pg_database where datname = current_database()`,
+  );
+  const { notes, consumer } = await readPosition(sql, name);
+  if (notes.database === database) return undefined;
+  const isCopy = notes.database !== undefined;
+  // The file of a restored table may have the same number by chance, so the notes about the table are dropped.
+  await sql(
+    `update quorumcast.position set cluster = jsonb_set(cluster, '{notes}', $2) ${isCopy ? ', consumer = default' : ''} where name = $1`,
+    [name, JSON.stringify({ database })],
+  );
+  return isCopy ? consumer : undefined;
+}
+
+/** Returns whether the table was missing. */
+async function create(sql: Sql, table: keyof typeof TABLES): Promise<boolean> {
+  const [found] = await sql("select from pg_tables where schemaname = 'quorumcast' and tablename = $1", [
+    table,
+  ]);
+  if (found === undefined) await sql(TABLES[table]);
+  return found === undefined;
+}
+
+/** `for update` keeps other bridges from it until the transaction ends. */
+export async function readPosition(
+  sql: Sql,
+  name: PositionName,
+  lock: '' | 'for update' = '',
+): Promise<Position> {
+  // Texts come the same way whatever parsers of types the user has set.
+  const [row] = await sql<{ index: string; cursor: string | null; cluster: string; consumer: string }>(
+    `select index::text, cursor, cluster::text, consumer from quorumcast.position where name = $1 ${lock}`,
+    [name],
+  );
+  if (row === undefined)
+    throw new QuorumcastError('ERR_CONFIG', `the row "${name}" of quorumcast.position was deleted`, {
+      hint: 'start again',
+    });
+  const { index, cursor, consumer } = row;
+  const { notes = {}, ...cluster } = JSON.parse(row.cluster) as FeedCluster & { notes?: Notes };
+  return { name, index: Number(index), cursor: cursor ?? undefined, cluster, consumer, notes };
+}
+
+function requireCluster(ours: FeedCluster, theirs: FeedCluster): void {
+  if (isSameCluster(ours, theirs)) return;
+  const named = ({ name, origin, digest }: FeedCluster): string =>
+    visible(origin ?? `${name} (${digest.slice(0, 16)})`);
+  throw new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `this database belongs to another cluster: ${named(ours)}, not ${named(theirs)}`,
+    { hint: 'name another database or another member, or drop the schema quorumcast to begin anew' },
+  );
+}
+
+/** Without a record only neighbouring epochs can be told apart, and the fingerprint of the order has to do the rest. */
+function isSameCluster(one: FeedCluster, other: FeedCluster): boolean {
+  if (one.origin !== undefined && other.origin !== undefined) return one.origin === other.origin;
+  const [early, late] = one.epoch <= other.epoch ? [one, other] : [other, one];
+  if (early.name !== late.name || early.origin !== undefined) return false;
+  if (early.epoch === late.epoch) return early.digest === late.digest;
+  return late.epoch > early.epoch + 1 || late.previous === early.digest;
+}
+
+/**
+ * Whether a recovery is known not to be in the past of this cluster. One from an old backup uses the numbers of lost epochs again, so
+ * its id is compared with the two digests that the cluster names.
+ */
+function isAfter({ epoch, id }: RecoveryMark, cluster: FeedCluster): boolean {
+  if (epoch > cluster.epoch) return true;
+  const digest = [cluster.digest, cluster.previous][cluster.epoch - epoch];
+  return digest !== undefined && !digest.startsWith(id);
+}
+
+/** The last index that a recovery has kept, if the position is of the time before it and lies beyond that. */
+export function keptBefore({ index, cluster }: Position, { recoveries = [] }: FeedHead): number | undefined {
+  const kept = Math.min(
+    ...recoveries.filter((recovery) => isAfter(recovery, cluster)).map((recovery) => recovery.index),
+  );
+  return kept < index ? kept : undefined;
+}
+
+/**
+ * Checks that a member can continue a position. `reached`: how far it has what the position counts.
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_DIVERGED; ERR_NOT_READY, which passes, if the member is behind
+ */
+export function requireContinuation(
+  position: Position,
+  head: FeedHead & { readonly matches?: boolean | undefined },
+  reached = head.length,
+): void {
+  const { cluster, length, member } = head;
+  const { index, name } = position;
+  requireCluster(position.cluster, cluster);
+  // A member begins an epoch only with the whole order of the earlier ones.
+  const isLater = cluster.epoch >= position.cluster.epoch && cluster.digest !== position.cluster.digest;
+  const kept = keptBefore(position, head);
+  const isLost = head.ordered && length < index && (isLater || kept !== undefined);
+  if (isLost || head.matches === false || kept !== undefined) {
+    const difference = isLost
+      ? `the cluster's order ends at ${length}`
+      : `${member} has other messages up to there`;
+    const what =
+      kept === undefined ? difference : `${difference}: a recovery has kept the order up to index ${kept}`;
+    throw new QuorumcastError(
+      'ERR_DIVERGED',
+      `the database has "${name}" up to index ${index}, but ${what}`,
+      {
+        hint: 'was the cluster recovered? Then it has lost messages that the database knows: see docs/postgres.md',
+      },
+    );
+  }
+  if (head.ordered && reached < index)
+    throw new QuorumcastError(
+      'ERR_NOT_READY',
+      `${member} is at index ${reached}, behind the database at ${index}`,
+      {
+        hint: 'wait until it has caught up, or name another member',
+        retryable: true,
+      },
+    );
+}

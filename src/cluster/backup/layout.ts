@@ -1,0 +1,113 @@
+// What a backup holds beside an exported record: docs/backup.md.
+import * as v from 'valibot';
+import { toHex } from '../../base/bytes.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import type { Snapshot } from '../../machine/snapshot.ts';
+import { ProofError } from '../../proof/error.ts';
+import { parseObject } from '../../proof/lines.ts';
+import { type ByteString, fromByteString } from '../../proof/trie/byte-string.ts';
+
+/** This file is written last, and names all that belongs to the backup. Nothing is believed on its word. */
+export const MANIFEST_PATH = 'backup.json';
+
+export const REPAIR_HINT =
+  '`quorumcast backup DIR --repair` fetches from a member what is damaged or missing';
+
+/** A state in a backup. */
+export interface ListedState extends Snapshot {
+  readonly machine: string;
+  /** The backup has the entries of the outcome log from this one on. */
+  readonly firstOutcome: number;
+}
+
+export interface Manifest {
+  /** An interrupted backup may have left a later checkpoint, and files of later epochs. */
+  readonly checkpoint: string;
+  readonly lastEpoch: number;
+  /** The record beyond the checkpoint, as far as a state without a receipt has applied it. The root is in hexadecimal. */
+  readonly tail?: { readonly size: number; readonly root: string } | undefined;
+  readonly states: readonly ListedState[];
+  /** The machines of the member whose states could not be copied. */
+  readonly lacking: readonly string[];
+}
+
+const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const hash = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/));
+/** It becomes a part of paths. */
+const machine = v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,31}$/));
+
+const listedState = v.object({
+  machine,
+  index: count,
+  root: hash,
+  keys: count,
+  log: v.object({ base: count, size: count, edge: v.string() }),
+  seal: v.optional(v.object({ version: count, now: count })),
+  receipt: v.optional(v.string()),
+  firstOutcome: count,
+});
+
+const manifest = v.object({
+  checkpoint: v.string(),
+  lastEpoch: count,
+  tail: v.optional(v.object({ size: count, root: hash })),
+  states: v.pipe(
+    v.array(listedState),
+    v.check((states) => new Set(states.map((state) => state.machine)).size === states.length),
+  ),
+  lacking: v.array(machine),
+});
+
+export function formatManifest(contents: Manifest): string {
+  const fields = { quorumcast: 'backup', version: 1, ...contents };
+  return `${JSON.stringify({ ...fields, checksum: checksumOf(fields) }, undefined, 2)}\n`;
+}
+
+/** @throws ProofError */
+export function parseManifest(bytes: Uint8Array): Manifest {
+  const { checksum, ...fields } = parseObject(bytes, 'backup');
+  const parsed = v.safeParse(manifest, fields);
+  if (parsed.success && checksum === checksumOf(fields)) return parsed.output;
+  throw damaged(
+    MANIFEST_PATH,
+    parsed.success ? 'it does not match its checksum' : 'a field is wrong or missing',
+  );
+}
+
+/** Checks what a member says of its state. @throws ProofError */
+export function listState(name: string, snapshot: unknown): ListedState {
+  const parsed = v.safeParse(listedState, { ...(snapshot as object), machine: name, firstOutcome: 0 });
+  if (parsed.success) return parsed.output;
+  throw new ProofError(
+    'malformed',
+    'the member describes its state in a form that this version does not know',
+  );
+}
+
+function checksumOf(fields: object): string {
+  return toHex(nativeSha256(encodeUtf8(JSON.stringify(fields))).subarray(0, 8));
+}
+
+export function piecesFolder(name: string): string {
+  return `states/${name}/pieces`;
+}
+
+/** A piece is named for the hash of its subtree, so that what has not changed keeps its file. */
+export function piecePath(name: string, subtree: ByteString): string {
+  const hex = toHex(fromByteString(subtree));
+  return `${piecesFolder(name)}/${hex.slice(0, 2)}/${hex.slice(2)}`;
+}
+
+/** The path of the block of outcomes that ends before this leaf. A folder has about a thousand. */
+export function blockPath({ machine: name, log }: ListedState, until: number): string {
+  return `states/${name}/outcomes/${log.base}/${Math.floor(until / 2 ** 22)}/${until}`;
+}
+
+export function damaged(path: string, why: string): ProofError {
+  return new ProofError('damaged', `${path} is damaged: ${why}`, REPAIR_HINT);
+}
+
+export function absent(what: string): ProofError {
+  return new ProofError('missing', `${what} is missing`, REPAIR_HINT);
+}

@@ -1,0 +1,376 @@
+// Makes the definition with which a cluster goes on after it has lost more than f members: docs/protocols/epochs.md, "Recovery".
+
+import { toBase64 } from '../../base/base64.ts';
+import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
+import {
+  type ClusterDefinition,
+  parseClusterDefinition,
+  serializeClusterDefinition,
+} from '../../host/membership/definition/definition.ts';
+import { nextCluster } from '../../host/membership/definition/next.ts';
+import type { Card } from '../../host/membership/identity/card.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { machineNamedIn } from '../../machine/executor/describe.ts';
+import { checkedBundles } from '../../proof/audit.ts';
+import { decodeEntry } from '../../proof/entry.ts';
+import { ProofError } from '../../proof/error.ts';
+import type { RecoveredState } from '../../proof/recovery.ts';
+import { rootOver, spanOf, TILE_WIDTH } from '../../proof/tile.ts';
+import { edgeSubtrees } from '../../proof/tree.ts';
+import { type Backup, openBackup } from './backup.ts';
+import { type BackupWork, reportProgress, verifyBackup } from './contents.ts';
+
+/** Each sender's messages count towards at most so many machines, since a liar can name any. */
+const MACHINES_PER_SENDER_MAX = 256;
+
+/** Options of `recoverCluster`. */
+export interface RecoverOptions extends BackupWork {
+  /** The folders of all backups that are to be had, also those of survivors. None has to be trusted. */
+  readonly backups: readonly string[];
+  /** The members that go on. Each needs a new key, also one that has survived. */
+  readonly cards: readonly Card[];
+  /** Default: the maximum for that number of members. */
+  readonly faulty?: number | undefined;
+  /** Whether to take what no quorum has signed on the word of the newest backup: a survivor's states and its last messages. */
+  readonly trustUnsigned?: boolean | undefined;
+  /** The machines that may begin with their initial state, since the newest backup cannot give theirs. */
+  readonly beginAnew?: readonly string[] | undefined;
+  /** Called with each backup that could be opened, before any is chosen. */
+  readonly onSource?: ((source: RecoverySource) => void) | undefined;
+}
+
+/** What one backup has. */
+export interface RecoverySource {
+  readonly dir: string;
+  readonly epoch: number;
+  /** The last index that a quorum has signed, and the last one that is there. */
+  readonly certifiedIndex: number;
+  readonly index: number;
+  /** When that was signed, by the clock of the latest signer, in milliseconds since 1970. */
+  readonly signedAtMs: number;
+  readonly states: readonly {
+    readonly machine: string;
+    readonly index: number;
+    readonly isCertified: boolean;
+  }[];
+}
+
+/** The result of `recoverCluster`. */
+export interface RecoveredCluster {
+  /** All its members have yet to sign it. */
+  readonly definition: ClusterDefinition;
+  /** The newest source. At least one member starts with it as `fromBackup`. */
+  readonly source: RecoverySource;
+  /** The last index that is kept. The next message gets the one after it. */
+  readonly index: number;
+  /** For each earlier member: its messages with a higher number than `after` may be lost, even if they were confirmed. */
+  readonly mayBeLost: readonly { readonly sender: string; readonly after: number }[];
+  /** The machines that begin with their initial state. */
+  readonly begunAnew: readonly string[];
+  /**
+   * The number of kept messages whose payloads the source lacks. Unless it is 0, the source can conceal a machine that no
+   * definition names: check `definition.recovered.machines` before anybody signs.
+   */
+  readonly missingPayloads: number;
+}
+
+interface Source {
+  readonly backup: Backup;
+  readonly report: RecoverySource;
+}
+
+/**
+ * Makes an unsigned definition that continues the record, the order and the states of the newest backup. `trusted` is any
+ * definition of the lost cluster, best its last one. It writes nothing.
+ * @throws ProofError for a backup that is damaged, foreign or forged; QuorumcastError ERR_USAGE if an option or a new key is needed
+ */
+export async function recoverCluster(
+  trusted: ClusterDefinition,
+  options: RecoverOptions,
+): Promise<RecoveredCluster> {
+  if (!Array.isArray(options?.backups) || options.backups.length === 0 || !Array.isArray(options.cards))
+    throw new QuorumcastError(
+      'ERR_USAGE',
+      'a recovery takes a list of `backups`, at least one, and the `cards` of all members',
+    );
+  const sources = await openAll(trusted, options);
+  const { backup, report } = await newestOf(sources);
+  const definitions = backup.links.map(({ definition }) => parseClusterDefinition(definition, report.dir));
+  requireNewKeys(options.cards, [...definitions, trusted]);
+  if (backup.isRetired && options.trustUnsigned !== true)
+    throw new ProofError(
+      'retired',
+      `only keys that were retired by epoch ${report.epoch} have signed the record in ${report.dir}`,
+      'leave that source out; if you trust the member that it comes from, give --trust-unsigned (`trustUnsigned`)',
+    );
+  const size = options.trustUnsigned === true ? backup.end.size : backup.checkpoint.size;
+  const index = backup.firstIndex + size - 1;
+  if (
+    index > (trusted.recovered?.ordered ?? index) &&
+    definitions.every(({ digest }) => !bytesEqual(digest, trusted.digest))
+  )
+    throw new ProofError(
+      'beyond-epoch',
+      `${report.dir} has messages that the recovery in epoch ${trusted.epoch} has made void`,
+      'use the source of that recovery, or a later backup',
+    );
+  // A member may have switched to an epoch whose beginning no checkpoint of the backup has reached.
+  const last = backup.epochs.epochs.findLast(({ start }) => (start?.size ?? 0) <= size);
+  const before = definitions.find(({ epoch }) => epoch === last?.number) ?? backup.definition;
+  const kept = await about(report.dir, async () => {
+    await verifyBackup(backup, options);
+    return readKept(backup, size, before.committee.f, options);
+  });
+  // The newest source may conceal a machine that another one shows.
+  const shown = sources.flatMap((source) =>
+    source.report.states.flatMap(({ machine, isCertified }) => (isCertified ? [machine] : [])),
+  );
+  // A source that ends before the trusted definition's own recovery does not show the machines that it has kept.
+  if (trusted.epoch > before.epoch)
+    shown.push(...(trusted.recovered?.machines.map(({ name }) => name) ?? []));
+  const { machines, begunAnew } = statesOf(
+    backup,
+    index,
+    { ...kept, machines: [...kept.machines, ...shown] },
+    options,
+  );
+  const lastOf = (name: string): number => kept.streams.get(name) ?? 0;
+  const next = membersAfter(
+    trusted.epoch > before.epoch && trusted.record !== undefined ? trusted : before,
+    options,
+  );
+  const recovered = {
+    size,
+    ordered: index,
+    edge: toBase64(await edgeAt(backup, size)),
+    streams: next.members.map(({ name }) => ({ name, last: lastOf(name) })),
+    machines,
+  };
+  const file = {
+    ...next.toJSON(),
+    epoch: before.epoch + 1,
+    previous: toHex(before.digest),
+    recovered,
+    machines: next.machines && machines.map(({ name }) => ({ name })),
+  };
+  const senders = new Set(
+    [...before.members, ...(trusted.epoch > before.epoch ? trusted.members : [])].map(({ name }) => name),
+  );
+  return {
+    definition: parseClusterDefinition(JSON.stringify(file, undefined, 2), 'cluster'),
+    source: report,
+    index,
+    mayBeLost: [...senders].sort().map((sender) => ({ sender, after: lastOf(sender) })),
+    begunAnew,
+    missingPayloads: kept.missingPayloads,
+  };
+}
+
+/** A source that cannot be read may be the newest, so the operator has to leave it out. */
+async function openAll(trusted: ClusterDefinition, options: RecoverOptions): Promise<Source[]> {
+  const trust = { cluster: serializeClusterDefinition(trusted) };
+  const sources: Source[] = [];
+  const failures: unknown[] = [];
+  for (const dir of options.backups) {
+    reportProgress(options, 'sources', sources.length, options.backups.length);
+    const backup = await about(dir, () => openBackup(dir, trust)).catch(
+      (error: unknown) => void failures.push(error),
+    );
+    if (backup === undefined) continue;
+    const report: RecoverySource = {
+      dir,
+      epoch: backup.definition.epoch,
+      certifiedIndex: backup.firstIndex + backup.checkpoint.size - 1,
+      index: backup.end.index,
+      signedAtMs: 1_000 * Math.max(...backup.signers.map(({ time }) => time)),
+      states: backup.states.map(({ machine, index, isCertified }) => ({ machine, index, isCertified })),
+    };
+    options.onSource?.(report);
+    sources.push({ backup, report });
+  }
+  if (failures.length > 0) throw failures[0];
+  return sources;
+}
+
+async function about<Value>(dir: string, work: () => Promise<Value>): Promise<Value> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof ProofError)) throw error;
+    throw new ProofError(
+      error.reason,
+      error.message.startsWith(dir) ? error.message : `${dir} cannot be used: ${error.message}`,
+      error.reason === 'recovered'
+        ? error.hint
+        : 'use another copy of it, or leave it out: what only this source has is then lost',
+    );
+  }
+}
+
+/** What no quorum has signed cannot make a source the newest. Among equals, signed states are worth more than a longer tail. */
+async function newestOf(sources: readonly Source[]): Promise<Source> {
+  const recoveryOf = ({ epochs }: Backup) =>
+    epochs.epochs.findLast(({ recovered }) => recovered !== undefined);
+  const rankOf = ({ backup }: Source): number[] => [
+    recoveryOf(backup)?.number ?? 0,
+    backup.checkpoint.size,
+    backup.states.filter(({ isCertified }) => isCertified).length,
+    backup.states.length,
+    backup.end.size,
+  ];
+  const isNewer = (a: Source, b: Source): boolean => {
+    const theirs = rankOf(b);
+    return (
+      (rankOf(a)
+        .map((value, at) => value - (theirs[at] ?? 0))
+        .find((difference) => difference !== 0) ?? 0) > 0
+    );
+  };
+  const newest = sources.reduce((best, source) => (isNewer(source, best) ? source : best));
+  for (const { backup, report } of sources) {
+    // What an earlier recovery has cut off contradicts nothing.
+    if (
+      backup === newest.backup ||
+      (recoveryOf(backup)?.number ?? 0) < (recoveryOf(newest.backup)?.number ?? 0)
+    )
+      continue;
+    const { size, root } = backup.checkpoint;
+    const isPrefix = bytesEqual(
+      await about(newest.report.dir, () => newest.backup.reader.rootAt(size)),
+      root,
+    );
+    if (isPrefix && !signsBeyond(newest.backup, backup) && haveSameEpochs(newest.backup, backup)) continue;
+    throw new ProofError(
+      'fork',
+      `${newest.report.dir} contradicts ${report.dir}, and a quorum of keys has signed both`,
+      'keys were stolen, or their owners lie: keep both as evidence, find out which is true, and leave out the other',
+    );
+  }
+  return newest;
+}
+
+/** Whether the keys of an epoch have signed more than the other backup shows it to have had. */
+function signsBeyond({ definition, checkpoint }: Backup, other: Backup): boolean {
+  const end = other.epochs.epochs.find(({ number }) => number === definition.epoch)?.end;
+  return end !== undefined && checkpoint.size > end.size;
+}
+
+/** Retired keys can approve a second successor, whose members then extend the true record as they like. */
+function haveSameEpochs(one: Backup, other: Backup): boolean {
+  return one.epochs.epochs.every(({ number, digest }) =>
+    other.epochs.epochs.every((epoch) => epoch.number !== number || epoch.digest === digest),
+  );
+}
+
+/** A cosignature does not name its epoch. With an old key, what it has signed of the void part would count in the new epoch. */
+function requireNewKeys(cards: readonly Card[], earlier: readonly ClusterDefinition[]): void {
+  const used = new Set(
+    earlier.flatMap(({ members, record }) =>
+      [...members.map(({ publicKey }) => publicKey), ...(record?.keys ?? [])].map(toHex),
+    ),
+  );
+  const stale = cards.filter(({ publicKey, recordKey }) => used.has(publicKey) || used.has(recordKey ?? ''));
+  if (stale.length === 0) return;
+  throw new QuorumcastError(
+    'ERR_USAGE',
+    `the card of ${stale.map(({ name }) => name).join(', ')} has a key of the lost cluster`,
+    {
+      hint: 'every member needs a new key from `quorumcast keygen`, also one that has survived: the old one may have signed what is now void',
+    },
+  );
+}
+
+function membersAfter(before: ClusterDefinition, { cards, faulty }: RecoverOptions): ClusterDefinition {
+  const without = before.members
+    .map(({ name }) => name)
+    .filter((name) => cards.every((card) => card.name !== name));
+  return nextCluster(before, { cards, without, ordered: true, ...(faulty !== undefined && { faulty }) });
+}
+
+/** What the entries and payloads of the part that is kept tell. */
+interface Kept {
+  /** By sender: the number of its last message. */
+  readonly streams: ReadonlyMap<string, number>;
+  /** The machines that f+1 members have used. */
+  readonly machines: readonly string[];
+  readonly missingPayloads: number;
+  /** Whether every message from index 1 on is there. */
+  readonly isWhole: boolean;
+}
+
+async function readKept(backup: Backup, size: number, f: number, work: BackupWork): Promise<Kept> {
+  const { reader, end, firstIndex } = backup;
+  const streams = new Map<string, number>();
+  const named = new Map<string, Set<string>>();
+  let missingPayloads = 0;
+  for await (const { tile, entries, digests, payloads } of checkedBundles(
+    { reader, checkpoint: end },
+    0,
+    true,
+  )) {
+    const first = tile.index * TILE_WIDTH;
+    for (const [at, bytes] of entries.slice(0, Math.max(0, size - first)).entries()) {
+      const entry = decodeEntry(bytes);
+      if (!entry.ok) continue;
+      const { from, seq } = entry.value;
+      streams.set(from, seq);
+      const bundled = payloads[at];
+      const payload =
+        bundled === 'long' ? await reader.longPayload(first + at, digests[at] as Uint8Array) : bundled;
+      if (typeof payload !== 'object') missingPayloads += 1;
+      const machine = typeof payload === 'object' ? machineNamedIn(payload) : undefined;
+      if (machine === undefined) continue;
+      const names = named.get(from) ?? new Set();
+      if (names.size < MACHINES_PER_SENDER_MAX) named.set(from, names.add(machine));
+    }
+    reportProgress(work, 'messages', first + tile.width, end.size);
+  }
+  const lists = [...named.values()];
+  const machines = [...new Set(lists.flatMap((names) => [...names]))].filter(
+    (name) => lists.filter((names) => names.has(name)).length > f,
+  );
+  return { streams, machines, missingPayloads, isWhole: firstIndex === 1 && missingPayloads === 0 };
+}
+
+/** Chooses for each machine its state in the backup, or else all its messages. @throws QuorumcastError ERR_USAGE */
+function statesOf(
+  { states, lacking }: Backup,
+  last: number,
+  kept: Kept,
+  { trustUnsigned = false, beginAnew = [] }: RecoverOptions,
+): { readonly machines: RecoveredState[]; readonly begunAnew: string[] } {
+  const machines: RecoveredState[] = [];
+  const begunAnew: string[] = [];
+  for (const name of [
+    ...new Set([...states.map(({ machine }) => machine), ...lacking, ...kept.machines]),
+  ].sort()) {
+    const state = states.find(({ machine }) => machine === name);
+    if (state !== undefined && state.index <= last && (state.isCertified || trustUnsigned)) {
+      const { index, root, log, seal } = state;
+      machines.push({ name, index, root: toBase64(fromHex(root) as Uint8Array), log, seal });
+    } else if (kept.isWhole) machines.push({ name, index: 0 });
+    else if (beginAnew.includes(name)) begunAnew.push(name);
+    else throw wouldBeginAnew(name, state !== undefined);
+  }
+  return { machines, begunAnew };
+}
+
+function wouldBeginAnew(name: string, isUnsigned: boolean): QuorumcastError {
+  const has = isUnsigned ? 'only a state that no quorum has signed' : 'no state of it';
+  const way = isUnsigned
+    ? 'if you trust the member that it comes from, give --trust-unsigned (`trustUnsigned`)'
+    : 'recover from a source that has it';
+  return new QuorumcastError(
+    'ERR_USAGE',
+    `the machine "${name}" would begin anew with its initial state: the newest source has ${has}, and not all its messages`,
+    { hint: `${way}; to lose that state, give --begin-anew ${name} (\`beginAnew\`)` },
+  );
+}
+
+async function edgeAt({ reader }: Backup, size: number): Promise<Uint8Array> {
+  const roots: Uint8Array[] = [];
+  for (const { level, index, from, count } of edgeSubtrees(size).map(spanOf))
+    roots.push(rootOver(nativeSha256, (await reader.hashes(level, index)).slice(from, from + count)));
+  return Buffer.concat(roots);
+}

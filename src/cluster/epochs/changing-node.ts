@@ -1,0 +1,69 @@
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { NextClusterOptions } from '../../host/membership/definition/next.ts';
+import type {
+  EpochLink,
+  EpochsView,
+  ProposalsView,
+  ProposalView,
+  RecordedMessage,
+  RecordedOptions,
+  SignedRecordKey,
+  VoteOptions,
+} from '../../node/calls/epochs.ts';
+
+export type {
+  EpochLink,
+  EpochMemberView,
+  EpochsView,
+  ProposalsView,
+  ProposalView,
+  RecordedMessage,
+  RecordedOptions,
+  VoteOptions,
+} from '../../node/calls/epochs.ts';
+
+/** The part of a node that changes epochs. */
+export interface ChangingNode {
+  /**
+   * Starts the change to the next epoch, whose definition is signed by all its members and approved by a quorum of the
+   * present ones. The node informs its peers, ends its stream, and switches once all members have. Resolves once the change
+   * has begun, durably; broadcasts wait meanwhile. Passing the same definition again has no effect; one that gives up more
+   * members replaces the pending one.
+   * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CLUSTER_UNSIGNED, ERR_NOT_A_MEMBER, ERR_USAGE without a data directory
+   */
+  changeEpoch(next: ClusterDefinition): Promise<void>;
+  epochs(): EpochsView;
+  /**
+   * Proposes the next epoch to the members of a cluster with one order, and votes for it. That withdraws this member's earlier
+   * proposal. Resolves once it is durable. The first proposal with enough votes takes effect by itself.
+   * @throws QuorumcastError as `nextCluster`; ERR_CLUSTER_MISMATCH if another one has won, or this key has approved a file
+   */
+  propose(changes: NextClusterOptions): Promise<ProposalView>;
+  proposals(): ProposalsView;
+  /**
+   * Votes for the proposal with this digest. A short digest is refused if the proposal brings a new key, or if two
+   * proposals have had the same short digest. A member may vote for several proposals; its node approves only the
+   * winner. A program that passes its key as an `Identity` must not also approve another successor with
+   * `approveCluster`.
+   * @throws QuorumcastError ERR_NOT_FOUND for an unknown proposal, ERR_CLUSTER_MISMATCH as `propose`
+   */
+  vote(digest: string, options?: VoteOptions): Promise<void>;
+  /**
+   * In an ordered cluster without a record: the record keys that members have told this node, its own included. With all of
+   * them `nextCluster(current, { recordKeys })` gives the cluster a record.
+   */
+  recordKeys(): readonly SignedRecordKey[];
+  /**
+   * The definitions that lead to the present one, the oldest first, with their handovers: what a verifier needs to follow the
+   * record. A member that joined later gets them from its peers just after its start.
+   */
+  chain(): readonly EpochLink<ClusterDefinition>[];
+  /**
+   * Returns messages of the record from this index on: at least one, and about a mebibyte at most. Messages that this
+   * member's log lacks are fetched from its `archive` or from a peer. They are checked against the record, and are not
+   * stored.
+   * @throws QuorumcastError ERR_NOT_FOUND for an index outside the record, ERR_RETENTION if nobody gives the message
+   * now
+   */
+  recorded(index: number, options?: RecordedOptions): Promise<readonly RecordedMessage[]>;
+}

@@ -1,0 +1,86 @@
+import { access } from 'node:fs/promises';
+import { bytesEqual } from '../../base/bytes.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { notAMember } from '../../host/membership/definition/signatures.ts';
+import { aboutKey, Identity, loadIdentity } from '../../host/membership/identity/identity.ts';
+import type { NodeOptions } from '../../host/options/api.ts';
+import { pathOf } from '../../host/options/options.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+
+/** Appended to the path of the present key file to get that of the next epoch's key. */
+const NEXT = '.next';
+
+/** The keys that a node may use: the present one, and that for the next epoch. */
+export class EpochKeys {
+  readonly present: Identity;
+  /** The file of the present key; undefined if a program has passed the key itself. */
+  readonly path: string | undefined;
+  readonly #next: Identity | string | undefined;
+
+  private constructor(present: Identity, path: string | undefined, next: Identity | string | undefined) {
+    this.path = path;
+    this.present = present;
+    this.#next = next;
+  }
+
+  /** @throws QuorumcastError ERR_IDENTITY */
+  static async load({
+    identity,
+    nextIdentity,
+  }: Pick<NodeOptions, 'identity' | 'nextIdentity'>): Promise<EpochKeys> {
+    const present = identity instanceof Identity ? identity : await loadIdentity(pathOf(identity));
+    const path = identity instanceof Identity ? undefined : pathOf(identity);
+    if (nextIdentity instanceof Identity) return new EpochKeys(present, path, nextIdentity);
+    if (nextIdentity !== undefined) return new EpochKeys(present, path, pathOf(nextIdentity));
+    return new EpochKeys(present, path, path && `${path}${NEXT}`);
+  }
+
+  /** The key of this member in this definition; undefined if it is missing. @throws QuorumcastError ERR_IDENTITY */
+  async of(cluster: ClusterDefinition): Promise<Identity | undefined> {
+    const member = cluster.memberNamed(this.present.name);
+    if (member === undefined) return undefined;
+    if (bytesEqual(member.publicKey, this.present.publicKey)) return this.present;
+    const next = await this.#load();
+    return next !== undefined && bytesEqual(member.publicKey, next.publicKey) ? next : undefined;
+  }
+
+  /** As `of`. @throws QuorumcastError ERR_NOT_A_MEMBER, ERR_IDENTITY */
+  async require(cluster: ClusterDefinition): Promise<Identity> {
+    const identity = await this.of(cluster);
+    if (identity === undefined) throw this.missing(cluster);
+    return identity;
+  }
+
+  /** The error if `of` finds no key. */
+  missing(cluster: ClusterDefinition): QuorumcastError {
+    const { name } = this.present;
+    // The first definition has no predecessor, so there can be no key for a next epoch.
+    if (cluster.previous === undefined) return notAMember(cluster, this.present);
+    const known = cluster.memberNamed(name) !== undefined;
+    const where = typeof this.#next === 'string' ? this.#next : 'the option `nextIdentity`';
+    return new QuorumcastError(
+      'ERR_NOT_A_MEMBER',
+      aboutKey(
+        this.present,
+        known
+          ? `epoch ${cluster.epoch} has another key for "${name}" than this node`
+          : `"${name}" is no member of cluster "${cluster.name}" in epoch ${cluster.epoch}`,
+      ),
+      {
+        hint: known
+          ? `put its new key file at ${where}; once the epoch has begun it may take the place of the old one`
+          : 'use the key file whose card went into this cluster; `quorumcast cluster show` lists the members',
+      },
+    );
+  }
+
+  async #load(): Promise<Identity | undefined> {
+    const next = this.#next;
+    if (typeof next !== 'string') return next;
+    const found = await access(next).then(
+      () => true,
+      () => false,
+    );
+    return found ? loadIdentity(next) : undefined;
+  }
+}

@@ -1,0 +1,719 @@
+import { bytesEqual, toHex } from '../../base/bytes.ts';
+import { WIRE_VERSION_LIMITS } from '../../base/codec/frame.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { PayloadHasher } from '../../base/crypto/digest.ts';
+import { isError } from '../../base/realm.ts';
+import { EvidenceBook, ProofFolder } from '../../host/evidence/evidence.ts';
+import { openCoin } from '../../host/membership/coin-share.ts';
+import { requireSuccessor } from '../../host/membership/definition/approvals.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { changesLimits, supersedes } from '../../host/membership/definition/next.ts';
+import { requireMember, requireSignatures } from '../../host/membership/definition/signatures.ts';
+import type { Evidence, Logger, NodeOptions } from '../../host/options/api.ts';
+import { loggerOf, pathOf } from '../../host/options/options.ts';
+import { passNotice, retentionOf, storeRetention } from '../../host/options/store-notices.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import { nativeProduct } from '../../host/platform/galois.ts';
+import { nativeSha256, nativeSha256Begin } from '../../host/platform/sha256.ts';
+import type { StoreNotice } from '../../host/storage/open-log.ts';
+import type { RecoveryMark } from '../../node/calls/cursors.ts';
+import type { EpochLink, RecordedMessage, SignedRecordKey } from '../../node/calls/epochs.ts';
+import { noRecord } from '../../node/calls/record.ts';
+import type { Cancel } from '../../node/clock.ts';
+import type { AnswerLinks, Epochs } from '../../node/epochs.ts';
+import type { LogSummary } from '../../node/log/log-summary.ts';
+import type { Store } from '../../node/log/store.ts';
+import type { StorageNotices } from '../../node/ports.ts';
+import type { EpochStart, RunningEpoch } from '../../node/running-epoch.ts';
+import { follows } from '../../proof/definition.ts';
+import { CODED_MEMBERS_MIN } from '../../protocol/member/coding.ts';
+import type { JoiningNode } from '../joining-node.ts';
+import { HistoryServer } from '../sync/history-server.ts';
+import { Archive } from '../sync/record-archive.ts';
+import { RecordKeyExchange } from '../sync/record-keys.ts';
+import { RecordServer } from '../sync/record-server.ts';
+import { chainIn, RecordSync } from '../sync/record-sync.ts';
+import { Governance } from '../votes/governance.ts';
+import { BootstrapSession } from './bootstrap-session.ts';
+import type { EpochsView } from './changing-node.ts';
+import { DefinitionExchange, fileFrame } from './definition-exchange.ts';
+import type { EpochDirectory, EpochRecord } from './epoch-directory.ts';
+import type { EpochKeys } from './epoch-keys.ts';
+import { dueOf, EpochTransition } from './epoch-transition.ts';
+import { type ClusterNode, HOST, type NodeInternals } from './internals.ts';
+import { MultiEpochStore } from './multi-epoch-store.ts';
+import { type PastLogStore, SHORT_LOG_BYTES } from './past-log-store.ts';
+import { alreadySwitchingError, givenUpError, notUpgraded } from './refusals.ts';
+
+/** How often the progress of a change is checked. */
+const POLL_MS = 50;
+/** How long a node that has delivered everything waits for the others on its old links; also the delay after an error. */
+const WAIT_MS = 2_000;
+/**
+ * How long the node then stays on the links of the next epoch. This covers the longest pause between a peer's attempts
+ * to connect.
+ */
+const BOOTSTRAP_MS = 6_000;
+/** Replaces `WAIT_MS` if the node has delivered everything only for a definition that a later one has superseded. */
+const SUPERSEDED_WAIT_MS = 10_000;
+
+/** The most entries of evidence from past epochs that are kept in memory. */
+const PAST_EVIDENCE_MAX = 1_024;
+
+/** The reasons with which a peer that has already switched refuses a link. */
+const SWITCHED_REASONS: ReadonlySet<string | undefined> = new Set(['wrong-epoch', 'not-a-member']);
+
+/** Options of `EpochManager`. */
+export interface EpochManagerOptions {
+  readonly options: NodeOptions;
+  readonly internals: NodeInternals;
+  readonly keys: EpochKeys;
+  /** The epochs stored in the data directory; undefined without one. */
+  readonly directory: EpochDirectory | undefined;
+  /** The logs of past epochs; undefined without a data directory. */
+  readonly pastLogs: PastLogStore | undefined;
+  /** Called with the epoch that is about to begin here, or continues after a failed change. */
+  readonly onEpoch?: ((cluster: ClusterDefinition) => void) | undefined;
+}
+
+/**
+ * Moves a node from one epoch (one cluster definition) to the next. It also owns the parts that outlive an epoch: the
+ * votes, the history server and the synchronisation of the record.
+ *
+ * At startup, `startNode` calls `begin` for the present epoch, `startTransition` for each change that a restart
+ * interrupted, and then `ready`. A change starts with `accept`, which stores the next definition and ends this member's
+ * stream. A timer then runs `#step` until all correct members have delivered the whole epoch, and `#switch` begins the
+ * next one. Shutdown is `stop`, then `close`.
+ *
+ * A definition is durable before this member ends its stream for it. A pending definition is replaced only by one that
+ * gives up more members, and by none once the switch has started. New broadcasts wait during a change (see `barred`).
+ */
+export class EpochManager implements Epochs<ClusterDefinition> {
+  /** Represents the node while it waits for its first epoch to begin. */
+  joining: JoiningNode | undefined;
+  /** Undefined until the cluster has an order. */
+  recordSync: RecordSync | undefined;
+  readonly #makeRecordSync: () => RecordSync;
+  /** The members that, judging by their last link, run a release that refuses a change of limits. */
+  readonly #outdated = new Set<string>();
+  readonly votes: Governance;
+  readonly #node: ClusterNode;
+  readonly #pastEvidence: Evidence[] = [];
+  #forgottenEvidence = 0;
+  /** The evidence of the present epoch. */
+  #evidence: EvidenceBook | undefined;
+  readonly #options: EpochManagerOptions;
+  readonly #logger: Logger | undefined;
+  readonly #exchange: DefinitionExchange;
+  readonly #recordKeys: RecordKeyExchange;
+  readonly #history: HistoryServer;
+  #epochStore: MultiEpochStore | undefined;
+  #cluster: ClusterDefinition;
+  /** The possible transitions from the present epoch: each gives up more members than the one before. */
+  #transitions: EpochTransition[] = [];
+  /** The last accepted definition. */
+  #accepted: ClusterDefinition | undefined;
+  #bootstrap:
+    | { readonly links: BootstrapSession; readonly transition: EpochTransition; untilMs: number }
+    | undefined;
+  #bootstrapAttempts = 0;
+  #waitingSinceMs = 0;
+  readonly #drained = new Set<EpochTransition>();
+  /** Whether this process has already logged that this member left the cluster. */
+  #hasLeft = false;
+  /** Whether a switch is in progress: then no other one can begin. */
+  #isSwitching = false;
+  #runningStep: Promise<void> | undefined;
+  #stopPolling: Cancel | undefined;
+  #trouble: string | undefined;
+  #closing = false;
+
+  constructor(node: ClusterNode, options: EpochManagerOptions, cluster: ClusterDefinition) {
+    this.#node = node;
+    this.#options = options;
+    this.#cluster = cluster;
+    this.#logger = loggerOf(options.options);
+    this.#exchange = new DefinitionExchange({
+      cluster: () => this.#cluster,
+      accepted: () => this.#accepted,
+      accept: (next) => this.accept(next, false),
+      logger: this.#logger,
+    });
+    this.votes = new Governance({
+      node,
+      keys: options.keys,
+      cluster: () => this.#cluster,
+      accepted: () => this.#accepted,
+      accept: (next) => this.accept(next, false),
+      logger: this.#logger,
+    });
+    this.#recordKeys = new RecordKeyExchange({
+      channels: node.channels,
+      files: node.ports.storage.files,
+      logger: this.#logger,
+    });
+    const { historyFor = 'all', fromBackup, archive = fromBackup } = options.options;
+    const mayRead = (name: string): boolean =>
+      historyFor === 'all' || (historyFor !== 'none' && historyFor.includes(name));
+    const chain = chainIn(options.directory, this.#logger);
+    const { disk = HOST.disk } = options.internals;
+    const folder = archive === undefined ? undefined : new Archive(pathOf(archive), disk, this.#logger);
+    const record = new RecordServer(node, chain, mayRead, folder);
+    const { pastLogs } = options;
+    const rowOf = (digest: string) => pastLogs?.rows.find((row) => row.digest === digest);
+    this.#history = new HistoryServer({
+      clock: node.ports.clock,
+      mayRead,
+      record: (asker, question) => record.answer(asker, question),
+      epoch: (digest) => {
+        const row = rowOf(digest);
+        if (pastLogs === undefined || row === undefined) return undefined;
+        return {
+          unreadBytes: pastLogs.peek(row) ? 0 : Math.min(row.bytes, SHORT_LOG_BYTES),
+          open: () => pastLogs.open(row),
+        };
+      },
+      definition: (digest) => {
+        const row = rowOf(digest);
+        return row === undefined ? options.directory?.definition(digest) : pastLogs?.definitionOf(row);
+      },
+      placeOf: (number) => node.readers.order?.store.log.indexOf(number),
+      onError: (cause) => this.#logger?.warn('history.unreadable', { cause }),
+    });
+    this.#makeRecordSync = () =>
+      new RecordSync({
+        node,
+        chain,
+        server: this.#history,
+        archive: folder,
+        logger: this.#logger,
+      });
+    if (cluster.ordered) this.recordSync = this.#makeRecordSync();
+  }
+
+  reading(store: Store, cluster: ClusterDefinition, notices: StorageNotices): Store {
+    const { options, internals, pastLogs } = this.#options;
+    const dropping = {
+      retention: internals.sizes?.retention ?? storeRetention(retentionOf(options.retention)).retention,
+      nowMs: this.#node.ports.clock.wallMs,
+      onNotice: (notice: StoreNotice) => passNotice(notice, notices, this.#logger),
+    };
+    this.#epochStore = new MultiEpochStore(pastLogs, { store, cluster }, () =>
+      this.dropsPast ? dropping : undefined,
+    );
+    return this.#epochStore;
+  }
+
+  get dropsPast(): boolean | undefined {
+    const { options, pastLogs } = this.#options;
+    return options.pastEpochs === undefined ? pastLogs?.drops || undefined : options.pastEpochs === 'drop';
+  }
+
+  beginEpoch(store: Store, cluster: ClusterDefinition): void {
+    this.#epochStore?.beginEpoch(store, cluster);
+    this.#cluster = cluster;
+  }
+
+  onUp(peer: NodeId, name: string, wireVersion: number): void {
+    if (wireVersion < WIRE_VERSION_LIMITS) this.#outdated.add(name);
+    else this.#outdated.delete(name);
+    this.#sendDefinition(peer);
+  }
+
+  onFile(peer: NodeId, body: Uint8Array): void {
+    this.#exchange.take(peer, body);
+  }
+
+  onHistory(peer: NodeId, body: Uint8Array, links: AnswerLinks): void {
+    this.#history.take(peer, body, links);
+  }
+
+  get #current(): RunningEpoch<ClusterDefinition> {
+    return this.#node.current;
+  }
+
+  #nowMs(): number {
+    return this.#node.ports.clock.nowMs();
+  }
+
+  get closing(): boolean {
+    return this.#closing;
+  }
+
+  get #transition(): EpochTransition | undefined {
+    return this.#transitions.at(-1);
+  }
+
+  /** Whether broadcasts must wait; an error if they would wait for ever. */
+  get barred(): QuorumcastError | boolean {
+    if (this.#transition === undefined) return false;
+    if (this.#closing)
+      return new QuorumcastError('ERR_CLOSED', 'the node closed before the next epoch began', {
+        hint: 'nothing was broadcast: repeat it once the node runs again',
+        retryable: true,
+      });
+    if (this.#transition.next.cluster.memberNamed(this.#current.name) !== undefined)
+      return this.#current.health.refusal() ?? true;
+    const { epoch } = this.#transition.next.cluster;
+    return new QuorumcastError(
+      'ERR_CLOSED',
+      `this member leaves with epoch ${epoch}: it takes no new broadcasts`,
+      {
+        hint: 'broadcast through a member of the next epoch',
+      },
+    );
+  }
+
+  /** Evidence from past epochs, in order of discovery. Members have their present numbers; one that left keeps its old one. */
+  get pastEvidence(): { readonly list: readonly Evidence[]; readonly total: number } {
+    const list = this.#pastEvidence.map((entry) => ({
+      ...entry,
+      peer: this.#cluster.memberNamed(entry.name)?.id ?? entry.peer,
+    }));
+    return { list, total: list.reduce((sum, { count }) => sum + count, this.#forgottenEvidence) };
+  }
+
+  /** Loads the stored evidence of an epoch that ended before this process started. */
+  async loadPastEvidence(cluster: ClusterDefinition): Promise<void> {
+    const evidence = await this.#evidenceOf(cluster, new PayloadHasher(nativeSha256, cluster.digest));
+    this.#keepEvidence(evidence.list());
+  }
+
+  /** Drops the oldest entries beyond the limit, because a faulty member can cause new ones in every epoch. */
+  #keepEvidence(entries: readonly Evidence[]): void {
+    this.#pastEvidence.push(...entries);
+    for (const { count } of this.#pastEvidence.splice(0, this.#pastEvidence.length - PAST_EVIDENCE_MAX))
+      this.#forgottenEvidence += count;
+  }
+
+  #evidenceOf(cluster: ClusterDefinition, hasher: PayloadHasher): Promise<EvidenceBook> {
+    const { directory, keys } = this.#options;
+    return EvidenceBook.open({
+      cluster,
+      hasher,
+      by: keys.present.name,
+      folder:
+        directory && new ProofFolder(directory.recordOf(cluster)?.dir ?? directory.dir, directory.host.disk),
+      wallMs: this.#node.ports.clock.wallMs,
+      onTrouble: (message, cause) => this.#logger?.warn('evidence.trouble', { message, cause }),
+    });
+  }
+
+  explain(given: readonly string[]): readonly string[] {
+    const reasons = [...given, ...(this.recordSync?.reasons ?? [])];
+    const { next } = this.view();
+    if (next === undefined) return this.#trouble === undefined ? reasons : [this.#trouble, ...reasons];
+    if (this.left?.over === true)
+      return [`this member left the cluster with epoch ${next.epoch}: stop this node`];
+    const without = next.givenUp.length === 0 ? '' : ` without ${next.givenUp.join(', ')}`;
+    const going = `switching to epoch ${next.epoch} (${next.digest})${without} since ${next.since}: new broadcasts wait`;
+    return [going, ...next.reasons, ...reasons];
+  }
+
+  /**
+   * The first epoch without this member; undefined if the member stays. `over` is true when no peer needs this member
+   * any more: the others have delivered everything, or f+1 of them have switched.
+   */
+  get left(): { readonly epoch: number; readonly over: boolean } | undefined {
+    const transition = this.#transition;
+    const next = transition?.next.cluster;
+    if (transition === undefined || next === undefined || next.memberNamed(this.#current.name) !== undefined)
+      return undefined;
+    const ahead = this.#current.peers().filter(({ reasonCode }) => SWITCHED_REASONS.has(reasonCode)).length;
+    const over =
+      this.#options.directory?.hasLeft(next) === true ||
+      transition.over(this.#current) ||
+      ahead >= this.#cluster.committee.quorums.adopt;
+    return { epoch: next.epoch, over };
+  }
+
+  view(): EpochsView {
+    const { epoch, shortDigest: digest } = this.#cluster;
+    const refusing = this.#transition && this.#refusalOf(this.#transition.next.cluster);
+    const trouble = [this.#trouble, refusing && `${refusing.message}: ${refusing.hint}`].filter(
+      (one) => one !== undefined,
+    );
+    const left = this.left?.over === true && { left: true };
+    return {
+      epoch,
+      digest,
+      ...left,
+      next: this.#transition?.view(this.#current, trouble, this.#node.ports.clock.wallMs()),
+    };
+  }
+
+  /** Returns an error if the change needs members whose release would refuse it. */
+  #refusalOf(next: ClusterDefinition): QuorumcastError | undefined {
+    const names = this.#cluster.members
+      .map(({ name }) => name)
+      .filter((name) => this.#outdated.has(name) && !next.givenUp.includes(name));
+    return names.length > 0 && changesLimits(this.#cluster, next) ? notUpgraded(names) : undefined;
+  }
+
+  recordKeys(): readonly SignedRecordKey[] {
+    return this.#recordKeys.keys;
+  }
+
+  chain(): readonly EpochLink<ClusterDefinition>[] {
+    const links = this.recordSync?.links ?? [];
+    return links.length > 0 ? links : [{ definition: this.#cluster, handover: undefined }];
+  }
+
+  recoveries(): readonly RecoveryMark[] {
+    return this.recordSync?.recoveries ?? [];
+  }
+
+  recorded(index: number, limit: number): Promise<readonly RecordedMessage[]> {
+    return this.recordSync?.recorded(index, limit) ?? Promise.reject(noRecord());
+  }
+
+  /** Begins an epoch, or continues it after a restart. `next` is the definition that the node is switching to already. */
+  async begin(
+    cluster: ClusterDefinition,
+    {
+      next,
+      ...start
+    }: Pick<EpochStart<ClusterDefinition>, 'log' | 'joined'> & {
+      readonly next?: ClusterDefinition | undefined;
+    },
+  ): Promise<void> {
+    const { options, internals, keys, directory, onEpoch } = this.#options;
+    const identity = await keys.require(cluster);
+    const isFirst = !this.#node.hasBegun;
+    const isDurable = directory !== undefined;
+    const { recorder, onCut, observer, defersEnds = isDurable } = internals;
+    onEpoch?.(cluster);
+    try {
+      requireSignatures(cluster);
+      const self = requireMember(cluster, identity).id;
+      const hasher = new PayloadHasher(nativeSha256, cluster.digest, nativeSha256Begin, isDurable);
+      // A common coin belongs to one epoch. Members use local coins in later ones until they restart with a new one.
+      const coinFile = isFirst && options.coin !== undefined ? pathOf(options.coin) : undefined;
+      const coin = await openCoin(cluster, self, coinFile);
+      const evidence = await this.#evidenceOf(cluster, hasher);
+      await this.#recordKeys.beginEpoch(cluster, identity);
+      this.recordSync?.beginEpoch(cluster, identity);
+      await this.#node.begin({
+        ...start,
+        handover: this.recordSync?.start,
+        cluster,
+        self,
+        coin,
+        cosign: cluster.record && ((message) => identity.cosign(message)),
+        evidence,
+        member: {
+          hasher,
+          sign: (statement) => identity.sign(statement),
+          coding: cluster.committee.n < CODED_MEMBERS_MIN ? {} : { product: nativeProduct() },
+          givenUp: (next?.givenUp ?? []).flatMap((name) => cluster.memberNamed(name)?.id ?? []),
+          defersEnds,
+          endsTogether: defersEnds,
+        },
+        // An adversary replaces the member only in its first epoch.
+        hooks: {
+          ...(isFirst ? internals : { onCut, observer, cosigning: internals.cosigning }),
+          recorder: recorder && ((member) => recorder(member, cluster)),
+        },
+      });
+      this.#evidence = evidence;
+      this.joining = undefined;
+    } catch (error) {
+      onEpoch?.(this.#cluster);
+      throw error;
+    }
+  }
+
+  /**
+   * Starts the change to `next`. `handed` is true if the definition comes from this node's operator, and false if it
+   * comes from a peer or a vote.
+   * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CLUSTER_UNSIGNED, ERR_NOT_A_MEMBER, ERR_USAGE
+   */
+  async accept(next: ClusterDefinition, handed = true): Promise<void> {
+    const { directory, keys } = this.#options;
+    if (directory === undefined) {
+      const stays = 'this node has no data directory and cannot change epochs: the others wait for it';
+      if (!handed) this.#trouble = stays;
+      throw new QuorumcastError('ERR_USAGE', stays, {
+        hint: 'let the others give it up (`quorumcast cluster next --give-up NAME`); then start it with a new key and a data directory',
+      });
+    }
+    const hasKey = !handed || (await keys.of(next)) !== undefined;
+    const before = this.#accepted;
+    const known = [
+      ...this.#transitions.map((transition) => transition.next.cluster),
+      ...(before ? [before] : []),
+    ];
+    if (isSameDefinition(next, this.#cluster) || known.some((cluster) => isSameDefinition(next, cluster)))
+      return;
+    const isEarlier = before !== undefined && supersedes(before, next);
+    if (before !== undefined && (this.#isSwitching || !(isEarlier || supersedes(next, before))))
+      throw alreadySwitchingError(before, next);
+    requireSuccessor(this.#cluster, next);
+    const { name } = this.#current;
+    if (next.givenUp.includes(name)) throw givenUpError(next, name, directory.dir);
+    const leaves = next.memberNamed(name) === undefined;
+    if (!leaves && !hasKey) throw keys.missing(next);
+    // Broadcasts would wait until these members are upgraded. A change that a peer has begun goes on regardless.
+    const refusal = handed && before === undefined ? this.#refusalOf(next) : undefined;
+    if (refusal !== undefined) throw refusal;
+    if (isEarlier) {
+      this.#addReplaced(await directory.add(next));
+      return;
+    }
+    if (before === undefined) for (const machine of this.#node.machines.all) machine.beforeEpochEnds();
+    this.#accepted = next;
+    try {
+      this.startTransition(await directory.add(next));
+    } catch (error) {
+      if (this.#accepted === next) this.#accepted = before;
+      throw error;
+    }
+  }
+
+  /** Enables changes by peers and by votes. Call it once the present epoch is stored. */
+  async ready(): Promise<void> {
+    this.#exchange.ready();
+    await this.votes.beginEpoch();
+  }
+
+  /**
+   * Starts the change to a stored definition, or resumes it after a restart. `last` is true for the accepted definition
+   * that gives up the most members: only for that one does this member end its stream.
+   */
+  startTransition(record: EpochRecord, last = true): void {
+    const { cluster } = record;
+    // While the definition was being stored, the node may have switched, or accepted one that gives up more members.
+    const overtaken =
+      this.#isSwitching || (this.#accepted !== undefined && supersedes(this.#accepted, cluster));
+    if (this.#closing || overtaken || !follows(this.#cluster, cluster)) return;
+    this.#accepted = cluster;
+    const transition = new EpochTransition(this.#cluster, record);
+    this.#transitions.push(transition);
+    this.#node.releaseHeld();
+    this.#waitingSinceMs = this.#nowMs();
+    // Return to the old links at the next step, so that the other members receive this definition.
+    if (this.#bootstrap !== undefined) this.#bootstrap.untilMs = 0;
+    if (!last) return;
+    const { epoch: next, shortDigest: digest, givenUp } = cluster;
+    this.#logger?.info('epoch.ending', { next, digest, ...(givenUp.length === 0 ? {} : { givenUp }) });
+    this.#current.end(cluster.digest, transition.givenUp);
+    for (const { id } of this.#cluster.members) this.#sendDefinition(id);
+    this.#stopPolling ??= this.#node.ports.clock.every(POLL_MS, () => this.#checkProgress());
+  }
+
+  /**
+   * Tracks a definition that a later one has already superseded. This node never ends its stream for it. But other
+   * members may have switched by it before they learned of the later one, and this node follows them if it meets them
+   * in that epoch.
+   */
+  #addReplaced(record: EpochRecord): void {
+    const at = this.#transitions.findIndex(({ next }) => supersedes(next.cluster, record.cluster));
+    if (this.#closing || this.#isSwitching || at < 0) return;
+    this.#transitions.splice(at, 0, new EpochTransition(this.#cluster, record));
+    const { epoch: next, shortDigest: digest } = record.cluster;
+    this.#logger?.info('epoch.earlier-definition', { next, digest });
+  }
+
+  stop(): Promise<void> | undefined {
+    this.#closing = true;
+    this.#stopPolling?.();
+    this.recordSync?.stop();
+    void this.votes.stop();
+    return this.#runningStep;
+  }
+
+  async close(): Promise<void> {
+    await this.#bootstrap?.links.close();
+    await this.votes.stop();
+    await this.#recordKeys.close();
+    await this.recordSync?.close();
+    await this.#evidence?.written;
+    await this.#options.pastLogs?.close();
+  }
+
+  /** Sends a peer the definition that this node switches to. */
+  #sendDefinition(peer: NodeId): void {
+    if (this.#transition === undefined || this.#bootstrap !== undefined || peer === this.#current.id) return;
+    const frame = fileFrame(this.#transition.next.cluster, this.#cluster.limits);
+    if (frame !== undefined) this.#current.send(peer, frame);
+  }
+
+  #checkProgress(): void {
+    this.#runningStep ??= this.#step()
+      .catch((error: unknown) => {
+        const message = isError(error) ? error.message : String(error);
+        if (message !== this.#trouble) this.#logger?.error('epoch.trouble', { message, cause: error });
+        this.#trouble = message;
+        this.#waitingSinceMs = this.#nowMs();
+      })
+      .finally(() => {
+        this.#runningStep = undefined;
+      });
+  }
+
+  async #step(): Promise<void> {
+    const node = this.#current;
+    if (this.#transition === undefined || this.#closing) return;
+    const waited = this.#nowMs() - this.#waitingSinceMs;
+    if (this.#trouble !== undefined && waited < WAIT_MS) return;
+    if (this.left?.over === true) await this.#leave(this.#transition.next.cluster);
+    const bootstrap = this.#bootstrap;
+    bootstrap?.transition.note(bootstrap.links.present, bootstrap.links.begun);
+    for (const transition of this.#transitions) {
+      const boundaries = await transition.boundaries(node);
+      // A member that ended its stream for another definition is stalled until its stream has a boundary.
+      for (const [sender, boundary] of boundaries ?? [])
+        node.driver.call(() => (transition === this.#transition ? node.member.settle(sender, boundary) : []));
+      if (this.#drained.has(transition) || !transition.drained(node)) continue;
+      // Restart the wait, so that the peers have time to learn over the old links that this node has delivered
+      // everything.
+      this.#drained.add(transition);
+      this.#waitingSinceMs = this.#nowMs();
+      this.#logger?.info('epoch.drained', { next: transition.next.cluster.epoch });
+      return;
+    }
+    const due = dueOf(this.#transitions, node);
+    if (due !== undefined) await this.#switch(due);
+    else await this.#alternateLinks(waited);
+  }
+
+  /** Records that this member has left the cluster. The node keeps running only so that its deliveries can be read. */
+  async #leave(next: ClusterDefinition): Promise<void> {
+    if (this.#hasLeft) return;
+    this.#hasLeft = true;
+    const { directory } = this.#options;
+    if (directory?.hasLeft(next) === false) await directory.leave(next);
+    this.#logger?.warn('epoch.left', {
+      next: next.epoch,
+      hint: 'this member left the cluster: stop this node',
+    });
+  }
+
+  /**
+   * Alternates between the old links and those of the next epoch. Members that have switched are reachable only on the
+   * new links, and the others only on the old ones.
+   */
+  async #alternateLinks(waited: number): Promise<void> {
+    const last = this.#transition;
+    const bootstrap = this.#bootstrap;
+    const ready = this.#transitions.filter((transition) => this.#drained.has(transition));
+    const going = last !== undefined && ready.includes(last) ? WAIT_MS : SUPERSEDED_WAIT_MS;
+    if (ready.length === 0 || waited < (bootstrap === undefined ? going : bootstrap.untilMs)) return;
+    this.#waitingSinceMs = this.#nowMs();
+    if (bootstrap !== undefined) {
+      await bootstrap.links.close();
+      this.#bootstrap = undefined;
+      await this.#current.relink();
+      return;
+    }
+    const transition = ready.at(-1 - (this.#bootstrapAttempts % ready.length));
+    if (transition === undefined) return;
+    const { keys } = this.#options;
+    const { cluster } = transition.next;
+    // A member that leaves keeps running for peers that need it, until it is stopped.
+    if (cluster.memberNamed(this.#current.name) === undefined) return;
+    await keys.require(cluster);
+    this.#bootstrapAttempts += 1;
+    await this.#current.unlink();
+    const links = await this.openBootstrap(transition.next);
+    this.#bootstrap = { links, transition, untilMs: BOOTSTRAP_MS };
+  }
+
+  /** Opens the links of an epoch that has not begun here. */
+  openBootstrap({ cluster, identity: { logId } }: EpochRecord): Promise<BootstrapSession> {
+    return BootstrapSession.open({
+      cluster,
+      ports: this.#node.ports,
+      logId,
+      // A running member's channels belong to its present epoch.
+      channels: this.#node.hasBegun ? undefined : this.#node.channels,
+      onRefused: ({ peer, reason, byPeer, detail }) => {
+        const name = peer === undefined ? undefined : cluster.member(peer).name;
+        this.#logger?.warn('peer.refused', { peer: name, reason, byPeer, detail });
+      },
+    });
+  }
+
+  /** Begins the next epoch. Called once every correct member has delivered the whole present one. */
+  async #switch({ next }: EpochTransition): Promise<void> {
+    const { cluster, identity } = next;
+    const node = this.#current;
+    const self = cluster.memberNamed(node.name)?.id;
+    // A member that leaves keeps running for peers that need it, until it is stopped.
+    if (self === undefined) return;
+    // Accept no other definition from here on: a member that has switched must not be counted for two successors.
+    this.#isSwitching = true;
+    const key = await this.#options.keys.of(cluster);
+    if (key === undefined) {
+      this.#isSwitching = false;
+      throw this.#options.keys.missing(cluster);
+    }
+    await this.#bootstrap?.links.close();
+    this.#bootstrap = undefined;
+    await node.retire();
+    if (cluster.ordered && !this.#closing) this.recordSync ??= this.#makeRecordSync();
+    await this.recordSync?.signEnd(cluster, key);
+    if (this.#closing) return;
+    const atMs = this.#node.ports.clock.wallMs();
+    await this.begin(cluster, { log: nextLogStart(node, cluster, self, atMs) });
+    this.#keepEvidence(node.evidence());
+    this.#transitions = [];
+    this.#drained.clear();
+    this.#isSwitching = false;
+    this.#accepted = undefined;
+    this.#exchange.clear();
+    this.#trouble = undefined;
+    this.#stopPolling?.();
+    this.#stopPolling = undefined;
+    this.#logger?.info('epoch.begun', {
+      epoch: cluster.epoch,
+      digest: cluster.shortDigest,
+      log: toHex(identity.logId),
+    });
+    this.#node.releaseHeld();
+    await this.votes.beginEpoch();
+  }
+}
+
+/** Returns the initial state of the log for an epoch whose streams begin with these message numbers. */
+export function firstLogStart(starts: readonly number[], self: NodeId, atMs: number): LogSummary {
+  return {
+    atMs,
+    deliveredCount: 0,
+    own: { nextInstance: 1, nextSeq: starts[self] ?? 1 },
+    streams: starts.map((nextSeq) => ({ base: 1, nextSeq })),
+    peers: [],
+    cursors: [],
+    keys: [],
+    gaps: [],
+    open: [],
+    agreements: { open: [], settled: [] },
+  };
+}
+
+/**
+ * Like `firstLogStart`, for a node that took part in the previous epoch. Delivery numbers continue, and so do the
+ * message numbers of each sender, matched by name.
+ */
+function nextLogStart(
+  { member, store, definition: before }: RunningEpoch,
+  next: ClusterDefinition,
+  self: NodeId,
+  atMs: number,
+): LogSummary {
+  const streams = member.streams();
+  const starts = next.members.map(({ name }) => {
+    const earlier = before.memberNamed(name);
+    return (earlier && streams[earlier.id]?.nextSeq) ?? 1;
+  });
+  return {
+    ...firstLogStart(starts, self, atMs),
+    deliveredCount: store.deliveredCount,
+    cursors: [...store.consumers()].map(([consumer, number]) => ({ consumer, number })),
+  };
+}
+
+/** Whether two definitions are equal except for their signatures. */
+export function isSameDefinition(a: ClusterDefinition, b: ClusterDefinition): boolean {
+  return bytesEqual(a.digest, b.digest);
+}

@@ -1,0 +1,282 @@
+import { bytesEqual } from '../../base/bytes.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { PeerView } from '../../host/options/api.ts';
+import type { RunningEpoch } from '../../node/running-epoch.ts';
+import { rulesOf } from '../../protocol/broadcast/rules.ts';
+import type { StreamStatus } from '../../protocol/member/member.ts';
+import { type Boundary, boundariesOf } from '../../protocol/stream/boundary.ts';
+import type { EpochMemberView, EpochsView } from './changing-node.ts';
+import type { EpochRecord } from './epoch-directory.ts';
+
+/** The parts of a node that a transition uses. */
+export interface TransitionView extends Pick<RunningEpoch, 'id' | 'peers'> {
+  readonly member: Pick<RunningEpoch['member'], 'streams' | 'basesOf'>;
+  readonly store: Pick<RunningEpoch['store'], 'entry' | 'payload'>;
+}
+
+/**
+ * Returns the transition by which this node can switch now; undefined if there is none. Each transition gives up more
+ * members than the one before it, and normally the last one counts. An earlier one is returned only if a correct member
+ * has already switched by it.
+ */
+export function dueOf(
+  transitions: readonly EpochTransition[],
+  node: TransitionView,
+): EpochTransition | undefined {
+  const last = transitions.at(-1);
+  if (last === undefined) return undefined;
+  // A member that switched before the last definition was accepted never ends its stream for that definition. The last
+  // one then cannot complete, so all members follow the earlier one.
+  const earlier = transitions.find(
+    (transition) => transition !== last && transition.drained(node) && transition.hasBegunFor(last),
+  );
+  return earlier ?? (last.over(node) ? last : undefined);
+}
+
+/**
+ * Tracks this node's progress towards one candidate definition of the next epoch. It only observes; `EpochManager`
+ * acts.
+ *
+ * Every remaining member ends its stream with an END message. From these ENDs, `boundaries` computes where the streams
+ * of given-up members are cut. `drained` becomes true when this node has delivered all streams to their ends, and
+ * `over` when no correct member needs it in the old epoch any more. A node switches only after `drained`.
+ */
+export class EpochTransition {
+  readonly cluster: ClusterDefinition;
+  readonly next: EpochRecord;
+  readonly since: string;
+  /** The members that the next definition gives up: the change does not wait for them. */
+  readonly givenUp: readonly NodeId[];
+  /** The members of the present epoch that are not given up. */
+  readonly remaining: readonly NodeId[];
+  /** Names of members that were met on links of the next epoch: they have delivered all of this one. */
+  readonly met = new Set<string>();
+  /** Names of members that have begun the next epoch. */
+  readonly begun = new Set<string>();
+  /** Where the streams of given-up members end, once they are known. */
+  #boundaries: ReadonlyMap<NodeId, Boundary> | undefined;
+
+  constructor(cluster: ClusterDefinition, next: EpochRecord) {
+    this.cluster = cluster;
+    this.next = next;
+    this.since = next.since;
+    this.givenUp = next.cluster.givenUp.flatMap((name) => cluster.memberNamed(name)?.id ?? []);
+    this.remaining = cluster.committee.ids.filter((id) => !this.givenUp.includes(id));
+  }
+
+  /**
+   * Records the peers that were connected on links of the next epoch (`present`), and those that sent messages there
+   * (`begun`). A given-up member may rejoin under the same name, so its name does not count for `begun`.
+   */
+  note(present: Iterable<string>, begun: Iterable<string>): void {
+    for (const name of present) this.met.add(name);
+    for (const name of begun) if (this.#takesPart(name)) this.begun.add(name);
+  }
+
+  #takesPart(name: string): boolean {
+    const id = this.cluster.memberNamed(name)?.id;
+    return id !== undefined && this.remaining.includes(id);
+  }
+
+  /**
+   * Computes the boundaries when the ENDs of all remaining members have been delivered here. Only the call that
+   * computes them returns them.
+   */
+  async boundaries(node: TransitionView): Promise<ReadonlyMap<NodeId, Boundary> | undefined> {
+    if (this.#boundaries !== undefined || this.givenUp.length === 0) return undefined;
+    const streams = node.member.streams();
+    const { committee, form, limits } = this.cluster;
+    const ends: Uint8Array[] = [];
+    for (const id of this.remaining) {
+      const at = this.#endOf(streams[id]);
+      if (at === undefined) return undefined;
+      const digest = node.store.entry(id, at)?.digest;
+      // The payload may be missing for now: deliveries of the engine's current step reach the store later.
+      const end = digest && (await node.store.payload(digest));
+      if (end === undefined) return undefined;
+      ends.push(end);
+    }
+    this.#boundaries = boundariesOf(committee, rulesOf(committee, form), limits, this.givenUp, ends);
+    return this.#boundaries;
+  }
+
+  /** The instance of the END that belongs to this transition; if it gives up no members, the first END. */
+  #endOf(stream: StreamStatus | undefined): number | undefined {
+    if (stream === undefined || stream.ends.length === 0) return undefined;
+    const first = stream.base - stream.ends.length;
+    const at = stream.ends.findIndex((end) => bytesEqual(end, this.next.cluster.digest));
+    if (at >= 0) return first + at;
+    return this.givenUp.length === 0 ? first : undefined;
+  }
+
+  /** By sender: the instance after the last one of its stream; undefined while unknown. */
+  #goals(streams: readonly StreamStatus[]): readonly number[] | undefined {
+    const goals = streams.map((stream) => {
+      if (!this.givenUp.includes(stream.sender)) {
+        const end = this.#endOf(stream);
+        return end && end + 1;
+      }
+      const boundary = this.#boundaries?.get(stream.sender);
+      const { base, ends } = stream;
+      // There are no messages after an END, so a boundary after it loses nothing that members need.
+      return (
+        boundary && (ends.length === 0 ? boundary.last + 1 : Math.min(base - ends.length, boundary.last) + 1)
+      );
+    });
+    return goals.every((goal) => goal !== undefined) ? goals : undefined;
+  }
+
+  /** Whether this node has delivered the whole epoch, and enough members are ready for the same next one. */
+  drained(node: TransitionView): boolean {
+    const streams = node.member.streams();
+    const goals = this.#goals(streams);
+    if (goals === undefined || !streams.every(({ base }, sender) => base >= (goals[sender] ?? base)))
+      return false;
+    return this.#agreeing(streams) >= this.cluster.committee.quorums.approve;
+  }
+
+  /**
+   * Whether all correct members have delivered the whole epoch, so that none needs this node in it any more. A correct
+   * member begins the next epoch only when it knows this. So f+1 members that have begun also prove it, or fewer if
+   * faulty members are given up.
+   */
+  over(node: TransitionView): boolean {
+    if (!this.drained(node)) return false;
+    if (this.hasBegunFor(this)) return true;
+    return this.members(node).every(({ drained, givenUp }) => drained || givenUp);
+  }
+
+  /**
+   * Whether a correct member has begun the next epoch by this transition. The members that `later` gives up are counted
+   * as faulty, so fewer witnesses are needed.
+   */
+  hasBegunFor(later: EpochTransition): boolean {
+    const begun = later.remaining.filter((id) => this.begun.has(this.cluster.member(id).name));
+    return begun.length >= this.cluster.committee.quorums.adopt - later.givenUp.length;
+  }
+
+  view(node: TransitionView, trouble: readonly string[], wallMs: number): NonNullable<EpochsView['next']> {
+    const { epoch, shortDigest: digest, givenUp } = this.next.cluster;
+    const members = this.members(node);
+    const streams = node.member.streams();
+    // A member that has not sent its END yet may still send the right one.
+    const open = this.remaining.filter((id) => streams[id]?.ends.length === 0).length;
+    const peers = node.peers();
+    const sinceMs = wallMs - Date.parse(this.since);
+    const wasAway = peers.some(
+      (peer) => !peer.connected && peer.sinceMs > sinceMs && this.#takesPart(peer.name),
+    );
+    const reasons =
+      sinceMs < USUAL_MS && !wasAway
+        ? []
+        : reasonsOf(this.cluster, this.next.cluster, members, this.#agreeing(streams) + open, peers, sinceMs);
+    return { epoch, digest, since: this.since, givenUp, members, reasons: [...trouble, ...reasons] };
+  }
+
+  #agreeing(streams: readonly StreamStatus[]): number {
+    const { digest } = this.next.cluster;
+    return streams.filter(({ ends }) => ends.some((end) => bytesEqual(end, digest))).length;
+  }
+
+  members(node: TransitionView): EpochMemberView[] {
+    const streams = node.member.streams();
+    const goals = this.#goals(streams);
+    return this.cluster.members.map(({ id, name }) => {
+      const bases = node.member.basesOf(id);
+      const told = goals?.every((goal, sender) => (bases[sender] ?? 0) >= goal) === true;
+      // Members send their ENDs only after all have closed their streams. Until then, only a member that has not closed
+      // is reported as missing.
+      const isClosed = streams[id]?.ends.length === 0 && streams[id].holdsUpEnd === false;
+      const ended = isClosed || this.#endOf(streams[id]) !== undefined;
+      const drained =
+        id === node.id ? this.drained(node) : told || this.met.has(name) || this.begun.has(name);
+      const givenUp = this.givenUp.includes(id);
+      return { name, ended, drained: drained && !givenUp, givenUp };
+    });
+  }
+}
+
+/** Explains what a change waits for, one sentence each, with hints for members that are away. */
+export function reasonsOf(
+  cluster: ClusterDefinition,
+  next: ClusterDefinition,
+  members: readonly EpochMemberView[],
+  agreeing: number,
+  peers: readonly Pick<PeerView, 'name' | 'connected' | 'sinceMs' | 'reason' | 'reasonCode'>[],
+  sinceMs: number,
+): readonly string[] {
+  const up = new Map(peers.map((peer) => [peer.name, peer]));
+  const where = (name: string): string => {
+    const peer = up.get(name);
+    if (peer === undefined) return 'this node';
+    return peer.connected ? 'connected' : `away for ${Math.round(peer.sinceMs / 1_000)} s: ${peer.reason}`;
+  };
+  const here = members.filter(({ givenUp }) => !givenUp);
+  const missing = here.filter(({ ended }) => !ended);
+  const late = missing.length > 0 ? [] : here.filter(({ drained }) => !drained);
+  const reasons = [
+    ...missing.map(({ name }) => `the END of ${name} is missing (${where(name)})`),
+    ...late.map(
+      ({ name }) =>
+        `${name} has not confirmed that it delivered all of epoch ${cluster.epoch} (${where(name)})`,
+    ),
+  ];
+  const need = cluster.committee.quorums.approve;
+  if (missing.length === 0 && agreeing < need) {
+    reasons.push(
+      `only ${agreeing} members ended for this definition, it takes ${need}: others were handed another one`,
+    );
+  }
+  const mute = missing.map(({ name }) => name).filter((name) => up.get(name)?.connected === true);
+  if (mute.length > 0 && sinceMs > MUTE_MS) reasons.push(muteReason(cluster, mute, next.givenUp));
+  // A member that has sent its END and refuses this epoch has switched, and is counted there.
+  const ahead = (name: string): boolean => up.get(name)?.reasonCode === 'wrong-epoch';
+  const away = [...missing, ...late.filter(({ name }) => !ahead(name))]
+    .map(({ name }) => name)
+    .filter((name) => up.get(name)?.connected === false);
+  const gone = [...next.givenUp, ...away];
+  if (away.length > 0 && gone.length <= cluster.committee.f) {
+    reasons.push(`if ${away.join(', ')} will not come back: ${howToGiveUp(cluster, away, next.givenUp)}`);
+  } else if (away.length > 0) {
+    reasons.push(
+      `no more than f = ${cluster.committee.f} can be given up, and ${gone.join(', ')} are more: bring one of them back`,
+    );
+  }
+  return reasons;
+}
+
+/**
+ * Missing ENDs and broken links are normal for a moment in every change. Within this time they are reported only if a
+ * member was already away before the change.
+ */
+const USUAL_MS = 5_000;
+
+/** A connected member normally ends its stream immediately. After this time it is reported. */
+const MUTE_MS = 10_000;
+
+function howToGiveUp(
+  { ordered }: ClusterDefinition,
+  names: readonly string[],
+  givenUp: readonly string[],
+): string {
+  const options = [...givenUp, ...names].map((name) => `--give-up ${name}`).join(' ');
+  const whom = names.length === 1 ? 'it' : 'them';
+  return ordered
+    ? `vote to give ${whom} up, quorumcast cluster propose ${options}`
+    : `make a file that gives ${whom} up, quorumcast cluster next ${options}`;
+}
+
+function muteReason(
+  cluster: ClusterDefinition,
+  names: readonly string[],
+  givenUp: readonly string[],
+): string {
+  const { f } = cluster.committee;
+  const way =
+    givenUp.length + names.length <= f
+      ? howToGiveUp(cluster, names, givenUp)
+      : `no more than f = ${f} can be given up, so change with a pause, or recover a cluster that has a record: docs/operations.md`;
+  // A restart with an empty directory would be refused, because the other members know the member's earlier log.
+  return `${names.join(', ')} did not follow the change: a node without a data directory cannot, and a restart does not help. Instead ${way}`;
+}

@@ -1,0 +1,107 @@
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+
+/** The error for a second definition that may not replace the first. */
+export function alreadySwitchingError(before: ClusterDefinition, next: ClusterDefinition): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `this node is already switching to ${before.shortDigest}, not to ${next.shortDigest}: a member ends an epoch once`,
+    {
+      hint:
+        'give all members the same file; `quorumcast cluster diff` shows the differences.  ' +
+        'Only one that gives up more members may take its place',
+    },
+  );
+}
+
+/** The error for a change that these members would refuse. */
+export function notUpgraded(names: readonly string[]): QuorumcastError {
+  const [verb, whom] = names.length === 1 ? ['runs', 'it'] : ['run', 'them'];
+  return new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `${names.join(', ')} ${verb} an earlier release, which cannot change limits or take up the order while it runs`,
+    { hint: `upgrade ${whom}; the same definition then works`, retryable: true },
+  );
+}
+
+/** The error for a member that took part in the epoch and now starts with an empty data directory. */
+export function alreadyJoined(
+  cluster: ClusterDefinition,
+  names: readonly string[],
+  dir: string,
+): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_STATE_LOST',
+    `${dir} is empty, but ${names.join(', ')} know a log of this member in epoch ${cluster.epoch}`,
+    {
+      hint:
+        'start it with the data directory that it had (a relative path depends on the folder it is started from); ' +
+        'if that is lost, the member needs a new key in the next epoch: docs/operations.md',
+    },
+  );
+}
+
+/**
+ * Refuses to start in a later epoch without a data directory. Only a member with one learns where the streams begin;
+ * any other would number messages from 1.
+ * @throws QuorumcastError ERR_DATA_DIR
+ */
+export function refuseJoiningInMemory({ epoch, previous }: ClusterDefinition, dataDir: string | false): void {
+  if (dataDir !== false || previous === undefined) return;
+  throw new QuorumcastError(
+    'ERR_DATA_DIR',
+    `a member cannot start in epoch ${epoch} without a data directory`,
+    {
+      hint: 'name one with `dataDir` or --data-dir: in memory a member can start only in the first epoch of a cluster',
+    },
+  );
+}
+
+/** The error for starting a recovered definition with the data directory of another definition. */
+export function usedBeforeRecovery(
+  dir: string,
+  found: ClusterDefinition,
+  given: ClusterDefinition,
+): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_DATA_DIR',
+    `${dir} belongs to epoch ${found.epoch} (${found.shortDigest}), and epoch ${given.epoch} (${given.shortDigest}) is a recovered one, which no log leads to`,
+    {
+      hint: 'keep that directory, and start with an empty one and --from-backup: docs/operations.md, "More than f members lost"',
+    },
+  );
+}
+
+/** The error for a member that may not read earlier epochs. `folder` holds its download. */
+export function refusedError(
+  { committee }: ClusterDefinition,
+  names: readonly string[],
+  folder: string,
+): QuorumcastError {
+  const [who, verb, whose] =
+    names.length === 1 ? [names[0], 'does', 'its operator'] : [names.join(', '), 'do', 'their operators'];
+  return new QuorumcastError(
+    'ERR_HISTORY_REFUSED',
+    `${who} ${verb} not let this member read earlier epochs, and f+1 = ${committee.quorums.adopt} members must`,
+    {
+      hint:
+        `ask ${whose} to name this member in the setting \`historyFor\` and to restart; ` +
+        `to join without the history, remove ${folder} and start without \`history\``,
+      retryable: true,
+    },
+  );
+}
+
+/** The error for a member that was given up. */
+export function givenUpError(next: ClusterDefinition, name: string, dir: string): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_NOT_A_MEMBER',
+    `epoch ${next.epoch} (${next.shortDigest}) gives up "${name}": the others continue without this key and this log`,
+    {
+      hint:
+        next.memberNamed(name) === undefined
+          ? `stop it; to take part again it joins a later epoch with a new key and an empty data directory`
+          : `start it with its new key and an empty data directory in the place of ${dir}`,
+    },
+  );
+}

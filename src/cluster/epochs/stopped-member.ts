@@ -1,0 +1,273 @@
+// Reads the data directory of a stopped member as the source of a backup. This needs no key and no network.
+
+import { deliveredMessages } from '../../base/codec/batch.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { readState, storedMachines } from '../../host/lmdb/check.ts';
+import {
+  type ClusterDefinition,
+  serializeClusterDefinition,
+} from '../../host/membership/definition/definition.ts';
+import { nativeCrypto } from '../../host/membership/identity/signature.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import { nativeSha256, nativeTextHash } from '../../host/platform/sha256.ts';
+import { DiskFolder } from '../../host/storage/disk-folder.ts';
+import { FileStore } from '../../host/storage/file-store.ts';
+import { filesIn } from '../../host/storage/files.ts';
+import { readOrderLog } from '../../host/storage/order-file.ts';
+import { type LastSeal, readLastSeal } from '../../machine/last-seal.ts';
+import { blockBefore } from '../../machine/outcome-block.ts';
+import { lastCommit } from '../../machine/snapshot.ts';
+import { OrderedStore } from '../../node/engine/ordering/ordered-store.ts';
+import { entriesOf } from '../../node/record/batch-entries.ts';
+import { type Folder, MemoryFolder } from '../../node/record/folder.ts';
+import { MerkleLog } from '../../node/record/merkle-log.ts';
+import { decodeNote } from '../../node/record/record-note.ts';
+import { formatCheckpoint, signedCheckpoint } from '../../proof/checkpoint.ts';
+import {
+  BUNDLED_BYTES_MAX,
+  type BundledPayload,
+  CHECKPOINT_PATH,
+  CONTENTS_PATH,
+  encodePayloads,
+  epochPath,
+  formatContents,
+  parseLongPayloadPath,
+  parsePayloadsPath,
+} from '../../proof/layout.ts';
+import type { FetchPath } from '../../proof/reader.ts';
+import { parseTilePath, TILE_WIDTH } from '../../proof/tile.ts';
+import { fromByteString } from '../../proof/trie/byte-string.ts';
+import { makePiece } from '../../proof/trie/piece.ts';
+import type { StateStore } from '../../proof/trie/store.ts';
+import type { BackupSource, MachineSource } from '../backup/source.ts';
+import { startPointOf } from '../create-node.ts';
+import { isLack } from '../sync/record-download.ts';
+import { chainIn, linksIn } from '../sync/record-sync.ts';
+import { EpochDirectory } from './epoch-directory.ts';
+import { HOST, type Host } from './internals.ts';
+import { MultiEpochStore } from './multi-epoch-store.ts';
+import { PastLogStore } from './past-log-store.ts';
+
+const PAGE_MESSAGES = 4_096;
+const PAGE_BYTES = 4_194_304;
+
+type Closer = () => Promise<void>;
+
+/**
+ * Opens the data directory, and keeps it locked until the returned source is closed.
+ * @throws QuorumcastError ERR_DATA_DIR, ERR_DATA_DIR_LOCKED, ERR_STORAGE_CORRUPT
+ */
+export async function openStoppedMember(dir: string, host: Host = HOST): Promise<BackupSource> {
+  const closers: Closer[] = [];
+  const close = async (): Promise<void> => {
+    for (const closer of closers.splice(0).reverse()) await closer();
+  };
+  try {
+    const directory = await EpochDirectory.open(dir, host);
+    const { cluster, order } = await openOrder(directory, closers);
+    const first = await firstKept(order);
+    const record = await openRecordFiles(directory, cluster, order, first);
+    const machines = (await storedMachines(dir, host.disk)).map((name) =>
+      machineIn(directory, name, { cluster, first }, closers),
+    );
+    return { record, machines, isStopped: true, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+async function openOrder(
+  directory: EpochDirectory,
+  closers: Closer[],
+): Promise<{ readonly cluster: ClusterDefinition; readonly order: OrderedStore }> {
+  const { dir, host, records } = directory;
+  const { disk } = host;
+  const last = records.at(-1);
+  const place = last && (await startPointOf(directory, last.cluster, dir));
+  const present = records.find(({ cluster }) => cluster === place?.now.cluster);
+  if (place === undefined || present === undefined || !(await directory.hasBegun(present)))
+    throw unusable(dir, 'is no data directory of a member that has run');
+  const { cluster } = present;
+  const member = cluster.memberNamed(present.member ?? '');
+  if (cluster.record === undefined || member === undefined)
+    throw unusable(dir, 'is of a cluster without a record');
+  const { digest, committee } = cluster;
+  const store = await FileStore.open({
+    dir: present.dir,
+    cluster: digest,
+    committee,
+    self: member.id,
+    disk,
+    isOver: true,
+  });
+  closers.push(() => store.close());
+  const pastLogs = new PastLogStore(directory, member.name, undefined);
+  closers.push(() => pastLogs.close());
+  await pastLogs.load(present);
+  const owner = { cluster, member: member.name, logId: store.logId };
+  const inEpoch = (epoch: number) => directory.inEpoch(epoch).map((record) => record.cluster);
+  const log = await readOrderLog(dir, owner, { inEpoch, disk });
+  const all = new MultiEpochStore(pastLogs, { store, cluster }, () => undefined);
+  return { cluster, order: new OrderedStore(log, all, () => true) };
+}
+
+async function openRecordFiles(
+  directory: EpochDirectory,
+  cluster: ClusterDefinition,
+  order: OrderedStore,
+  first: number,
+): Promise<FetchPath> {
+  const log = await openLog(directory, 'record');
+  const { origin = '', before, certified, diverged } = log.note === undefined ? {} : decodeNote(log.note);
+  if (diverged !== undefined) throw unusable(directory.dir, 'is of a member whose record has diverged');
+  if (certified === undefined || before === undefined)
+    throw unusable(directory.dir, 'has no checkpoint: a member saves the first one within ten seconds');
+  // The record is saved less often than the states, so add its missing entries from the order.
+  while (before + log.size + 1 >= first && before + log.size < order.deliveredCount) {
+    const next = before + log.size + 1;
+    const page = await order.deliveries(next, PAGE_MESSAGES, PAGE_BYTES);
+    const entries = page.flatMap((batch) => entriesOf(nativeTextHash, batch.senderName ?? '', batch));
+    if (page.length === 0) break;
+    for (const entry of entries.slice(next - (page[0]?.firstNumber ?? next))) log.append(entry);
+  }
+  const { size, root, cosignatures } = certified;
+  const checkpoint = signedCheckpoint(nativeCrypto, { origin, size, root }, cosignatures);
+  const texts = epochFiles(directory, cluster);
+  texts.set(CHECKPOINT_PATH, formatCheckpoint(checkpoint));
+  const payloads = (leaf: number, count: number): AsyncIterable<[number, Uint8Array]> =>
+    payloadsIn(order, Math.max(first, before + leaf + 1), before + leaf + count);
+  return async (path) => {
+    const [text, tile, bundle, leaf] = [
+      texts.get(path),
+      parseTilePath(path),
+      parsePayloadsPath(path),
+      parseLongPayloadPath(path),
+    ];
+    if (tile !== undefined) return log.tile(tile).catch(ifLacking);
+    if (leaf !== undefined) for await (const [, payload] of payloads(leaf, 1)) return payload;
+    if (bundle === undefined) return text === undefined ? undefined : encodeUtf8(text);
+    const start = bundle.index * TILE_WIDTH;
+    const bundled = new Array<BundledPayload>(bundle.width).fill('absent');
+    for await (const [index, payload] of payloads(start, bundle.width))
+      bundled[index - before - 1 - start] = payload.length > BUNDLED_BYTES_MAX ? 'long' : payload;
+    return encodePayloads(bundled);
+  };
+}
+
+function epochFiles(directory: EpochDirectory, cluster: ClusterDefinition): Map<string, string> {
+  const chain = chainIn(directory, undefined);
+  chain.beginEpoch(cluster);
+  const links = linksIn(chain, cluster.epoch);
+  const texts = new Map([[CONTENTS_PATH, formatContents(links[0]?.definition.epoch ?? cluster.epoch)]]);
+  for (const { definition, handover } of links) {
+    texts.set(epochPath(definition.epoch, 'cluster.json'), serializeClusterDefinition(definition));
+    if (handover !== undefined) texts.set(epochPath(definition.epoch, 'handover.json'), handover);
+  }
+  return texts;
+}
+
+/** Returns the index from which retention has kept all messages. The order's file may still list earlier ones. */
+async function firstKept(order: OrderedStore): Promise<number> {
+  const isKept = async (index: number): Promise<boolean> =>
+    (await order.deliveryAt(index).catch(ifLacking)) !== undefined;
+  let [low, high] = [order.firstNumber, order.deliveredCount + 1];
+  if (await isKept(low)) return low;
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (await isKept(middle)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+/** Yields indexes with their payloads, as far as the log has them. */
+async function* payloadsIn(
+  order: OrderedStore,
+  first: number,
+  last: number,
+): AsyncGenerator<[number, Uint8Array]> {
+  for (let next = first; next <= Math.min(last, order.deliveredCount); ) {
+    const page = (await order.deliveries(next, last - next + 1, PAGE_BYTES).catch(ifLacking)) ?? [];
+    if (page.length === 0) next += 1;
+    for (const { payload: batch, firstNumber } of page)
+      for (const payload of deliveredMessages(batch).slice(next - firstNumber, last - firstNumber + 1))
+        yield [next++, payload];
+  }
+}
+
+function machineIn(
+  directory: EpochDirectory,
+  name: string,
+  { cluster, first }: { readonly cluster: ClusterDefinition; readonly first: number },
+  closers: Closer[],
+): MachineSource {
+  let store: StateStore | undefined;
+  let log: MerkleLog | undefined;
+  let seal: LastSeal | undefined;
+  let applied = 0;
+  return {
+    name,
+    async snapshot() {
+      const opened = await readState(directory.dir, name, directory.host.disk);
+      closers.push(() => opened.close());
+      store = opened;
+      const last = lastCommit(opened, name, cluster);
+      applied = last.index;
+      const noted = await readLastSeal(
+        filesIn(directory.dir, directory.host.disk),
+        nativeSha256,
+        name,
+        opened,
+      );
+      if (noted !== undefined && noted.snapshot.index + 1 >= first) seal = noted;
+      const snapshot = seal?.snapshot ?? last;
+      const outcomes = await openLog(directory, `${name}.outcomes`);
+      // A state may have been copied here from another member, without its log.
+      const edge = await outcomes.edgeAt(snapshot.log.size).catch(ifLacking);
+      if (edge !== undefined && Buffer.from(edge.toBytes()).toString('base64') === snapshot.log.edge)
+        log = outcomes;
+      return snapshot;
+    },
+    appliedIndex: () => applied,
+    piece: async (_, path) =>
+      seal?.pieces.get(path) ?? (store && fromByteString(makePiece(store.trie, path).bytes)),
+    outcomes: async (until) => log && blockBefore(log, until).catch(ifLacking),
+  };
+}
+
+/** Opens a Merkle log without changing its files: its repairs and appends go to copies in memory. */
+async function openLog({ dir, host }: EpochDirectory, name: string): Promise<MerkleLog> {
+  const stored = new DiskFolder(dir, name, host.disk);
+  const copies = new MemoryFolder(stored.path);
+  const changed = new Set<string>();
+  const folder: Folder = {
+    path: stored.path,
+    list: async () => [...(await stored.list()).filter((file) => !changed.has(file)), ...copies.list()],
+    read: (file, position, length) => (changed.has(file) ? copies : stored).read(file, position, length),
+    async write(file, pieces) {
+      for (let position = 0; !changed.has(file); position += PAGE_BYTES) {
+        const bytes = await stored.read(file, position, PAGE_BYTES);
+        copies.write(file, [{ position, bytes }]);
+        if (bytes.length < PAGE_BYTES) changed.add(file);
+      }
+      copies.write(file, pieces);
+    },
+    remove(file) {
+      changed.add(file);
+      copies.remove(file);
+    },
+  };
+  return MerkleLog.open({ folder, sha256: nativeSha256, textHash: nativeTextHash });
+}
+
+function ifLacking(error: unknown): undefined {
+  if (isLack(error)) return undefined;
+  throw error;
+}
+
+function unusable(dir: string, why: string): QuorumcastError {
+  return new QuorumcastError('ERR_DATA_DIR', `${dir} ${why}`, {
+    hint: 'name the data directory of a stopped member of a cluster with a record, or back up a member that runs',
+  });
+}

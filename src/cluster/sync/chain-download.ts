@@ -1,0 +1,223 @@
+import { bytesEqual, toHex } from '../../base/bytes.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { decodeUtf8 } from '../../base/utf8.ts';
+import { verifyApprovals } from '../../host/membership/definition/approvals.ts';
+import {
+  type ClusterDefinition,
+  parseClusterDefinition,
+} from '../../host/membership/definition/definition.ts';
+import { verifySignatures } from '../../host/membership/definition/signatures.ts';
+import { verifyBytes } from '../../host/membership/identity/signature.ts';
+import type { NodeClock } from '../../node/clock.ts';
+import { CLUSTER_BYTES_MAX } from '../../proof/definition.ts';
+import { type Handover, handoverSigners, parseHandover, sameEnd } from '../../proof/handover.ts';
+import { Backoff } from './backoff.ts';
+import type { ChainStore } from './chain-store.ts';
+import type { HistoryPeers } from './history-peers.ts';
+
+/** More than a handover with the signatures of 256 members. */
+const HANDOVER_BYTES_MAX = 65_536;
+
+/** Options of `ChainDownload`. */
+export interface ChainDownloadOptions {
+  readonly store: ChainStore;
+  readonly peers: HistoryPeers;
+  readonly clock: NodeClock;
+  /** Called after something was added to the store. */
+  readonly onProgress: () => void;
+}
+
+/** Whether a quorum of the members of `next` has signed the handover that leads to it. Its signatures are verified. */
+export function isComplete(handover: Handover | undefined, next: ClusterDefinition): handover is Handover {
+  return handover !== undefined && handover.signatures.size >= next.committee.quorums.approve;
+}
+
+/**
+ * Completes the `ChainStore` by asking peers for missing definitions and signatures of handovers. Call `poll` while
+ * `isLacking` is true. Everything is verified before it is stored. Only answers to this member's own requests are read,
+ * one at a time from each peer, so a peer cannot force extra verification work on it.
+ */
+export class ChainDownload {
+  readonly #options: ChainDownloadOptions;
+  readonly #backoff: Backoff;
+  readonly #asked = new Set<string>();
+  /**
+   * The handovers that peers have sent for an end that is not yet trusted, by the digest of the next definition and by
+   * peer.
+   */
+  readonly #offers = new Map<string, Map<string, Handover>>();
+  /** Whether a definition has the approvals of a quorum. Its digest does not cover them. */
+  readonly #isApproved = new WeakMap<ClusterDefinition, boolean>();
+  /** The peers that did not know where the present epoch begins, when they were last asked. */
+  readonly unaware = new Set<string>();
+
+  constructor(options: ChainDownloadOptions) {
+    this.#options = options;
+    this.#backoff = new Backoff(() => options.clock.nowMs());
+  }
+
+  /** Lets the next `poll` ask this peer again, or all. */
+  renew(peer?: string): void {
+    this.#backoff.reset(peer);
+    if (peer !== undefined) this.unaware.delete(peer);
+  }
+
+  /** Whether anything is left to ask for. */
+  get isLacking(): boolean {
+    return this.#lackingHandovers().length > 0 || this.#lackingDefinitions().length > 0;
+  }
+
+  /** Asks the peers that are due. Resolves when they have answered. */
+  async poll(): Promise<void> {
+    const due = this.#options.peers.free.filter(
+      (peer) => !this.#asked.has(peer) && this.#backoff.isDue(peer),
+    );
+    await Promise.all(due.map((peer) => this.#visit(peer)));
+  }
+
+  async #visit(peer: string): Promise<void> {
+    const { peers } = this.#options;
+    this.#asked.add(peer);
+    try {
+      for (let isFruitful = true; isFruitful; ) {
+        isFruitful = false;
+        for (const next of this.#lackingHandovers())
+          if (peers.free.includes(peer)) await this.#askHandover(peer, next);
+        for (const digest of this.#lackingDefinitions())
+          if (peers.free.includes(peer) && (await this.#askDefinition(peer, digest))) isFruitful = true;
+      }
+    } finally {
+      this.#asked.delete(peer);
+      this.#backoff.pause(peer);
+    }
+  }
+
+  /**
+   * Returns the definitions whose handovers are missing or incomplete. Without a record no quorum is needed: joining
+   * members only have to learn where the present epoch begins.
+   */
+  #lackingHandovers(): readonly ClusterDefinition[] {
+    const { store } = this.#options;
+    return store.definitions.filter((next, age) => {
+      if (next.previous === undefined) return false;
+      const handover = store.handoverTo(next.digest);
+      return next.record === undefined ? age === 0 && handover === undefined : !isComplete(handover, next);
+    });
+  }
+
+  /**
+   * Returns the digests of definitions that are missing or lack approvals. A verifier starts at the first definition,
+   * and needs the approvals of each later one.
+   */
+  #lackingDefinitions(): readonly Uint8Array[] {
+    const { definitions, isCut, complete } = this.#options.store;
+    if (definitions[0]?.record === undefined) return [];
+    return definitions.flatMap((definition, age) => {
+      if (definition.previous === undefined) return [];
+      if (age === definitions.length - 1) return isCut ? [] : [definition.previous];
+      return definition.epoch <= complete || this.#hasApprovals(definition) ? [] : [definition.digest];
+    });
+  }
+
+  /**
+   * Whether a definition has valid approvals of a quorum. Also true while its predecessor is unknown, and for a
+   * recovered definition: that has no approvals, and is trusted because a later definition names its digest.
+   */
+  #hasApprovals(definition: ClusterDefinition): boolean {
+    const before = definition.previous && this.#options.store.definition(toHex(definition.previous));
+    if (before === undefined || definition.recovered !== undefined) return true;
+    if (!this.#isApproved.has(definition)) {
+      const { approved, need } = verifyApprovals(before, definition);
+      this.#isApproved.set(
+        definition,
+        approved.length >= need && approved.length === definition.approvals.size,
+      );
+    }
+    return this.#isApproved.get(definition) === true;
+  }
+
+  /**
+   * Removes invalid approvals, which a peer can add because the digest does not cover them. This is possible only once
+   * the previous definition is known.
+   */
+  #withTrueApprovals(definition: ClusterDefinition): ClusterDefinition {
+    const before = definition.previous && this.#options.store.definition(toHex(definition.previous));
+    if (before === undefined) return definition;
+    const { approved } = verifyApprovals(before, definition);
+    const all = [...definition.approvals].filter(([name]) => approved.includes(name));
+    const approvals = Object.fromEntries(all.map(([name, approval]) => [name, toHex(approval)]));
+    return parseClusterDefinition(JSON.stringify({ ...definition.toJSON(), approvals }), 'cluster');
+  }
+
+  /** Returns whether the answer was of use. */
+  async #askDefinition(peer: string, digest: Uint8Array): Promise<boolean> {
+    const { peers, store, onProgress } = this.#options;
+    const answered = await peers.ask(peer, toHex(digest), { ask: 'definition' }, CLUSTER_BYTES_MAX);
+    if (typeof answered === 'string') return false;
+    // Another peer was quicker.
+    if (!this.#lackingDefinitions().some((lacking) => bytesEqual(lacking, digest))) return true;
+    const definition = parsed(() => parseClusterDefinition(decodeUtf8(answered), peer));
+    if (definition === undefined || !bytesEqual(definition.digest, digest)) {
+      peers.blame(peer, 'a wrong definition');
+      return false;
+    }
+    // A correct member may have been started with a copy that lacks approvals.
+    const isSigned = verifySignatures(definition).signed.length === definition.members.length;
+    const cleaned = this.#withTrueApprovals(definition);
+    if (!isSigned || !this.#hasApprovals(cleaned)) return false;
+    store.addDefinition(cleaned);
+    onProgress();
+    return true;
+  }
+
+  async #askHandover(peer: string, next: ClusterDefinition): Promise<void> {
+    const { peers, store, onProgress } = this.#options;
+    const digest = toHex(next.digest);
+    const answered = await peers.ask(peer, digest, { ask: 'handover' }, HANDOVER_BYTES_MAX);
+    if (answered === 'refused' && next.epoch === store.definitions[0]?.epoch) this.unaware.add(peer);
+    if (typeof answered === 'string') return;
+    const handover = parsed(() => parseHandover(answered));
+    const known = store.handoverTo(digest);
+    if (handover === undefined || !isSignedFor(next, handover, known)) {
+      peers.blame(peer, 'a wrong handover');
+      return;
+    }
+    if (known === undefined) this.#offer(peer, next, handover);
+    else store.addSignatures(next, handover, handover.signatures);
+    if (store.handoverTo(digest) !== known) onProgress();
+  }
+
+  /** Accepts the end of an epoch once f+1 members have signed it, since one of them is correct. */
+  #offer(peer: string, next: ClusterDefinition, handover: Handover): void {
+    const { peers, store } = this.#options;
+    const digest = toHex(next.digest);
+    const offers = (this.#offers.get(digest) ?? new Map<string, Handover>()).set(peer, handover);
+    this.#offers.set(digest, offers);
+    const alike = [...offers.values()].filter((other) => sameEnd(other, handover));
+    const signatures = new Map(alike.flatMap((other) => [...other.signatures]));
+    if (signatures.size < next.committee.quorums.adopt) return;
+    store.addSignatures(next, handover, signatures);
+    this.#offers.delete(digest);
+    for (const [other, offered] of offers)
+      if (!alike.includes(offered)) peers.blame(other, 'a wrong handover');
+  }
+}
+
+/** Whether the handover has the known end, and only right signatures by members of `next`. */
+function isSignedFor(next: ClusterDefinition, handover: Handover, known: Handover | undefined): boolean {
+  if (!bytesEqual(handover.next, next.digest) || (known !== undefined && !sameEnd(known, handover)))
+    return false;
+  const isNew = ([name, signature]: [string, Uint8Array]): boolean =>
+    !bytesEqual(signature, known?.signatures.get(name) ?? new Uint8Array(0));
+  const signatures = new Map([...handover.signatures].filter(isNew));
+  return handoverSigners(verifyBytes, { ...handover, signatures }, next.members).length === signatures.size;
+}
+
+function parsed<Value>(parse: () => Value): Value | undefined {
+  try {
+    return parse();
+  } catch (error) {
+    if (error instanceof QuorumcastError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,177 @@
+import * as v from 'valibot';
+import { toHex } from '../../base/bytes.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { monotonicMs } from '../../host/platform/clock.ts';
+import type { HistoryClient } from './history-client.ts';
+import { type EpochSummary, epochSummary, type WholeSummary } from './history-messages.ts';
+import type { ManifestSummary } from './manifest.ts';
+
+/** Listing an epoch with millions of messages takes long. */
+const SUMMARY_PATIENCE_MS = 60_000;
+/** A member that lacked data is asked again after this time, because its operator may have restored the log. */
+const AGAIN_MS = 30_000;
+
+interface ReceivedSummary {
+  readonly summary: EpochSummary;
+  readonly atMs: number;
+}
+
+/**
+ * Finds out which members hold the log of one past epoch. Call `ask` repeatedly until `summary` is defined, then
+ * download from the members in `list`. A summary is trusted only if f+1 members report it, because one of them is then
+ * correct.
+ */
+export class EpochHolders {
+  /** The digest of its definition, hexadecimal. */
+  readonly epoch: string;
+  readonly #cluster: ClusterDefinition;
+  readonly #client: HistoryClient;
+  readonly #liars: Set<NodeId>;
+  readonly #said = new Map<NodeId, ReceivedSummary>();
+  readonly #asked = new Set<NodeId>();
+
+  /** `cluster`: the present epoch. `liars`: members that sent wrong data, shared by all epochs. */
+  constructor(cluster: ClusterDefinition, client: HistoryClient, liars: Set<NodeId>, epoch: Uint8Array) {
+    this.#cluster = cluster;
+    this.#client = client;
+    this.#liars = liars;
+    this.epoch = toHex(epoch);
+  }
+
+  /** Asks all connected members that have not answered. */
+  ask(): void {
+    for (const id of this.#cluster.committee.ids) if (this.#isDue(id)) void this.#ask(id);
+  }
+
+  /** The summary of the epoch; undefined while too few members agree. */
+  get summary(): ManifestSummary | undefined {
+    return this.#alike(contentsOf);
+  }
+
+  /** The digest of its total order; undefined if members have none, or too few agree. */
+  get order(): string | undefined {
+    return this.#alike((summary) => contentsOf(summary) + summary.order)?.order;
+  }
+
+  /** The numbers of messages before the epoch, once f+1 members agree on them. */
+  get before(): WholeSummary['before'] {
+    const messages = this.#alike(({ before }) => before?.messages.join())?.before?.messages;
+    const ordered = this.#alike(({ before }) => before?.ordered?.toString())?.before?.ordered;
+    return messages?.length === 0 ? undefined : messages && { messages, ordered };
+  }
+
+  /** Whether all connected members have answered. */
+  get allAnswered(): boolean {
+    return !this.#cluster.committee.ids.some((id) => this.#asked.has(id) || this.#isDue(id));
+  }
+
+  /**
+   * Whether fewer than f+1 members can still hold the epoch, because the others lack a part of it or sent wrong data.
+   */
+  get isLost(): boolean {
+    const { n, quorums } = this.#cluster.committee;
+    const lacking = [...this.#said].filter(
+      ([id, { summary }]) => 'lacking' in summary && !this.#liars.has(id),
+    );
+    return n - 1 - lacking.length - this.#liars.size < quorums.adopt;
+  }
+
+  /** The members that refuse access to earlier epochs; empty as long as f+1 others remain. */
+  get refusers(): readonly string[] {
+    const { n, quorums } = this.#cluster.committee;
+    const refusers = this.#lacking('withheld');
+    return n - 1 - refusers.length < quorums.adopt ? refusers.map((id) => this.#cluster.member(id).name) : [];
+  }
+
+  /** The members that know the epoch's definition, though not necessarily its messages. */
+  get knowing(): readonly NodeId[] {
+    return [...this.#said].flatMap(([id, { summary }]) =>
+      ('lacking' in summary && summary.lacking === 'unknown') || this.#liars.has(id) ? [] : id,
+    );
+  }
+
+  /** The members to download from. Those that can list the epoch in the agreed total order are preferred. */
+  list(): readonly NodeId[] {
+    const { summary, order } = this;
+    if (summary === undefined) return [];
+    const holders = this.#whole().filter(([, said]) => contentsOf(said) === contentsOf(summary));
+    const inOrder = holders.filter(([, said]) => said.order === order);
+    return (inOrder.length > 0 ? inOrder : holders).map(([id]) => id);
+  }
+
+  /** Describes what is missing, one sentence for each reason. `epoch` is the name to use for the epoch. */
+  reasons(epoch: string): readonly string[] {
+    const { committee } = this.#cluster;
+    const names = (ids: readonly NodeId[]): string =>
+      ids.map((id) => this.#cluster.member(id).name).join(', ');
+    const holders = this.#whole().map(([id]) => id);
+    const who = holders.length === 0 ? 'none' : `${holders.length} (${names(holders)})`;
+    const need = committee.quorums.adopt;
+    const reasons = [`history: needs f+1 = ${need} members that hold all of ${epoch}; found ${who}`];
+    const tell = (ids: readonly NodeId[], what: string): void => {
+      if (ids.length > 0) reasons.push(`${names(ids)} ${what}`);
+    };
+    tell(this.#lacking('dropped'), `deleted a part of ${epoch}, or all of it`);
+    tell(this.#lacking('skipped'), `skipped messages in ${epoch}`);
+    tell(this.#lacking('unknown'), `joined after ${epoch}, without the history`);
+    tell(this.#lacking('withheld'), 'refused: `historyFor` in their settings does not name this member');
+    const earlier = committee.ids.filter((id) => this.#client.isEarlier(id));
+    tell(earlier, 'cannot send history before an upgrade');
+    tell([...this.#liars], 'sent wrong data, and will not be asked again');
+    return reasons;
+  }
+
+  #lacking(what: 'dropped' | 'skipped' | 'unknown' | 'withheld'): readonly NodeId[] {
+    return [...this.#said].flatMap(([id, { summary }]) => {
+      if (!('lacking' in summary)) return [];
+      return (summary.withheld === true ? 'withheld' : summary.lacking) === what ? id : [];
+    });
+  }
+
+  #isDue(id: NodeId): boolean {
+    if (this.#asked.has(id) || this.#liars.has(id) || !this.#client.isFree(id)) return false;
+    const said = this.#said.get(id);
+    return said === undefined || ('lacking' in said.summary && monotonicMs() - said.atMs > AGAIN_MS);
+  }
+
+  async #ask(id: NodeId): Promise<void> {
+    this.#asked.add(id);
+    const patience = { patienceMs: SUMMARY_PATIENCE_MS };
+    const answered = await this.#client.ask(id, this.epoch, { ask: 'summary' }, patience);
+    this.#asked.delete(id);
+    if (answered === 'silent') return;
+    const summary = typeof answered === 'string' ? undefined : summaryIn(answered);
+    if (summary === undefined) this.#liars.add(id);
+    else this.#said.set(id, { summary, atMs: monotonicMs() });
+  }
+
+  #whole(): (readonly [NodeId, WholeSummary])[] {
+    return [...this.#said].flatMap(([id, { summary }]) =>
+      'lacking' in summary || this.#liars.has(id) ? [] : [[id, summary] as const],
+    );
+  }
+
+  /**
+   * Returns a summary for which f+1 members agree on the value of `what`. Summaries without that value do not count.
+   */
+  #alike(what: (summary: WholeSummary) => string | undefined): WholeSummary | undefined {
+    const said = this.#whole().flatMap(([, summary]) => (what(summary) === undefined ? [] : summary));
+    const { adopt } = this.#cluster.committee.quorums;
+    return said.find((one) => said.filter((other) => what(other) === what(one)).length >= adopt);
+  }
+}
+
+/** A key for comparing summaries without regard to their order. */
+function contentsOf({ entries, messages, bytes, contents }: ManifestSummary): string {
+  return [entries, messages, bytes, contents].join();
+}
+
+function summaryIn(bytes: Uint8Array): EpochSummary | undefined {
+  try {
+    const read = v.safeParse(epochSummary, JSON.parse(new TextDecoder().decode(bytes)));
+    return read.success ? read.output : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,106 @@
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { Clock } from '../../node/engine/clock.ts';
+import type { ClosedEpoch } from '../epochs/multi-epoch-store.ts';
+import type { WholeSummary } from './history-messages.ts';
+import { ENTRY_BYTES, ManifestHasher, writeEntry } from './manifest.ts';
+
+/** Number of entries per turn of the event loop. */
+const SLICE = 1_024;
+
+/** The manifest of an epoch, and its summary. */
+export interface Manifest {
+  readonly summary: WholeSummary;
+  readonly bytes: Buffer;
+}
+
+/** Why a member cannot provide an epoch: it has dropped a part of it, or skipped it. */
+export type Lacking = 'dropped' | 'skipped';
+
+/** The next message of one sender, while the streams are merged into a manifest. */
+interface Head {
+  readonly sender: NodeId;
+  /** The first instance that is not listed yet. */
+  readonly from: number;
+  /** The next instance with messages. */
+  readonly instance: number;
+  readonly place: number;
+  /** Whether that is its place in the total order. */
+  readonly isOrdered: boolean;
+}
+
+/** The number of messages in the total order before the first of these heads; undefined if it is unknown. */
+function orderedBefore(heads: readonly Head[]): number | undefined {
+  const isKnown = heads.length > 0 && heads.every(({ isOrdered }) => isOrdered);
+  return isKnown ? Math.min(...heads.map(({ place }) => place)) - 1 : undefined;
+}
+
+/**
+ * Lists the deliveries of a past epoch up to the last message of each sender, since later protocol messages may differ
+ * between members. Uses the local order, or the total order if `placeOf` returns the place of a delivery number.
+ */
+export async function listEpoch(
+  { store, cluster }: ClosedEpoch,
+  placeOf: (number: number) => number | undefined,
+  clock: Clock,
+): Promise<Manifest | Lacking> {
+  const heads: Head[] = [];
+  for (const sender of cluster.committee.ids) {
+    const head = nextOf(store, placeOf, sender, 1);
+    if (typeof head === 'string') return head;
+    if (head !== undefined) heads.push(head);
+  }
+  const before = {
+    messages: cluster.committee.ids.map((sender) => store.messagesBefore(sender, 1) ?? 0),
+    ordered: orderedBefore(heads),
+  };
+  const hasher = new ManifestHasher(cluster.committee, cluster.digest);
+  const slices: Buffer[] = [];
+  let slice = Buffer.alloc(SLICE * ENTRY_BYTES);
+  let filled = 0;
+  const endSlice = (): void => {
+    slices.push(slice.subarray(0, filled));
+    hasher.add(slice.subarray(0, filled));
+    slice = Buffer.alloc(SLICE * ENTRY_BYTES);
+    filled = 0;
+  };
+  while (heads.length > 0) {
+    const first = heads.reduce((least, head) => (head.place < least.place ? head : least));
+    for (let instance = first.from; instance <= first.instance; instance += 1) {
+      const entry = store.entry(first.sender, instance);
+      const bytes = entry?.count === 0 ? 0 : entry && store.payloadBytes(entry.digest);
+      if (entry === undefined || bytes === undefined) return 'dropped';
+      writeEntry(slice, filled, { sender: first.sender, count: entry.count, bytes, digest: entry.digest });
+      filled += ENTRY_BYTES;
+      if (filled < slice.length) continue;
+      endSlice();
+      await new Promise<void>((resolve) => clock.soon(resolve));
+    }
+    const next = nextOf(store, placeOf, first.sender, first.instance + 1);
+    if (typeof next === 'string') return next;
+    heads.splice(heads.indexOf(first), 1, ...(next === undefined ? [] : [next]));
+  }
+  endSlice();
+  return { bytes: Buffer.concat(slices), summary: { ...hasher.summary(), before } };
+}
+
+/** Undefined after the last message of this sender. */
+function nextOf(
+  store: ClosedEpoch['store'],
+  placeOf: (number: number) => number | undefined,
+  sender: NodeId,
+  from: number,
+): Head | Lacking | undefined {
+  for (let instance = from; ; instance += 1) {
+    const entry = store.entry(sender, instance);
+    if (entry === undefined) {
+      // The store knows the number of messages before the next instance.
+      if (store.messagesBefore(sender, instance) !== undefined) return undefined;
+      return store.gaps.some((gap) => gap.sender === sender) ? 'skipped' : 'dropped';
+    }
+    if (entry.count === 0) continue;
+    const number = store.find(sender, entry.firstSeq)?.number ?? 0;
+    if (number === 0) return 'dropped';
+    const ordered = placeOf(number);
+    return { sender, from, instance, place: ordered ?? number, isOrdered: ordered !== undefined };
+  }
+}

@@ -1,0 +1,134 @@
+import { bytesEqual, fromHex } from '../../base/bytes.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { Logger } from '../../host/options/api.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import type { Disk } from '../../host/storage/disk.ts';
+import type { LeafRange } from '../../node/record/ranges.ts';
+import { parseCheckpoint } from '../../proof/checkpoint.ts';
+import { decodeEntry } from '../../proof/entry.ts';
+import { CHECKPOINT_PATH } from '../../proof/layout.ts';
+import { RecordReader } from '../../proof/reader.ts';
+import { rootOver, spanOf, TILE_WIDTH } from '../../proof/tile.ts';
+import { folderSource } from '../backup/folder-source.ts';
+import { MANIFEST_PATH, parseManifest } from '../backup/layout.ts';
+import { ANSWER_BYTES_MAX } from './history-messages.ts';
+import { encodeMessages, makePiece, type RecordCopy } from './record-pieces.ts';
+
+/**
+ * Reads the record from a folder that `quorumcast record export` or `backup` has written. Its answers have the same
+ * format as a peer's, and callers must verify them in the same way.
+ */
+export class Archive {
+  readonly dir: string;
+  /** The number of entries in the folder when it was last read. */
+  size = 0;
+  readonly #disk: Disk;
+  readonly #logger: Logger | undefined;
+  #complaint = '';
+
+  constructor(dir: string, disk: Disk, logger: Logger | undefined) {
+    this.dir = dir;
+    this.#disk = disk;
+    this.#logger = logger;
+  }
+
+  /** As `makePiece`. Never rejects. */
+  piece(range: LeafRange, size: number): Promise<Uint8Array | undefined> {
+    return this.#reading((reader, held) => makePiece(recordCopyOf(reader, held), range, size));
+  }
+
+  /**
+   * Encodes the payloads for a prefix of these entries, which begin with leaf `from`; undefined if the archive lacks
+   * the first. Stops at the first entry that differs in the archive: the source of a recovery may end with discarded
+   * messages, whose indexes the cluster has reused. Never rejects.
+   */
+  messages(from: number, entries: readonly Uint8Array[]): Promise<Uint8Array | undefined> {
+    return this.#reading(async (reader, held) => {
+      if (from >= held) return undefined;
+      const bundle = Math.floor(from / TILE_WIDTH);
+      const own = await reader.entries(bundle);
+      const agrees = (count: number): boolean => {
+        const [ours, theirs] = [own[(from % TILE_WIDTH) + count], entries[count]];
+        return ours !== undefined && theirs !== undefined && bytesEqual(ours, theirs);
+      };
+      if (entries.length > 0 && !agrees(0))
+        throw new Error('it holds another record, or an end that a recovery has made void');
+      const digests = own.map((entry) => {
+        const decoded = decodeEntry(entry);
+        return decoded.ok ? decoded.value.digest : new Uint8Array(0);
+      });
+      const bundled = await reader.payloads(bundle, digests);
+      const payloads: Uint8Array[] = [];
+      for (
+        let at = from % TILE_WIDTH, bytes = 0;
+        agrees(payloads.length) && bytes < ANSWER_BYTES_MAX;
+        at += 1
+      ) {
+        const payload =
+          bundled[at] === 'long'
+            ? await reader.longPayload(bundle * TILE_WIDTH + at, digests[at] as Uint8Array)
+            : bundled[at];
+        if (payload === undefined || typeof payload === 'string') break;
+        payloads.push(payload);
+        bytes += payload.length;
+      }
+      return payloads.length === 0 ? undefined : encodeMessages(payloads);
+    });
+  }
+
+  /** Logs a problem with the folder, unless it is the same as the last one. */
+  complain(message: string): void {
+    if (message !== this.#complaint)
+      this.#logger?.warn('record.archive-unusable', { dir: this.dir, message });
+    this.#complaint = message;
+  }
+
+  /**
+   * Runs `read` on the folder. The checkpoint is read again each time, because an export may have appended to the
+   * folder.
+   */
+  async #reading(
+    read: (reader: RecordReader, size: number) => Promise<Uint8Array | undefined>,
+  ): Promise<Uint8Array | undefined> {
+    const fetch = folderSource(this.dir, this.#disk);
+    try {
+      const text = await fetch(CHECKPOINT_PATH);
+      if (text === undefined)
+        throw new Error(
+          `it has no file "${CHECKPOINT_PATH}": \`quorumcast record export\` writes such a folder`,
+        );
+      const checkpoint = parseCheckpoint(text);
+      const manifest = await fetch(MANIFEST_PATH);
+      const tail = manifest && parseManifest(manifest).tail;
+      const tree =
+        tail === undefined || tail.size <= checkpoint.size
+          ? checkpoint
+          : { size: tail.size, root: fromHex(tail.root) as Uint8Array };
+      this.size = tree.size;
+      return await read(new RecordReader({ sha256: nativeSha256, fetch, tree }), tree.size);
+    } catch (error) {
+      this.complain(reasonOf(error));
+      return undefined;
+    }
+  }
+}
+
+function recordCopyOf(reader: RecordReader, size: number): RecordCopy {
+  return {
+    size,
+    first: 0,
+    missing: [],
+    async hashes(subtrees) {
+      const roots: Uint8Array[] = [];
+      for (const { level, index, from, count } of subtrees.map(spanOf))
+        roots.push(rootOver(nativeSha256, (await reader.hashes(level, index)).slice(from, from + count)));
+      return roots;
+    },
+    async entries(from, count) {
+      const entries: Uint8Array[] = [];
+      for (let bundle = Math.floor(from / TILE_WIDTH); bundle * TILE_WIDTH < from + count; bundle += 1)
+        entries.push(...(await reader.entries(bundle)));
+      return entries.slice(from % TILE_WIDTH, (from % TILE_WIDTH) + count);
+    },
+  };
+}

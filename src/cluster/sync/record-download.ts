@@ -1,0 +1,209 @@
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Logger } from '../../host/options/api.ts';
+import type { NodeClock } from '../../node/clock.ts';
+import type { MerkleLog } from '../../node/record/merkle-log.ts';
+import type { LeafRange } from '../../node/record/ranges.ts';
+import type { TreeEdge, TreeHead } from '../../proof/tree.ts';
+import { Backoff } from './backoff.ts';
+import type { HistoryRequest } from './history-messages.ts';
+import type { HistoryPeers } from './history-peers.ts';
+import type { Archive } from './record-archive.ts';
+import {
+  checkEdge,
+  checkMessages,
+  checkPiece,
+  HASHES_BYTES_MAX,
+  PIECE_BYTES_MAX,
+  type Piece,
+  pieceEnd,
+} from './record-pieces.ts';
+
+/** The name of the archive in the list of holders. No member can have this name. */
+const ARCHIVE = '/';
+/** Once the log has this many gaps, pieces that would split a gap are rejected. */
+const GAPS_MAX = 64;
+const REPORT_MS = 10_000;
+
+/** Options of `RecordDownload`. */
+export interface RecordDownloadOptions {
+  readonly peers: HistoryPeers;
+  readonly archive: Archive | undefined;
+  readonly clock: NodeClock;
+  readonly logger: Logger | undefined;
+  /** The digest of the present definition, in hexadecimal. */
+  readonly epoch: () => string;
+}
+
+/**
+ * Fetches missing parts of the record from holders, which are the peers and the archive, one holder at a time.
+ *
+ * `edge` fetches the right edge of the Merkle tree, from which a member can continue the record. `fill` fetches missing
+ * entries, and `messages` their payloads. No holder is trusted: each answer is verified against a root or an entry that
+ * the caller already trusts.
+ */
+export class RecordDownload {
+  readonly #options: RecordDownloadOptions;
+  readonly #backoff: Backoff;
+  #reportedMs = Number.NEGATIVE_INFINITY;
+  /** The number of entries that no holder had, when that was last reported. */
+  #reportedLack = 0;
+
+  constructor(options: RecordDownloadOptions) {
+    this.#options = options;
+    this.#backoff = new Backoff(() => options.clock.nowMs());
+  }
+
+  /** Lets the next `fill` ask this peer again. */
+  renew(peer: string): void {
+    this.#backoff.reset(peer);
+  }
+
+  /** Returns the right edge of a trusted tree; undefined if no peer gives it now. */
+  async edge(trusted: TreeHead): Promise<TreeEdge | undefined> {
+    for (const peer of this.#options.peers.free) {
+      const answer = await this.#ask(peer, { ask: 'edge', size: trusted.size }, 1 + HASHES_BYTES_MAX);
+      const edge = answer && checkEdge(answer, trusted);
+      if (edge !== undefined) return edge;
+      if (answer !== undefined) this.#blame(peer, 'a wrong edge');
+    }
+    return undefined;
+  }
+
+  /** Returns the payloads of the first of these entries, which begin with leaf `from`; undefined if no holder gives one now. */
+  async messages(
+    from: number,
+    entries: readonly Uint8Array[],
+    bytesMax: number,
+  ): Promise<Uint8Array[] | undefined> {
+    for (const holder of this.#holders) {
+      const answer = await (holder === ARCHIVE
+        ? this.#options.archive?.messages(from, entries)
+        : this.#ask(holder, { ask: 'messages', from, count: entries.length }, bytesMax));
+      const payloads = answer && checkMessages(answer, entries);
+      if (payloads !== undefined) return payloads;
+      if (answer !== undefined) this.#blame(holder, 'a wrong payload');
+    }
+    return undefined;
+  }
+
+  /**
+   * Fills the gaps of the log until none is left or all holders are in backoff.
+   * @throws QuorumcastError of the log
+   */
+  async fill(log: MerkleLog): Promise<void> {
+    const { logger } = this.#options;
+    const lacked = countIn(log.missing);
+    let isAsked = false;
+    while (log.missing.length > 0) {
+      const holder = this.#holders.find((each) => this.#backoff.isDue(each));
+      if (holder === undefined) break;
+      isAsked = true;
+      if (await this.#fillFrom(holder, log)) this.#report(log, holder);
+      else this.#backoff.pause(holder);
+    }
+    if (!isAsked) return;
+    const missing = countIn(log.missing);
+    if (missing < lacked) await log.flush();
+    if (missing === 0) {
+      this.#backoff.reset();
+      logger?.info('record.filled', { entries: log.size });
+    } else if (
+      missing !== this.#reportedLack &&
+      this.#holders.every((holder) => this.#backoff.isLong(holder))
+    ) {
+      this.#reportedLack = missing;
+      logger?.warn('record.gap', { missing, hint: GAP_HINT });
+    }
+  }
+
+  /**
+   * Fetches the first piece that a holder has. Returns true if the piece had full length, so that the holder is asked
+   * again at once.
+   */
+  async #fillFrom(holder: string, log: MerkleLog): Promise<boolean> {
+    for (const gap of log.missing) {
+      if (!this.#holders.includes(holder)) break;
+      const trusted = await headBeyond(log, gap);
+      // If the archive ends inside the gap, first fetch the part after it from a peer. That gives the edge against
+      // which the archive can be verified.
+      const end = this.#options.archive?.size ?? 0;
+      const isSplit =
+        holder !== ARCHIVE && gap.from < end && end < gap.until && log.missing.length < GAPS_MAX;
+      const behind = isSplit
+        ? await this.#piece(holder, { from: end, until: gap.until }, trusted)
+        : undefined;
+      if (behind !== undefined) this.#backoff.reset(ARCHIVE);
+      else if (!this.#holders.includes(holder)) break;
+      const piece = behind ?? (await this.#piece(holder, gap, trusted));
+      if (piece === undefined || (piece.edge.size > gap.from && log.missing.length >= GAPS_MAX)) continue;
+      const from = piece.edge.size;
+      // Without the edge, entries behind a remaining gap could not be proven.
+      await log.fill(from, piece.entries, from > gap.from ? piece.edge : undefined);
+      return from + piece.entries.length === Math.min(gap.until, pieceEnd(from));
+    }
+    return false;
+  }
+
+  async #piece(holder: string, gap: LeafRange, trusted: TreeHead): Promise<Piece | undefined> {
+    const { size } = trusted;
+    const answer = await (holder === ARCHIVE
+      ? this.#options.archive?.piece(gap, size)
+      : this.#ask(holder, { ask: 'entries', from: gap.from, until: gap.until, size }, PIECE_BYTES_MAX));
+    const piece = answer && checkPiece(answer, gap, trusted);
+    if (answer !== undefined && piece === undefined) this.#blame(holder, 'wrong entries');
+    return piece;
+  }
+
+  /** The archive comes first, since it costs the peers nothing. */
+  get #holders(): readonly string[] {
+    const { archive, peers } = this.#options;
+    return archive === undefined ? peers.free : [ARCHIVE, ...peers.free];
+  }
+
+  async #ask(peer: string, request: HistoryRequest, bytesMax: number): Promise<Uint8Array | undefined> {
+    const answered = await this.#options.peers.ask(peer, this.#options.epoch(), request, bytesMax);
+    return typeof answered === 'string' ? undefined : answered;
+  }
+
+  #blame(holder: string, sent: string): void {
+    if (holder === ARCHIVE) this.#options.archive?.complain('it holds another record');
+    else this.#options.peers.blame(holder, sent);
+  }
+
+  #report({ missing }: MerkleLog, holder: string): void {
+    const { clock, logger, archive } = this.#options;
+    if (missing.length === 0 || clock.nowMs() - this.#reportedMs < REPORT_MS) return;
+    this.#reportedMs = clock.nowMs();
+    // Log lines of one event are distinguished by their reason.
+    const reason = `${countIn(missing)} entries are left, from ${holder === ARCHIVE ? archive?.dir : holder}`;
+    logger?.info('record.download', { reason });
+  }
+}
+
+const GAP_HINT =
+  'no peer gives these entries, so this member has no receipts for them: start one that has them and whose `historyFor` allows it, or name an exported folder as `archive`';
+
+/**
+ * Returns the smallest tree that contains the gap and whose root the log knows. A holder with an older copy may be
+ * unable to prove a larger one.
+ */
+async function headBeyond(log: MerkleLog, { until }: LeafRange): Promise<TreeHead> {
+  try {
+    return { size: until, root: await log.rootAt(until) };
+  } catch (error) {
+    if (!isLack(error)) throw error;
+    return { size: log.size, root: log.root() };
+  }
+}
+
+/** Whether the error says that this member does not have what was to be read. */
+export function isLack(error: unknown): boolean {
+  return (
+    error instanceof QuorumcastError &&
+    ['ERR_RETENTION', 'ERR_NOT_FOUND', 'ERR_BACKLOG_FULL'].includes(error.code)
+  );
+}
+
+function countIn(ranges: readonly LeafRange[]): number {
+  return ranges.reduce((sum, { from, until }) => sum + until - from, 0);
+}

@@ -1,0 +1,123 @@
+// The pieces of a record that fill its gaps: how a holder makes them, and how the member that asked checks them.
+import { bytesEqual } from '../../base/bytes.ts';
+import { ByteReader } from '../../base/codec/byte-reader.ts';
+import { ByteWriter } from '../../base/codec/byte-writer.ts';
+import { DIGEST_BYTES } from '../../base/crypto/digest.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import type { LeafRange } from '../../node/record/ranges.ts';
+import { decodeEntry } from '../../proof/entry.ts';
+import { TILE_WIDTH } from '../../proof/tile.ts';
+import {
+  consistencyPlan,
+  edgeSubtrees,
+  foldSubtrees,
+  leafHash,
+  type Subtree,
+  splitHashes,
+  TreeEdge,
+  type TreeHead,
+  verifyConsistency,
+} from '../../proof/tree.ts';
+
+/** Entries in one piece: about 200 KiB, which take some milliseconds to check. */
+export const PIECE_ENTRIES = 16 * TILE_WIDTH;
+/** More than the edge of any tree, or any proof in it. */
+export const HASHES_BYTES_MAX = 64 * DIGEST_BYTES;
+/** An entry with the longest name has 74 bytes. */
+export const PIECE_BYTES_MAX = 16 + 2 * HASHES_BYTES_MAX + 76 * PIECE_ENTRIES;
+
+const VERSION = 1;
+
+/** A copy of the record, or of parts of it: a member's own, or an exported one. */
+export interface RecordCopy {
+  readonly size: number;
+  /** The copy has no entries before `first`, and none in the sorted ranges of `missing`. */
+  readonly first: number;
+  readonly missing: readonly LeafRange[];
+  hashes(subtrees: readonly Subtree[]): Promise<Uint8Array[]>;
+  entries(from: number, count: number): Promise<Uint8Array[]>;
+}
+
+/** Entries that are known to be in the record, and the edge before them. */
+export interface Piece {
+  readonly edge: TreeEdge;
+  readonly entries: readonly Uint8Array[];
+}
+
+/**
+ * Encodes the first entries of a range that the holder has, with the edge before them and the proof that the tree of `size` begins
+ * with them. Returns undefined if it has none. @throws what the holding throws for a part that it lacks
+ */
+export async function makePiece(
+  copy: RecordCopy,
+  range: LeafRange,
+  size: number,
+): Promise<Uint8Array | undefined> {
+  let from = Math.max(range.from, copy.first);
+  for (const gap of copy.missing) if (gap.from <= from && from < gap.until) from = gap.until;
+  const nextGap = copy.missing.find((gap) => gap.from > from)?.from ?? size;
+  const until = Math.min(range.until, size, nextGap, pieceEnd(from));
+  if (from >= until || size > copy.size) return undefined;
+  const writer = new ByteWriter()
+    .u8(VERSION)
+    .u64(from)
+    .u16(until - from);
+  for (const hash of await copy.hashes(edgeSubtrees(from))) writer.raw(hash);
+  for (const entry of await copy.entries(from, until - from)) writer.u16(entry.length).raw(entry);
+  for (const subtrees of consistencyPlan(until, size))
+    writer.raw(foldSubtrees(nativeSha256, await copy.hashes(subtrees)));
+  return writer.take();
+}
+
+/** Where a whole piece that begins with this leaf ends. Pieces end with a tile, so that each tile is written once. */
+export function pieceEnd(from: number): number {
+  return from - (from % TILE_WIDTH) + PIECE_ENTRIES;
+}
+
+/** Returns undefined unless the bytes are a piece within the range, and part of the trusted tree. */
+export function checkPiece(bytes: Uint8Array, range: LeafRange, trusted: TreeHead): Piece | undefined {
+  const reader = new ByteReader(bytes);
+  const [version, from, count] = [reader.u8(), reader.u64(), reader.u16()];
+  const isInside = count > 0 && from >= range.from && from + count <= Math.min(range.until, pieceEnd(from));
+  if (version !== VERSION || !isInside) return undefined;
+  const edge = TreeEdge.fromBytes(nativeSha256, from, reader.view(edgeSubtrees(from).length * DIGEST_BYTES));
+  const entries = Array.from({ length: count }, () => reader.view(reader.u16()));
+  const proof = reader.view(reader.remaining);
+  if (edge === undefined || reader.error !== undefined || proof.length % DIGEST_BYTES !== 0) return undefined;
+  const grown = edge.copy();
+  for (const entry of entries) grown.append(leafHash(nativeSha256, entry));
+  return verifyConsistency(nativeSha256, grown.head(), trusted, splitHashes(proof))
+    ? { edge, entries }
+    : undefined;
+}
+
+export function encodeEdge(edge: TreeEdge): Uint8Array {
+  return new ByteWriter().u8(VERSION).raw(edge.toBytes()).take();
+}
+
+/** Returns undefined unless the bytes are the edge of the trusted tree. */
+export function checkEdge(bytes: Uint8Array, { size, root }: TreeHead): TreeEdge | undefined {
+  const edge = bytes[0] === VERSION ? TreeEdge.fromBytes(nativeSha256, size, bytes.subarray(1)) : undefined;
+  return edge !== undefined && bytesEqual(edge.root(), root) ? edge : undefined;
+}
+
+export function encodeMessages(payloads: readonly Uint8Array[]): Uint8Array {
+  const writer = new ByteWriter().u8(VERSION);
+  for (const payload of payloads) writer.u32(payload.length).raw(payload);
+  return writer.take();
+}
+
+/** Returns undefined unless the bytes are the payloads of the first of these entries, at least of one. */
+export function checkMessages(bytes: Uint8Array, entries: readonly Uint8Array[]): Uint8Array[] | undefined {
+  const reader = new ByteReader(bytes);
+  const payloads: Uint8Array[] = [];
+  if (reader.u8() !== VERSION) return undefined;
+  for (const entry of entries) {
+    if (reader.remaining === 0) break;
+    const payload = reader.copy(reader.u32());
+    const decoded = decodeEntry(entry);
+    if (!decoded.ok || !bytesEqual(nativeSha256(payload), decoded.value.digest)) return undefined;
+    payloads.push(payload);
+  }
+  return payloads.length > 0 && reader.end() === undefined ? payloads : undefined;
+}

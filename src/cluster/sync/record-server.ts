@@ -1,0 +1,121 @@
+import { deliveredMessages } from '../../base/codec/batch.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import { serializeClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { formatHandover } from '../../proof/handover.ts';
+import type { ClusterNode } from '../epochs/internals.ts';
+import type { ChainStore } from './chain-store.ts';
+import { ANSWER_BYTES_MAX, type HistoryQuestion, PAYLOADS_MAX } from './history-messages.ts';
+import type { Archive } from './record-archive.ts';
+import { isLack } from './record-download.ts';
+import { checkMessages, encodeEdge, encodeMessages, makePiece } from './record-pieces.ts';
+
+/** Answers the questions of peers about the record and the chain of epochs. `HistoryServer` queues and paces them. */
+export class RecordServer {
+  readonly #node: ClusterNode;
+  readonly #chain: ChainStore;
+  readonly #mayRead: (name: string) => boolean;
+  readonly #archive: Archive | undefined;
+
+  /** `mayRead`: whether the member of this name may read the epochs before it joined. */
+  constructor(
+    node: ClusterNode,
+    chain: ChainStore,
+    mayRead: (name: string) => boolean,
+    archive: Archive | undefined,
+  ) {
+    this.#archive = archive;
+    this.#node = node;
+    this.#chain = chain;
+    this.#mayRead = mayRead;
+  }
+
+  /** Returns undefined if this member lacks the answer, or withholds it. @throws QuorumcastError if its disk fails */
+  async answer(asker: string, { epoch, request }: HistoryQuestion): Promise<Uint8Array | undefined> {
+    const { record } = this.#node;
+    const isAboutChain = request.ask === 'handover' || request.ask === 'definition';
+    if (isAboutChain && this.#chain.definition(epoch) === undefined) this.#chain.loadAll();
+    if (request.ask === 'handover') {
+      const handover = this.#chain.handoverTo(epoch);
+      return handover && encodeUtf8(formatHandover(handover));
+    }
+    if (record === undefined) return undefined;
+    try {
+      switch (request.ask) {
+        case 'definition': {
+          // No receipt can be traced to the first epoch without the definitions, so every member gets them.
+          const definition = this.#chain.definition(epoch);
+          return definition && encodeUtf8(serializeClusterDefinition(definition));
+        }
+        case 'edge':
+          if (request.size < this.#firstReadable(asker)) return undefined;
+          return encodeEdge(await record.log.edgeAt(request.size));
+        case 'entries': {
+          const from = Math.max(request.from, this.#firstReadable(asker));
+          return await makePiece(record.log, { from, until: request.until }, request.size);
+        }
+        case 'messages': {
+          if (request.from < this.#firstReadable(asker) || record.firstIndex === undefined) return undefined;
+          const payloads = await keptPayloads(this.#node, record.firstIndex + request.from, request.count);
+          return payloads.length === 0 ? await this.#archived(request) : encodeMessages(payloads);
+        }
+        default:
+          return undefined;
+      }
+    } catch (error) {
+      if (isLack(error)) return undefined;
+      throw error;
+    }
+  }
+
+  /** Reads payloads from the archive, and verifies them first: the peer would blame this member for a wrong one. */
+  async #archived({
+    from,
+    count,
+  }: {
+    readonly from: number;
+    readonly count: number;
+  }): Promise<Uint8Array | undefined> {
+    const log = this.#node.record?.log;
+    if (this.#archive === undefined || log === undefined || from >= log.size || count < 1) return undefined;
+    const entries = await log.entries(from, Math.min(count, PAYLOADS_MAX, log.size - from));
+    const answer = await this.#archive.messages(from, entries);
+    return answer && checkMessages(answer, entries) && answer;
+  }
+
+  /** The first leaf that a member may read. Everybody may read the epochs since it joined. */
+  #firstReadable(name: string): number {
+    if (this.#mayRead(name)) return 0;
+    this.#chain.loadAll();
+    const { definitions } = this.#chain;
+    let first = Number.POSITIVE_INFINITY;
+    for (const definition of definitions) {
+      if (definition.memberNamed(name) === undefined) break;
+      if (definition.record?.since === definition.epoch) return 0;
+      first = this.#chain.handoverTo(definition.digest)?.size ?? first;
+      // The member rejoined in this epoch under its old name, and counts as new.
+      if (definition.givenUp.includes(name)) break;
+    }
+    return first;
+  }
+}
+
+/**
+ * Reads at most `count` payloads from this member's log, starting at `index`. The total is limited to
+ * `ANSWER_BYTES_MAX`, unless the first payload alone is longer.
+ */
+export async function keptPayloads(node: ClusterNode, index: number, count: number): Promise<Uint8Array[]> {
+  const order = node.readers.order?.store;
+  if (order === undefined || index < order.firstNumber) return [];
+  const most = Math.min(count, PAYLOADS_MAX);
+  const payloads: Uint8Array[] = [];
+  let bytes = 0;
+  for (const { payload: batch, firstNumber } of await order.deliveries(index, most, ANSWER_BYTES_MAX)) {
+    const messages = deliveredMessages(batch);
+    for (const payload of messages.slice(Math.max(0, index - firstNumber))) {
+      bytes += payload.length;
+      if (payloads.length >= most || (payloads.length > 0 && bytes > ANSWER_BYTES_MAX)) return payloads;
+      payloads.push(payload);
+    }
+  }
+  return payloads;
+}

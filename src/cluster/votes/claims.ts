@@ -1,0 +1,73 @@
+import { toHex } from '../../base/bytes.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+
+/**
+ * The most claims that are kept. At the rate limit of `JoinRequests`, a flood needs three seconds to evict a claim, and
+ * a genuine sender repeats its claim twice a second.
+ */
+const CLAIMS_MAX = 64;
+/** A claim without votes lapses this long after its sender's last visit. */
+const LAPSE_MS = 10_000;
+/** The weight of this member's own vote when claims are ranked. It exceeds the votes of all other members together. */
+const OWN_VOTE_RANK = 1_000;
+
+/** The support that a claim has among the members. */
+export interface Support {
+  /** Whether this member's operator has voted for it. */
+  readonly isOwn: boolean;
+  readonly votes: number;
+  /** Whether another proposal has won. */
+  readonly isBeaten: boolean;
+}
+
+interface Claim {
+  readonly definition: ClusterDefinition;
+  readonly seenMs: number;
+}
+
+/**
+ * Holds the claims: proposals that visitors request in the name of a lost member. Anybody can make one, so no claim
+ * excludes another. The operator sees them all, but only one is passed on to the peers, and the operator's vote decides
+ * which.
+ */
+export class Claims {
+  /** By digest, the oldest first. */
+  readonly #claims = new Map<string, Claim>();
+  #passedOn: string | undefined;
+
+  get all(): ClusterDefinition[] {
+    return [...this.#claims.values()].map(({ definition }) => definition);
+  }
+
+  /** The claim that peers are told of. */
+  get passedOn(): ClusterDefinition | undefined {
+    return this.#claims.get(this.#passedOn ?? '')?.definition;
+  }
+
+  /**
+   * Adds or renews a claim. Beyond the limit it evicts the least recently renewed one, but never the one that is passed
+   * on.
+   */
+  add(definition: ClusterDefinition, nowMs: number): void {
+    this.#claims.set(toHex(definition.digest), { definition, seenMs: nowMs });
+    if (this.#claims.size <= CLAIMS_MAX) return;
+    const others = [...this.#claims].filter(([digest]) => digest !== this.#passedOn);
+    const [stalest] = others.reduce((a, b) => (b[1].seenMs < a[1].seenMs ? b : a));
+    this.#claims.delete(stalest);
+  }
+
+  /**
+   * Drops the claims that have lapsed or lost, and chooses the one to pass on: by this member's own vote, then by the
+   * number of votes, then the oldest.
+   */
+  review(nowMs: number, supportOf: (definition: ClusterDefinition) => Support): void {
+    let best: { readonly digest: string; readonly rank: number } | undefined;
+    for (const [digest, { definition, seenMs }] of this.#claims) {
+      const { isOwn, votes, isBeaten } = supportOf(definition);
+      const rank = isOwn ? OWN_VOTE_RANK + votes : votes;
+      if (isBeaten || (votes === 0 && !isOwn && nowMs - seenMs > LAPSE_MS)) this.#claims.delete(digest);
+      else if (rank > (best?.rank ?? -1)) best = { digest, rank };
+    }
+    this.#passedOn = best?.digest;
+  }
+}

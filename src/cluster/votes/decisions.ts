@@ -1,0 +1,94 @@
+import { toHex } from '../../base/bytes.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { allowReserved, decisionIn, decisionMessage } from '../../node/calls/reserved.ts';
+import type { ClusterNode } from '../epochs/internals.ts';
+
+/** Options of `Decisions`. */
+export interface DecisionsOptions {
+  readonly node: ClusterNode;
+  /** Whether `sender` is entitled to call the proposal with this digest. */
+  readonly mayCall: (sender: string, digest: string) => boolean;
+  readonly onChange: () => void;
+}
+
+/**
+ * Uses the total order to choose between proposals. A call is a broadcast that names a proposal, and the first valid
+ * call in the order of an epoch wins. The caller sends it with `call`. Every ready member uses `read` until `first` is
+ * set, which then never changes.
+ */
+export class Decisions {
+  /** The digest of the proposal that was called first. */
+  first: string | undefined;
+  /** The order has been read up to here; undefined before `read`. */
+  position: { readonly index: number; readonly hasGap: boolean } | undefined;
+  /** True if this node cannot broadcast a call, because its `validate` function or the payload limit rejects it. */
+  isRefused = false;
+  readonly #options: DecisionsOptions;
+  readonly #called = new Set<string>();
+  readonly #stopping = new AbortController();
+  #isReading = false;
+
+  constructor(options: DecisionsOptions) {
+    this.#options = options;
+  }
+
+  /** The number of ordered messages; undefined while a member that has skipped ahead does not know it yet. */
+  get length(): number | undefined {
+    const log = this.#options.node.readers.order?.store.log;
+    return log?.begun === true ? log.length : undefined;
+  }
+
+  /** Broadcasts the call, unless this process has done so. */
+  call({ digest }: ClusterDefinition): void {
+    const { node, onChange } = this.#options;
+    const hex = toHex(digest);
+    if (this.#called.has(hex)) return;
+    this.#called.add(hex);
+    node.broadcast(allowReserved(decisionMessage(digest))).catch((error: unknown) => {
+      const code = error instanceof QuorumcastError && error.code;
+      this.#called.delete(hex);
+      if (code !== 'ERR_USAGE' && code !== 'ERR_PAYLOAD_TOO_LARGE') return;
+      this.isRefused = true;
+      onChange();
+    });
+  }
+
+  /**
+   * Starts to read the order in the background, the first time from `start`. If reading has failed, calling this again
+   * resumes it.
+   */
+  read(start: NonNullable<Decisions['position']>): void {
+    const log = this.#options.node.readers.order?.store.log;
+    if (this.#isReading || this.first !== undefined || log?.begun !== true) return;
+    const { index, hasGap } = this.position ?? start;
+    const from = Math.max(index, log.first - 1);
+    this.position = { index: from, hasGap: hasGap || from > index };
+    this.#isReading = true;
+    this.#read(this.position)
+      // The log has dropped the next message, or has not reached the index again after a restart.
+      .catch(() => undefined)
+      .finally(() => {
+        this.#isReading = false;
+      });
+  }
+
+  stop(): void {
+    this.#stopping.abort();
+  }
+
+  async #read({ index, hasGap }: NonNullable<Decisions['position']>): Promise<void> {
+    const { node, mayCall, onChange } = this.#options;
+    const from = node.readers.ordered.cursorAt(index);
+    const batches = node.orderedBatches({ from, signal: this.#stopping.signal });
+    for await (const { senderName, payloads, cursor } of batches) {
+      for (const payload of payloads) {
+        const digest = decisionIn(payload);
+        if (digest === undefined || !mayCall(senderName, digest)) continue;
+        this.first = digest;
+        return onChange();
+      }
+      this.position = { index: Number.parseInt(cursor.slice(1), 10), hasGap };
+    }
+  }
+}

@@ -1,0 +1,132 @@
+import { bytesEqual, toHex } from '../../base/bytes.ts';
+import { describeChanges } from '../../host/membership/definition/changes.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import type { ProposalView } from '../../node/calls/epochs.ts';
+import type { ClusterNode } from '../epochs/internals.ts';
+import { VOTES_FILE } from './saved-votes.ts';
+import type { Tally } from './tally.ts';
+
+interface ProposalContext {
+  readonly present: ClusterDefinition;
+  readonly state: ProposalView['state'];
+  /** Why this node cannot take its next step. */
+  readonly trouble: string | undefined;
+  /**
+   * Whether the proposal has had enough votes for longer than signing normally takes. No member is blamed before that.
+   */
+  readonly isOverdue: boolean;
+  /** The members whose stance is known. */
+  readonly heard: ReadonlySet<string>;
+  /** Whether a visitor requests the proposal at this node in the name of a lost member. */
+  readonly isClaimed: boolean;
+  readonly node: ClusterNode;
+}
+
+/**
+ * Describes a proposal for operators. The proposer cannot inject text: all wording is generated here from a validated
+ * definition.
+ */
+export function proposalView(tally: Tally, context: ProposalContext): ProposalView {
+  const { definition, digest, proposers, asked, votes } = tally;
+  const { present, state, trouble, isClaimed, node } = context;
+  const isKeptHere = isClaimed && asked.length === 0 && proposers.length === 0;
+  const isNew = ({ name, publicKey }: ClusterDefinition['members'][number]): boolean =>
+    !bytesEqual(publicKey, present.memberNamed(name)?.publicKey ?? new Uint8Array(0));
+  const reasons = state === 'switching' ? switching(definition, node) : reasonsOf(tally, context);
+  return {
+    digest,
+    shortDigest: definition.shortDigest,
+    epoch: definition.epoch,
+    state,
+    proposers,
+    requestedAt: isKeptHere ? [node.name] : asked,
+    changes: describeChanges(present, definition),
+    givenUp: definition.givenUp,
+    newKeys: definition.members
+      .filter(isNew)
+      .map(({ name, publicKey }) => ({ name, publicKey: toHex(publicKey) })),
+    votes,
+    reasons: [
+      ...(trouble === undefined ? [] : [trouble]),
+      ...(isKeptHere ? [voteFirst(node.name)] : []),
+      ...reasons,
+    ],
+  };
+}
+
+function voteFirst(name: string): string {
+  return `several keys claim to be a lost member, so the others see this proposal once ${name} has voted for it`;
+}
+
+function switching({ epoch }: ClusterDefinition, node: ClusterNode): readonly string[] {
+  const obstacles = node.epochs().next?.reasons ?? [];
+  return obstacles.length > 0 ? obstacles : [`switching to epoch ${epoch}`];
+}
+
+function reasonsOf(
+  tally: Tally,
+  { present, state, isOverdue, heard, isClaimed, node }: ProposalContext,
+): readonly string[] {
+  const { definition, remaining, votes } = tally;
+  const need = present.committee.quorums.approve;
+  const others = remaining.filter((name) => !votes.includes(name)).join(', ');
+  const away = new Set(node.peers().flatMap(({ name, connected }) => (connected ? [] : [name])));
+  const areAllUp = remaining.every((name) => !away.has(name));
+  if (tally.isCarried && areAllUp && !isOverdue) return ['it has enough votes: the nodes are signing it'];
+  if (state === 'won') {
+    const missing = remaining.filter((name) => !tally.approvers.includes(name)).join(', ');
+    return [
+      `it has ${tally.approvers.length} of ${need} approvals, and lacks those of ${missing}: a running node approves it once its operator votes for it`,
+    ];
+  }
+  const lacking = need - votes.length;
+  const reasons =
+    lacking > 0 ? [`it needs ${lacking} more ${lacking === 1 ? 'vote' : 'votes'}, of ${others}`] : [];
+  for (const name of isClaimed ? [] : tally.unsigned)
+    reasons.push(`${name} has to start with \`quorumcast run --join HOST:PORT --digest ${tally.digest}\``);
+  const unready = tally.isCarried ? tally.unready : [];
+  const absent = remaining.filter((name) => away.has(name));
+  if (absent.length > 0) {
+    const gone = [...definition.givenUp, ...absent].map((name) => `--give-up ${name}`);
+    const [verb, whom] = absent.length === 1 ? ['is', 'it'] : ['are', 'them'];
+    const otherwise =
+      gone.length <= present.committee.f ? `, or propose this again with ${gone.join(' ')}` : '';
+    reasons.push(`${absent.join(', ')} ${verb} away: bring ${whom} back${otherwise}`);
+  }
+  for (const name of unready) {
+    if (away.has(name) || name === node.name) continue;
+    if (heard.has(name))
+      reasons.push(`the node of ${name} has not signed: \`quorumcast cluster proposals\` there says why`);
+    else
+      reasons.push(`the node of ${name} takes no part in votes: it needs this release and a data directory`);
+  }
+  if (reasons.length > 0 || unready.length > 0) return reasons;
+  return [
+    `${tally.caller} has to put it into the order; if that takes long, propose it again with --give-up ${tally.caller}`,
+  ];
+}
+
+export function unknownProposal(digest: string, epoch: number): QuorumcastError {
+  return new QuorumcastError('ERR_NOT_FOUND', `no proposal ${digest} is open in epoch ${epoch}`, {
+    hint: 'it was withdrawn, another one has won, or its proposer is away: `quorumcast cluster proposals` lists the open ones',
+  });
+}
+
+export function rivalWonError(definition: ClusterDefinition, winner: ClusterDefinition): QuorumcastError {
+  const more =
+    winner.givenUp.length === 0 ? 'gives up a member' : `gives up ${winner.givenUp.join(', ')} and one more`;
+  return new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `${definition.shortDigest} comes too late: ${winner.shortDigest} has won epoch ${winner.epoch}`,
+    { hint: `propose it again once that epoch has begun; before that only a proposal that ${more} can win` },
+  );
+}
+
+export function votesLostError({ epoch }: ClusterDefinition): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_STORAGE_CORRUPT',
+    `${VOTES_FILE} was damaged or deleted, so this member does not know what it has approved, and has no vote in epoch ${epoch}`,
+    { hint: 'the other members can still make a change, and after it this one votes again; check the disk' },
+  );
+}

@@ -1,0 +1,201 @@
+import { toHex } from '../../base/bytes.ts';
+import { checkCall } from '../../base/call-options.ts';
+import { noteVote } from '../../host/membership/definition/approved.ts';
+import { type Ballot, namesDigest, signBallot } from '../../host/membership/definition/ballot.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { type NextClusterOptions, nextCluster } from '../../host/membership/definition/next.ts';
+import type { Logger } from '../../host/options/api.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import type { ProposalsView, ProposalView, VoteOptions } from '../../node/calls/epochs.ts';
+import type { Channel } from '../../node/channels.ts';
+import { pause } from '../../node/clock.ts';
+import type { EpochKeys } from '../epochs/epoch-keys.ts';
+import type { ClusterNode } from '../epochs/internals.ts';
+import { rivalWonError, unknownProposal } from './explain.ts';
+import { JoinRequests } from './join-requests.ts';
+import { knownMachines, machinesToName } from './machine-list.ts';
+import { proposalNamed } from './short-digests.ts';
+import { parseProposal, proposalText } from './stance.ts';
+import { Voting } from './voting.ts';
+
+/** How long a vote waits for a proposal that may still be on its way to this member. */
+const PROPOSAL_WAIT_MS = 2_000;
+const PROPOSAL_POLL_MS = 50;
+
+/** Options of `Governance`. */
+export interface GovernanceOptions {
+  readonly node: ClusterNode;
+  readonly keys: EpochKeys;
+  /** Returns the definition in force, also while the node joins. */
+  readonly cluster: () => ClusterDefinition;
+  /** Returns the definition that the node is switching to. */
+  readonly accepted: () => ClusterDefinition | undefined;
+  readonly accept: (next: ClusterDefinition) => Promise<void>;
+  readonly logger: Logger | undefined;
+}
+
+/**
+ * The entry point for proposals and votes, for the whole life of a node.
+ *
+ * `beginEpoch` replaces the `Voting` and the `JoinRequests` of the previous epoch; the other methods delegate to the
+ * present ones. The old `Voting` has finished writing before the new one opens. Only a member of an ordered cluster
+ * that has a data directory can vote.
+ */
+export class Governance {
+  readonly #options: GovernanceOptions;
+  readonly #channel: Channel;
+  readonly #inbox = new Map<string, Uint8Array>();
+  #voting: Voting | undefined;
+  #joinRequests: JoinRequests;
+  #opening: Promise<void> = Promise.resolve();
+  #isStopped = false;
+
+  constructor(options: GovernanceOptions) {
+    this.#options = options;
+    this.#joinRequests = new JoinRequests({ ...options, voting: () => undefined });
+    this.#channel = options.node.channels.open('votes', {
+      linked: (peer) => this.#voting?.linked(peer),
+      receive: (from, body) => {
+        const isWaiting = this.#inbox.has(from);
+        this.#inbox.set(from, body.slice());
+        if (!isWaiting) this.#voting?.scheduleStep();
+      },
+    });
+  }
+
+  /** Opens the vote of the node's present epoch. Call it once that epoch has begun and is stored. */
+  beginEpoch(): Promise<void> {
+    const { node, keys, accepted: pending } = this.#options;
+    const cluster = this.#options.cluster();
+    const { files } = node.ports.storage;
+    // The closures below live as long as the new `Voting`. They must not refer to the old one, or no epoch could ever
+    // be garbage-collected.
+    const stopped = this.#voting?.stop();
+    this.#voting = undefined;
+    this.#opening = (async () => {
+      await stopped;
+      if (!cluster.ordered || files === undefined || this.#isStopped) return;
+      const identity = await keys.require(cluster);
+      const accepted = (): ClusterDefinition | undefined => {
+        const next = pending();
+        return next?.epoch === cluster.epoch + 1 ? next : undefined;
+      };
+      const joinRequests = new JoinRequests({ node, accepted, voting: () => this.#voting });
+      const parts = { cluster, identity, files, accepted, channel: this.#channel, inbox: this.#inbox };
+      this.#joinRequests = joinRequests;
+      this.#voting = await Voting.open({
+        ...this.#options,
+        ...parts,
+        visits: () => joinRequests.visits,
+        claims: () => joinRequests.claims,
+      });
+      if (this.#isStopped) await this.#voting.stop();
+      else this.#voting.scheduleStep();
+    })();
+    const opened = this.#opening;
+    this.#opening = opened.catch(() => undefined);
+    return opened;
+  }
+
+  /** Stops the vote. Resolves when the last write has finished. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    void this.#voting?.stop();
+    await this.#opening;
+    await this.#voting?.stop();
+  }
+
+  /** Answers a visitor: a node that is not a member, and has proved that it owns this key. */
+  visit(key: Uint8Array, question: Uint8Array, network: string): Uint8Array | undefined {
+    try {
+      return this.#joinRequests.answer(key, question, network);
+    } catch (cause) {
+      // Nothing that a stranger sends may stop the node.
+      this.#options.logger?.error('proposal.trouble', { cause });
+      return undefined;
+    }
+  }
+
+  view(): ProposalsView {
+    const { epoch, digest, committee } = this.#options.cluster();
+    if (this.#voting?.cluster.epoch === epoch) return this.#voting.view();
+    return { epoch, digest: toHex(digest), votesNeeded: committee.quorums.approve, serial: 0, proposals: [] };
+  }
+
+  /** @throws QuorumcastError */
+  async cast(ballot: Ballot): Promise<void> {
+    const isInForce = (): boolean => ballot.action === 'vote' && ballot.digest === this.view().digest;
+    const voting = await this.#present();
+    await voting.cast(ballot).catch((error: unknown) => {
+      if (!isInForce()) throw error;
+    });
+  }
+
+  async propose(changes: NextClusterOptions): Promise<ProposalView> {
+    const voting = await this.#present();
+    const { cluster } = voting;
+    const { node } = this.#options;
+    const machines = machinesToName(knownMachines(node), changes);
+    const made = nextCluster(cluster, {
+      recordKeys: node.recordKeys(),
+      ...(machines && { machines }),
+      ...changes,
+    });
+    const definition = parseProposal(proposalText(made), cluster);
+    await this.#castOwn(voting, 'propose', definition);
+    const tally = voting.find(toHex(definition.digest));
+    if (tally === undefined) throw unknownProposal(definition.shortDigest, cluster.epoch);
+    return voting.viewOf(tally);
+  }
+
+  async vote(digest: string, options: VoteOptions = {}): Promise<void> {
+    checkCall('vote', options, ['withdraw']);
+    const { clock } = this.#options.node.ports;
+    const action = options.withdraw === true ? 'withdraw' : 'vote';
+    for (let waitedMs = 0; ; waitedMs += PROPOSAL_POLL_MS) {
+      const voting = await this.#present();
+      if (action === 'vote' && namesDigest(digest, voting.cluster.digest)) return;
+      const open = proposalNamed(digest, voting.view().proposals, action);
+      // A proposal that has lost is not in the view, and its vote gets an error that names the winner.
+      const tally = voting.tallies.find(({ definition }) =>
+        namesDigest(open?.digest ?? digest, definition.digest),
+      );
+      if (tally !== undefined) return this.#castOwn(voting, action, tally.definition);
+      if (waitedMs >= PROPOSAL_WAIT_MS) throw unknownProposal(digest, voting.cluster.epoch);
+      await pause(clock, PROPOSAL_POLL_MS);
+    }
+  }
+
+  async #castOwn(voting: Voting, action: Ballot['action'], next: ClusterDefinition): Promise<void> {
+    const { keys } = this.#options;
+    const { cluster } = voting;
+    const rival = action === 'withdraw' ? undefined : voting.rivalOf(next);
+    if (rival !== undefined) throw rivalWonError(next, rival);
+    if (keys.path !== undefined && action !== 'withdraw') await noteVote(keys.path, cluster, next, false);
+    const identity = await keys.require(cluster);
+    const ballot = { action, digest: toHex(next.digest), serial: voting.view().serial };
+    await this.cast(signBallot({ ...ballot, definition: proposalText(next) }, identity));
+  }
+
+  /** @throws QuorumcastError ERR_USAGE if this node cannot vote, ERR_CLOSED */
+  async #present(): Promise<Voting> {
+    await this.#opening;
+    const { node } = this.#options;
+    if (this.#isStopped) throw new QuorumcastError('ERR_CLOSED', 'this node is closed');
+    if (this.#voting !== undefined) return this.#voting;
+    if (!node.current.definition.ordered) {
+      throw new QuorumcastError(
+        'ERR_USAGE',
+        'votes need the one order of all messages, and this cluster has none',
+        {
+          hint: 'make changes with files; `quorumcast cluster next --ordered` takes up the order',
+        },
+      );
+    }
+    if (node.ports.storage.files !== undefined)
+      throw new QuorumcastError('ERR_NOT_READY', 'this node is still starting', { retryable: true });
+    throw new QuorumcastError('ERR_USAGE', 'this node has no data directory, and cannot change epochs', {
+      hint: 'the others can give it up; it returns with a new key and a data directory',
+    });
+  }
+}

@@ -1,0 +1,65 @@
+// The state machines that a proposal names: docs/protocols/state.md, "The beginning".
+
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { NextClusterOptions } from '../../host/membership/definition/next.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import type { Node } from '../../node/node.ts';
+
+/** What a member knows about the machines of its cluster. */
+export interface KnownMachines {
+  /**
+   * The machines that the definition in force names, that are in use at this member, or that f+1 members run or keep.
+   */
+  readonly names: readonly string[];
+  /** The members that may run a release that cannot read a definition with machines. */
+  readonly unheard: readonly string[];
+}
+
+export function knownMachines({ current, machines, inventory, name }: Node): KnownMachines {
+  const { definition } = current;
+  const { ids, f } = definition.committee;
+  const peers = ids.map((id) => definition.member(id).name).filter((peer) => peer !== name);
+  const lists = [inventory.own(), ...peers.map((peer) => inventory.of(peer))].map((holdings) =>
+    holdings === undefined ? [] : [...holdings.running, ...holdings.kept],
+  );
+  const counts = new Map<string, number>();
+  for (const list of lists) for (const one of new Set(list)) counts.set(one, (counts.get(one) ?? 0) + 1);
+  const common = [...counts].flatMap(([one, count]) => (count > f ? [one] : []));
+  const own = machines.all.flatMap((machine) =>
+    machine.holding === 'used' || machine.isSigned ? [machine.name] : [],
+  );
+  const recovered = definition.recovered?.machines.map((machine) => machine.name) ?? [];
+  return {
+    names: [...new Set([...(definition.machines ?? []), ...recovered, ...own, ...common])].sort(),
+    unheard: definition.machines === undefined ? peers.filter((peer) => !inventory.hasHeard(peer)) : [],
+  };
+}
+
+/** Returns the list for a proposal; undefined if a member that has to take part in the change may be unable to read it. */
+export function machinesToName(
+  { names, unheard }: KnownMachines,
+  changes: NextClusterOptions | undefined,
+): readonly string[] | undefined {
+  return unheard.every((name) => changes?.givenUp?.includes(name)) ? names : undefined;
+}
+
+/**
+ * Refuses a definition that omits a machine of this member. New members rely on two things: a list that is marked as
+ * complete has every machine, and a name is never dropped by mistake later. The present members check both before they
+ * vote, sign, or put the change into effect.
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH
+ */
+export function requireAllMachines({ machines, current }: Node, next: ClusterDefinition): void {
+  const isOmitted = (name: string): boolean =>
+    !next.machines?.includes(name) &&
+    (next.allMachines || current.definition.machines?.includes(name) === true);
+  const omitted = machines.all.find(({ name, isSigned }) => isSigned && isOmitted(name));
+  if (omitted === undefined) return;
+  throw new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `${next.shortDigest} does not name the machine "${omitted.name}", which runs at this member: its state could be lost`,
+    {
+      hint: 'propose the change again at this member, which names it; to drop a machine, first stop it at every member',
+    },
+  );
+}

@@ -1,0 +1,135 @@
+import { fromHex, toHex } from '../../base/bytes.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { verifyBytes } from '../../host/membership/identity/signature.ts';
+import { approvedBytes, signedBytes } from '../../proof/definition.ts';
+import type { Signed, Stance } from './stance.ts';
+
+/**
+ * Caches the results of verification, so that each signature or approval is verified once for the stance that contains
+ * it.
+ */
+const VERDICTS = new WeakMap<object, boolean>();
+
+function isValid(about: object, key: Uint8Array | undefined, message: Uint8Array, hex: string): boolean {
+  const verdict =
+    VERDICTS.get(about) ??
+    (key !== undefined && verifyBytes(key, message, fromHex(hex) ?? new Uint8Array(0)));
+  VERDICTS.set(about, verdict);
+  return verdict;
+}
+
+/**
+ * Counts the votes, signatures and approvals for one proposal in the members' stances. Each getter computes its result
+ * anew. All lists hold names, in the order of the members.
+ */
+export class Tally {
+  readonly definition: ClusterDefinition;
+  readonly digest: string;
+  /** The present members that are not given up. The change needs each of them, and only their votes count. */
+  readonly remaining: readonly string[];
+  readonly #present: ClusterDefinition;
+  readonly #stances: ReadonlyMap<string, Stance>;
+
+  constructor(
+    present: ClusterDefinition,
+    definition: ClusterDefinition,
+    stances: ReadonlyMap<string, Stance>,
+  ) {
+    this.definition = definition;
+    this.digest = toHex(definition.digest);
+    this.remaining = present.members.flatMap(({ name }) => (definition.givenUp.includes(name) ? [] : [name]));
+    this.#present = present;
+    this.#stances = stances;
+  }
+
+  /** The member that broadcasts the call for this proposal (see `Decisions`). */
+  get caller(): string | undefined {
+    return this.remaining[0];
+  }
+
+  get proposers(): readonly string[] {
+    return this.#holding('proposal');
+  }
+
+  /** The members that pass this proposal on for a lost member. */
+  get asked(): readonly string[] {
+    return this.#holding('request');
+  }
+
+  get votes(): readonly string[] {
+    return this.remaining.filter((name) => this.#stances.get(name)?.votes.includes(this.digest));
+  }
+
+  get hasVotes(): boolean {
+    return this.votes.length >= this.#present.committee.quorums.approve;
+  }
+
+  /** The members of the next epoch that have no node in this one, and have not signed. */
+  get unsigned(): readonly string[] {
+    const names = this.definition.members.map(({ name }) => name);
+    return names.filter((name) => !this.remaining.includes(name) && this.signatureOf(name) === undefined);
+  }
+
+  /**
+   * Whether the proposal has a quorum of votes and the signatures of all new members. The present members then sign it.
+   */
+  get isCarried(): boolean {
+    return this.hasVotes && this.unsigned.length === 0;
+  }
+
+  get unready(): readonly string[] {
+    const isReady = (name: string): boolean =>
+      this.#stances.get(name)?.ready.includes(this.digest) === true &&
+      (this.definition.memberNamed(name) === undefined || this.signatureOf(name) !== undefined);
+    return this.remaining.filter((name) => !isReady(name));
+  }
+
+  /** The members that report this proposal as the winner. */
+  get followers(): readonly string[] {
+    return this.remaining.filter((name) => this.#stances.get(name)?.winner?.digest === this.digest);
+  }
+
+  get approvers(): readonly string[] {
+    return this.followers.filter((name) => {
+      const winner = this.#stances.get(name)?.winner;
+      const key = this.#present.memberNamed(name)?.publicKey;
+      return (
+        winner?.approval !== undefined &&
+        isValid(winner, key, approvedBytes(this.definition), winner.approval)
+      );
+    });
+  }
+
+  /** A valid signature by this member of the next epoch, from whoever has passed it on. */
+  signatureOf(name: string): Signed | undefined {
+    const key = this.definition.memberNamed(name)?.publicKey;
+    for (const { signatures } of this.#stances.values()) {
+      const signed = signatures.find((one) => one.name === name && one.digest === this.digest);
+      if (signed && isValid(signed, key, signedBytes(this.definition), signed.signature)) return signed;
+    }
+    return undefined;
+  }
+
+  /** The definition with all signatures and a quorum of approvals; undefined while any is missing. */
+  complete(): ClusterDefinition | undefined {
+    const { approvers } = this;
+    if (approvers.length < this.#present.committee.quorums.approve) return undefined;
+    const bytesOf = (hex = ''): Uint8Array => fromHex(hex) ?? new Uint8Array(0);
+    let complete = this.definition;
+    for (const { name } of this.definition.members) {
+      const signed = this.signatureOf(name);
+      if (signed === undefined) return undefined;
+      complete = complete.withSignature(name, bytesOf(signed.signature));
+    }
+    for (const name of approvers)
+      complete = complete.withApproval(name, bytesOf(this.#stances.get(name)?.winner?.approval));
+    return complete;
+  }
+
+  #holding(field: 'proposal' | 'request'): readonly string[] {
+    return this.#present.members.flatMap(({ name }) => {
+      const held = this.#stances.get(name)?.[field];
+      return held !== undefined && toHex(held.digest) === this.digest ? [name] : [];
+    });
+  }
+}

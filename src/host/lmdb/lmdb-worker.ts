@@ -1,0 +1,80 @@
+// The thread that writes one state. It opens it at once, and answers that and every request but `writes` with a reply.
+import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
+import { internalError, QuorumcastError, type QuorumcastErrorCode } from '../../base/quorumcast-error.ts';
+import type { ByteString } from '../../proof/trie/byte-string.ts';
+import type { Writes } from '../../proof/trie/store.ts';
+import { type ExitGate, throughGate } from './exit-gate.ts';
+import { cannotCommit, notPermitted } from './failures.ts';
+import type { Label } from './label.ts';
+import type { TableSize } from './lmdb-table.ts';
+import { LmdbWriter } from './lmdb-writer.ts';
+
+/** What the thread is started with. */
+export interface WorkerTask {
+  /** The path of lmdb's module. */
+  readonly library: string;
+  readonly folder: string;
+  readonly label: Label;
+}
+
+/** `writes` bring the parts of the next `commit`. */
+export type WorkerRequest =
+  | {
+      readonly kind: 'writes';
+      readonly keys: readonly ByteString[];
+      readonly values: readonly (string | undefined)[];
+    }
+  | { readonly kind: 'commit'; readonly meta: string; readonly partial: boolean }
+  | { readonly kind: 'close' };
+
+/** An error loses its class and its fields on the way between threads. After `closed` the thread can be terminated safely. */
+export type WorkerReply =
+  | 'closed'
+  | TableSize
+  | {
+      readonly code: QuorumcastErrorCode;
+      readonly message: string;
+      readonly details: Pick<QuorumcastError, 'hint' | 'definite' | 'retryable'>;
+    };
+
+function failure({ code, message, hint, definite, retryable }: QuorumcastError): WorkerReply {
+  return { code, message, details: { hint, definite, retryable } };
+}
+
+function commit(writer: LmdbWriter, writes: Writes, meta: string, partial: boolean): WorkerReply {
+  try {
+    writer.commit(writes, meta, partial);
+    return writer.size;
+  } catch (error) {
+    return failure(error instanceof QuorumcastError ? error : internalError(error));
+  }
+}
+
+/** A reply is sent after the gate is free again, so that the next request finds it so. */
+async function serve(
+  port: MessagePort,
+  { library, folder, label }: WorkerTask,
+  gate: ExitGate,
+): Promise<void> {
+  const writer = await throughGate(gate, () => LmdbWriter.open(library, folder, label));
+  const writes = new Map<ByteString, string | undefined>();
+  port.on('message', async (request: WorkerRequest) => {
+    if (request.kind === 'writes') {
+      for (const [i, key] of request.keys.entries()) writes.set(key, request.values[i]);
+    } else if (request.kind === 'commit') {
+      port.postMessage(await throughGate(gate, () => commit(writer, writes, request.meta, request.partial)));
+      writes.clear();
+    } else await writer.close().finally(() => port.postMessage('closed'));
+  });
+  port.postMessage(writer.size);
+}
+
+if (parentPort !== null) {
+  const { task, gate }: { task: WorkerTask; gate: ExitGate } = workerData;
+  try {
+    await serve(parentPort, task, gate);
+  } catch (error) {
+    const known = error instanceof QuorumcastError ? error : notPermitted(task.folder, error);
+    parentPort.postMessage(failure(known ?? cannotCommit(task.folder, error)));
+  }
+}

@@ -1,0 +1,139 @@
+import { existsSync, readFileSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { damagedState } from '../../proof/trie/errors.ts';
+import type { Writes } from '../../proof/trie/store.ts';
+import { sortWrites, TrieWriter } from '../../proof/trie/update.ts';
+import { syncFolder } from '../platform/durable-file.ts';
+import { nativeHashBytes } from '../platform/sha256.ts';
+import { cannotCommit, needsRestart } from './failures.ts';
+import { checkLabel, LABEL, type Label, labelRecord } from './label.ts';
+import { checkPages } from './lmdb-pages.ts';
+import { DATA_FILE, LmdbTable, type TableSize, VIEWS_FOLDER } from './lmdb-table.ts';
+
+/** Has one byte for each start since the state was last closed or checked. */
+const STARTS_FILE = 'starts';
+/** A file up to this length is checked at every start, which takes a tenth of a second. */
+const CHECKED_BYTES_MAX = 64 * 2 ** 20;
+/** A longer one is checked if this many runs have ended without closing it: damage may be what ended them. */
+const UNCLOSED_STARTS_MAX = 2;
+
+/**
+ * A long commit gives this many writes to each of its child transactions. lmdb inserts every page that it changes into a sorted
+ * list, which takes the square of their number, but merges the list of a child in one pass.
+ */
+const CHILD_WRITES = 4_096;
+
+/** Creates, checks and changes a state in lmdb. Its calls block, so it runs in a thread of its own. */
+export class LmdbWriter {
+  readonly #folder: string;
+  readonly #table: LmdbTable;
+  /** Once lmdb has given up, it must not be asked for a transaction: its binding would use an uninitialised pointer. */
+  #panic: QuorumcastError | undefined;
+
+  private constructor(folder: string, table: LmdbTable) {
+    this.#folder = folder;
+    this.#table = table;
+  }
+
+  /** @throws QuorumcastError, errors of the file system */
+  static async open(library: string, folder: string, label: Label): Promise<LmdbWriter> {
+    if (!existsSync(folder)) await create(library, folder, label);
+    const data = join(folder, DATA_FILE);
+    if (!existsSync(data)) throw damagedState(folder, `${DATA_FILE} is missing`);
+    const starts = join(folder, STARTS_FILE);
+    const unclosed = existsSync(starts) ? readFileSync(starts).length : 0;
+    const whole = statSync(data).size <= CHECKED_BYTES_MAX || unclosed >= UNCLOSED_STARTS_MAX;
+    checkPages(data, folder, whole);
+    rmSync(join(folder, VIEWS_FOLDER), { recursive: true, force: true });
+    noteStarts(starts, whole ? 1 : unclosed + 1);
+    const table = new LmdbTable(library, folder);
+    const snapshot = table.snapshot();
+    try {
+      checkLabel(snapshot, label);
+    } catch (error) {
+      snapshot.release();
+      await table.close();
+      throw error;
+    }
+    snapshot.release();
+    return new LmdbWriter(folder, table);
+  }
+
+  get size(): TableSize {
+    return this.#table.size;
+  }
+
+  /** @throws QuorumcastError */
+  commit(writes: Writes, meta: string, partial: boolean): void {
+    if (this.#panic !== undefined) throw this.#panic;
+    const table = this.#table;
+    const writer = new TrieWriter(table, nativeHashBytes);
+    const sorted = sortWrites(writes);
+    try {
+      table.transact(() => {
+        if (sorted.length <= CHILD_WRITES) writer.write(sorted, meta, partial);
+        else
+          for (let at = 0; at < sorted.length; at += CHILD_WRITES)
+            table.transact(() => writer.write(sorted.slice(at, at + CHILD_WRITES), meta, partial));
+      });
+    } catch (error) {
+      if (table.hasPanicked) {
+        this.#panic = needsRestart(this.#folder, error);
+        throw this.#panic;
+      }
+      // lmdb's own errors have a number as their code, which is negative unless it is the system's.
+      const code: unknown = (error as { code?: unknown }).code;
+      if (error instanceof QuorumcastError || typeof code !== 'number') throw error;
+      throw LMDB_DAMAGE.has(code)
+        ? damagedState(this.#folder, `${DATA_FILE}: ${String(error)}`)
+        : cannotCommit(this.#folder, error);
+    }
+    this.#extend();
+  }
+
+  /** Gives the file its full length, which spares the next start the check of a file that may have been cut. */
+  #extend(): void {
+    const data = join(this.#folder, DATA_FILE);
+    const bytes = this.size.fileBytes;
+    try {
+      if (statSync(data).size < bytes) truncateSync(data, bytes);
+    } catch {
+      // The commit is durable, so it must not be reported as failed.
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#table.close();
+    rmSync(join(this.#folder, STARTS_FILE), { force: true });
+  }
+}
+
+/** MDB_PAGE_NOTFOUND, MDB_CORRUPTED */
+const LMDB_DAMAGE = new Set([-30_797, -30_796]);
+
+/** Makes the empty state beside its place, so that a crash leaves none or a whole one. */
+async function create(library: string, folder: string, label: Label): Promise<void> {
+  const draft = `${folder}.new`;
+  rmSync(draft, { recursive: true, force: true });
+  const table = new LmdbTable(library, draft);
+  try {
+    table.transact(() => {
+      table.set(LABEL, labelRecord(label));
+      new TrieWriter(table, nativeHashBytes).create();
+    });
+  } finally {
+    await table.close();
+  }
+  await syncFolder(draft);
+  renameSync(draft, folder);
+  await syncFolder(dirname(folder));
+}
+
+function noteStarts(path: string, starts: number): void {
+  try {
+    writeFileSync(path, new Uint8Array(starts), { mode: 0o600 });
+  } catch {
+    // On a full disk the state can still be read, and be written once there is room.
+  }
+}

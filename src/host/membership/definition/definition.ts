@@ -1,0 +1,473 @@
+import { closestMatch } from 'leven';
+import * as v from 'valibot';
+import { fromBase64 } from '../../../base/base64.ts';
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import { markBytes } from '../../../base/codec/mark.ts';
+import { Committee, MEMBERS_MAX, type NodeId } from '../../../base/committee/committee.ts';
+import { LIMITS_DEFAULT, type Limits } from '../../../base/committee/limits.ts';
+import { quorums } from '../../../base/committee/quorum.ts';
+import { reasonOf, remedyOf } from '../../../base/reason.ts';
+import {
+  CLUSTER_BYTES_MAX,
+  canonicalDefinition,
+  definitionDigest,
+  isOriginOf,
+  type RecordDefinition,
+  recordOf,
+} from '../../../proof/definition.ts';
+import { type Recovery, recoveredRecordOf } from '../../../proof/recovery.ts';
+import { TreeEdge } from '../../../proof/tree.ts';
+import { QuorumcastError } from '../../platform/errors.ts';
+import { readTextFile } from '../../platform/file-kind.ts';
+import { nativeSha256 } from '../../platform/sha256.ts';
+import { type JsonPath, parseStrictJson } from '../../platform/strict-json.ts';
+import {
+  addressesField,
+  digestField,
+  fileKind,
+  keyField,
+  nameField,
+  signatureField,
+} from '../identity/identity.ts';
+
+/** The form of broadcast: `docs/protocols/bracha.md`. */
+export type BroadcastForm = 'early' | 'classic';
+
+/** One member as the cluster definition names it. */
+export interface ClusterMember {
+  readonly id: NodeId;
+  readonly name: string;
+  /** Raw Ed25519 key, 32 bytes. */
+  readonly publicKey: Uint8Array;
+  /** HOST:PORT each, at least one, to be tried in turn. */
+  readonly addresses: readonly string[];
+}
+
+/**
+ * The members and rules of a cluster. Members with different definitions refuse each other. Immutable. Made by
+ * `parseClusterDefinition` and `initCluster`, which check it.
+ */
+export class ClusterDefinition {
+  readonly name: string;
+  readonly epoch: number;
+  /** The digest of the definition that this one replaces while the cluster runs; undefined if it replaces none. */
+  readonly previous: Uint8Array | undefined;
+  /** Names of members of the previous epoch that are gone, in order: that epoch ends without them. */
+  readonly givenUp: readonly string[];
+  readonly form: BroadcastForm;
+  readonly limits: Limits;
+  /** Whether all messages have one total order: `docs/protocols/order.md`. */
+  readonly ordered: boolean;
+  /** The rules of that order. Since version 2 leaders also propose messages that are on their way. */
+  readonly orderVersion: 1 | 2 | 3 | 4;
+  /** If there is a common coin: the public key of each member's share, 96 bytes, by NodeId. */
+  readonly coinKeys: readonly Uint8Array[] | undefined;
+  /** The origin and the keys of the record that anybody can verify; undefined if the cluster has none. */
+  readonly record: RecordDefinition | undefined;
+  /** Present if the members of the previous epoch are lost: what this one keeps of their work. Nobody follows it by itself. */
+  readonly recovered: Recovery | undefined;
+  /** The state machines that exist, by name: nobody begins one of them anew. Undefined if the definition says nothing of machines. */
+  readonly machines: readonly string[] | undefined;
+  /** Whether `machines` was complete when the definition was made. Otherwise it is carried over from an earlier one. */
+  readonly allMachines: boolean;
+  readonly committee: Committee;
+  /** By NodeId: the order in the file. */
+  readonly members: readonly ClusterMember[];
+  /** SHA-256, 32 bytes, over everything except the signatures: `docs/cluster.md`. */
+  readonly digest: Uint8Array;
+  /** The first 60 bits of `digest`, for people: 7Q4K-M2XD-9TVA. */
+  readonly shortDigest: string;
+  /** By member name, 64 bytes each. Not verified: see `verifySignatures`. */
+  readonly signatures: ReadonlyMap<string, Uint8Array>;
+  /** By name of a member of the previous epoch, 64 bytes each. Not verified: see `verifyApprovals`. */
+  readonly approvals: ReadonlyMap<string, Uint8Array>;
+  readonly #file: ClusterFile;
+  readonly #idsByKey: ReadonlyMap<string, NodeId>;
+
+  /** `file`: already checked; names, keys and addresses are unique. @throws RangeError if n < 3f+1. */
+  constructor(file: ClusterFile) {
+    this.#file = file;
+    this.name = file.name;
+    this.epoch = file.epoch;
+    this.previous = file.previous === undefined ? undefined : fromHex(file.previous);
+    this.givenUp = Object.freeze([...(file.givenUp ?? [])].sort());
+    this.form = file.broadcast;
+    this.ordered = file.ordered === true;
+    this.orderVersion = file.orderVersion ?? 1;
+    this.limits = Object.freeze({ ...file.limits, ...(this.ordered ? { ordered: true } : {}) });
+    this.coinKeys = file.coin?.keys.map((key) => fromHex(key) ?? NOTHING);
+    this.committee = new Committee(file.members.length, file.faulty);
+    this.members = file.members.map(({ name, publicKey, addresses }, index) =>
+      Object.freeze({
+        id: this.committee.member(index),
+        name,
+        publicKey: fromHex(publicKey) ?? new Uint8Array(0),
+        addresses: Object.freeze([...addresses]),
+      }),
+    );
+    this.#idsByKey = new Map(this.members.map(({ publicKey, id }) => [toHex(publicKey), id]));
+    this.digest = new Uint8Array(definitionDigest(file, nativeSha256));
+    this.record = recordOf(file, this.digest);
+    this.recovered = recoveryOf(file);
+    this.machines = file.machines && Object.freeze(file.machines.map(({ name }) => name));
+    this.allMachines = file.allMachines === true;
+    this.shortDigest = shortDigest(this.digest);
+    const names = this.members.map(({ name }) => name).filter((name) => Object.hasOwn(file.signatures, name));
+    this.signatures = new Map(names.map((name) => [name, fromHex(file.signatures[name] ?? '') ?? NOTHING]));
+    const approvers = Object.keys(file.approvals).sort();
+    this.approvals = new Map(approvers.map((name) => [name, fromHex(file.approvals[name] ?? '') ?? NOTHING]));
+  }
+
+  /** The member with this number, which must be one of this committee. */
+  member(id: NodeId): ClusterMember {
+    const member = this.members[id];
+    if (member === undefined) throw new RangeError(`no member ${id} in a cluster of ${this.members.length}`);
+    return member;
+  }
+
+  /** The member of this name; undefined if there is none. */
+  memberNamed(name: string): ClusterMember | undefined {
+    return this.members.find((member) => member.name === name);
+  }
+
+  /** The member that owns this raw public key; undefined if none does. */
+  memberWithKey(publicKey: Uint8Array): ClusterMember | undefined {
+    const id = this.#idsByKey.get(toHex(publicKey));
+    return id === undefined ? undefined : this.members[id];
+  }
+
+  /** The text that `digest` covers: canonical JSON of everything except signatures and approvals, with defaults filled in. */
+  canonical(): string {
+    return canonicalDefinition(this.#file);
+  }
+
+  /** A copy with this signature, which replaces an earlier one of the same member. */
+  withSignature(name: string, signature: Uint8Array): ClusterDefinition {
+    const signatures = { ...this.#file.signatures, [name]: toHex(signature) };
+    return new ClusterDefinition({ ...this.#file, signatures });
+  }
+
+  /** A copy with the approval of a member of the previous epoch. */
+  withApproval(name: string, approval: Uint8Array): ClusterDefinition {
+    const approvals = { ...this.#file.approvals, [name]: toHex(approval) };
+    return new ClusterDefinition({ ...this.#file, approvals });
+  }
+
+  /** A copy with a common coin. `keys`: as `coinKeys`. It has another digest, and hence no signatures. */
+  withCoin(keys: readonly Uint8Array[]): ClusterDefinition {
+    const coin = { kind: 'bls12-381' as const, keys: keys.map(toHex) };
+    return new ClusterDefinition({ ...this.#file, coin, signatures: {}, approvals: {} });
+  }
+
+  /** A copy without signatures and approvals. */
+  unsigned(): ClusterDefinition {
+    return new ClusterDefinition({ ...this.#file, signatures: {}, approvals: {} });
+  }
+
+  /** The contents of a cluster file, including all defaults. */
+  toJSON(): Omit<ClusterFile, 'approvals'> & Partial<Pick<ClusterFile, 'approvals'>> {
+    const { signatures, approvals, ...rest } = this.#file;
+    const inOrder = [...this.signatures.keys()].map((name) => [name, signatures[name] ?? ''] as const);
+    const file = { ...rest, signatures: Object.fromEntries(inOrder) };
+    if (this.approvals.size === 0) return file;
+    const approved = [...this.approvals.keys()].map((name) => [name, approvals[name] ?? ''] as const);
+    return { ...file, approvals: Object.fromEntries(approved) };
+  }
+}
+
+const NOTHING = new Uint8Array(0);
+
+function recoveryOf({ recovered }: ClusterFile): Recovery | undefined {
+  const record = recovered && recoveredRecordOf(nativeSha256, recovered);
+  if (recovered === undefined || record === undefined) return undefined;
+  const streams = new Map(recovered.streams.map(({ name, last }) => [name, last]));
+  return { ...record, streams, machines: recovered.machines };
+}
+
+/** Crockford's base32, without I, L, O and U, so that a digest can be read out over the telephone. */
+const ALPHABET = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
+const GROUPS = 3;
+const GROUP_CHARS = 4;
+
+/** The first 60 bits of a digest for people to compare: 7Q4K-M2XD-9TVA. Programs compare the whole digest. */
+export function shortDigest(digest: Uint8Array): string {
+  const groups: string[] = [];
+  for (let group = 0; group < GROUPS; group += 1) {
+    let text = '';
+    for (let char = 0; char < GROUP_CHARS; char += 1) {
+      text += ALPHABET[fiveBitsAt(digest, 5 * (group * GROUP_CHARS + char))];
+    }
+    groups.push(text);
+  }
+  return groups.join('-');
+}
+
+function fiveBitsAt(bytes: Uint8Array, bit: number): number {
+  const byte = bit >> 3;
+  const pair = ((bytes[byte] ?? 0) << 8) | (bytes[byte + 1] ?? 0);
+  return (pair >> (11 - (bit & 7))) & 31;
+}
+
+const MEBIBYTE = 1_048_576;
+
+/** `docs/limits.md` explains how much memory these imply. */
+const limitsSchema = v.object({
+  payloadBytes: v.optional(integer(1, 64 * MEBIBYTE), LIMITS_DEFAULT.payloadBytes),
+  window: v.optional(integer(4, 65_536), LIMITS_DEFAULT.window),
+  bytesPerSender: v.optional(integer(1, 1024 * MEBIBYTE), LIMITS_DEFAULT.bytesPerSender),
+  messagesPerInstance: v.optional(integer(1, 65_535), LIMITS_DEFAULT.messagesPerInstance),
+});
+
+/** A public key of the coin in hexadecimal: a compressed point of G2 on BLS12-381. The node checks whether it is valid. */
+const coinKeyField = v.pipe(v.string(), v.regex(/^[0-9a-f]{192}$/, 'must be 192 digits of lower-case hex'));
+
+/** A common coin: `docs/protocols/coins.md`. */
+const coinSchema = v.object({
+  kind: v.picklist(['bls12-381']),
+  keys: v.pipe(v.array(coinKeyField), v.maxLength(MEMBERS_MAX, `must hold at most ${MEMBERS_MAX} keys`)),
+});
+
+const countField = integer(0, Number.MAX_SAFE_INTEGER);
+const edgeField = v.pipe(v.string(), v.regex(/^[A-Za-z0-9+/]{0,2300}={0,2}$/, 'must be hashes in base64'));
+
+const MACHINES_MAX = 256;
+
+/** What a recovered definition keeps: `docs/protocols/epochs.md`. */
+const recoveredSchema = v.object({
+  size: countField,
+  ordered: countField,
+  edge: edgeField,
+  streams: v.array(v.object({ name: nameField, last: countField })),
+  machines: v.array(
+    v.object({
+      name: nameField,
+      index: countField,
+      root: v.optional(v.pipe(v.string(), v.regex(/^[A-Za-z0-9+/]{43}=$/, 'must be a hash in base64'))),
+      log: v.optional(v.object({ base: countField, size: countField, edge: edgeField })),
+      seal: v.optional(v.object({ version: countField, now: countField })),
+    }),
+  ),
+});
+
+/** The form of `cluster.json`; `docs/cluster.md` describes it. */
+const clusterSchema = v.object({
+  ...fileKind('cluster'),
+  name: nameField,
+  epoch: integer(1, 0xffff_ffff),
+  /** For a definition that replaces another: the digest of that one. */
+  previous: v.optional(digestField),
+  /** For a definition that replaces another: members of that one that are gone, and take no part in the change. */
+  givenUp: v.optional(
+    v.pipe(
+      v.array(nameField),
+      v.minLength(1, 'must name at least one member, or be left out'),
+      v.maxLength(MEMBERS_MAX, `must name at most ${MEMBERS_MAX} members`),
+    ),
+  ),
+  faulty: integer(0, MEMBERS_MAX),
+  broadcast: v.optional(v.picklist(['early', 'classic']), 'early'),
+  limits: v.optional(limitsSchema, {}),
+  /** Whether all messages have a total order. Missing otherwise. */
+  ordered: v.optional(v.literal(true, 'must be true, or be left out')),
+  /** The rules of that order. Missing in clusters that have the first ones. */
+  orderVersion: v.optional(v.picklist([2, 3, 4], 'must be 2, 3 or 4, or be left out')),
+  /** The record, if it began in an earlier epoch. */
+  record: v.optional(
+    v.object({
+      origin: v.string(),
+      since: integer(1, 0xffff_ffff),
+      midway: v.optional(v.literal(true, 'must be true, or be left out')),
+    }),
+  ),
+  /** If the members of the previous epoch are lost. */
+  recovered: v.optional(recoveredSchema),
+  /** State machines that exist, in the order of their names. */
+  machines: v.optional(
+    v.pipe(
+      v.array(v.object({ name: nameField })),
+      v.maxLength(MACHINES_MAX, `must name at most ${MACHINES_MAX} machines`),
+    ),
+  ),
+  /** Whether that list is complete. */
+  allMachines: v.optional(v.literal(true, 'must be true, or be left out')),
+  /** If there is a common coin: the public key of each member's share, in their order. */
+  coin: v.optional(coinSchema),
+  members: v.pipe(
+    v.array(
+      v.object({
+        name: nameField,
+        publicKey: keyField,
+        recordKey: v.optional(keyField),
+        addresses: addressesField,
+      }),
+    ),
+    v.minLength(1, 'must name at least one member'),
+    v.maxLength(MEMBERS_MAX, `must name at most ${MEMBERS_MAX} members`),
+  ),
+  signatures: v.optional(v.record(v.string(), signatureField), {}),
+  /** By members of the previous epoch, under their names there. */
+  approvals: v.optional(v.record(v.string(), signatureField), {}),
+});
+
+/** The valid contents of a cluster file. */
+export type ClusterFile = v.InferOutput<typeof clusterSchema>;
+
+function integer(min: number, max: number) {
+  return v.pipe(
+    v.number(),
+    v.check(
+      (value) => Number.isSafeInteger(value) && value >= min && value <= max,
+      `must be an integer from ${min} to ${max}`,
+    ),
+  );
+}
+
+/**
+ * Parses the contents of a cluster file. Does not verify signatures.
+ * @throws QuorumcastError ERR_CLUSTER_INVALID with all mistakes, each with line and column.
+ */
+export function parseClusterDefinition(text: string, fileName: string): ClusterDefinition {
+  const file = parseStrictJson(text, fileName, clusterSchema, {
+    code: 'ERR_CLUSTER_INVALID',
+    kind: 'cluster',
+    hint: 'a cluster file is made by `quorumcast cluster init` and signed, not edited',
+    check: checkCluster,
+  });
+  return new ClusterDefinition(file);
+}
+
+/** Call it before reading a file from elsewhere. @throws QuorumcastError ERR_CLUSTER_INVALID */
+export function requireClusterBytes(bytes: number): void {
+  if (bytes <= CLUSTER_BYTES_MAX) return;
+  throw new QuorumcastError(
+    'ERR_CLUSTER_INVALID',
+    `a definition of ${bytes} bytes: none is longer than ${CLUSTER_BYTES_MAX}`,
+  );
+}
+
+/** Reads a cluster file. @throws QuorumcastError ERR_CLUSTER_INVALID */
+export async function loadClusterDefinition(path: string): Promise<ClusterDefinition> {
+  let text: string;
+  try {
+    text = await readTextFile(path);
+  } catch (cause) {
+    throw new QuorumcastError('ERR_CLUSTER_INVALID', `${path} cannot be read: ${reasonOf(cause)}`, {
+      hint: remedyOf(
+        cause,
+        'name the cluster.json that `quorumcast cluster init` wrote and the members signed',
+      ),
+      cause,
+    });
+  }
+  return parseClusterDefinition(text, path);
+}
+
+/** The contents of a cluster file, as `parseClusterDefinition` reads them. */
+export function serializeClusterDefinition(definition: ClusterDefinition): string {
+  return `${JSON.stringify(definition, undefined, 2)}\n`;
+}
+
+type Report = (path: JsonPath, message: string) => void;
+
+/** Checks rules that concern several fields. */
+function checkCluster(file: ClusterFile, report: Report): void {
+  checkUnique(file, report);
+  checkRecord(file, report);
+  checkRecovered(file, report);
+  checkMachines(file, report);
+  try {
+    quorums(file.members.length, file.faulty);
+  } catch (error) {
+    if (!(error instanceof RangeError)) throw error;
+    report(['faulty'], error.message);
+  }
+  if (file.limits.bytesPerSender < file.limits.payloadBytes) {
+    report(['limits', 'bytesPerSender'], 'bytesPerSender must be at least payloadBytes');
+  }
+  if (file.orderVersion !== undefined && file.ordered !== true)
+    report(['orderVersion'], 'is only for clusters with "ordered": true');
+  const needed = markBytes(file.members.length, file.orderVersion !== undefined);
+  if (file.ordered === true && file.limits.payloadBytes < needed)
+    report(['limits', 'payloadBytes'], `payloadBytes must be at least ${needed} where messages are ordered`);
+  if (file.givenUp !== undefined && file.previous === undefined)
+    report(['givenUp'], 'the first definition cannot give up members');
+  for (const [index, name] of (file.givenUp ?? []).entries()) {
+    if (file.givenUp?.indexOf(name) !== index) report(['givenUp', index], `"${name}" is listed twice`);
+  }
+  if (file.coin !== undefined && file.previous !== undefined)
+    report(['coin'], 'a definition that follows another while the cluster runs has no common coin');
+  if (file.coin !== undefined && file.coin.keys.length !== file.members.length)
+    report(
+      ['coin', 'keys'],
+      `${file.coin.keys.length} keys of the coin for ${file.members.length} members: deal it again`,
+    );
+  const names = file.members.map(({ name }) => name);
+  for (const signer of Object.keys(file.signatures)) {
+    if (names.includes(signer)) continue;
+    const near = closestMatch(signer, names, { maxDistance: 2 });
+    const suggestion = near === undefined ? '' : `; did you mean "${near}"?`;
+    report(['signatures', signer], `"${signer}" signed but is no member${suggestion}`);
+  }
+}
+
+function checkRecord({ name, epoch, members, record, ordered, previous }: ClusterFile, report: Report): void {
+  const hasKeys = members.some(({ recordKey }) => recordKey !== undefined);
+  if (hasKeys && ordered !== true)
+    report(['members'], 'record keys are only for clusters with "ordered": true');
+  for (const [index, member] of members.entries()) {
+    if (hasKeys && member.recordKey === undefined)
+      report(['members', index], `"${member.name}" has no recordKey: all members have one, or none`);
+  }
+  if (record === undefined) return;
+  if (!hasKeys || previous === undefined)
+    report(['record'], 'is only for a definition with record keys that follows another');
+  if (record.since >= epoch) report(['record', 'since'], 'must be an earlier epoch');
+  if (!isOriginOf(name, record.origin))
+    report(['record', 'origin'], `must be "quorumcast/${name}/" and 32 digits of lower-case hex`);
+}
+
+function checkRecovered({ recovered, record, givenUp }: ClusterFile, report: Report): void {
+  if (recovered === undefined) return;
+  if (record === undefined || givenUp !== undefined)
+    report(['recovered'], 'is only for a definition that continues a record, and gives up nobody');
+  const { size, ordered } = recovered;
+  if (recoveredRecordOf(nativeSha256, recovered) === undefined || (size !== ordered && !record?.midway))
+    report(['recovered'], '"size", "ordered" and "edge" do not fit together');
+  for (const [at, { index, root, log }] of recovered.machines.entries()) {
+    const edge = log && fromBase64(log.edge);
+    const isWhole = log && edge && TreeEdge.fromBytes(nativeSha256, log.size, edge) && root !== undefined;
+    if (index > ordered || index < ordered - size || (index > 0 && !isWhole))
+      report(['recovered', 'machines', at], 'is no state within the record that is kept');
+  }
+}
+
+function checkMachines({ machines, allMachines, ordered, previous }: ClusterFile, report: Report): void {
+  if (machines === undefined) {
+    if (allMachines === true) report(['allMachines'], 'needs the list "machines"');
+    return;
+  }
+  if (ordered !== true || previous === undefined)
+    report(['machines'], 'is only for a definition with "ordered": true that follows another');
+  for (const [at, { name }] of machines.entries()) {
+    if (name <= (machines[at - 1]?.name ?? ''))
+      report(['machines', at], `"${name}" is listed twice, or not in the order of the names`);
+  }
+}
+
+function checkUnique(file: ClusterFile, report: Report): void {
+  const seen = new Map<string, string>();
+  const claim = (what: string, value: string, owner: string, path: JsonPath): void => {
+    const earlier = seen.get(`${what} ${value}`);
+    if (earlier !== undefined) report(path, `${what} "${value}" of ${owner} is already that of ${earlier}`);
+    seen.set(`${what} ${value}`, owner);
+  };
+  for (const [index, { name, publicKey, recordKey, addresses }] of file.members.entries()) {
+    claim('name', name, `member ${index + 1}`, ['members', index, 'name']);
+    claim('public key', publicKey, name, ['members', index, 'publicKey']);
+    // A cosignature does not name its signer, so a shared key would count twice.
+    if (recordKey !== undefined) claim('public key', recordKey, name, ['members', index, 'recordKey']);
+    for (const [place, address] of addresses.entries()) {
+      claim('address', address, name, ['members', index, 'addresses', place]);
+    }
+  }
+}

@@ -1,0 +1,86 @@
+import type { Limits } from '../../../base/committee/limits.ts';
+import { faultyMax } from '../../../base/committee/quorum.ts';
+import { ORDER_VERSION } from '../../../protocol/order/total-order.ts';
+import { QuorumcastError } from '../../platform/errors.ts';
+import { type Card, requireValidCard } from '../identity/card.ts';
+import { type BroadcastForm, type ClusterDefinition, parseClusterDefinition } from './definition.ts';
+
+/** Options of a new cluster; everything else follows from the cards. */
+export interface InitClusterOptions {
+  readonly name: string;
+  /** Number of members that may be faulty. Default: the maximum for n. */
+  readonly faulty?: number;
+  /** Default 1. */
+  readonly epoch?: number;
+  /** Default 'early'. */
+  readonly broadcast?: BroadcastForm;
+  readonly limits?: Partial<Limits>;
+  /**
+   * Whether all messages have a total order: `docs/protocols/order.md`. Such a cluster has a record, unless a card lacks
+   * its record key. Default: false.
+   */
+  readonly ordered?: boolean;
+}
+
+/**
+ * Makes an unsigned cluster of these members, in the order of their names: the same cards and options give the same digest.
+ * @throws QuorumcastError ERR_IDENTITY for a card whose signature is bad or that repeats a member, ERR_CLUSTER_INVALID for
+ * an impossible cluster.
+ */
+export function initCluster(cards: readonly Card[], options: InitClusterOptions): ClusterDefinition {
+  refuseBadCards(cards);
+  const { ordered, ...limits }: Partial<Limits> = options.limits ?? {};
+  const isOrdered = (options.ordered ?? ordered) === true;
+  const file = {
+    quorumcast: 'cluster',
+    version: 1,
+    name: options.name,
+    epoch: options.epoch ?? 1,
+    faulty: options.faulty ?? faultyMax(cards.length),
+    broadcast: options.broadcast ?? 'early',
+    limits,
+    ...(isOrdered ? { ordered: true, orderVersion: ORDER_VERSION } : {}),
+    members: listMembers(cards, isOrdered),
+  };
+  return parseClusterDefinition(JSON.stringify(file, undefined, 2), 'cluster');
+}
+
+/** A member as a cluster file lists it. */
+export interface ListedMember {
+  readonly name: string;
+  readonly publicKey: string;
+  readonly recordKey?: string | undefined;
+  readonly addresses: readonly string[];
+}
+
+/** The members in the order of their names. They keep their record keys if a record is wanted and all have one. */
+export function listMembers(members: readonly ListedMember[], wantsRecord: boolean): readonly ListedMember[] {
+  const hasRecord = wantsRecord && members.every(({ recordKey }) => recordKey !== undefined);
+  return members
+    .map(({ name, publicKey, recordKey, addresses }) => ({
+      name,
+      publicKey,
+      recordKey: hasRecord ? recordKey : undefined,
+      addresses,
+    }))
+    .sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** @throws QuorumcastError ERR_IDENTITY for a card whose signature is bad or that repeats a member */
+export function refuseBadCards(cards: readonly Card[]): void {
+  for (const card of cards) requireValidCard(card);
+  refuseDuplicates(cards);
+}
+
+function refuseDuplicates(cards: readonly Card[]): void {
+  for (const [index, card] of cards.entries()) {
+    for (const earlier of cards.slice(0, index)) {
+      const same = card.name === earlier.name ? 'name' : 'public key';
+      if (card.name !== earlier.name && card.publicKey !== earlier.publicKey) continue;
+      const message = `two cards have the same ${same}: "${earlier.name}" and "${card.name}"`;
+      throw new QuorumcastError('ERR_IDENTITY', message, {
+        hint: 'give one card per member; each makes its own with `quorumcast keygen`',
+      });
+    }
+  }
+}

@@ -1,0 +1,26 @@
+import { fromHex, toHex } from '../../../base/bytes.ts';
+import { isWeakKey } from '../../../base/crypto/ed25519.ts';
+import type { SignedRecordKey } from '../../../node/calls/epochs.ts';
+import type { Identity } from './identity.ts';
+import { verifyBytes } from './signature.ts';
+
+const DOMAIN = 'quorumcast/record-key/1\0';
+
+/** The record key of this identity, signed by it. */
+export function signRecordKey(identity: Identity): SignedRecordKey {
+  const { name } = identity;
+  const recordKey = toHex(identity.recordKey);
+  return { name, recordKey, recordKeySignature: toHex(identity.sign(signedBytes(name, recordKey))) };
+}
+
+/** Whether the owner of `publicKey` has signed this record key, and the key is not weak. */
+export function verifyRecordKey(signed: SignedRecordKey, publicKey: Uint8Array): boolean {
+  const key = fromHex(signed.recordKey);
+  const signature = fromHex(signed.recordKeySignature);
+  if (key === undefined || signature === undefined) return false;
+  return verifyBytes(publicKey, signedBytes(signed.name, signed.recordKey), signature) && !isWeakKey(key);
+}
+
+function signedBytes(name: string, recordKey: string): Uint8Array {
+  return Buffer.from(`${DOMAIN}${name}\0${recordKey}`);
+}

@@ -1,0 +1,139 @@
+import { parseBytes, parseDurationMs } from '../../base/text.ts';
+import { ORDERED_PREFIX } from '../../node/calls/deliveries.ts';
+import type { StorageNotices } from '../../node/ports.ts';
+import { QuorumcastError } from '../platform/errors.ts';
+import type { StoreNotice } from '../storage/open-log.ts';
+import type { Retention } from '../storage/retention.ts';
+import { KNOWN_SEGMENTS } from '../storage/trimmer.ts';
+import type { Logger, NodeOptions, RetentionLimits } from './api.ts';
+
+/** The default retention of a node. */
+export const RETENTION_DEFAULT: RetentionLimits = {
+  bytes: 1_073_741_824,
+  messages: Number.POSITIVE_INFINITY,
+  ageSeconds: Number.POSITIVE_INFINITY,
+  laggardBytes: 1_073_741_824,
+};
+
+/** The permitted range. Data for peers in the window is far below the minimum. */
+export const RETENTION_RANGE: Readonly<Record<keyof RetentionLimits, readonly [number, number]>> = {
+  bytes: [8_388_608, 2 ** 50],
+  messages: [1, 2 ** 50],
+  ageSeconds: [60, 2 ** 40],
+  laggardBytes: [0, 2 ** 50],
+};
+
+const SEGMENT_BYTES_MIN = 1_048_576;
+const SEGMENT_BYTES_MAX = 67_108_864;
+
+/** Completes the given limits. @throws QuorumcastError ERR_CONFIG for values out of range */
+export function retentionOf(given: NodeOptions['retention'] = {}): RetentionLimits {
+  const limits = { ...RETENTION_DEFAULT };
+  for (const name of Object.keys(RETENTION_RANGE) as (keyof RetentionLimits)[]) {
+    const [least, most] = RETENTION_RANGE[name];
+    const written = given[name] ?? RETENTION_DEFAULT[name];
+    const value = typeof written === 'string' ? retentionIn(name, written) : written;
+    const isInRange = Number.isSafeInteger(value) && value >= least && value <= most;
+    if (!isInRange && value !== Number.POSITIVE_INFINITY)
+      throw new QuorumcastError(
+        'ERR_CONFIG',
+        `\`retention.${name}\` is an integer from ${least} to ${most}, not ${String(written)}`,
+      );
+    limits[name] = value;
+  }
+  // Converts `Infinity` into the largest permitted value, so that results computed from it are finite.
+  const atMost = (name: 'bytes' | 'laggardBytes'): number => Math.min(limits[name], RETENTION_RANGE[name][1]);
+  return { ...limits, bytes: atMost('bytes'), laggardBytes: atMost('laggardBytes') };
+}
+
+/** Reads a limit that is written as in the settings of `quorumcast run`; NaN if it is invalid. */
+function retentionIn(name: keyof RetentionLimits, text: string): number {
+  if (name === 'messages') return Number.NaN;
+  if (name === 'ageSeconds') return (parseDurationMs(text) ?? Number.NaN) / 1_000;
+  return name === 'bytes' && text === 'all' ? Number.POSITIVE_INFINITY : (parseBytes(text) ?? Number.NaN);
+}
+
+/** Whether nothing is ever dropped for its size. */
+export function keepsAll({ bytes }: RetentionLimits): boolean {
+  return bytes === RETENTION_RANGE.bytes[1];
+}
+
+/** Converts the limits into options of the store. */
+export function storeRetention({ bytes, messages, ageSeconds, laggardBytes }: RetentionLimits): {
+  readonly retention: Retention;
+  readonly segmentBytes: number;
+} {
+  const segmentBytes = Math.max(SEGMENT_BYTES_MIN, Math.min(SEGMENT_BYTES_MAX, Math.floor(bytes / 8)));
+  return { retention: { bytes, messages, ageMs: ageSeconds * 1_000, laggardBytes }, segmentBytes };
+}
+
+/**
+ * Upper bound for the bytes of the log: messages that are kept, messages held back by slow consumers, the segment being
+ * filled with its longest group (which exists twice for a moment at each start), and records that must be rewritten because
+ * they are still needed.
+ */
+export function diskBoundBytes(limits: RetentionLimits, turnBytesMax: number, openBytesMax: number): number {
+  const { segmentBytes } = storeRetention(limits);
+  return limits.bytes + limits.laggardBytes + 2 * (segmentBytes + turnBytesMax) + openBytesMax;
+}
+
+/**
+ * Upper bound of the memory for the index of that log, which also knows the last segments dropped: at least 300 bytes of log
+ * need 210 of index.
+ */
+export function indexBoundBytes(limits: RetentionLimits): number {
+  const dropped = KNOWN_SEGMENTS * storeRetention(limits).segmentBytes;
+  return Math.ceil((limits.bytes + limits.laggardBytes + dropped) * 0.7);
+}
+
+/** Passes a notice of a store to its node, or to the log. */
+export function passNotice(
+  notice: StoreNotice,
+  { slow, lost, warn, dropped }: StorageNotices,
+  logger: Logger | undefined,
+): void {
+  switch (notice.kind) {
+    case 'tail-cut':
+      logger?.warn('storage.notice', { notice });
+      return;
+    case 'directory-removed':
+      warn({
+        code: 'data-dir-removed',
+        message: `the data directory ${notice.dir} was removed: nothing that this member accepts is durable`,
+        hint:
+          'it works until it stops, and cannot come back in this epoch: broadcast through other members, and have it given up ' +
+          '(docs/operations.md, "A member lost its disk")',
+      });
+      return;
+    case 'held-back':
+      warn({
+        code: 'log-held-back',
+        message: `the log has ${Math.ceil(notice.bytes / 1_048_576)} MiB, more than retention allows, and its oldest file is still needed`,
+        hint:
+          '`quorumcast status` shows members that are missing or blocked in the order: bring back the former, and change to an ' +
+          'epoch without the latter before the disk is full',
+      });
+      return;
+    case 'not-removed':
+      logger?.warn('storage.not-removed', { reason: notice.reason });
+      return;
+    case 'dropped':
+      logger?.info('storage.dropped', { upTo: notice.upTo, segments: notice.segments, bytes: notice.bytes });
+      dropped(notice.upTo);
+      return;
+    case 'epochs-dropped':
+      logger?.info('epoch.dropped', { through: notice.epoch, upTo: notice.upTo, bytes: notice.bytes });
+      dropped(notice.upTo);
+      return;
+    case 'consumer-holds-back':
+      slow({ consumer: nameOf(notice.consumer), lag: notice.lag });
+      return;
+    case 'consumer-passed-over':
+      lost({ consumer: nameOf(notice.consumer), lost: notice.lost });
+  }
+}
+
+/** The log holds positions of consumers of the total order under names with a prefix. */
+function nameOf(consumer: string): string {
+  return consumer.startsWith(ORDERED_PREFIX) ? consumer.slice(ORDERED_PREFIX.length) : consumer;
+}

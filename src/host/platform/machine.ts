@@ -1,0 +1,21 @@
+import { hash } from 'node:crypto';
+import type { MachinePlatform } from '../../machine/executor/platform.ts';
+import { GUARD } from './guard.ts';
+import { nativeTextDigest } from './sha256.ts';
+
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+/** What Node.js provides for a state machine. */
+export const MACHINE_PLATFORM: MachinePlatform = {
+  digest: nativeTextDigest,
+  hexDigest: (text) => hash('sha256', text, 'hex'),
+  textOf: (bytes) => {
+    try {
+      return decoder.decode(bytes);
+    } catch {
+      return undefined;
+    }
+  },
+  bytesOf: (text) => Buffer.from(text),
+  guard: GUARD,
+};

@@ -1,0 +1,136 @@
+import { setImmediate } from 'node:timers/promises';
+import { bytesEqual } from '../../base/bytes.ts';
+import { batchBytesMax } from '../../base/codec/batch.ts';
+import type { NodeClock } from '../../node/clock.ts';
+import type { EpochDefinition } from '../../node/engine/assemble.ts';
+import { backlogsBytesMax } from '../../node/engine/backlog/limits.ts';
+import { WRITTEN_BYTES_MAX } from '../../node/engine/driver.ts';
+import { INBOUND_BYTES_MAX } from '../../node/engine/inbound-queue.ts';
+import { OrderLog } from '../../node/engine/ordering/order-log.ts';
+import type { NodePlatform, StoragePort } from '../../node/ports.ts';
+import { MemoryFolder } from '../../node/record/folder.ts';
+import { MemoryStates } from '../../proof/trie/memory.ts';
+import { openDiskState } from '../lmdb/open.ts';
+import type { Logger, NodeLimits, RetentionLimits } from '../options/api.ts';
+import { diskBoundBytes, passNotice, storeRetention } from '../options/store-notices.ts';
+import { nativeHashBytes } from '../platform/sha256.ts';
+import { DISK, type Disk } from '../storage/disk.ts';
+import { DiskFolder } from '../storage/disk-folder.ts';
+import { FileStore, type FileStoreOptions } from '../storage/file-store.ts';
+import { filesIn } from '../storage/files.ts';
+import { openMemoryStore } from '../storage/memory-store.ts';
+import { type NewLogIdentity, newLogIdentity } from '../storage/open-log.ts';
+import { openOrderLog } from '../storage/order-file.ts';
+import { markStaleLog, refuseStaleLog } from '../storage/stale-log.ts';
+
+const ORDER_REPAIRED =
+  'a crash or damage has cut this file short: what followed is derived again from the log or the peers';
+const LOG_ID_DIFFERS =
+  'it names another log than that of its epoch: the log counts, and nothing is lost; check the disk';
+
+/** Options of `diskStorage`. */
+export interface DiskStorageOptions<Definition extends EpochDefinition> {
+  /** The data directory. */
+  readonly dir: string;
+  /** Default: the file system of this machine. */
+  readonly disk: Disk | undefined;
+  readonly clock: NodeClock;
+  readonly random: NodePlatform['random'];
+  readonly retention: RetentionLimits;
+  /** Replaces what follows from `retention`: simulations need smaller logs than operators may choose. */
+  readonly sizes?: Pick<FileStoreOptions, 'retention' | 'segmentBytes'> | undefined;
+  /** Finds the folder and the identity that were recorded for the log of an epoch. Default: the data directory itself. */
+  readonly recordOf?: (
+    cluster: Definition,
+  ) => { readonly dir: string; readonly identity: NewLogIdentity; readonly path?: string } | undefined;
+  /** Lists the definitions that the data directory records for an epoch. Default: none. */
+  readonly inEpoch?: (epoch: number) => readonly Definition[];
+  readonly logger?: Logger | undefined;
+}
+
+/** The storage of a node with a data directory, on a real disk or a virtual one. */
+export function diskStorage<Definition extends EpochDefinition>(
+  options: DiskStorageOptions<Definition>,
+): StoragePort<Definition> {
+  const { dir, disk = DISK, clock, random, retention, sizes, recordOf, logger } = options;
+  return {
+    dataDir: dir,
+    files: filesIn(dir, disk),
+    async openLog(cluster, { self, hasher, start, notices }) {
+      const record = recordOf?.(cluster);
+      await refuseStaleLog(record?.dir ?? dir, disk);
+      const store = await FileStore.open({
+        dir: record?.dir ?? dir,
+        cluster: cluster.digest,
+        committee: cluster.committee,
+        self,
+        hasher,
+        // Peers have seen the recorded identity before a later epoch begins. Any other new log must look new to them.
+        identity: (start && record?.identity) ?? newLogIdentity(random),
+        ...(start && { seed: start }),
+        ...(options.disk && { disk }),
+        ...(sizes ?? storeRetention(retention)),
+        nowMs: clock.wallMs,
+        onNotice: (notice) => passNotice(notice, notices, logger),
+      });
+      // Epoch files of earlier releases have no checksum. The first epoch's log does not take its identity from the file.
+      if (
+        cluster.previous !== undefined &&
+        record !== undefined &&
+        !bytesEqual(record.identity.logId, store.logId)
+      )
+        logger?.warn('epoch.file-damaged', { file: record.path, hint: LOG_ID_DIFFERS });
+      return store;
+    },
+    openOrder: (cluster, joined, { self, log }) =>
+      openOrderLog(
+        dir,
+        { cluster, member: cluster.member(self).name, logId: log.logId },
+        {
+          inEpoch: options.inEpoch,
+          joined,
+          witness: { committee: cluster.committee, log },
+          disk,
+          onDamage: (file, byte) => logger?.warn('order.repaired', { file, byte, hint: ORDER_REPAIRED }),
+        },
+      ),
+    openState: (machine, state) =>
+      openDiskState({
+        ...state,
+        dir,
+        machine,
+        disk,
+        onInMemory: (reason, hint) => logger?.warn('state.in-memory', { machine, reason, hint }),
+      }),
+    openFolder: (name) => new DiskFolder(dir, name, disk),
+    boundBytes: (cluster) => diskBoundOf(cluster, retention),
+    disown: (cluster, error) => markStaleLog(recordOf?.(cluster)?.dir ?? dir, error, disk, clock.wallMs()),
+  };
+}
+
+/** The storage of a node without a data directory: nothing survives its process. */
+export function volatileStorage({ backlogMessages, backlogBytes }: NodeLimits): StoragePort<EpochDefinition> {
+  const backlog = { messages: backlogMessages, bytes: backlogBytes };
+  const states = new MemoryStates(nativeHashBytes, () => setImmediate());
+  return {
+    dataDir: undefined,
+    files: undefined,
+    openLog: ({ committee }, { self }) => openMemoryStore({ self, committee, backlog }),
+    openOrder: (_, joined) => new OrderLog([], joined),
+    openState: async (name, options) => states.open(name, options),
+    openFolder: (name) => new MemoryFolder(name),
+    boundBytes: () => 0,
+  };
+}
+
+/** Upper bound for the log of a member of this cluster. */
+export function diskBoundOf(
+  { committee, limits }: Pick<EpochDefinition, 'committee' | 'limits'>,
+  retention: RetentionLimits,
+): number {
+  const batch = batchBytesMax(limits);
+  // Received frames may take twice their length as records. Own messages and earlier turns come in addition.
+  const turn = 2 * INBOUND_BYTES_MAX + limits.bytesPerSender + batch + WRITTEN_BYTES_MAX;
+  const open = committee.n * (limits.bytesPerSender + 2 * batch);
+  return diskBoundBytes(retention, turn, open + backlogsBytesMax(committee, limits));
+}

@@ -1,0 +1,43 @@
+import { LogIndex } from '../../node/log/log-index.ts';
+import { DISK } from './disk.ts';
+import { unusable } from './open-log.ts';
+import { type Owner, recover } from './recovery.ts';
+import { newSalt } from './salt.ts';
+import { listSegments } from './segment.ts';
+import { refuseStaleLog } from './stale-log.ts';
+
+/** Called after each file that was read. */
+export type LogProgress = (files: number, total: number) => void;
+
+/**
+ * Reads a whole log as a start does, and changes nothing in it. Returns the number of its deliveries; undefined if there is no log.
+ * @throws QuorumcastError as a start would: ERR_DATA_DIR, ERR_DATA_DIR_LOCKED, ERR_STORAGE_CORRUPT, ERR_STATE_LOST, …
+ */
+export async function checkLog(
+  dir: string,
+  owner: Owner,
+  onProgress: LogProgress,
+): Promise<number | undefined> {
+  await refuseStaleLog(dir, DISK);
+  const { segments } = await listSegments(dir, DISK).catch(() => ({ segments: [] }));
+  if (segments.length === 0) return undefined;
+  try {
+    const lock = await DISK.lock(dir);
+    try {
+      const logIndex = new LogIndex(owner.committee, owner.self, newSalt());
+      const names = segments.map(({ name }) => name);
+      let files = 0;
+      await recover(dir, names, owner, logIndex, async (path) => {
+        const bytes = await DISK.read(path);
+        files += 1;
+        onProgress(files, names.length);
+        return bytes;
+      });
+      return logIndex.deliveredCount;
+    } finally {
+      await lock.release();
+    }
+  } catch (error) {
+    throw unusable(dir, error);
+  }
+}

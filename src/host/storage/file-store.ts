@@ -1,0 +1,465 @@
+import { resolve } from 'node:path';
+import { performance } from 'node:perf_hooks';
+import { assert } from '../../base/assert.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { DIGEST_BYTES, type Digest, type PayloadHasher } from '../../base/crypto/digest.ts';
+import { isError } from '../../base/realm.ts';
+import { closedError, IndexedStore } from '../../node/log/indexed-store.ts';
+import { LogIndex, type Watermark } from '../../node/log/log-index.ts';
+import { hasSkips, type LogSummary } from '../../node/log/log-summary.ts';
+import type { Loaded, Store, StoreMemory, StoreRecord, StoreStats } from '../../node/log/store.ts';
+import { QuorumcastError } from '../platform/errors.ts';
+import { CommitGroup } from './commit-group.ts';
+import { type Disk, type HeldDirectory, LOG_DISK } from './disk.ts';
+import { encodeSummary } from './log-summary.ts';
+import {
+  lockDirectory,
+  makeDirectory,
+  type OpenedLog,
+  openLog,
+  type StoreNotice,
+  unusable,
+} from './open-log.ts';
+import { PayloadReader } from './payload-reader.ts';
+import { RecentGroups } from './recent-groups.ts';
+import { payloadOffset, type RecordFormat } from './record.ts';
+import { KEEP_ALL, type LogState, type Retention, type RetentionNotice } from './retention.ts';
+import { newSalt } from './salt.ts';
+import { FORMAT_VERSIONS, type LogIdentity, recordFormat, Segment } from './segment.ts';
+import { Trimmer } from './trimmer.ts';
+
+export interface FileStoreOptions {
+  /** Made, with mode 0700, if it is not there. One directory holds one member of one cluster. */
+  readonly dir: string;
+  /** The 32-byte cluster digest. */
+  readonly cluster: Uint8Array;
+  readonly committee: Committee;
+  readonly self: NodeId;
+  /** That of the member, for this cluster: long payloads that it has hashed get no checksum as well. */
+  readonly hasher?: PayloadHasher;
+  /** How long a file may get, unless a single group is longer. 64 KiB to 1 GiB, default 64 MiB. */
+  readonly segmentBytes?: number;
+  /** How much is kept of what was delivered; everything if it is not given. */
+  readonly retention?: Retention;
+  readonly onNotice?: (notice: StoreNotice) => void;
+  readonly disk?: Disk;
+  /** The identity of a new log; random unless a test needs reproducible bytes. */
+  readonly identity?: { readonly logId: Uint8Array; readonly sentinel: number };
+  /** Where a new log begins: that of the first epoch here if it is not given. */
+  readonly seed?: LogSummary;
+  /** The log is of an epoch that is over: it is read, and nothing more is written to it. */
+  readonly isOver?: boolean;
+  /** The caller holds the lock of the data directory, which covers this log. */
+  readonly isLocked?: boolean;
+  /** The wall clock, milliseconds: for retention by age. */
+  readonly nowMs?: () => number;
+}
+
+const SEGMENT_BYTES = 67_108_864;
+/** The largest part of a segment for idempotency keys whose messages were dropped. */
+const KEYS_SHARE = 16;
+
+const COVERED: HeldDirectory = { release: () => Promise.resolve() };
+
+/** The parts of an opened store, but for its log. */
+interface Parts {
+  readonly dir: string;
+  readonly disk: Disk;
+  readonly lock: HeldDirectory;
+  readonly segmentBytes: number;
+  readonly logIndex: LogIndex;
+  readonly retention: Retention;
+  readonly nowMs: () => number;
+  readonly onNotice: (notice: StoreNotice) => void;
+  readonly hasher: PayloadHasher | undefined;
+}
+
+/** A `Store` in a directory of append-only files: `docs/storage.md` describes them byte by byte. */
+export class FileStore extends IndexedStore implements Store {
+  readonly logId: Uint8Array;
+  readonly #dir: string;
+  readonly #disk: Disk;
+  readonly #segmentBytes: number;
+  readonly #identity: LogIdentity;
+  readonly #format: RecordFormat;
+  readonly #lock: HeldDirectory;
+  readonly #onNotice: (notice: StoreNotice) => void;
+  readonly #logIndex: LogIndex;
+  readonly #reader: PayloadReader;
+  readonly #stats = { records: 0, syncs: 0, syncSecondsLast: 0, syncSecondsTotal: 0 };
+  #segment: Segment;
+  readonly #trimmer: Trimmer;
+  #settled: (sender: NodeId) => number = () => Number.POSITIVE_INFINITY;
+  #pinned = (): number => Number.POSITIVE_INFINITY;
+  /** Nothing is dropped before: payloads are being read, and nobody has said yet what others still need. */
+  #isOpen = false;
+  readonly #nowMs: () => number;
+  #chain: Uint8Array;
+  #sealed: boolean;
+  #group: CommitGroup;
+  readonly #recent = new RecentGroups();
+  /** The group being written, then the last one written; after a failure the one that could not be. */
+  #inFlight: CommitGroup | undefined;
+  /** The commit under way, and the one that starts when it has ended. */
+  #running: Promise<void> | undefined;
+  #next: Promise<void> | undefined;
+  #position: number;
+  #deliveredCount: number;
+  #failed: QuorumcastError | undefined;
+  #memory: StoreMemory | undefined;
+  #closing: Promise<void> | undefined;
+  /** Whether somebody has removed the directory, and it was reported. */
+  #isRemoved = false;
+
+  private constructor(parts: Parts, recovered: OpenedLog['recovered'], segment: Segment) {
+    const { logIndex } = parts;
+    super(logIndex);
+    this.#dir = parts.dir;
+    this.#disk = parts.disk;
+    this.#segmentBytes = parts.segmentBytes;
+    this.#identity = recovered.identity;
+    this.#format = recordFormat(recovered.identity, parts.hasher);
+    this.logId = recovered.identity.logId;
+    this.#lock = parts.lock;
+    this.#onNotice = parts.onNotice;
+    this.#logIndex = logIndex;
+    this.#nowMs = parts.nowMs;
+    this.#reader = new PayloadReader(
+      recovered.segments.map(({ path }) => path),
+      this.#format,
+      parts.disk,
+    );
+    this.#segment = segment;
+    this.#chain = recovered.chain;
+    this.#sealed = recovered.sealed;
+    this.#position = recovered.nextSequence - 1;
+    this.#deliveredCount = logIndex.deliveredCount;
+    this.#group = new CommitGroup(this.#format, recovered.nextSequence);
+    const { dir, disk, retention, nowMs, onNotice } = parts;
+    this.#trimmer = new Trimmer({
+      dir,
+      disk,
+      logIndex,
+      retention,
+      nowMs,
+      onNotice,
+      segments: recovered.segments,
+      reader: this.#reader,
+      lastBytes: () => this.#segment.allocated,
+      deliveredCount: () => this.#deliveredCount,
+      settled: () => this.#settled,
+      pinned: () => this.#pinned(),
+      writeAgain: (row) => this.#writeAgain(row),
+      sync: () => this.#sync(),
+      stopped: () => !this.#isOpen || this.#closing !== undefined || this.#failed !== undefined,
+    });
+  }
+
+  /**
+   * Opens the directory's log, or makes one. What was found is durable when this resolves.
+   * @throws QuorumcastError ERR_DATA_DIR (not ours, not usable), ERR_DATA_DIR_LOCKED, ERR_STORAGE_CORRUPT or
+   * ERR_STORAGE_FAILED.
+   */
+  static async open(options: FileStoreOptions): Promise<FileStore> {
+    const segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
+    assert(segmentBytes >= 65_536 && segmentBytes <= 1_073_741_824, 'store: segmentBytes out of range');
+    assert(options.cluster.length === DIGEST_BYTES, 'store: a cluster digest has 32 bytes');
+    const dir = resolve(options.dir);
+    const disk = options.disk ?? LOG_DISK;
+    await makeDirectory(dir, disk);
+    const lock = options.isLocked === true ? COVERED : await lockDirectory(dir, disk);
+    let store: FileStore | undefined;
+    try {
+      const logIndex = new LogIndex(
+        options.committee,
+        options.self,
+        newSalt(),
+        Math.floor(segmentBytes / KEYS_SHARE),
+      );
+      const { onNotice = () => undefined, retention = KEEP_ALL, nowMs = Date.now } = options;
+      const { cluster, committee, self, hasher, identity, seed, isOver = false } = options;
+      const { recovered, segment } = await openLog(
+        { cluster, committee, self, dir, disk, segmentBytes, onNotice, identity, seed, isOver },
+        logIndex,
+      );
+      const parts = { dir, disk, segmentBytes, onNotice, hasher, lock, logIndex, retention, nowMs };
+      store = new FileStore(parts, recovered, segment);
+      await store.#settle();
+      store.#isOpen = true;
+      return store;
+    } catch (error) {
+      await (store === undefined ? lock.release() : store.#letGo());
+      throw unusable(dir, error);
+    }
+  }
+
+  get position(): number {
+    return this.#position;
+  }
+
+  get failed(): QuorumcastError | undefined {
+    return this.#failed;
+  }
+
+  get deliveredCount(): number {
+    return this.#deliveredCount;
+  }
+
+  get firstNumber(): number {
+    return this.#logIndex.firstNumber;
+  }
+
+  get bytesOnDisk(): number {
+    return this.#trimmer.bytes;
+  }
+
+  get stats(): StoreStats {
+    return this.#stats;
+  }
+
+  /** A log keeps its version, so that the release that began it can still read it. */
+  get #storesHashes(): boolean {
+    return this.#identity.version >= FORMAT_VERSIONS.runningHashes;
+  }
+
+  append(record: StoreRecord): void {
+    if (this.#closing !== undefined) throw closedError();
+    if (this.#failed !== undefined) return;
+    this.#memory = undefined;
+    if (!this.#logIndex.apply(record)) return;
+    if (record.kind === 'hashed' && !this.#storesHashes) return;
+    if (record.kind === 'keep') {
+      const { payload, digest } = record;
+      const place = this.#format.hasher?.placeOf(payload, digest);
+      this.#group.add(record, this.#logIndex.payloads.row(digest), place);
+    } else this.#group.add(record, -1);
+    this.#stats.records += 1;
+    if (record.kind === 'delivered' && record.count > 0) this.#holdForReaders(record.payload);
+  }
+
+  sync(): Promise<void> {
+    if (this.#closing !== undefined) return Promise.reject(closedError());
+    return this.#sync();
+  }
+
+  restored(): StoreMemory {
+    assert(this.#memory !== undefined, 'store: what was restored is forgotten at the first append');
+    return this.#memory;
+  }
+
+  payload(digest: Digest): Loaded {
+    const row = this.#logIndex.payloads.row(digest);
+    return row < 0 ? undefined : (this.#inMemory(row) ?? this.#onDisk(row, digest));
+  }
+
+  protected load(row: number): Loaded {
+    return this.#inMemory(row) ?? this.#onDisk(row, this.#logIndex.payloads.digest(row));
+  }
+
+  protected lengthOf(row: number): number {
+    const { length } = this.#logIndex.payloads.location(row);
+    return length > 0 && row >= this.#logIndex.firstRow
+      ? length - payloadOffset(this.#format)
+      : (this.#inMemory(row)?.length ?? 0);
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    await this.#trimmer.idle();
+    try {
+      await this.#sync();
+      if (!this.#sealed) await this.#commit();
+    } catch {
+      // The failed sync was reported to its callers already.
+    }
+    await this.#letGo();
+  }
+
+  async #letGo(): Promise<void> {
+    try {
+      await this.#reader.close();
+      await this.#segment.close();
+    } finally {
+      await this.#lock.release();
+    }
+  }
+
+  /** Says in the log that what was found is durable now, then reads what `restored` will tell. */
+  async #settle(): Promise<void> {
+    if (!this.#sealed) await this.#commit();
+    const payloads = new Map<number, Uint8Array>();
+    const table = this.#logIndex.payloads;
+    for (const digest of this.#logIndex.openPayloads()) {
+      const payload = await this.#onDisk(table.row(digest), digest);
+      if (payload !== undefined) payloads.set(table.row(digest), payload);
+    }
+    this.#memory = this.#logIndex.memory((digest) => {
+      const payload = payloads.get(table.row(digest));
+      assert(payload !== undefined, 'store: an open payload was not read');
+      return payload;
+    });
+  }
+
+  /** The payload that was delivered last stays in memory for a while. */
+  #holdForReaders(given: Uint8Array | undefined): void {
+    const { order } = this.#logIndex;
+    const row = order.row(order.length - 1);
+    const payload = given ?? this.#inMemory(row);
+    if (payload !== undefined) this.#group.deliver(row, payload);
+  }
+
+  #inMemory(row: number): Uint8Array | undefined {
+    return this.#group.payload(row) ?? this.#inFlight?.payload(row) ?? this.#recent.payload(row);
+  }
+
+  /** Undefined if its segment was dropped. */
+  #onDisk(row: number, digest: Digest): Promise<Uint8Array | undefined> {
+    return this.#reader.read(this.#logIndex.payloads.location(row), digest);
+  }
+
+  #sync(): Promise<void> {
+    if (this.#failed !== undefined) return Promise.reject(this.#failed);
+    if (this.#group.count === 0) return this.#running ?? Promise.resolve();
+    this.#next ??= this.#afterRunning();
+    return this.#next;
+  }
+
+  async #afterRunning(): Promise<void> {
+    // A failure of the previous sync is reported below. Without one, other syncs of this turn join.
+    await this.#running?.catch(() => undefined);
+    this.#next = undefined;
+    this.#running = this.#commit();
+    try {
+      await this.#running;
+    } finally {
+      this.#running = undefined;
+    }
+  }
+
+  /** Writes the group, be it empty, and syncs it. */
+  async #commit(): Promise<void> {
+    if (this.#failed !== undefined) throw this.#failed;
+    const group = this.#group;
+    const spare = this.#inFlight && this.#recent.add(this.#inFlight);
+    this.#inFlight = group;
+    this.#group = new CommitGroup(this.#format, group.nextSequence, spare);
+    const deliveredCount = this.#logIndex.deliveredCount;
+    // All that the log holds once this group is in it, and nothing more.
+    const isFull = this.#segment.end + group.bytes > this.#segmentBytes;
+    // Segments are named by their first record: the one after a segment without records would take its place.
+    const isDue = group.count > 0 && (isFull || this.#trimmer.lastIsOld);
+    const summary = isDue && { ...this.#logIndex.summary(), atMs: this.#nowMs() };
+    const watermark = this.#logIndex.watermark;
+    const startedAt = performance.now();
+    try {
+      await this.#write(group);
+      if (summary) await this.#rotate(group.nextSequence, summary, watermark);
+    } catch (error) {
+      throw this.#fail(error);
+    }
+    this.#sealed = group.count === 0;
+    this.#position = group.nextSequence - 1;
+    this.#deliveredCount = deliveredCount;
+    this.#stats.syncs += 1;
+    this.#stats.syncSecondsLast = (performance.now() - startedAt) / 1_000;
+    this.#stats.syncSecondsTotal += this.#stats.syncSecondsLast;
+  }
+
+  async #write(group: CommitGroup): Promise<void> {
+    this.#chain = group.seal(this.#chain);
+    assert(this.#segment.end + group.bytes <= 0xffff_ffff, 'store: a group over 4 GiB');
+    for (const { row, offset, length } of group.kept) {
+      this.#logIndex.payloads.place(row, this.#reader.segments - 1, this.#segment.end + offset, length);
+    }
+    await this.#segment.write(group.parts, group.bytes, this.#segmentBytes);
+  }
+
+  /** Begins the next segment, which can be the first of what is left once others are dropped. */
+  async #rotate(firstSequence: number, summary: LogSummary, watermark: Watermark): Promise<void> {
+    const full = this.#segment;
+    const withSkips = this.#identity.version >= FORMAT_VERSIONS.proven || hasSkips(summary);
+    const header = { ...this.#identity, firstSequence, chain: this.#chain, summarised: true, withSkips };
+    const front = encodeSummary(summary, withSkips, this.#storesHashes);
+    this.#segment = await Segment.create(this.#dir, this.#disk, header, this.#segmentBytes, front);
+    this.#reader.add(this.#segment.path);
+    this.#trimmer.rotated(full.allocated, this.#segment.path, summary.atMs, watermark);
+    await full.close();
+  }
+
+  holdBack(settled: (sender: NodeId) => number): void {
+    this.#settled = settled;
+  }
+
+  pin(needed: () => number): void {
+    this.#pinned = needed;
+  }
+
+  async trim(): Promise<void> {
+    this.#trimmer.start();
+    await this.#trimmer.idle();
+    if (this.#isRemoved || this.#closing !== undefined || (await this.#lock.stands?.()) !== false) return;
+    // Closing removes the lock, too.
+    if (this.#closing !== undefined) return;
+    this.#isRemoved = true;
+    this.#onNotice({ kind: 'directory-removed', dir: this.#dir });
+  }
+
+  async #writeAgain(row: number): Promise<void> {
+    const { payloads } = this.#logIndex;
+    const digest = payloads.digest(row);
+    const payload = this.#inMemory(row) ?? (await this.#onDisk(row, digest));
+    assert(payload !== undefined, 'store: a payload that is still needed was dropped');
+    if (payloads.row(digest) !== row || this.#failed !== undefined || this.#closing !== undefined) return;
+    this.#group.add({ kind: 'keep', digest, payload }, this.#logIndex.rewritten(digest));
+    this.#stats.records += 1;
+  }
+
+  #fail(cause: unknown): QuorumcastError {
+    const reason = isError(cause) ? cause.message : String(cause);
+    this.#failed ??= new QuorumcastError(
+      'ERR_STORAGE_FAILED',
+      `cannot write to ${this.#segment.path}: ${reason}`,
+      {
+        hint:
+          'Free space or repair the disk, then restart the member with the same data directory: all that it reported as ' +
+          'durable is there, and it continues in a new file.',
+        definite: false,
+        cause,
+      },
+    );
+    return this.#failed;
+  }
+}
+
+/** Tells, once each time, of consumers that hold back what would be dropped, and of those that are passed over. */
+export class SlowConsumers {
+  readonly #tell: (notice: RetentionNotice) => void;
+  readonly #holding = new Set<string>();
+
+  constructor(tell: (notice: RetentionNotice) => void) {
+    this.#tell = tell;
+  }
+
+  /** `drop` segments go now; `heldBack` more would. */
+  look(log: LogState, drop: number, heldBack: number, retention: Retention): void {
+    const { segments, bytes, deliveredCount, consumers } = log;
+    const dropped = segments[drop]?.watermark.deliveredCount ?? 0;
+    const due = segments[drop + heldBack]?.watermark.deliveredCount ?? 0;
+    const bytesLeft = Math.max(0, retention.bytes + retention.laggardBytes - bytes);
+    for (const [consumer, number] of consumers) {
+      if (drop > 0 && number < dropped) {
+        const lost = dropped - Math.max(number, segments[0]?.watermark.deliveredCount ?? 0);
+        this.#tell({ kind: 'consumer-passed-over', consumer, lost });
+      }
+      if (heldBack === 0 || number >= due) this.#holding.delete(consumer);
+      else if (!this.#holding.has(consumer)) {
+        this.#holding.add(consumer);
+        this.#tell({ kind: 'consumer-holds-back', consumer, lag: deliveredCount - number, bytes: bytesLeft });
+      }
+    }
+  }
+}

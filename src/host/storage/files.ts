@@ -1,0 +1,56 @@
+import { dirname, join } from 'node:path';
+import { codeOf } from '../../base/realm.ts';
+import type { Files } from '../../node/ports.ts';
+import { cannotWrite } from '../platform/durable-file.ts';
+import type { Disk } from './disk.ts';
+
+/** The text files of a folder. */
+export function filesIn(dir: string, disk: Disk): Files {
+  return {
+    read: async (name) => (await readIfThere(join(dir, name), disk))?.toString('utf8'),
+    write: async (name, text) => {
+      const path = join(dir, name);
+      const fd = await replaceFile(path, Buffer.from(text), disk);
+      await disk.close(fd).catch((cause: unknown) => Promise.reject(cannotWrite(path, cause)));
+    },
+  };
+}
+
+/** Returns undefined if there is no such file. @throws other errors of the file system */
+export function readIfThere(path: string, disk: Disk): Promise<Buffer | undefined> {
+  return disk.read(path).catch((error: unknown) => {
+    if (codeOf(error) === 'ENOENT') return undefined;
+    throw error;
+  });
+}
+
+/** As `readIfThere`, without waiting. */
+export function readNowIfThere(path: string, disk: Disk): Buffer | undefined {
+  try {
+    return disk.readNow(path);
+  } catch (error) {
+    if (codeOf(error) === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+/** Replaces a file atomically and durably, and returns it open. @throws QuorumcastError ERR_STORAGE_FAILED */
+export async function replaceFile(path: string, bytes: Uint8Array, disk: Disk): Promise<number> {
+  const draft = `${path}.new`;
+  let fd: number | undefined;
+  try {
+    await disk.makeDirectory(dirname(path));
+    await disk.remove(draft);
+    fd = await disk.open(draft, 'new');
+    await disk.write(fd, [bytes], 0);
+    await disk.sync(fd);
+    await disk.rename(draft, path);
+    await disk.syncDirectory(dirname(path));
+    return fd;
+  } catch (cause) {
+    if (fd !== undefined) await disk.close(fd).catch(() => undefined);
+    // On a full disk others need the room.
+    await disk.remove(draft).catch(() => undefined);
+    throw cannotWrite(path, cause);
+  }
+}

@@ -1,0 +1,188 @@
+import { randomBytes } from 'node:crypto';
+import { dirname, join } from 'node:path';
+import { assert } from '../../base/assert.ts';
+import { LOG_ID_BYTES } from '../../base/codec/handshake.ts';
+import { codeOf, isError } from '../../base/realm.ts';
+import type { LogIndex } from '../../node/log/log-index.ts';
+import type { LogSummary } from '../../node/log/log-summary.ts';
+import { QuorumcastError } from '../platform/errors.ts';
+import type { Disk, HeldDirectory } from './disk.ts';
+import { encodeSummary } from './log-summary.ts';
+import { type LogEnd, type Owner, recover } from './recovery.ts';
+import type { RetentionNotice } from './retention.ts';
+import {
+  CHAIN_BYTES,
+  FORMAT_VERSION,
+  listSegments,
+  removeTrimmed,
+  removeUnfinished,
+  Segment,
+} from './segment.ts';
+
+/** Findings that an operator should know. */
+export type StoreNotice =
+  | {
+      /** An unfinished group at the end, which no sync had confirmed, was cut off. */
+      readonly kind: 'tail-cut';
+      readonly path: string;
+      readonly offset: number;
+      /** How many bytes were cut, zeros after them included. */
+      readonly bytes: number;
+      /** The first sequence number that was cut, and will be given again. */
+      readonly sequence: number;
+    }
+  /** Somebody has removed the directory of a running store: nothing that it writes can be found again. */
+  | { readonly kind: 'directory-removed'; readonly dir: string }
+  | RetentionNotice;
+
+/** What tells a new log from all others: its identity, and the number that begins each of its records. */
+export interface NewLogIdentity {
+  readonly logId: Uint8Array;
+  readonly sentinel: number;
+}
+
+/** Chooses both by chance. The sentinel is never 0. */
+export function newLogIdentity(random: (length: number) => Uint8Array): NewLogIdentity {
+  return { logId: random(LOG_ID_BYTES), sentinel: Buffer.from(random(4)).readUInt32LE() || 1 };
+}
+
+/** What `openLog` needs to know. */
+export interface LogOptions extends Owner {
+  readonly dir: string;
+  readonly disk: Disk;
+  readonly segmentBytes: number;
+  readonly onNotice: ((notice: StoreNotice) => void) | undefined;
+  /** The identity of a new log; random if undefined. */
+  readonly identity: NewLogIdentity | undefined;
+  /** Where a new log begins; at nothing if undefined. */
+  readonly seed: LogSummary | undefined;
+  /** Nothing more will be written to it. */
+  readonly isOver: boolean;
+}
+
+/** A log that can be written on: its end is open, and nothing is behind it. */
+export interface OpenedLog {
+  readonly recovered: LogEnd;
+  readonly segment: Segment;
+}
+
+/**
+ * Reads the log of a locked directory into `logIndex`, or creates one. Cuts an unfinished group.
+ *
+ * The end of the log is written to a new file, which replaces the old one. If the process was killed, or a sync failed, the
+ * last records may be in the kernel's memory only. After a failed sync the kernel considers those pages clean: another sync
+ * of the old file would succeed without writing.
+ */
+export async function openLog(options: LogOptions, logIndex: LogIndex): Promise<OpenedLog> {
+  const { dir, disk, segmentBytes } = options;
+  const { segments, unfinished, trimmed } = await listSegments(dir, disk);
+  await removeUnfinished(dir, unfinished, disk);
+  const leftovers = trimmed.map((name) => join(dir, name));
+  if (segments.length === 0) {
+    await removeTrimmed(dir, leftovers, disk);
+    return beginLog(options, logIndex);
+  }
+  const names = segments.map(({ name }) => name);
+  const { last, end, torn, ...recovered } = await recover(dir, names, options, logIndex, (path) =>
+    disk.read(path),
+  );
+  await removeTrimmed(dir, leftovers, disk);
+  const path = join(dir, names.at(-1) ?? '');
+  // This file is complete, and an empty group at its end proves that everything before it was durable.
+  const segment =
+    options.isOver && recovered.sealed && !torn
+      ? await Segment.reopen(path, disk, end, last.length)
+      : await Segment.replace(path, disk, last.subarray(0, end), segmentBytes);
+  if (torn) {
+    const cut = { path, offset: end, bytes: last.length - end, sequence: recovered.nextSequence };
+    options.onNotice?.({ kind: 'tail-cut', ...cut });
+  }
+  return { recovered, segment };
+}
+
+async function beginLog(options: LogOptions, logIndex: LogIndex): Promise<OpenedLog> {
+  const { dir, disk, segmentBytes, cluster, committee, self, seed } = options;
+  const { logId, sentinel } =
+    options.identity ?? newLogIdentity((length) => new Uint8Array(randomBytes(length)));
+  assert(logId.length === LOG_ID_BYTES, 'store: a log identity has 16 bytes');
+  const identity = { logId, cluster, self, members: committee.n, sentinel, version: FORMAT_VERSION };
+  const chain = new Uint8Array(CHAIN_BYTES);
+  const summarised = seed !== undefined;
+  const header = { ...identity, firstSequence: 1, chain, summarised, withSkips: summarised };
+  const front = seed && encodeSummary(seed, true, true);
+  if (seed !== undefined) logIndex.begin(seed);
+  await syncAbove(dir, disk);
+  const segment = await Segment.create(dir, disk, header, segmentBytes, front);
+  const recovered: LogEnd = {
+    identity,
+    segments: [{ path: segment.path, bytes: 0, atMs: seed?.atMs, watermark: logIndex.watermark }],
+    nextSequence: 1,
+    chain,
+    sealed: true,
+  };
+  return { recovered, segment };
+}
+
+/** Makes the directory, with mode 0700, if it is not there. */
+export async function makeDirectory(dir: string, disk: Disk): Promise<void> {
+  try {
+    await disk.makeDirectory(dir);
+  } catch (error) {
+    throw unusable(dir, error);
+  }
+}
+
+/** @throws QuorumcastError ERR_DATA_DIR_LOCKED, ERR_DATA_DIR */
+export function lockDirectory(dir: string, disk: Disk): Promise<HeldDirectory> {
+  return disk.lock(dir).catch((error: unknown) => Promise.reject(unusable(dir, error)));
+}
+
+/** Deletes all files of a log that nobody has open. If this is cut short the rest is no log, and the caller must repeat it. */
+export async function removeLog(dir: string, disk: Disk): Promise<void> {
+  const found = await listSegments(dir, disk).catch((error: unknown) => {
+    if (codeOf(error) === 'ENOENT') return undefined;
+    throw error;
+  });
+  if (found === undefined) return;
+  for (const name of [
+    ...found.unfinished,
+    ...found.trimmed,
+    ...found.segments.map((segment) => segment.name),
+  ])
+    await disk.remove(join(dir, name));
+  await disk.syncDirectory(dir);
+}
+
+/**
+ * Makes the names of the folders durable on the way to `dir`. An earlier start may have made any of them and have been
+ * killed before it got here.
+ */
+async function syncAbove(dir: string, disk: Disk): Promise<void> {
+  for (let at = dirname(dir); ; at = dirname(at)) {
+    try {
+      await disk.syncDirectory(at);
+    } catch (error) {
+      // Where this user may not look it made nothing, nor where nothing can be written.
+      if (FOREIGN.has(codeOf(error))) return;
+      throw error;
+    }
+    if (at === dirname(at)) return;
+  }
+}
+
+const FOREIGN: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS', 'EINVAL', 'ENOTSUP']);
+
+/** An error of the file system, said so that an operator knows which directory; others as they are. */
+export function unusable(dir: string, error: unknown): unknown {
+  if (!isError(error) || !('code' in error)) return error;
+  if (error instanceof QuorumcastError) return error;
+  return new QuorumcastError('ERR_DATA_DIR', `cannot use the data directory ${dir}: ${error.message}`, {
+    hint:
+      codeOf(error) === 'ENOSPC'
+        ? 'Free bytes or inodes, enlarge the disk, or move the whole directory; delete nothing in it. A start needs room for one more ' +
+          'file of the log (64 MiB at most) and for what the member has missed. A lower retention takes effect only after that.'
+        : 'It must be a directory that this user can read and write, on a disk with room for one more file of the log ' +
+          '(64 MiB at most).',
+    cause: error,
+  });
+}

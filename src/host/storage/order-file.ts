@@ -1,0 +1,254 @@
+import { Buffer } from 'node:buffer';
+import { join } from 'node:path';
+import { toHex } from '../../base/bytes.ts';
+import { type OrderJournal, OrderLog, type OrderRecord } from '../../node/engine/ordering/order-log.ts';
+import { cannotWrite } from '../platform/durable-file.ts';
+import { QuorumcastError } from '../platform/errors.ts';
+import { DISK, type Disk } from './disk.ts';
+import { readIfThere, replaceFile } from './files.ts';
+import { checkUnnamedOrder, type OrderWitness } from './legacy/unnamed-order.ts';
+import { decodeOrder, ORDER_FORMAT_VERSION, OrderEncoder, type OrderWriter } from './order-format.ts';
+
+const NAME = 'order.qco';
+/** The file is written anew once it is so long, and half of it is needed no more. */
+const REWRITE_BYTES = 4_194_304;
+
+/** The member that opens an order, in its present epoch. */
+export interface OrderOwner {
+  readonly cluster: {
+    readonly epoch: number;
+    readonly digest: Uint8Array;
+    readonly previous?: Uint8Array | undefined;
+  };
+  /** Its name, which stays the same from epoch to epoch. */
+  readonly member: string;
+  /** The identity of its log in that epoch. */
+  readonly logId: Uint8Array;
+}
+
+/** Options of `openOrderLog`. */
+export interface OrderFileOptions {
+  /** Lists the definitions that the data directory records for an epoch: the file may have been begun in an earlier one. */
+  readonly inEpoch?: ((epoch: number) => readonly OrderOwner['cluster'][]) | undefined;
+  /** If so and there is no order yet, the member has to learn where the order stands. */
+  readonly joined?: boolean;
+  /** A file that does not name its writer is checked against this. */
+  readonly witness?: OrderWitness;
+  readonly disk?: Disk;
+  /** Called if the file is valid only before this byte. */
+  readonly onDamage?: (path: string, byte: number) => void;
+}
+
+/** Opens the order of this data directory. @throws QuorumcastError ERR_DATA_DIR, ERR_STORAGE_FAILED */
+export async function openOrderLog(
+  dir: string,
+  owner: OrderOwner,
+  options: OrderFileOptions = {},
+): Promise<OrderLog> {
+  const { joined = false, disk = DISK } = options;
+  const path = join(dir, NAME);
+  const writer = writerOf(owner);
+  const file = new OrderFile(path, writer, disk);
+  const log = new OrderLog(await read(path, writer, options), joined, file);
+  await file.begin(() => log.records());
+  return log;
+}
+
+/** Reads all indexes that the file has, also those that a start would derive again, and changes nothing. @throws QuorumcastError */
+export async function readOrderLog(
+  dir: string,
+  owner: OrderOwner,
+  options: OrderFileOptions,
+): Promise<OrderLog> {
+  const log = new OrderLog();
+  for (const record of await read(join(dir, NAME), writerOf(owner), options)) {
+    if (record.kind === 'begin') log.begin(record.ordered);
+    else if (record.kind === 'placed') log.place(record.instances, record.floor);
+  }
+  return log;
+}
+
+function writerOf({ cluster, member, logId }: OrderOwner): OrderWriter {
+  return { epoch: cluster.epoch, cluster: toHex(cluster.digest), member, logId: toHex(logId) };
+}
+
+/**
+ * Reads the order of a stopped member, and changes nothing. Returns undefined if there is none.
+ * @throws QuorumcastError ERR_DATA_DIR if it is of another member or a later release
+ */
+export async function checkOrderFile(
+  dir: string,
+  member: string,
+): Promise<{ readonly path: string; readonly damagedAt: number | undefined } | undefined> {
+  const path = join(dir, NAME);
+  const found = await decoded(path, DISK);
+  if (found === undefined) return undefined;
+  const { writer, damagedAt } = found;
+  if (writer !== undefined && writer.member !== member)
+    throw foreign(`${path} belongs to member ${writer.member}, not to ${member}`);
+  return { path, damagedAt };
+}
+
+/** Returns the last epoch in which this member has ordered; undefined if the file does not say. @throws QuorumcastError ERR_DATA_DIR */
+export async function lastOrderedEpoch(
+  dir: string,
+  member: string | undefined,
+  disk: Disk,
+): Promise<number | undefined> {
+  const { writer, records = [] } = (await decoded(join(dir, NAME), disk)) ?? {};
+  if (writer === undefined || writer.member !== member) return undefined;
+  // The writer's own epoch proves nothing: a member that downloads the history writes this file before it has a log.
+  return records.findLast((record) => record.kind === 'state')?.state.epoch;
+}
+
+/** The records of an `OrderLog` in one file, see `docs/storage.md`. */
+class OrderFile implements OrderJournal {
+  readonly #path: string;
+  readonly #writer: OrderWriter;
+  readonly #disk: Disk;
+  readonly #encoder = new OrderEncoder();
+  #fd: number | undefined;
+  #bytes = 0;
+  #waiting: OrderRecord[] = [];
+  #writing: Promise<void> = Promise.resolve();
+  /** Why nothing more is written; undefined while all is well. */
+  #failed: QuorumcastError | undefined;
+
+  constructor(path: string, writer: OrderWriter, disk: Disk) {
+    this.#writer = writer;
+    this.#path = path;
+    this.#disk = disk;
+  }
+
+  /** Each start writes a new file, because the end of the old one may not be durable. */
+  begin(records: () => Iterable<OrderRecord>): Promise<void> {
+    this.#enqueue(() => this.#rewrite(records));
+    return this.#written();
+  }
+
+  get failed(): QuorumcastError | undefined {
+    return this.#failed;
+  }
+
+  append(record: OrderRecord): void {
+    this.#waiting.push(record);
+    if (this.#waiting.length === 1) this.#enqueue(() => this.#write());
+  }
+
+  async sync(): Promise<void> {
+    this.#enqueue(async () => {
+      if (this.#fd !== undefined) await this.#disk.sync(this.#fd);
+    });
+    await this.#written();
+  }
+
+  shorten(kept: number, records: () => Iterable<OrderRecord>): void {
+    const needed = 2 * 8 * kept;
+    if (this.#bytes > REWRITE_BYTES && needed < this.#bytes / 2) this.#enqueue(() => this.#rewrite(records));
+  }
+
+  async close(): Promise<void> {
+    this.#enqueue(() => this.#write());
+    await this.#writing;
+    const fd = this.#fd;
+    this.#fd = undefined;
+    if (fd !== undefined) await this.#disk.close(fd).catch(() => undefined);
+  }
+
+  /** Runs steps one after another. A failed step fails all later ones. */
+  #enqueue(step: () => Promise<void>): void {
+    this.#writing = this.#writing.then(async () => {
+      if (this.#failed !== undefined) return;
+      await step().catch((cause: unknown) => {
+        this.#failed = cause instanceof QuorumcastError ? cause : cannotWrite(this.#path, cause);
+      });
+    });
+  }
+
+  async #write(): Promise<void> {
+    const blocks = this.#encoder.next(this.#waiting);
+    this.#waiting = [];
+    if (blocks.length === 0 || this.#fd === undefined) return;
+    await this.#disk.write(this.#fd, [blocks], this.#bytes);
+    this.#bytes += blocks.length;
+  }
+
+  async #written(): Promise<void> {
+    await this.#writing;
+    if (this.#failed !== undefined) throw this.#failed;
+  }
+
+  /** Replaces the file by one with the records that are still needed. */
+  async #rewrite(records: () => Iterable<OrderRecord>): Promise<void> {
+    if (this.#fd === undefined && this.#bytes > 0) return;
+    this.#waiting = [];
+    const blocks = Buffer.concat([this.#encoder.begin(this.#writer), this.#encoder.next(records())]);
+    const before = this.#fd;
+    this.#fd = await replaceFile(this.#path, blocks, this.#disk);
+    this.#bytes = blocks.length;
+    if (before !== undefined) await this.#disk.close(before);
+  }
+}
+
+/** Undefined if there is no such file. */
+async function decoded(
+  path: string,
+  disk: Disk,
+): Promise<(ReturnType<typeof decodeOrder> & { readonly damagedAt: number | undefined }) | undefined> {
+  const bytes = await readIfThere(path, disk).catch((cause: unknown) => {
+    throw new QuorumcastError('ERR_DATA_DIR', `${path} cannot be read`, {
+      hint: 'it must belong to the user that runs the node',
+      cause,
+    });
+  });
+  if (bytes === undefined) return undefined;
+  const found = decodeOrder(bytes);
+  const { version, validBytes } = found;
+  if (version > ORDER_FORMAT_VERSION) {
+    throw new QuorumcastError(
+      'ERR_DATA_DIR',
+      `${path} has format version ${version}; this program knows versions up to ${ORDER_FORMAT_VERSION}`,
+      { hint: 'run the version of quorumcast that wrote it, or a later one' },
+    );
+  }
+  return { ...found, damagedAt: validBytes < bytes.length || bytes.length === 0 ? validBytes : undefined };
+}
+
+async function read(
+  path: string,
+  own: OrderWriter,
+  { inEpoch, witness, disk = DISK, onDamage }: OrderFileOptions,
+): Promise<readonly OrderRecord[]> {
+  const found = await decoded(path, disk);
+  if (found === undefined) return [];
+  const { version, writer, records, damagedAt } = found;
+  const other = writer && otherOwner(writer, own, digestsOf(writer.epoch, inEpoch));
+  if (other !== undefined) throw foreign(`${path} belongs to ${other}`);
+  const verdict = version === 1 && witness ? checkUnnamedOrder(records, own.epoch, witness) : { records };
+  if ('misfit' in verdict) throw foreign(`${path} does not fit the log of ${own.member}: ${verdict.misfit}`);
+  if (damagedAt !== undefined) onDamage?.(path, damagedAt);
+  return verdict.records;
+}
+
+function foreign(message: string): QuorumcastError {
+  return new QuorumcastError('ERR_DATA_DIR', message, {
+    hint: "put this member's own file back, or remove this one: the member then derives the order of its epoch again",
+  });
+}
+
+/** The digests that the data directory knows for an epoch. If its own file is lost, that of the next epoch still names it. */
+function digestsOf(epoch: number, inEpoch: OrderFileOptions['inEpoch'] = () => []): string[] {
+  const own = inEpoch(epoch).map(({ digest }) => digest);
+  const named = own.length > 0 ? own : inEpoch(epoch + 1).flatMap(({ previous }) => previous ?? []);
+  return named.map((digest) => toHex(digest));
+}
+
+/** Says whose file it is, unless this member began it in this epoch or an earlier one. */
+function otherOwner(found: OrderWriter, own: OrderWriter, digests: readonly string[]): string | undefined {
+  const isPresent = found.cluster === own.cluster;
+  const isEarlier = found.epoch < own.epoch && digests.includes(found.cluster);
+  if (!isPresent && !isEarlier)
+    return `epoch ${found.epoch} of cluster ${found.cluster.slice(0, 16)}…, in which this data directory has not been`;
+  if (found.member !== own.member) return `member ${found.member}, not to ${own.member}`;
+  return isPresent && found.logId !== own.logId ? 'another log of this member' : undefined;
+}

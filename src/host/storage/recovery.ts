@@ -1,0 +1,397 @@
+import { join } from 'node:path';
+import { AssertionError } from '../../base/assert.ts';
+import { bytesEqual, toHex } from '../../base/bytes.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import type { LogIndex } from '../../node/log/log-index.ts';
+import type { LogSummary } from '../../node/log/log-summary.ts';
+import type { StoreRecord } from '../../node/log/store.ts';
+import { QuorumcastError } from '../platform/errors.ts';
+import { chainOn, checksumBytes } from './commit-group.ts';
+import { DISK, type Disk } from './disk.ts';
+import { decodeSummary, encodeSummary } from './log-summary.ts';
+import {
+  bodyOffset,
+  checksumAt,
+  decodeBody,
+  LONG_PAYLOAD_BYTES,
+  RECORD_KIND,
+  type RecordBuffer,
+  type RecordFormat,
+  readHead,
+} from './record.ts';
+import type { SegmentInfo } from './retention.ts';
+import {
+  corrupt,
+  decodeHeader,
+  FORMAT_VERSION,
+  FORMAT_VERSIONS,
+  HEADER_BYTES,
+  type LogIdentity,
+  listSegments,
+  recordFormat,
+  type SegmentHeader,
+  segmentName,
+} from './segment.ts';
+
+/** The expected owner of a log. */
+export interface Owner {
+  readonly cluster: Uint8Array;
+  readonly committee: Committee;
+  readonly self: NodeId;
+}
+
+/** Where the log continues. */
+export interface LogEnd {
+  readonly identity: LogIdentity;
+  /** In order; of the last one `bytes` does not count. */
+  readonly segments: readonly SegmentInfo[];
+  readonly nextSequence: number;
+  readonly chain: Uint8Array;
+  /** Whether the last group is empty: it says that everything before it was durable. */
+  readonly sealed: boolean;
+}
+
+/** The result of reading a log. */
+export interface Recovered extends LogEnd {
+  /** All bytes of the last segment. */
+  readonly last: Buffer;
+  /** Where the last whole group ends in it. */
+  readonly end: number;
+  /** Whether a group that was never finished follows `end`. */
+  readonly torn: boolean;
+}
+
+/** A record, and where it is in its segment. */
+interface Found {
+  readonly record: StoreRecord;
+  readonly offset: number;
+  readonly length: number;
+}
+
+interface Group {
+  readonly records: readonly Found[];
+  readonly end: number;
+  readonly chain: Uint8Array;
+}
+
+/** `impossible`: no crash leaves this behind, whatever follows. */
+interface Damage {
+  readonly offset: number;
+  readonly what: string;
+  readonly impossible: boolean;
+}
+
+/** A segment being read. */
+interface Source extends RecordBuffer {
+  readonly path: string;
+  readonly header: SegmentHeader;
+  readonly format: RecordFormat;
+  /** Undefined if it is the first segment of the log. */
+  readonly summary: LogSummary | undefined;
+  /** The offset of its first record. */
+  readonly start: number;
+}
+
+/**
+ * Reads a log's segments, in order, into `logIndex`.
+ * `read` gives a file's bytes. Changes nothing but `logIndex`.
+ * @throws QuorumcastError ERR_STORAGE_CORRUPT or ERR_DATA_DIR, with the file and the byte.
+ */
+export async function recover(
+  dir: string,
+  names: readonly string[],
+  owner: Owner,
+  logIndex: LogIndex,
+  read: (path: string) => Promise<Buffer>,
+): Promise<Recovered> {
+  const paths = names.map((name) => join(dir, name));
+  let source = await load(paths[0] ?? '', owner, read);
+  const { logId, cluster, self, members, sentinel, version, firstSequence, chain } = source.header;
+  if (firstSequence !== 1 && source.summary === undefined) {
+    throw corrupt(source.path, 0, `the log begins at record ${firstSequence}: files are missing`);
+  }
+  if (source.summary !== undefined) logIndex.begin(source.summary);
+  let state: State = { sequence: firstSequence, chain, end: source.start, sealed: true };
+  const segments: SegmentInfo[] = [];
+  for (const [index, path] of paths.entries()) {
+    if (index > 0) {
+      const next = await load(path, owner, read);
+      checkJoint(source, next, state);
+      checkSummary(next, logIndex);
+      source = next;
+      state = { ...state, end: source.start };
+    }
+    const watermark = index === 0 ? { ...logIndex.watermark, firstRow: 0 } : logIndex.watermark;
+    segments.push({ path, bytes: source.bytes.length, atMs: source.summary?.atMs, watermark });
+    state = walk(source, state, owner.committee, (found) => {
+      if (firstSequence > 1) expectPayload(found.record, logIndex);
+      take(source, index, found, logIndex);
+    });
+  }
+  logIndex.forgetLoose();
+  requirePayloads(source, logIndex);
+  const torn = checkTail(source, state);
+  return {
+    identity: { logId, cluster, self, members, sentinel, version },
+    segments,
+    nextSequence: state.sequence,
+    chain: state.chain,
+    sealed: state.sealed,
+    end: state.end,
+    last: source.bytes,
+    torn,
+  };
+}
+
+/** After the last whole group read so far. */
+interface State {
+  /** The next record's. */
+  readonly sequence: number;
+  readonly chain: Uint8Array;
+  readonly end: number;
+  readonly sealed: boolean;
+  /** Why it is the last. */
+  readonly damage?: Damage;
+}
+
+/** Checks the first segment of a log, if there is one. @throws as `recover` if the log belongs to another member */
+export async function refuseForeignLog(dir: string, owner: Pick<Owner, 'cluster' | 'self'>): Promise<void> {
+  const { segments } = await listSegments(dir, DISK).catch(() => ({ segments: [] }));
+  const [first] = segments;
+  if (first === undefined) return;
+  const path = join(dir, first.name);
+  const file = await DISK.openToRead(path);
+  try {
+    const header = Buffer.alloc(HEADER_BYTES);
+    await file.read(header, 0);
+    requireOwn(path, header, owner);
+  } finally {
+    await file.close();
+  }
+}
+
+/** Reads whose log is in a folder; undefined if there is none, or if its header is not valid. */
+export async function identityOfLog(dir: string, disk: Disk): Promise<LogIdentity | undefined> {
+  const [first] = (await listSegments(dir, disk).catch(() => undefined))?.segments ?? [];
+  const bytes = first && (await disk.read(join(dir, first.name)).catch(() => undefined));
+  const header = bytes === undefined ? 'damaged' : decodeHeader(bytes);
+  return header === 'damaged' || 'unknownVersion' in header ? undefined : header;
+}
+
+/**
+ * Returns how many messages were delivered before this log began. Returns undefined if its first segment is gone, or is not
+ * valid, which opening the log reports.
+ */
+export async function deliveredBefore(
+  dir: string,
+  { cluster, committee }: Omit<Owner, 'self'>,
+  disk: Disk,
+): Promise<number | undefined> {
+  const bytes = await disk.read(join(dir, segmentName(1))).catch(() => undefined);
+  if (bytes === undefined) return undefined;
+  const header = decodeHeader(bytes);
+  if (header === 'damaged' || 'unknownVersion' in header) return undefined;
+  if (!header.summarised || !bytesEqual(header.cluster, cluster)) return undefined;
+  const withHashes = header.version >= FORMAT_VERSIONS.runningHashes;
+  return decodeSummary(bytes, HEADER_BYTES, committee, header.withSkips, withHashes)?.summary.deliveredCount;
+}
+
+function requireOwn(path: string, bytes: Buffer, owner: Pick<Owner, 'cluster' | 'self'>): SegmentHeader {
+  const header = decodeHeader(bytes);
+  if (header === 'damaged') throw corrupt(path, 0, 'its header does not match its checksum');
+  if ('unknownVersion' in header) {
+    throw new QuorumcastError(
+      'ERR_DATA_DIR',
+      `${path} has format version ${header.unknownVersion}; this program knows versions up to ${FORMAT_VERSION}`,
+      { hint: 'Run the version of quorumcast that wrote it, or a later one.' },
+    );
+  }
+  if (!bytesEqual(header.cluster, owner.cluster)) {
+    const [found, wanted] = [header.cluster, owner.cluster].map((digest) => toHex(digest.subarray(0, 8)));
+    throw foreign(path, `cluster ${found}…, not to ${wanted}…`);
+  }
+  if (header.self !== owner.self) throw foreign(path, `member ${header.self}, not to ${owner.self}`);
+  return header;
+}
+
+async function load(path: string, owner: Owner, read: (path: string) => Promise<Buffer>): Promise<Source> {
+  const bytes = await read(path);
+  const header = requireOwn(path, bytes, owner);
+  if (!path.endsWith(segmentName(header.firstSequence))) {
+    throw corrupt(path, 72, `it begins at record ${header.firstSequence}, which differs from its name`);
+  }
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  const source = { path, bytes, view, header, format: recordFormat(header) };
+  if (!header.summarised) return { ...source, summary: undefined, start: HEADER_BYTES };
+  const withHashes = header.version >= FORMAT_VERSIONS.runningHashes;
+  const found = decodeSummary(bytes, HEADER_BYTES, owner.committee, header.withSkips, withHashes);
+  if (found === undefined) throw corrupt(path, HEADER_BYTES, 'its summary does not match its checksum');
+  return { ...source, summary: found.summary, start: found.end };
+}
+
+/** A segment after the first says what the ones before it have come to. */
+function checkSummary(next: Source, logIndex: LogIndex): void {
+  const { summary, path } = next;
+  if (summary === undefined) throw corrupt(path, 8, 'it is a first segment, but another one precedes it');
+  // Where a program wrote the segments before that did not tell of skips, this one knows better.
+  logIndex.learnSkips(summary);
+  const found = { ...logIndex.summary(), atMs: summary.atMs };
+  // Gaps go with the messages around them: one of the two may still have some that the other has dropped.
+  const gapCount = Math.min(found.gaps.length, summary.gaps.length);
+  // How many old keys are remembered follows from the retention, which may have been another when this was written.
+  const keyCount = Math.min(found.keys.length, summary.keys.length);
+  const [here, there] = [found, summary].map((one) => {
+    const gaps = one.gaps.slice(one.gaps.length - gapCount);
+    const keys = one.keys.slice(one.keys.length - keyCount);
+    return encodeSummary({ ...one, gaps, keys }, next.header.withSkips);
+  });
+  if (here === undefined || there === undefined || !bytesEqual(here, there))
+    throw corrupt(path, HEADER_BYTES, 'its summary contradicts the segments before it');
+  // A `hashed` record is useless if the digests after its instance were in a dropped segment.
+  logIndex.learnHashes(summary);
+}
+
+/** Checks that a trimmed log contains all payloads that are still needed: they were written again. */
+function requirePayloads(source: Source, logIndex: LogIndex): void {
+  const missing = logIndex.missingPayload();
+  if (missing === undefined) return;
+  throw corrupt(source.path, HEADER_BYTES, `the payload of ${missing} is in none of the files`);
+}
+
+function foreign(path: string, whose: string): QuorumcastError {
+  return new QuorumcastError('ERR_DATA_DIR', `${path} belongs to ${whose}`, {
+    hint: 'Use the data directory that was made for this member and epoch, or an empty one for a new epoch.',
+  });
+}
+
+function checkJoint(before: Source, next: Source, state: State): void {
+  const { header } = next;
+  if (!bytesEqual(header.logId, before.header.logId) || header.sentinel !== before.header.sentinel) {
+    throw foreign(next.path, `another log than ${before.path}`);
+  }
+  // The next segment is only made when all of this one is durable: whatever is missing here was lost.
+  if (header.firstSequence === state.sequence && bytesEqual(header.chain, state.chain)) return;
+  const { offset, what } = state.damage ?? { offset: state.end, what: 'it ends' };
+  throw corrupt(
+    before.path,
+    offset,
+    `${what}, and the log continues at record ${header.firstSequence} in ${next.path}`,
+  );
+}
+
+function walk(source: Source, from: State, committee: Committee, onRecord: (found: Found) => void): State {
+  let state = from;
+  for (;;) {
+    const group = readGroup(source, state, committee);
+    if ('what' in group) {
+      if (group.impossible) throw corrupt(source.path, group.offset, group.what);
+      return { ...state, damage: group };
+    }
+    for (const found of group.records) onRecord(found);
+    state = {
+      sequence: state.sequence + group.records.length,
+      chain: group.chain,
+      end: group.end,
+      sealed: group.records.length === 0,
+    };
+  }
+}
+
+function readGroup(source: Source, state: State, committee: Committee): Group | Damage {
+  const records: Found[] = [];
+  let at = state.end;
+  for (;;) {
+    const head = readHead(source, at, source.format);
+    if (head === undefined) return { offset: at, what: 'there is no valid record', impossible: false };
+    const { sequence, place, kind, length } = head;
+    if (sequence !== state.sequence + records.length || place !== records.length) {
+      const what = `expected record ${state.sequence + records.length}, found ${sequence}`;
+      return { offset: at, what, impossible: true };
+    }
+    const body = source.bytes.subarray(at + bodyOffset(source.format, kind), at + length);
+    if (kind === RECORD_KIND.commit || kind === RECORD_KIND.commitOverLong) {
+      const chain = chainOn(state.chain, chained(source, records, kind, at));
+      if (bytesEqual(chain, body)) return { records, end: at + length, chain };
+      return { offset: at, what: 'the chain is broken', impossible: true };
+    }
+    const record = decodeBody(kind, body, committee);
+    if (record === undefined)
+      return { offset: at, what: `no record has kind ${kind} and this body`, impossible: true };
+    records.push({ record, offset: at, length });
+    at += length;
+  }
+}
+
+/** What the chain covers of a group whose commit, of this kind, is at `end`. */
+function chained(source: Source, records: readonly Found[], kind: number, end: number): Uint8Array[] {
+  if (source.format.chainsChecksums)
+    return [checksumBytes(records.map(({ offset }) => checksumAt(source, offset)))];
+  const parts: Uint8Array[] = [];
+  let from = records[0]?.offset ?? end;
+  for (const { record, offset, length } of kind === RECORD_KIND.commitOverLong ? records : []) {
+    if (record.kind !== 'keep' || record.payload.length < LONG_PAYLOAD_BYTES) continue;
+    parts.push(source.bytes.subarray(from, offset + length - record.payload.length));
+    from = offset + length;
+  }
+  return [...parts, source.bytes.subarray(from, end)];
+}
+
+/**
+ * A record may name a payload that was kept in a dropped file without a statement, so that no summary tells of it. If it is still
+ * needed it comes again further on, which `requirePayloads` checks.
+ */
+function expectPayload(record: StoreRecord, logIndex: LogIndex): void {
+  if (record.kind === 'delivered' || (record.kind === 'said' && record.statement !== 'ready'))
+    logIndex.expect(record.digest);
+}
+
+function take(source: Source, index: number, found: Found, logIndex: LogIndex): void {
+  const { record, offset, length } = found;
+  try {
+    const isNew = logIndex.apply(record);
+    if (record.kind !== 'keep') return;
+    const row = logIndex.payloads.row(record.digest);
+    const isPlaced = !isNew && logIndex.payloads.location(row).length > 0;
+    logIndex.payloads.place(isPlaced ? logIndex.rewritten(record.digest) : row, index, offset, length);
+  } catch (error) {
+    if (!(error instanceof AssertionError || error instanceof UsageError)) throw error;
+    throw corrupt(source.path, offset, error.message);
+  }
+}
+
+/**
+ * Checks whether the damage after the last complete group is an unfinished group, which a crash can leave and no sync has
+ * confirmed: then it may be cut. A group is only written once the one before it is durable. So if there is any record of a
+ * later group, the damaged one was durable, and statements of this member are lost.
+ */
+function checkTail(source: Source, state: State): boolean {
+  const { bytes, path, header } = source;
+  if (isZero(bytes, state.end)) return false;
+  const sentinel = Buffer.alloc(4);
+  sentinel.writeUInt32BE(header.sentinel);
+  for (let at = bytes.indexOf(sentinel, state.end); at >= 0; at = bytes.indexOf(sentinel, at + 1)) {
+    const head = readHead(source, at, source.format);
+    if (head === undefined) continue;
+    const groupFirst = head.sequence - head.place;
+    // An empty group has no number of its own: the one after it begins at the same, but further on.
+    const startsLater = groupFirst === state.sequence && head.place === 0 && at > state.end;
+    if (groupFirst <= state.sequence && !startsLater) continue;
+    const { offset, what } = state.damage ?? { offset: state.end, what: 'there is no valid record' };
+    throw corrupt(
+      path,
+      offset,
+      `${what}, and later records, from byte ${at} on, prove that it once was durable`,
+    );
+  }
+  return true;
+}
+
+function isZero(bytes: Buffer, from: number): boolean {
+  const zeros = Buffer.alloc(65_536);
+  for (let at = from; at < bytes.length; at += zeros.length) {
+    const part = bytes.subarray(at, at + zeros.length);
+    if (!part.equals(zeros.subarray(0, part.length))) return false;
+  }
+  return true;
+}

@@ -1,0 +1,314 @@
+import { dirname, join } from 'node:path';
+import { assert } from '../../base/assert.ts';
+import { ByteReader } from '../../base/codec/byte-reader.ts';
+import { ByteWriter } from '../../base/codec/byte-writer.ts';
+import { LOG_ID_BYTES } from '../../base/codec/handshake.ts';
+import { DIGEST_BYTES, PayloadHasher } from '../../base/crypto/digest.ts';
+import { QuorumcastError } from '../platform/errors.ts';
+import { nativeSha256 } from '../platform/sha256.ts';
+import { crc32 } from './crc32.ts';
+import type { Disk } from './disk.ts';
+import type { RecordFormat } from './record.ts';
+
+const NAME = /^log-([0-9a-f]{16})\.qcl$/;
+const UNFINISHED = /^log-[0-9a-f]{16}\.qcl\.new$/;
+/** A segment with this ending is no part of the log any more, nor is any before it. */
+export const TRIMMED_ENDING = '.trimmed';
+const TRIMMED = /^log-[0-9a-f]{16}\.qcl\.trimmed$/;
+
+/** Zeros are written this far ahead, so that a sync need not also write where the file ends. */
+const AHEAD_BYTES_MIN = 262_144;
+const AHEAD_BYTES_MAX = 4_194_304;
+/**
+ * Where groups are this long on average, writing them twice takes longer than writing where the file ends, and no zeros
+ * are written ahead of them, nor of the short ones in between.
+ */
+const LONG_GROUP_BYTES = 131_072;
+/** How many groups the average goes over, about. */
+const AVERAGE_OVER = 8;
+const ZEROS = new Uint8Array(AHEAD_BYTES_MIN);
+const NO_SUMMARY = new Uint8Array(0);
+
+/** The name of the segment with this first record. */
+export function segmentName(firstSequence: number): string {
+  return `log-${firstSequence.toString(16).padStart(16, '0')}.qcl`;
+}
+
+/** Segments in order, unfinished files, and what is left for `removeTrimmed`. */
+export async function listSegments(
+  dir: string,
+  disk: Disk,
+): Promise<{ segments: { name: string; firstSequence: number }[]; unfinished: string[]; trimmed: string[] }> {
+  const names = [...(await disk.list(dir))].sort();
+  // The last segment is never trimmed.
+  const last = names.findLast((name) => NAME.test(name)) ?? '';
+  const from = names.findLastIndex((name) => TRIMMED.test(name) && name < last) + 1;
+  return {
+    trimmed: names.filter((name, at) => TRIMMED.test(name) || (at < from && NAME.test(name))),
+    segments: names.slice(from).flatMap((name) => {
+      const digits = NAME.exec(name)?.[1];
+      return digits === undefined ? [] : [{ name, firstSequence: Number.parseInt(digits, 16) }];
+    }),
+    unfinished: names.filter((name) => UNFINISHED.test(name)),
+  };
+}
+
+/** The segment at the end of the log, open for writing. */
+export class Segment {
+  readonly path: string;
+  readonly #disk: Disk;
+  readonly #fd: number;
+  /** Where the next group goes. */
+  #end: number;
+  /** Where the file ends: zeros from `#end` on. */
+  #allocated: number;
+  /** How long groups are on average, the last ones counting most. */
+  #usualBytes = 0;
+
+  private constructor(path: string, disk: Disk, fd: number, end: number, allocated: number) {
+    this.path = path;
+    this.#disk = disk;
+    this.#fd = fd;
+    this.#end = end;
+    this.#allocated = allocated;
+  }
+
+  get end(): number {
+    return this.#end;
+  }
+
+  get allocated(): number {
+    return this.#allocated;
+  }
+
+  /**
+   * Makes the segment durably: under another name until it is whole, so that a segment always has a header and
+   * one that has none was damaged.
+   */
+  static async create(
+    dir: string,
+    disk: Disk,
+    header: SegmentHeader,
+    bytesMax: number,
+    summary: Uint8Array = NO_SUMMARY,
+  ): Promise<Segment> {
+    const path = join(dir, segmentName(header.firstSequence));
+    return Segment.#make(path, disk, [encodeHeader(header), summary], bytesMax);
+  }
+
+  /** Makes a file of these bytes, durably, that takes the place of the segment at `path`: there is always one of them. */
+  static async replace(path: string, disk: Disk, bytes: Uint8Array, bytesMax: number): Promise<Segment> {
+    return Segment.#make(path, disk, [bytes], bytesMax);
+  }
+
+  static async #make(
+    path: string,
+    disk: Disk,
+    parts: readonly Uint8Array[],
+    bytesMax: number,
+  ): Promise<Segment> {
+    const unfinished = `${path}.new`;
+    const end = parts.reduce((sum, { length }) => sum + length, 0);
+    const from = end % ZEROS.length;
+    const ahead = ZEROS.subarray(from, from + Math.max(0, bytesMax - end));
+    const fd = await disk.open(unfinished, 'new');
+    try {
+      await disk.write(fd, [...parts, ahead], 0);
+      await disk.sync(fd);
+      await disk.rename(unfinished, path);
+      await disk.syncDirectory(dirname(path));
+    } catch (error) {
+      await disk.close(fd);
+      // On a full disk others need the room.
+      await disk.remove(unfinished).catch(() => undefined);
+      throw error;
+    }
+    return new Segment(path, disk, fd, end, end + ahead.length);
+  }
+
+  /** Opens one that is there: `end` as recovered, zeros from there to `allocated`, the end of the file. */
+  static async reopen(path: string, disk: Disk, end: number, allocated: number): Promise<Segment> {
+    return new Segment(path, disk, await disk.open(path, 'existing'), end, allocated);
+  }
+
+  /** Writes `parts`, `bytes` long together, at the end, durably. */
+  async write(parts: readonly Uint8Array[], bytes: number, bytesMax: number): Promise<void> {
+    const end = this.#end + bytes;
+    this.#usualBytes += (bytes - this.#usualBytes) / AVERAGE_OVER;
+    if (end > this.#allocated && this.#usualBytes < LONG_GROUP_BYTES) await this.#extend(end, bytesMax);
+    if (this.#disk.writeDurably !== undefined) await this.#disk.writeDurably(this.#fd, parts, this.#end);
+    else {
+      await this.#disk.write(this.#fd, parts, this.#end);
+      await this.#disk.sync(this.#fd);
+    }
+    this.#end = end;
+    this.#allocated = Math.max(this.#allocated, end);
+  }
+
+  async close(): Promise<void> {
+    await this.#disk.close(this.#fd);
+  }
+
+  async #extend(end: number, bytesMax: number): Promise<void> {
+    const step = Math.min(AHEAD_BYTES_MAX, Math.max(AHEAD_BYTES_MIN, this.#allocated));
+    const until = Math.max(end, Math.min(bytesMax, end + step));
+    const zeros: Uint8Array[] = [];
+    for (let at = end; at < until; at += ZEROS.length) zeros.push(ZEROS.subarray(0, until - at));
+    await this.#disk.write(this.#fd, zeros, end);
+    this.#allocated = until;
+  }
+}
+
+/** Removes what a crash left of segments in the making: nothing was ever written to them. */
+export async function removeUnfinished(dir: string, names: readonly string[], disk: Disk): Promise<void> {
+  for (const name of names) await disk.remove(join(dir, name));
+}
+
+/** Removes segments of which the last has `TRIMMED_ENDING`. That name is durable before the others go, and outlasts them. */
+export async function removeTrimmed(dir: string, paths: readonly string[], disk: Disk): Promise<void> {
+  const last = paths.at(-1);
+  if (last === undefined) return;
+  await disk.syncDirectory(dir);
+  await Promise.all(paths.slice(0, -1).map((path) => disk.remove(path)));
+  await disk.syncDirectory(dir);
+  await disk.remove(last);
+}
+
+/** The error for a damaged record, with advice. */
+export function corrupt(path: string, offset: number, what: string): QuorumcastError {
+  return new QuorumcastError('ERR_STORAGE_CORRUPT', `${path} is damaged at byte ${offset}: ${what}`, {
+    hint:
+      'A member must know exactly what it has sent. Keep a copy of the directory, check the disk, and bring the ' +
+      'member back in the next epoch with a new key and an empty data directory (docs/operations.md, "A member lost ' +
+      'its disk"); put back no earlier copy of the directory.',
+  });
+}
+
+/**
+ * The versions of the file format that this code writes and reads. `docs/storage.md` is its specification. New logs have version
+ * 6, and all others keep their own: 1 in their first segment, 2 where a summary of what came before follows the header, 3 where
+ * it also tells which streams had something skipped. From 4 on long payloads are proven by their digests, and from 5 on the chain
+ * goes over checksums. From 6 on summaries and records hold the running hashes of streams.
+ */
+export const FORMAT_VERSIONS = {
+  plain: 1,
+  summarised: 2,
+  withSkips: 3,
+  proven: 4,
+  chainOfChecksums: 5,
+  runningHashes: 6,
+} as const;
+
+/** The version of new logs. */
+export const FORMAT_VERSION = FORMAT_VERSIONS.runningHashes;
+
+/** Bytes before a segment's first record. */
+export const HEADER_BYTES = 96;
+
+/** Bytes of a link of the chain: the front half of a SHA-256. */
+export const CHAIN_BYTES = 16;
+
+/** As PNG's: "qclog", then bytes that text conversion would change. */
+const MAGIC = Uint8Array.of(0x71, 0x63, 0x6c, 0x6f, 0x67, 0x0d, 0x0a, 0x1a);
+
+/** Identifies a log in each of its segments. */
+export interface LogIdentity {
+  /** 16 random bytes that peers see. */
+  readonly logId: Uint8Array;
+  /** The 32-byte cluster digest. */
+  readonly cluster: Uint8Array;
+  readonly self: number;
+  /** How many members the cluster has. */
+  readonly members: number;
+  /** Starts every record. Random, not 0, and never sent: so no payload can contain something like a record. */
+  readonly sentinel: number;
+  /** Of the format; 1 stands for 1 to 3, which occur in the same log. */
+  readonly version: number;
+}
+
+/** What its records are written and read with. `hasher`: of the log's cluster. */
+export function recordFormat(
+  { sentinel, cluster, version }: LogIdentity,
+  hasher?: PayloadHasher,
+): RecordFormat {
+  return {
+    sentinel,
+    hasher:
+      version >= FORMAT_VERSIONS.proven ? (hasher ?? new PayloadHasher(nativeSha256, cluster)) : undefined,
+    chainsChecksums: version >= FORMAT_VERSIONS.chainOfChecksums,
+  };
+}
+
+/** The first `HEADER_BYTES` of a segment. */
+export interface SegmentHeader extends LogIdentity {
+  /** The sequence number of the segment's first record. */
+  readonly firstSequence: number;
+  /** The chain as it was at the end of the segment before; zeros in the first. */
+  readonly chain: Uint8Array;
+  /** Whether a summary of the dropped part is between the header and the first record. */
+  readonly summarised: boolean;
+  /** Whether that summary contains the points where streams resumed after a skip. */
+  readonly withSkips: boolean;
+}
+
+/** The header's bytes; a new array. */
+function encodeHeader(header: SegmentHeader): Uint8Array {
+  assert(header.logId.length === LOG_ID_BYTES && header.cluster.length === DIGEST_BYTES, 'header: lengths');
+  const bytes = new ByteWriter(HEADER_BYTES)
+    .raw(MAGIC)
+    .u16(versionOf(header))
+    .u16(header.self)
+    .u16(header.members)
+    .u16(header.version >= FORMAT_VERSIONS.proven && header.summarised ? 1 : 0)
+    .raw(header.logId)
+    .raw(header.cluster)
+    .u64(header.firstSequence)
+    .raw(header.chain)
+    .u32(header.sentinel)
+    .u32(0)
+    .take();
+  assert(bytes.length === HEADER_BYTES, 'header: length');
+  new DataView(bytes.buffer).setUint32(HEADER_BYTES - 4, crc32(bytes, 0, HEADER_BYTES - 4));
+  return bytes;
+}
+
+/** The header at the front of `bytes`: copies. Damaged, or of a version this code does not know: says which. */
+export function decodeHeader(
+  bytes: Uint8Array,
+): SegmentHeader | { readonly unknownVersion: number } | 'damaged' {
+  if (bytes.length < HEADER_BYTES) return 'damaged';
+  const reader = new ByteReader(bytes.subarray(0, HEADER_BYTES));
+  const magic = reader.view(MAGIC.length);
+  if (MAGIC.some((byte, index) => byte !== magic[index])) return 'damaged';
+  const version = reader.u16();
+  const provesPayloads = version >= FORMAT_VERSIONS.proven;
+  if (version < FORMAT_VERSIONS.plain || version > FORMAT_VERSION) return { unknownVersion: version };
+  const self = reader.u16();
+  const members = reader.u16();
+  const flags = reader.u16();
+  const withSkips = provesPayloads ? flags === 1 : version === FORMAT_VERSIONS.withSkips;
+  const summarised = withSkips || version === FORMAT_VERSIONS.summarised;
+  const logId = new Uint8Array(reader.view(LOG_ID_BYTES));
+  const cluster = new Uint8Array(reader.view(DIGEST_BYTES));
+  const firstSequence = reader.u64();
+  const chain = new Uint8Array(reader.view(CHAIN_BYTES));
+  const sentinel = reader.u32();
+  if (reader.u32() !== crc32(bytes, 0, HEADER_BYTES - 4)) return 'damaged';
+  if (reader.end() !== undefined || flags > (provesPayloads ? 1 : 0) || sentinel === 0 || firstSequence < 1)
+    return 'damaged';
+  const identity = {
+    logId,
+    cluster,
+    self,
+    members,
+    sentinel,
+    version: provesPayloads ? version : FORMAT_VERSIONS.plain,
+  };
+  return { ...identity, firstSequence, chain, summarised, withSkips };
+}
+
+function versionOf({ version, summarised, withSkips }: SegmentHeader): number {
+  if (version >= FORMAT_VERSIONS.proven) return version;
+  if (withSkips) return FORMAT_VERSIONS.withSkips;
+  return summarised ? FORMAT_VERSIONS.summarised : FORMAT_VERSIONS.plain;
+}

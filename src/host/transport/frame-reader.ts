@@ -1,0 +1,102 @@
+import { FRAME_HEADER_BYTES, isOfMember, versionOf } from '../../base/codec/frame.ts';
+import { HANDSHAKE_FRAME_BYTES_MAX } from '../../base/codec/handshake.ts';
+import type { FrameFault } from './reasons.ts';
+
+/** Length of the length field. It counts the bytes after it, including version and kind. */
+const LENGTH_BYTES = 4;
+/** Lowest valid value of the length field: version and kind without a body. */
+const LENGTH_MIN = FRAME_HEADER_BYTES - LENGTH_BYTES;
+
+const EMPTY = new Uint8Array(0);
+
+/**
+ * Splits a stream of bytes into frames. Checks every length before it allocates memory. Every body is a separate array of
+ * exactly its length, so a small body never keeps a large chunk in memory.
+ */
+export class FrameReader {
+  /** Longest `messages` or `agreement` frame, by its length field. Frames of other kinds stay under the handshake's bound. */
+  frameBytesMax: number = HANDSHAKE_FRAME_BYTES_MAX;
+  /** Frames completed so far. */
+  frames = 0;
+  readonly #header = new Uint8Array(FRAME_HEADER_BYTES);
+  #headerFilled = 0;
+  #body: Uint8Array = EMPTY;
+  #bodyFilled = 0;
+
+  /** Whether a frame is incomplete. */
+  get partial(): boolean {
+    return this.#headerFilled > 0;
+  }
+
+  /** Length field of the incomplete frame; 0 as long as it is unknown. */
+  get partialBytes(): number {
+    return this.#headerFilled < LENGTH_BYTES ? 0 : this.#length();
+  }
+
+  /**
+   * Handles the next bytes of the stream, without keeping a reference. `onFrame` owns the body, and returns whether to
+   * continue. Returns the error in the stream, after which nothing can be read.
+   */
+  push(chunk: Uint8Array, onFrame: (kind: number, body: Uint8Array) => boolean): FrameFault | undefined {
+    let at = 0;
+    while (at < chunk.length) {
+      if (this.#headerFilled < FRAME_HEADER_BYTES) {
+        at += this.#fillHeader(chunk, at);
+        const fault = this.#judge();
+        if (fault !== undefined) return fault;
+        if (this.#headerFilled < FRAME_HEADER_BYTES) return undefined;
+        this.#body = unfilled(this.#length() - LENGTH_MIN);
+        this.#bodyFilled = 0;
+      }
+      const missing = this.#body.length - this.#bodyFilled;
+      const taken = Math.min(missing, chunk.length - at);
+      this.#body.set(chunk.subarray(at, at + taken), this.#bodyFilled);
+      this.#bodyFilled += taken;
+      at += taken;
+      if (taken === missing && !this.#complete(onFrame)) return undefined;
+    }
+    return undefined;
+  }
+
+  #fillHeader(chunk: Uint8Array, at: number): number {
+    const taken = Math.min(FRAME_HEADER_BYTES - this.#headerFilled, chunk.length - at);
+    for (let i = 0; i < taken; i += 1) this.#header[this.#headerFilled + i] = chunk[at + i] ?? 0;
+    this.#headerFilled += taken;
+    return taken;
+  }
+
+  /** Checks the received part of the header, so that an invalid length is refused immediately. */
+  #judge(): FrameFault | undefined {
+    if (this.#headerFilled < LENGTH_BYTES) return undefined;
+    const length = this.#length();
+    if (length < LENGTH_MIN) return 'empty-frame';
+    if (length > Math.max(this.frameBytesMax, HANDSHAKE_FRAME_BYTES_MAX)) return 'frame-too-large';
+    if (this.#headerFilled < FRAME_HEADER_BYTES) return undefined;
+    const [, , , , version = 0, kind = 0] = this.#header;
+    if (version !== versionOf(kind)) return 'unknown-version';
+    const max = isOfMember(kind) ? this.frameBytesMax : HANDSHAKE_FRAME_BYTES_MAX;
+    return length > max ? 'frame-too-large' : undefined;
+  }
+
+  #complete(onFrame: (kind: number, body: Uint8Array) => boolean): boolean {
+    const body = this.#body;
+    this.#body = EMPTY;
+    this.#headerFilled = 0;
+    this.frames += 1;
+    return onFrame(this.#header[5] ?? 0, body);
+  }
+
+  #length(): number {
+    const [a = 0, b = 0, c = 0, d = 0] = this.#header;
+    return ((a << 24) | (b << 16) | (c << 8) | d) >>> 0;
+  }
+}
+
+/** Allocates a body. Long ones are not filled with zeros, since they are only used when complete. */
+function unfilled(length: number): Uint8Array {
+  return length < UNFILLED_BYTES_MIN
+    ? new Uint8Array(length)
+    : new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
+}
+
+const UNFILLED_BYTES_MIN = 4_096;

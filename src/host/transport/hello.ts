@@ -1,0 +1,85 @@
+import { bytesEqual } from '../../base/bytes.ts';
+import { WIRE_VERSION, WIRE_VERSION_MAX } from '../../base/codec/frame.ts';
+import type { Hello, RejectReason } from '../../base/codec/handshake.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { Admission } from '../../node/engine/peer-logs.ts';
+import { type ClusterDefinition, shortDigest } from '../membership/definition/definition.ts';
+import type { LogPosition } from './options.ts';
+
+/** Why a hello is not accepted. */
+export interface HelloRefusal {
+  readonly reason: RejectReason;
+  readonly detail: string;
+}
+
+/** The hello of this member. */
+export function makeHello(cluster: ClusterDefinition, self: NodeId, claim: LogPosition): Hello {
+  return {
+    kind: 'hello',
+    versionMin: WIRE_VERSION,
+    versionMax: WIRE_VERSION_MAX,
+    clusterDigest: cluster.digest,
+    epoch: cluster.epoch,
+    member: self,
+    logId: claim.logId,
+    position: claim.position,
+  };
+}
+
+/**
+ * Checks a hello against the member that owns the key of the channel; undefined if it is valid. The epoch is checked first:
+ * two epochs also differ in their digest, and the epoch is the better explanation.
+ */
+export function judgeHello(
+  hello: Hello,
+  cluster: ClusterDefinition,
+  self: NodeId,
+  peer: NodeId,
+  admit: (peer: NodeId, logId: Uint8Array, position: number) => Admission,
+): HelloRefusal | undefined {
+  const mine = cluster.member(self).name;
+  const theirs = cluster.member(peer).name;
+  if (hello.versionMin > WIRE_VERSION || hello.versionMax < WIRE_VERSION) {
+    const spoken = `${hello.versionMin} to ${hello.versionMax}`;
+    return {
+      reason: 'wrong-version',
+      detail: `${theirs} speaks wire version ${spoken}, ${mine} ${WIRE_VERSION}`,
+    };
+  }
+  if (hello.member !== peer) {
+    const claimed = cluster.committee.node(hello.member);
+    const name = claimed === undefined ? `member ${hello.member}` : cluster.member(claimed).name;
+    return { reason: 'wrong-member', detail: `the key belongs to ${theirs}, but the hello names ${name}` };
+  }
+  if (hello.epoch !== cluster.epoch) {
+    return {
+      reason: 'wrong-epoch',
+      detail: `${theirs} is in epoch ${hello.epoch}, ${mine} in ${cluster.epoch}`,
+    };
+  }
+  if (!bytesEqual(hello.clusterDigest, cluster.digest)) {
+    const other = shortDigest(hello.clusterDigest);
+    return {
+      reason: 'wrong-cluster',
+      detail: `${theirs} has cluster ${other}, ${mine} ${cluster.shortDigest}`,
+    };
+  }
+  return judgeClaim(cluster, self, peer, admit(peer, hello.logId, hello.position));
+}
+
+/** Why the reported log position of the peer is refused; undefined if it is valid. */
+export function judgeClaim(
+  cluster: ClusterDefinition,
+  self: NodeId,
+  peer: NodeId,
+  admission: Admission,
+): HelloRefusal | undefined {
+  if (admission === 'ok') return undefined;
+  const mine = cluster.member(self).name;
+  const theirs = cluster.member(peer).name;
+  const detail =
+    admission === 'state-lost'
+      ? `${mine} knows ${theirs} by another log in epoch ${cluster.epoch}`
+      : `${mine} has seen a newer state of ${theirs} in epoch ${cluster.epoch}`;
+  return { reason: admission, detail };
+}

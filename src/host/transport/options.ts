@@ -1,0 +1,126 @@
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { Admission } from '../../node/engine/peer-logs.ts';
+import type { ClusterDefinition } from '../membership/definition/definition.ts';
+import type { Identity } from '../membership/identity/identity.ts';
+import type { Address } from '../platform/address.ts';
+import type { DownReason, RefusalReason } from './reasons.ts';
+
+/** The log of a member as its hello reports it: identity, and number of the last durable record. */
+export interface LogPosition {
+  /** 16 bytes. */
+  readonly logId: Uint8Array;
+  readonly position: number;
+}
+
+/** A refused connection: by this member, or by the peer. */
+export interface Refusal {
+  readonly direction: 'inbound' | 'outbound';
+  /** The member concerned, if it is known. */
+  readonly peer?: NodeId;
+  /** The address of the other end, if it is known. */
+  readonly address: string;
+  readonly reason: RefusalReason;
+  /** For people; empty if the reason is sufficient. */
+  readonly detail: string;
+  /** True: the peer refused this member. */
+  readonly byPeer: boolean;
+}
+
+/** Deadlines and intervals, milliseconds. */
+export interface LinkTimes {
+  /** TCP and TLS of an outgoing connection. */
+  readonly connectMs: number;
+  /** From the start of a handshake until the link is up. */
+  readonly handshakeMs: number;
+  readonly pingMs: number;
+  /** A link without incoming data for this long is dropped. */
+  readonly idleMs: number;
+  /** From the first byte of a frame to its last, plus one second for every 128 KiB of it. */
+  readonly frameMs: number;
+  readonly backoffMinMs: number;
+  readonly backoffMaxMs: number;
+  /** After a link was up for this long, the next delay starts at the minimum again. */
+  readonly steadyMs: number;
+  /** How long a refused peer may take to read the reason. */
+  readonly lingerMs: number;
+}
+
+/** The default times. */
+export const LINK_TIMES_DEFAULT: LinkTimes = {
+  connectMs: 5_000,
+  handshakeMs: 5_000,
+  pingMs: 1_000,
+  idleMs: 10_000,
+  frameMs: 30_000,
+  backoffMinMs: 100,
+  backoffMaxMs: 5_000,
+  steadyMs: 10_000,
+  lingerMs: 500,
+};
+
+/** Limits on the memory of links. */
+export interface LinkLimits {
+  /** Largest length field of a `messages` frame, bytes. */
+  readonly frameBytesMax: number;
+  /** Most bytes queued for one peer. If there are more, the link is dropped. */
+  readonly queuedBytesMax: number;
+  /** `onDrain` fires when a queue falls below this after having reached it. */
+  readonly drainBytes: number;
+  /** Most connections that are not authenticated yet. */
+  readonly pendingMax: number;
+  /** Of these, from one address. */
+  readonly pendingPerAddressMax: number;
+}
+
+/** The default limits, except `frameBytesMax`, which depends on the cluster's limits. */
+export const LINK_LIMITS_DEFAULT: Omit<LinkLimits, 'frameBytesMax'> = {
+  queuedBytesMax: 33_554_432,
+  drainBytes: 1_048_576,
+  pendingMax: 32,
+  pendingPerAddressMax: 16,
+};
+
+/**
+ * Up to which length answers from the log may fill a queue with this limit. The next answer takes at most half of the limit,
+ * and the rest is for other messages.
+ */
+export function busyBytesOf(queuedBytesMax: number): number {
+  return Math.floor(queuedBytesMax / 4);
+}
+
+/** Receives the frames of all peers. */
+export interface FrameReceiver {
+  /**
+   * `kind`: one of `FRAME_KIND` for which `isOfMember` is true. The receiver may keep `body`. Not called after `Links.close`.
+   */
+  frame(from: NodeId, body: Uint8Array, kind: number): void;
+}
+
+/** Options of `Links`. No callback is called inside `send`, nor after `close`. */
+export interface LinksOptions {
+  readonly cluster: ClusterDefinition;
+  /** One of the cluster's members. */
+  readonly identity: Identity;
+  /** Where to listen; it may differ from the address in the cluster definition. Port 0: any free one. */
+  readonly listen: Address;
+  /** Called for every hello and ping that is sent. */
+  readonly claim: () => LogPosition;
+  /** Called for every hello and ping that arrives. */
+  readonly admit: (peer: NodeId, logId: Uint8Array, position: number) => Admission;
+  /** `wireVersion`: the highest that both ends support. */
+  readonly onUp: (peer: NodeId, wireVersion: number) => void;
+  readonly onDown: (peer: NodeId, reason: DownReason, detail: string) => void;
+  readonly receiver: FrameReceiver;
+  readonly onRefused?: (refusal: Refusal) => void;
+  /** Answers somebody who is no member, and has proved this key. `network`: see `networkOf`. Undefined ends the connection. */
+  readonly onVisit?:
+    | ((key: Uint8Array, question: Uint8Array, network: string) => Uint8Array | undefined)
+    | undefined;
+  readonly onDrain?: (peer: NodeId) => void;
+  /** A peer floods this member with pings: reading from it pauses for a while. */
+  readonly onPings?: (peer: NodeId) => void;
+  /** By member name: HOST:PORT each, to dial instead of those in the definition. Read before every attempt. */
+  readonly addressOverrides?: ReadonlyMap<string, readonly string[]>;
+  readonly limits: Partial<LinkLimits> & Pick<LinkLimits, 'frameBytesMax'>;
+  readonly times?: Partial<LinkTimes>;
+}

@@ -1,0 +1,183 @@
+import type { Prng } from '../../../base/prng.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import type { ClusterNode } from '../../../cluster/epochs/internals.ts';
+import { type AnyMachine, replicate } from '../../../cluster/replicate.ts';
+import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
+import { Identity } from '../../../host/membership/identity/identity.ts';
+import type { Logger } from '../../../host/options/api.ts';
+import type { TransactRules } from '../../../machine/executor/rules.ts';
+import { Node } from '../../../node/node.ts';
+import type { Auditor } from '../ledger/auditor.ts';
+import type { Strike } from '../ledger/plan.ts';
+import type { VirtualNetwork } from '../network.ts';
+import { type ServerProcess, VirtualServer } from '../server.ts';
+
+const ALL = Number.POSITIVE_INFINITY;
+const SIZES = { segmentBytes: 65_536, retention: { bytes: ALL, messages: 8, ageMs: ALL, laggardBytes: 0 } };
+/** A disk that is struck full stays so for this long. */
+const FULL_MS = 1_200;
+/** The errors with which a node may stop when its disk fails. */
+const OF_THE_DISK: readonly unknown[] = ['ERR_STORAGE_FAILED', 'ERR_DATA_DIR'];
+
+/** What all members of a run share. */
+export interface World {
+  readonly prng: Prng;
+  readonly network: VirtualNetwork;
+  readonly nowMs: () => number;
+  readonly auditor: Auditor;
+  readonly log: ((line: string) => void) | undefined;
+}
+
+/** One key with its disk, from the day that it is made. Its operator starts it again whenever it ends. */
+export class EpochMember {
+  readonly name: string;
+  readonly identity: Identity;
+  readonly server: VirtualServer;
+  readonly lies: boolean;
+  /** The only definition that its operator ever gives it. Undefined until it is admitted. */
+  file: ClusterDefinition | undefined;
+  /** Whether its operator leaves it switched off. */
+  isOff = false;
+  /** Whether it was given up or has left. Nothing that it does is judged then. */
+  isOut = false;
+  /** Its machine runs from this epoch on. */
+  machineFrom = 0;
+  /** The key of its command that has no answer yet. */
+  owes: string | undefined;
+  /** The files that its last start has read, until its node ran. */
+  startReads = 0;
+  readonly #world: World;
+  #process: ServerProcess | undefined;
+  #machine: AnyMachine | 'starting' | undefined;
+  #isSubmitting = false;
+
+  constructor(world: World, name: string, lies: boolean) {
+    this.#world = world;
+    this.name = name;
+    this.lies = lies;
+    this.identity = new Identity(name, world.prng.bytes(32));
+    this.server = new VirtualServer(name, world.prng, world.network, world.nowMs);
+  }
+
+  /** Undefined until its node has begun an epoch. */
+  get node(): ClusterNode | undefined {
+    const { node } = this.server;
+    return node instanceof Node && node.hasBegun && node.state !== 'closed' ? node : undefined;
+  }
+
+  get machine(): AnyMachine | undefined {
+    return this.node === undefined || this.#machine === 'starting' ? undefined : this.#machine;
+  }
+
+  /** Starts what does not run, and repeats its command. */
+  look(): void {
+    if (!this.server.isRunning && !this.isOff && this.file !== undefined) this.#start(this.file);
+    const [{ node, machine }, process] = [this, this.#process];
+    if (node === undefined || process === undefined || this.isOut) return;
+    if (this.#machine === undefined && node.cluster.epoch >= this.machineFrom) this.#replicate(node, process);
+    if (machine?.status().state === 'stopped') this.#ended(process, machine.failed);
+    else if (machine !== undefined) this.#submit(machine, process);
+  }
+
+  stop(): void {
+    if (this.server.isRunning) this.server.kill('before', this.#world.prng.chance(1, 2));
+  }
+
+  /** Lets the write with this number fail, counted from now. */
+  strike({ write, fault }: Omit<Strike, 'member'>, onStruck: () => void): void {
+    const { server } = this;
+    let writes = 0;
+    server.onWrite = (path) => {
+      if (++writes !== write) return false;
+      this.#say(`fault at ${path}: ${fault}`);
+      onStruck();
+      if (fault === 'full disk') server.fill(FULL_MS);
+      else if (fault === 'EIO' || fault === 'ENOSPC') server.failWrite(fault);
+      else server.kill(fault, this.#world.prng.chance(1, 2));
+      return true;
+    };
+  }
+
+  describe(): string {
+    const status = this.node?.status();
+    if (status === undefined) return `${this.name} has no node`;
+    const proposals =
+      this.node?.proposals().proposals.flatMap(({ state, reasons }) => [state, ...reasons]) ?? [];
+    const { state, reasons = [] } = status.machines?.[0] ?? {};
+    const facts = [status.state, ...status.reasons, ...proposals, `machine ${state}`, ...reasons];
+    return `${this.name} in epoch ${this.node?.cluster.epoch}, owes ${this.owes}: ${facts.join('; ')}`;
+  }
+
+  #start(cluster: ClusterDefinition): void {
+    const process = this.server.start();
+    this.#process = process;
+    this.#machine = undefined;
+    this.#isSubmitting = false;
+    const note = (event: string, fields?: unknown): void => {
+      if (!process.isAlive()) return;
+      this.#world.auditor.note(event);
+      this.#say(`${event} ${JSON.stringify(fields)}`);
+    };
+    const logger: Logger = { debug: () => undefined, info: note, warn: note, error: note };
+    process
+      .createNode({ cluster, identity: this.identity, dataDir: `/${this.name}`, logger }, { sizes: SIZES })
+      .then(async (node) => {
+        this.startReads = this.server.files.reads;
+        this.#ended(process, (await node.closed).error);
+      })
+      .catch((error: unknown) => this.#ended(process, error));
+  }
+
+  #replicate(node: ClusterNode, process: ServerProcess): void {
+    this.#machine = 'starting';
+    replicate(node, this.#rules()).then(
+      (machine) => {
+        if (process.isAlive()) this.#machine = machine as unknown as AnyMachine;
+      },
+      (error: unknown) => this.#ended(process, error),
+    );
+  }
+
+  /** Each command takes the next number, so one that is lost or applied twice shows in all later results. */
+  #rules(): TransactRules<string, number> {
+    return {
+      transact: (tx, command, { index }) => {
+        const count = (tx.get<number>(['count']) ?? 0) + 1;
+        tx.put(['count'], count);
+        if (!this.isOut) this.#world.auditor.computed(this.name, command, { index, isMade: true, times: 1 });
+        return count;
+      },
+    };
+  }
+
+  #submit(machine: AnyMachine, process: ServerProcess): void {
+    const key = this.owes;
+    if (key === undefined || this.#isSubmitting) return;
+    this.#isSubmitting = true;
+    const settle = (isAnswered: boolean): void => {
+      if (!process.isAlive()) return;
+      this.#isSubmitting = false;
+      if (isAnswered) this.owes = undefined;
+    };
+    machine.submit(key, { idempotencyKey: key }).then(
+      () => settle(true),
+      () => settle(false),
+    );
+  }
+
+  #ended(process: ServerProcess, error: unknown): void {
+    if (!process.isAlive()) return;
+    const code = error instanceof QuorumcastError ? error.code : undefined;
+    // The report of the node follows, and has the cause.
+    if (code === 'ERR_CLOSED' && this.server.node?.state === 'closed') return;
+    if (error !== undefined && !this.isOut && !OF_THE_DISK.includes(code))
+      this.#world.auditor.report(`errors: ${this.name} ends with ${code ?? 'an error'}: ${reasonOf(error)}`);
+    this.#say(`ends: ${reasonOf(error)}`);
+    this.server.kill('before', false);
+  }
+
+  #say(text: string): void {
+    this.#world.log?.(`${this.#world.nowMs()} ${this.name} ${text}`);
+  }
+}

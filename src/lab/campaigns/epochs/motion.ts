@@ -1,0 +1,108 @@
+import { toHex } from '../../../base/bytes.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import { admit } from '../../../cluster/votes/admission.ts';
+import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
+import { type NextClusterOptions, nextCluster } from '../../../host/membership/definition/next.ts';
+import { type Card, makeCard } from '../../../host/membership/identity/card.ts';
+import type { NodeClock } from '../../../node/clock.ts';
+import type { EpochMember, World } from './member.ts';
+
+/** The reasons for which a ballot may fail: its proposal has lost or is not known yet, or the node or its disk is away. */
+const EXPECTED: readonly unknown[] = [
+  'ERR_CLUSTER_MISMATCH',
+  'ERR_NOT_FOUND',
+  'ERR_CLOSED',
+  'ERR_NOT_READY',
+  'ERR_STORAGE_FAILED',
+];
+
+export interface MotionOptions {
+  readonly world: World;
+  readonly clock: NodeClock;
+  readonly present: ClusterDefinition;
+  readonly changes: Omit<NextClusterOptions, 'cards'>;
+  /** The first one proposes it, unless the newcomer `isLost`. */
+  readonly voters: readonly EpochMember[];
+  readonly newcomer?: EpochMember | undefined;
+  /** The newcomer has the name of a member that has lost its disk, and asks for the change itself. */
+  readonly isLost?: boolean;
+}
+
+export function cardOf({ identity, name }: EpochMember): Card {
+  return makeCard(identity, [`${name}.invalid:7400`]);
+}
+
+/** One proposal, and the operators who want it. They repeat their commands until the epoch is over. */
+export class Motion {
+  readonly digest: string;
+  readonly options: MotionOptions;
+  /** Its operators have turned to another proposal, and do not repeat this one. */
+  isDropped = false;
+  readonly #changes: NextClusterOptions;
+  /** The nodes that have a ballot in hand. */
+  readonly #casting = new WeakSet<object>();
+  #isKnocking = false;
+
+  constructor(options: MotionOptions) {
+    const { present, changes, newcomer, isLost } = options;
+    this.options = options;
+    // The list is given, so that the digest is known before anybody proposes. The request of a lost member has none.
+    const named = isLost === true ? {} : { machines: ['state'] };
+    this.#changes = { ...changes, ...named, cards: newcomer === undefined ? [] : [cardOf(newcomer)] };
+    this.digest = toHex(nextCluster(present, this.#changes).digest);
+  }
+
+  look(): void {
+    const { world, voters, newcomer } = this.options;
+    for (const voter of voters) if (!this.isDropped && world.prng.chance(2, 3)) this.#cast(voter);
+    if (newcomer !== undefined && newcomer.file === undefined && !newcomer.isOut) this.#knock(newcomer);
+  }
+
+  #cast(voter: EpochMember): void {
+    const { world, present, voters, isLost } = this.options;
+    const { node } = voter;
+    if (node?.cluster.epoch !== present.epoch || this.#casting.has(node)) return;
+    const known = node.proposals().proposals.find(({ digest }) => digest === this.digest);
+    const proposes = voter === voters[0] && isLost !== true;
+    if (known === undefined ? !proposes : known.votes.includes(voter.name)) return;
+    this.#casting.add(node);
+    (proposes ? node.propose(this.#changes) : node.vote(this.digest))
+      .catch((error: unknown) => {
+        const code = error instanceof QuorumcastError ? error.code : undefined;
+        world.auditor.note(`ballot: ${code}`);
+        if (!EXPECTED.includes(code) && voter.node?.cluster.epoch === present.epoch)
+          world.auditor.report(`calls: a ballot of ${voter.name} fails with ${code}: ${reasonOf(error)}`);
+      })
+      .finally(() => this.#casting.delete(node));
+  }
+
+  #knock(newcomer: EpochMember): void {
+    if (this.#isKnocking) return;
+    this.#isKnocking = true;
+    const { world, clock, present, voters, isLost = false } = this.options;
+    const { identity } = newcomer;
+    const [host] = voters as readonly [EpochMember];
+    const visit = async (question: Uint8Array): Promise<Uint8Array> => {
+      if (newcomer.isOut) throw new QuorumcastError('ERR_ABORTED', 'another proposal has won');
+      const answer = host.node?.votes?.visit(identity.publicKey, question, identity.name);
+      if (answer !== undefined) return answer;
+      throw new QuorumcastError('ERR_UNREACHABLE', `${host.name} is away`, { retryable: true });
+    };
+    const digest = isLost ? toHex(present.digest) : this.digest;
+    admit({ member: host.name, digest, identity, lost: isLost }, { clock, visit }).then(
+      (file) => {
+        newcomer.file = file;
+      },
+      (error: unknown) => {
+        this.#isKnocking = false;
+        if (!newcomer.isOut)
+          world.log?.(`${world.nowMs()} ${newcomer.name} is not admitted: ${reasonOf(error)}`);
+        if (error instanceof QuorumcastError && error.code === 'ERR_UNVERIFIED')
+          world.auditor.report(
+            `evidence: ${newcomer.name} does not believe ${host.name}: ${reasonOf(error)}`,
+          );
+      },
+    );
+  }
+}

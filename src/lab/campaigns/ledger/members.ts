@@ -1,0 +1,523 @@
+// The servers of a run of the ledger, each with its operator.
+
+import { PayloadHasher } from '../../../base/crypto/digest.ts';
+import type { Prng } from '../../../base/prng.ts';
+import { QuorumcastError } from '../../../base/quorumcast-error.ts';
+import { reasonOf } from '../../../base/reason.ts';
+import type { ClusterNode, NodeInternals } from '../../../cluster/epochs/internals.ts';
+import { type AnyMachine, replicate } from '../../../cluster/replicate.ts';
+import { serializeClusterDefinition } from '../../../host/membership/definition/definition.ts';
+import type { Logger } from '../../../host/options/api.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { checkRules } from '../../../machine/executor/check-rules.ts';
+import { Replica } from '../../../machine/replica.ts';
+import { pause } from '../../../node/clock.ts';
+import { Node } from '../../../node/node.ts';
+import { ADVERSARIES, type AdversaryName } from '../../simulator/adversary/adversaries.ts';
+import { CRASH_WAYS } from '../../virtual/disk.ts';
+import { falseRoots } from '../../virtual/false-roots.ts';
+import { RecordChecker } from '../../virtual/record-checker.ts';
+import type { VirtualNetwork } from '../network.ts';
+import { type ServerProcess, VirtualServer } from '../server.ts';
+import type { Auditor } from './auditor.ts';
+import type { Cast, Role } from './cast.ts';
+import { booksOf, Customer, MEMO, type Session } from './customer.ts';
+import { MachineLiar, PEER_TOPIC, PIECE_TOPIC } from './liar.ts';
+import type { Operator } from './operator.ts';
+import type { LedgerPlan, Strike } from './plan.ts';
+import { ledgerRules, type Observer, TICK_MS } from './rules.ts';
+
+const ALL = Number.POSITIVE_INFINITY;
+const SEGMENT_BYTES = 65_536;
+const WAIT_MS = 200;
+/** A disk that is struck full stays so for this long. */
+const FULL_MS = 1_200;
+/** A liar offers its seals this often to a member that fetches. */
+const RUSH_MS = 10;
+/** The errors with which a node may stop when its disk fails. */
+const OF_THE_DISK: readonly unknown[] = ['ERR_STORAGE_FAILED', 'ERR_DATA_DIR'];
+/** Faults are so many times as likely while a member fetches or migrates, which takes few writes. */
+const RARE_WRITES_FACTOR = 8;
+/** By topic: what one process may send to one liar at once, and in each millisecond. */
+const ALLOWED: Readonly<Record<string, { readonly bytes: number; readonly perMs: number }>> = {
+  [PEER_TOPIC]: { bytes: 65_536, perMs: 64 },
+  [PIECE_TOPIC]: { bytes: 20 * 2 ** 20, perMs: 256 },
+};
+/** A machine's files may have so many bytes, and so many more for each byte that liars have broadcast. */
+const SAVED = { bytes: 2 * 2 ** 20, perLiarByte: 8 };
+/** The agreed time may be so far behind in the end. */
+const CLOCK_LAG_MS = 5 * TICK_MS;
+
+/** What all members of a run share. */
+export interface Stage {
+  readonly plan: LedgerPlan;
+  readonly cast: Cast;
+  readonly prng: Prng;
+  readonly network: VirtualNetwork;
+  readonly nowMs: () => number;
+  /** The time that the plan speaks of. It is negative until members may start the machine. */
+  readonly planMs: () => number;
+  /** Whether all payments are answered. */
+  readonly isEnding: () => boolean;
+  readonly auditor: Auditor;
+  readonly record: RecordChecker;
+  readonly log: ((line: string) => void) | undefined;
+  readonly correct: () => readonly CorrectMember[];
+  readonly operator: Operator;
+}
+
+/** Logs keep eight messages. If one member may have to prove a seal, they must reach back to that until it is fetched. */
+function retentionOf({ change, awayInTurn }: LedgerPlan) {
+  const unlimited = { bytes: ALL, messages: ALL, ageMs: ALL, laggardBytes: ALL };
+  if (awayInTurn) return { ...unlimited, bytes: 8 * SEGMENT_BYTES };
+  return change === 'half' || change === 'grow' ? unlimited : { ...unlimited, messages: 8 };
+}
+
+abstract class Member {
+  readonly name: string;
+  readonly server: VirtualServer;
+  protected readonly stage: Stage;
+  readonly role: Role;
+  protected readonly accounts: readonly string[];
+
+  constructor(stage: Stage, role: Role) {
+    this.name = role.identity.name;
+    this.server = new VirtualServer(this.name, stage.prng, stage.network, stage.nowMs);
+    this.stage = stage;
+    this.role = role;
+    this.accounts = stage.cast.roles.map(({ identity }) => identity.name);
+  }
+
+  /** Undefined until its node has begun an epoch. */
+  get node(): Node | undefined {
+    const { node } = this.server;
+    return node instanceof Node && node.hasBegun ? node : undefined;
+  }
+
+  protected get isStormy(): boolean {
+    const { plan, planMs } = this.stage;
+    return planMs() >= 0 && planMs() < plan.faultsMs;
+  }
+
+  protected get isStartDue(): boolean {
+    const { plan, prng, planMs, operator } = this.stage;
+    const { joins, lies } = this.role;
+    const dueMs = joins ? (operator.changeMs ?? ALL) + (lies ? 0 : plan.joinDelayMs) : -ALL;
+    return !this.server.isRunning && planMs() >= dueMs && prng.chance(1, 2);
+  }
+
+  protected createNode(
+    process: ServerProcess,
+    internals: NodeInternals,
+    logger?: Logger,
+  ): Promise<ClusterNode> {
+    const { first, next } = this.stage.cast;
+    const { identity, joins } = this.role;
+    return process.createNode(
+      { cluster: joins ? next : first, identity, dataDir: `/${this.name}`, ...(logger && { logger }) },
+      { sizes: { segmentBytes: SEGMENT_BYTES, retention: retentionOf(this.stage.plan) }, ...internals },
+    );
+  }
+}
+
+/** A faulty member. Its process and its disk never fail. */
+export class LyingMember extends Member {
+  readonly liar: MachineLiar;
+  readonly #ending = new AbortController();
+
+  constructor(stage: Stage, role: Role) {
+    super(stage, role);
+    const { plan, prng, network, auditor } = stage;
+    this.liar = new MachineLiar({
+      lies: plan.lies,
+      hides: plan.hides,
+      prng,
+      rules: checkRules(this.#rules(true)),
+      inject: (frame, to) => network.inject(frame, this.name, to),
+      onLie: (lie) => auditor.note(lie),
+    });
+  }
+
+  look(): void {
+    // What becomes of a liar's own program is not judged.
+    if (this.isStartDue) this.#run(this.server.start()).catch(() => undefined);
+    const { node } = this.server;
+    if (node !== undefined && this.node !== undefined && this.isStormy)
+      this.liar.act(node, this.stage.nowMs());
+  }
+
+  step(): void {
+    const replica = this.node?.machines.all[0];
+    if (replica instanceof Replica && this.stage.nowMs() % RUSH_MS === 0)
+      for (const { name, isFetching } of this.stage.correct())
+        if (isFetching) this.liar.offer(replica.sources?.sealStore.offers ?? [], name);
+    this.server.step();
+  }
+
+  endMachine(): void {
+    this.#ending.abort();
+  }
+
+  #rules(isUpgraded: boolean): ReturnType<typeof ledgerRules> {
+    const blind: Observer = { paid: () => 'none', time: () => undefined, migrates: () => undefined };
+    return ledgerRules(this.stage.plan, this.accounts, isUpgraded, blind);
+  }
+
+  async #run(process: ServerProcess): Promise<void> {
+    const { plan, prng } = this.stage;
+    const { signal } = this.#ending;
+    const cosigning = falseRoots((message) => this.role.identity.cosign(message), prng);
+    const node = await this.createNode(process, {
+      cosigning,
+      ...(plan.attacksBroadcast && this.#adversary()),
+    });
+    while (this.stage.planMs() < 0) await pause(process.clock, WAIT_MS);
+    replicate(node, this.#rules(plan.upgrade !== 'none'), { signal }).catch(() => undefined);
+    for await (const { payload, index } of node.ordered({ from: 'now', signal }))
+      this.liar.hear(payload, index);
+  }
+
+  #adversary(): NodeInternals {
+    const { prng, cast, auditor } = this.stage;
+    const { make } = ADVERSARIES[prng.pick(Object.keys(ADVERSARIES) as AdversaryName[])];
+    const { committee, digest } = this.role.joins ? cast.next : cast.first;
+    const hasher = new PayloadHasher(nativeSha256, digest);
+    const report = (): void => auditor.note('lie in the broadcast');
+    return { participant: (honest) => make({ committee, self: honest.self, hasher, honest, report }) };
+  }
+}
+
+/** What is known of one process of a correct member. */
+interface Life {
+  readonly process: ServerProcess;
+  readonly sinceMs: number;
+  readonly isUpgraded: boolean;
+  /** By liar and topic. */
+  readonly sentBytes: Map<string, number>;
+  session?: Session;
+  isClosing?: true;
+  /** The last state of its machine. */
+  state?: string;
+  /** The last step of the migration that it has run. */
+  step?: number;
+}
+
+/** A correct member: its process and its disk fail, its operator upgrades it, and all that it does is checked. */
+export class CorrectMember extends Member {
+  readonly #customer: Customer;
+  /** From then on its program has the second version of the rules. */
+  readonly #upgradeMs: number;
+  #life: Life | undefined;
+  #hasGlitched = false;
+  #isMachineOver = false;
+  #machineWrites = 0;
+  #agreedMs = 0;
+  #acknowledged = 0;
+  /** Whether one of its processes has had the second version. */
+  hasUpgraded = false;
+  /** Whether its log has lost its beginning, or never had it. */
+  isTrimmed: boolean;
+
+  constructor(stage: Stage, role: Role) {
+    super(stage, role);
+    const { plan, prng, auditor, cast } = stage;
+    const trusted = [cast.next, cast.first].filter(({ record }) => record).map(serializeClusterDefinition);
+    this.#customer = new Customer({
+      name: this.name,
+      accounts: this.accounts,
+      prng,
+      auditor,
+      trusted,
+      isOver: () => stage.planMs() >= plan.faultsMs,
+    });
+    this.#upgradeMs = plan.upgrade === 'none' ? ALL : role.joins ? 0 : prng.below((3 * plan.faultsMs) / 4);
+    this.isTrimmed = role.joins;
+    const { strike } = plan;
+    if (strike?.member === this.name) this.server.onWrite = (path) => this.#strikeAt(strike, path);
+  }
+
+  get ledger(): AnyMachine | undefined {
+    return this.#session?.ledger;
+  }
+
+  get #session(): Session | undefined {
+    return this.server.isRunning ? this.#life?.session : undefined;
+  }
+
+  /** Whether it is in the last epoch and version, and all its calls have settled. */
+  get isDone(): boolean {
+    const session = this.#session;
+    if (!this.#customer.isDone || session?.calls.size !== 0 || session.node.cluster.epoch !== 2) return false;
+    const { ready, version } = session.ledger.status();
+    return ready && version === (this.stage.plan.upgrade === 'none' ? 1 : 2);
+  }
+
+  get isFetching(): boolean {
+    return this.server.isRunning && this.#life?.state === 'fetching';
+  }
+
+  /** Whether it may differ from the others. */
+  get hasGlitched(): boolean {
+    return this.#hasGlitched;
+  }
+
+  /** Starts it if it does not run, and hands it the next definition and the next program when they are due. */
+  look(): void {
+    const { prng, cast, auditor, operator } = this.stage;
+    const planMs = this.stage.planMs();
+    if (operator.isAway(this)) this.server.kill('before', false);
+    else if (this.isStartDue) this.#start(planMs);
+    const [{ node }, life] = [this.server, this.#life];
+    if (node === undefined || life === undefined || this.node === undefined) return;
+    this.isTrimmed ||= (this.node.readers.order?.store.log.first ?? 1) > 1;
+    if (planMs >= (operator.changeMs ?? ALL) && node.cluster.epoch === 1 && prng.chance(1, 5))
+      node.changeEpoch(cast.next).catch(() => auditor.note('change refused'));
+    if (planMs >= this.#upgradeMs && !life.isUpgraded && !life.isClosing) void this.#close(life, node);
+    this.#checkAccusations(node);
+    const failed = life.session?.ledger.failed;
+    if (failed !== undefined && life.session?.ledger.status().state === 'stopped') this.#ended(life, failed);
+  }
+
+  step(): void {
+    if (this.server.isWriting) {
+      this.#checkAcknowledged();
+      if (this.isStormy && !this.stage.operator.isSpared(this)) this.#strike();
+    }
+    this.server.step();
+  }
+
+  sentToLiar(liar: string, topic: string, bytes: number): void {
+    const [life, allowed] = [this.#life, ALLOWED[topic]];
+    if (life === undefined || allowed === undefined) return;
+    const sent = (life.sentBytes.get(`${liar} ${topic}`) ?? 0) + bytes;
+    life.sentBytes.set(`${liar} ${topic}`, sent);
+    if (sent > allowed.bytes + allowed.perMs * (this.stage.nowMs() - life.sinceMs))
+      this.stage.auditor.report(`bytes: ${this.name} sends ${liar} more on ${topic} than its budget`);
+  }
+
+  /** Syncs and proves. It repeats both, since a member that has diverged may find that out only now. */
+  async lastCalls(): Promise<void> {
+    const session = this.#session as Session;
+    while (!(await this.#customer.sync(session)) || !(await this.#customer.prove(session)))
+      await pause(session.process.clock, WAIT_MS);
+  }
+
+  /** Checks its final state, its time and its files. */
+  judge(liarBytes: number): void {
+    const { auditor, nowMs } = this.stage;
+    const ledger = this.ledger as AnyMachine;
+    auditor.judge(this.name, booksOf(ledger) ?? {}, this.accounts.length, ALL);
+    if (ledger.status().form === 'keys' && this.#agreedMs < nowMs() - CLOCK_LAG_MS)
+      auditor.report(`time: at ${nowMs()} ms it is ${this.#agreedMs} ms at ${this.name}`);
+    const files = [...this.server.disk.names].filter(([path]) => path.startsWith(`/${this.name}/state.`));
+    const saved = files.reduce((sum, [, file]) => sum + file.content.whole().length, 0);
+    if (saved > SAVED.bytes + SAVED.perLiarByte * liarBytes)
+      auditor.report(`bytes: the machine of ${this.name} takes ${saved} bytes, after ${liarBytes} of liars`);
+  }
+
+  endMachine(): void {
+    this.#isMachineOver = true;
+    this.ledger?.close().catch((error: unknown) => this.#ended(this.#life as Life, error));
+  }
+
+  /** It must have the whole record, and prove the first message, the last, and one in between. */
+  async judgeRecord(): Promise<void> {
+    const { record, prng, correct } = this.stage;
+    const node = this.node as Node;
+    while (!RecordChecker.isComplete(node)) await pause(node.ports.clock, WAIT_MS);
+    const { firstIndex = 1, size = 0 } = node.record?.view() ?? {};
+    record.judge(
+      node,
+      correct().map(({ name }) => name),
+    );
+    if (size > 0)
+      await record.judgeReceipts(
+        node,
+        [0, prng.below(size), size - 1].map((leaf) => firstIndex + leaf),
+      );
+  }
+
+  describe(): string {
+    const status = this.node?.status();
+    if (status === undefined) return `${this.name} has no node`;
+    const { state, index, version, outcomes, reasons = [] } = status.machines?.[0] ?? {};
+    const calls = [...(this.#session?.calls ?? [])].map(({ what }) => what);
+    const { first, ordered } = status.order ?? {};
+    const facts = { epoch: this.node?.cluster.epoch, first, ordered, state, index, version, outcomes, calls };
+    return `${this.name} ${JSON.stringify(facts)} ${[...status.reasons, ...reasons].join('; ')}`;
+  }
+
+  #start(planMs: number): void {
+    const isUpgraded = planMs >= this.#upgradeMs;
+    const life = {
+      process: this.server.start(),
+      sinceMs: this.stage.nowMs(),
+      isUpgraded,
+      sentBytes: new Map(),
+    };
+    this.#life = life;
+    this.hasUpgraded ||= isUpgraded;
+    this.#run(life).catch((error: unknown) => this.#ended(life, error));
+  }
+
+  async #run(life: Life): Promise<void> {
+    const { plan, auditor, record } = this.stage;
+    const { process } = life;
+    const cosigning = record.watch(this.name, () => (process.isAlive() ? this.node : undefined));
+    const node = await this.createNode(process, { cosigning }, this.#logger(life));
+    void node.closed.then(({ error }) => life.isClosing || this.#ended(life, error));
+    while (this.stage.planMs() < 0) {
+      // A member that has skipped its own message cannot learn the index.
+      await node.broadcastMany([MEMO, MEMO, MEMO, MEMO], { waitFor: 'ordered' }).catch(() => undefined);
+      await pause(process.clock, 4 * WAIT_MS);
+    }
+    if (this.#isMachineOver) return;
+    node.addEventListener('machine:state', ({ detail }) => process.isAlive() && this.#changed(detail));
+    const ledger = await replicate(
+      node,
+      ledgerRules(plan, this.accounts, life.isUpgraded, this.#observer(life)),
+      {
+        onProgress: () => {
+          auditor.note(this.role.joins ? 'joiner fetched' : 'founder fetched');
+          const givers = node.status().machines?.[0]?.waitsFor.find(({ code }) => code === 'pieces')?.members;
+          if (givers?.length === 1) auditor.note('fetched from one holder');
+        },
+      },
+    );
+    if (!process.isAlive()) return;
+    if (plan.startsLate) auditor.note('begun late');
+    life.session = { process, node, ledger: ledger as unknown as AnyMachine, calls: new Set() };
+    await this.#customer.run(life.session);
+  }
+
+  #logger({ process }: Life): Logger {
+    const note = (event: string, fields?: unknown): void => {
+      const { auditor, log, nowMs } = this.stage;
+      if (!process.isAlive()) return;
+      auditor.note(event);
+      if (event === 'channel.failed') auditor.report(`errors: a listener of ${this.name} throws`);
+      log?.(`${nowMs()} ${this.name} ${event} ${JSON.stringify(fields)}`);
+    };
+    return { debug: note, info: note, warn: note, error: note };
+  }
+
+  #observer(life: Life): Observer {
+    const { plan, auditor, nowMs, correct } = this.stage;
+    return {
+      paid: (payment, paid, from) => {
+        if (correct().some(({ name }) => name === from)) auditor.computed(this.name, payment, paid);
+        const isDue = this.name === 'p2' && from !== this.name && this.node?.cluster.epoch === 2;
+        if (!isDue || this.#hasGlitched || plan.glitch === 'none') return 'none';
+        this.#hasGlitched = true;
+        return plan.glitch;
+      },
+      time: (now) => {
+        this.#agreedMs = now;
+        if (now > Math.max(1, nowMs()))
+          auditor.report(`time: at ${nowMs()} ms it is ${now} ms at ${this.name}`);
+      },
+      migrates: (step) => {
+        if (life.step !== step - 1) auditor.note(step === 0 ? 'migrated' : 'migration resumed');
+        life.step = step;
+        const unready = correct().filter(
+          (member) => !member.hasUpgraded && !member.role.joins && !member.role.leaves,
+        );
+        if (unready.length > 0 && !plan.force)
+          auditor.report(`version: the rules change before ${unready.map(({ name }) => name)} have them`);
+      },
+    };
+  }
+
+  #changed({ to, reason }: { readonly to: string; readonly reason: string }): void {
+    const { auditor } = this.stage;
+    const life = this.#life as Life;
+    if (life.state === 'diverged' && to === 'fetching') auditor.note('repaired');
+    // Between two states a machine may be `starting` for a moment.
+    if (to !== 'starting' || life.state !== 'diverged') life.state = to;
+    if (to === 'diverged' && !this.#hasGlitched) auditor.report(`divergence: ${this.name}: ${reason}`);
+    if (to === 'waiting' && this.#waitsFor('disk')) auditor.note('commit repeated');
+  }
+
+  #waitsFor(code: string): boolean {
+    return this.node?.machines.all[0]?.status().waitsFor.some((wait) => wait.code === code) === true;
+  }
+
+  #strike(): void {
+    const { plan, prng } = this.stage;
+    const luck = prng.below(plan.writesPerFault);
+    if (luck >= RARE_WRITES_FACTOR) return;
+    const isFetching = this.#waitsFor('pieces');
+    if (luck > 0 && !isFetching && !this.#waitsFor('migration')) return;
+    const how = prng.pick([...CRASH_WAYS, 'torn', 'EIO', 'ENOSPC', 'full disk'] as const);
+    this.#fail(how, () => Math.min(prng.below(2_000), plan.faultsMs - this.stage.planMs()));
+  }
+
+  #strikeAt({ write, fault }: Strike, path: string): boolean {
+    // The last calls of a run expect every process to stay.
+    if (!path.startsWith(`/${this.name}/state.`) || this.stage.isEnding()) return false;
+    this.stage.auditor.note('write of the struck machine');
+    if (++this.#machineWrites !== write) return false;
+    this.#fail(fault, () => FULL_MS);
+    return true;
+  }
+
+  #fail(how: Strike['fault'], fullMs: () => number): void {
+    const { prng, auditor } = this.stage;
+    auditor.note(how);
+    if (this.#waitsFor('pieces')) auditor.note('fault in a fetch');
+    this.stage.log?.(`${this.stage.nowMs()} ${this.name} fault: ${how}`);
+    if (how === 'full disk') this.server.fill(fullMs());
+    else if (how === 'EIO' || how === 'ENOSPC') this.server.failWrite(how);
+    else this.server.kill(how, prng.chance(1, 2));
+  }
+
+  /** The log may drop what a machine has acknowledged, so that must be committed. */
+  #checkAcknowledged(): void {
+    const acknowledged = this.node?.readers.order?.store.consumers().get('state-state') ?? 0;
+    if (acknowledged <= this.#acknowledged) return;
+    this.#acknowledged = acknowledged;
+    const { ready, saved } = this.ledger?.status() ?? {};
+    if (ready && acknowledged > (saved ?? 0))
+      this.stage.auditor.report(
+        `commit: ${this.name} acknowledges index ${acknowledged}, and has saved ${saved}`,
+      );
+  }
+
+  #checkAccusations(node: ClusterNode): void {
+    const { auditor, correct } = this.stage;
+    const named = (name: string): CorrectMember | undefined =>
+      correct().find((member) => member.name === name);
+    for (const { name, code } of node.evidence())
+      if (named(name) !== undefined) auditor.report(`evidence: ${this.name} accuses ${name} of ${code}`);
+    const differing = this.node?.machines.all[0]?.status().waitsFor.find(({ code }) => code === 'differing');
+    for (const name of this.#hasGlitched ? [] : (differing?.members ?? []))
+      if (named(name)?.hasGlitched === false)
+        auditor.report(`divergence: ${this.name} says that ${name} differs`);
+  }
+
+  /** Ends its process cleanly, which must settle every call. */
+  async #close(life: Life, node: ClusterNode): Promise<void> {
+    life.isClosing = true;
+    await node.close().catch((error: unknown) => this.#ended(life, error));
+    await pause(life.process.clock, WAIT_MS);
+    for (const { what } of life.session?.calls ?? [])
+      this.stage.auditor.report(`calls: ${what} at ${this.name} outlasts its node`);
+    this.server.kill('before', false);
+  }
+
+  /** A program ends with the first error, and its operator starts it again. */
+  #ended(life: Life, error: unknown): void {
+    if (!life.process.isAlive()) return;
+    const { plan, auditor } = this.stage;
+    const code = error instanceof QuorumcastError ? error.code : undefined;
+    // The report of the node follows, and has the cause.
+    if (code === 'ERR_CLOSED' && (life.isClosing || this.server.node?.state === 'closed')) return;
+    // The others have not waited for this member's program.
+    const isLacking = code === 'ERR_USAGE' && plan.force && plan.upgrade !== 'none' && !life.isUpgraded;
+    if (isLacking) auditor.note('version lacking');
+    else if (!OF_THE_DISK.includes(code))
+      auditor.report(`errors: ${this.name} ends with ${code ?? 'an error'}: ${reasonOf(error)}`);
+    this.stage.log?.(`${this.stage.nowMs()} ${this.name} ends: ${reasonOf(error)}`);
+    this.server.kill('before', false);
+  }
+}

@@ -1,0 +1,167 @@
+import { Prng } from '../../../base/prng.ts';
+import { CRASH_WAYS } from '../../virtual/disk.ts';
+
+/** What a liar does to its answers on the channels of a machine. */
+const BENDS = [
+  'false piece',
+  'no piece',
+  'false seal',
+  'false edge',
+  'false base',
+  'false outcomes',
+] as const;
+/** What it sends there unasked. */
+const CHANNEL_FLOODS = ['flood of questions', 'flood of requests for pieces', 'garbage'] as const;
+/** What it broadcasts. */
+const BROADCASTS = [
+  'false clock',
+  'false ready',
+  'vote to begin anew',
+  'flood of commands',
+  'flood of asks',
+  'malformed command',
+] as const;
+
+export const LIES = [...BENDS, ...CHANNEL_FLOODS, ...BROADCASTS] as const;
+export type Lie = (typeof LIES)[number];
+
+/** How a write can go wrong. */
+export const FAULTS = [...CRASH_WAYS, 'EIO', 'ENOSPC', 'full disk'] as const;
+
+/** One fault at a chosen place. */
+export interface Strike {
+  readonly member: string;
+  /** It hits this call of those that change the files of the member's machine. They count from 1. */
+  readonly write: number;
+  readonly fault: (typeof FAULTS)[number];
+}
+
+/** All that is decided before a run of the ledger. */
+export interface LedgerPlan {
+  /** The members of the first epoch. As many of them lie as it tolerates. */
+  readonly n: number;
+  /**
+   * How the members change. Joiners replace the `liars`; or two joiners replace `half` of four; or four `grow` to ten; or seven
+   * `shrink` to four. In the last three a liar stays.
+   */
+  readonly change: 'liars' | 'half' | 'grow' | 'shrink';
+  /** Whether the liars say that they have no state, and neither offer nor cosign a true one. */
+  readonly hides: boolean;
+  /** Whether p1 and then p2 are away for longer than the logs reach, before the change. p2 leaves when p1 begins to fetch. */
+  readonly awayInTurn: boolean;
+  /** The form of the first version of the rules. */
+  readonly form: 'object' | 'keys';
+  /** The epoch from which on the cluster has a record. */
+  readonly recordFrom: 1 | 2 | 'never';
+  /** The correct members and the liars that join with the second epoch. */
+  readonly joiners: number;
+  readonly lyingJoiners: number;
+  /** The lies of this run. All liars tell the same ones, as if they colluded. */
+  readonly lies: readonly Lie[];
+  /** Whether the liars attack the broadcast, too. Then few of their own messages get through. */
+  readonly attacksBroadcast: boolean;
+  /** A `long` migration has a seal among its steps. */
+  readonly upgrade: 'none' | 'short' | 'long';
+  /** Whether the rules change without the members that are not ready. */
+  readonly force: boolean;
+  /** What one member gets wrong, once, in the second epoch. It counts as one of that epoch's faulty members. */
+  readonly glitch: 'none' | 'state' | 'result';
+  /** Whether the machine starts only after the logs have lost their beginning. */
+  readonly startsLate: boolean;
+  /** Whether the state takes several pieces. */
+  readonly isLarge: boolean;
+  /** Processes and disks fail until then, and liars flood. They bend their answers for ever. */
+  readonly faultsMs: number;
+  /** Operators hand over the next definition after this time. */
+  readonly changeMs: number;
+  /** Correct joiners start so much later, when those that lie may have the state to lie about. */
+  readonly joinDelayMs: number;
+  /** One correct member is down for this long from then on. */
+  readonly absence: { readonly fromMs: number; readonly ms: number };
+  /** One step of so many in which a correct member writes ends in a fault. */
+  readonly writesPerFault: number;
+  readonly strike?: Strike | undefined;
+}
+
+/** What every plan needs in which one correct member may have to give the state. Its proof rests on the record. */
+const FEW_HOLDERS = {
+  n: 4,
+  recordFrom: 1,
+  glitch: 'none',
+  attacksBroadcast: false,
+  upgrade: 'none',
+  startsLate: false,
+} as const;
+
+/** Kinds of run, each with what it fixes. Seeds take turns with them, unless the number of members is given. */
+export const SITUATIONS = {
+  usual: {},
+  hiding: { hides: true, startsLate: false },
+  half: { ...FEW_HOLDERS, change: 'half', hides: true, joiners: 2, lyingJoiners: 0 },
+  grow: { ...FEW_HOLDERS, change: 'grow', hides: true, joiners: 5, lyingJoiners: 1 },
+  shrink: {
+    n: 7,
+    change: 'shrink',
+    glitch: 'none',
+    attacksBroadcast: false,
+    startsLate: false,
+    force: true,
+    joiners: 0,
+    lyingJoiners: 0,
+  },
+  away: { ...FEW_HOLDERS, awayInTurn: true, hides: true },
+} as const satisfies Record<string, Partial<LedgerPlan>>;
+
+/** Whether the operator waits with the change until the machine runs, and names it in the next definition. */
+export function namesMachine({ change, awayInTurn, startsLate, lyingJoiners }: LedgerPlan): boolean {
+  // After a change that names no machines, a liar that has joined can keep a new one from beginning.
+  return change !== 'liars' || awayInTurn || (startsLate && lyingJoiners > 0);
+}
+
+/** Draws the plan of a seed. What is `given` changes none of the independent draws. */
+export function ledgerPlan(seed: number, given: Partial<LedgerPlan> = {}): LedgerPlan {
+  const { usual, ...rare } = SITUATIONS;
+  const situations: Partial<LedgerPlan>[] = Object.values(rare).flatMap((one) => [usual, one]);
+  const fixed: Partial<LedgerPlan> = {
+    ...(given.n === undefined && situations[seed % situations.length]),
+    ...given,
+  };
+  const prng = new Prng(seed);
+  const draw = <Name extends keyof LedgerPlan>(
+    name: Name,
+    choices: readonly LedgerPlan[Name][],
+  ): LedgerPlan[Name] => {
+    const drawn = prng.pick(choices);
+    return fixed[name] ?? drawn;
+  };
+  const n = draw('n', [4, 4, 4, 4, 4, 4, 5, 5, 6, 7, 8, 9]);
+  const f = Math.floor((n - 1) / 3);
+  const glitch = draw('glitch', ['none', 'none', 'state', 'result']);
+  const lyingJoiners = draw('lyingJoiners', glitch === 'none' ? [0, f, f] : [f - 1]);
+  const faultsMs = draw('faultsMs', [8_000, 16_000]);
+  const eighths = (...counts: number[]): number[] => counts.map((count) => (count * faultsMs) / 8);
+  return {
+    n,
+    change: fixed.change ?? 'liars',
+    hides: fixed.hides ?? false,
+    awayInTurn: fixed.awayInTurn ?? false,
+    faultsMs,
+    glitch,
+    lyingJoiners,
+    joiners: draw('joiners', [f - lyingJoiners, f - lyingJoiners + 1]),
+    form: draw('form', ['object', 'keys']),
+    recordFrom: draw('recordFrom', [1, 1, 2, 'never']),
+    lies: draw('lies', [LIES.filter(() => prng.chance(1, 2)), [prng.pick(LIES), prng.pick(LIES)]]),
+    attacksBroadcast: draw('attacksBroadcast', [false, false, false, true]),
+    upgrade: draw('upgrade', ['none', 'none', 'short', 'long']),
+    // A liar that stays can refuse to be ready for ever.
+    force: draw('force', lyingJoiners > 0 ? [true] : [false, false, true]),
+    startsLate: draw('startsLate', [false, false, false, true]),
+    isLarge: draw('isLarge', [false, true]),
+    changeMs: draw('changeMs', eighths(1, 2, 4, 6)),
+    absence: draw('absence', [{ fromMs: prng.below(faultsMs / 2), ms: prng.pick(eighths(0, 2, 4)) }]),
+    joinDelayMs: draw('joinDelayMs', [0, 3_000, 3_000]),
+    writesPerFault: draw('writesPerFault', [100, 400, 1_600]),
+    ...(fixed.strike && { strike: fixed.strike }),
+  };
+}

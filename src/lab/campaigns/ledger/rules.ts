@@ -1,0 +1,162 @@
+// The rules of the laboratory's ledger, in both forms and two versions.
+
+import { Refusal } from '../../../machine/executor/refusal.ts';
+import type {
+  CommandContext,
+  RulesVersion,
+  StateMachine,
+  Transaction,
+  TransactRules,
+  VersionedRules,
+} from '../../../machine/executor/rules.ts';
+import type { Key } from '../../../proof/trie/key.ts';
+import type { LedgerPlan } from './plan.ts';
+
+export const BALANCE = 100;
+export const TICK_MS = 1_000;
+/** Ticks write only until this time, so that the state comes to rest. */
+const TICKS_WRITE_MS = 6_000;
+export const FINGERPRINT = 'cents';
+/** A large state has so many entries of this text besides its accounts. */
+const BALLAST = { entries: 160, text: 'b'.repeat(1_000) };
+/** So many steps that write this text are more work than fits between two seals. */
+const LONG_MIGRATION = { steps: 80, text: 's'.repeat(60_000) };
+
+/** Its fields are not in the order of their names, which the two forms of rules write differently. */
+export interface Payment {
+  readonly to: string;
+  readonly id: string;
+  readonly amount: number;
+  readonly memo: string;
+}
+
+/** The result of a payment, which the state keeps under `['paid', 'MEMBER/ID']`. */
+export interface Paid {
+  readonly index: number;
+  readonly isMade: boolean;
+  /** How often a payment with this id has been applied. */
+  readonly times: number;
+}
+
+/** A whole state: by the first part of a key, by its second part, the value. */
+export type Books = Record<string, Record<string, unknown>>;
+
+/** What the rules of one member tell the laboratory, and ask it. */
+export interface Observer {
+  /** Hears a result, and returns what this member gets wrong about it. */
+  paid(name: string, paid: Paid, from: string): LedgerPlan['glitch'];
+  time(now: number): void;
+  /** A step of the migration runs. The first has number 0. */
+  migrates(step: number): void;
+}
+
+type Entries = Pick<Transaction, 'get' | 'put'>;
+
+/** Version 1 keeps whole units under `balance`, version 2 hundredths under `cents`. */
+const UNITS = { balance: 1, cents: 100 } as const;
+
+/** The sum of all accounts of either version, in whole units. */
+export function sumOf(books: Books): number {
+  return Object.entries(UNITS)
+    .flatMap(([kind, unit]) => Object.values(books[kind] ?? {}).map((value) => Number(value) / unit))
+    .reduce((sum, value) => sum + value, 0);
+}
+
+/** The rules of one member's program. One that `isUpgraded` has version 2, too. */
+export function ledgerRules(
+  plan: LedgerPlan,
+  accounts: readonly string[],
+  isUpgraded: boolean,
+  observer: Observer,
+): VersionedRules {
+  const open = (entries: Entries): void => {
+    for (const name of accounts) entries.put(['balance', name], BALANCE);
+    for (let at = 0; plan.isLarge && at < BALLAST.entries; at += 1)
+      entries.put(['ballast', `b${at}`], BALLAST.text);
+  };
+  const plain: StateMachine<Books, unknown, Paid> = {
+    initial: () => {
+      const books = {};
+      open(entriesOf(books));
+      return books;
+    },
+    apply: (books, command, context) => pay(entriesOf(books), 'balance', command, context, observer),
+  };
+  const keyed = (kind: keyof typeof UNITS): TransactRules => ({
+    tickMs: TICK_MS,
+    transact: (tx, command, context) => {
+      observer.time(context.now);
+      // A refusal must take this back.
+      tx.put(['last', 'id'], context.id());
+      return pay(tx, kind, command, context, observer);
+    },
+    onTick: (tx, now) => {
+      observer.time(now);
+      if (now < TICKS_WRITE_MS) tx.put(['last', 'tick'], now);
+    },
+  });
+  const first: RulesVersion = plan.form === 'object' ? plain : { ...keyed('balance'), initial: open };
+  if (!isUpgraded) return { versions: { 1: first } };
+  const second: TransactRules = {
+    ...keyed('cents'),
+    fingerprint: FINGERPRINT,
+    migrate: (tx, cursor, { state }) => {
+      const step = Number(cursor ?? 0);
+      observer.migrates(step);
+      if (step === 0)
+        for (const [kind, values] of Object.entries((state ?? {}) as Books))
+          for (const [name, value] of Object.entries(values)) tx.put([kind, name], value);
+      if (plan.upgrade === 'long') tx.put(['last', 'step'], `${step}${LONG_MIGRATION.text}`);
+      const [account] = tx.range<number>({ prefix: ['balance'], limit: 1 });
+      if (account !== undefined) {
+        tx.put(['cents', String(account.key[1])], account.value * UNITS.cents);
+        tx.delete(account.key);
+      } else if (plan.upgrade !== 'long' || step >= LONG_MIGRATION.steps) {
+        tx.delete(['last', 'step']);
+        return undefined;
+      }
+      return step + 1;
+    },
+  };
+  return { versions: { 1: first, 2: second }, force: plan.force };
+}
+
+function pay(
+  entries: Entries,
+  kind: keyof typeof UNITS,
+  command: unknown,
+  { from, index }: CommandContext,
+  observer: Observer,
+): Paid {
+  const { to, id, amount = 0 } = (command ?? {}) as Partial<Payment>;
+  const isWellFormed = typeof to === 'string' && typeof id === 'string' && Number.isSafeInteger(amount);
+  if (!isWellFormed || amount <= 0 || entries.get([kind, to]) === undefined) throw new Refusal('no-payment');
+  const add = (name: string, units: number): void =>
+    entries.put([kind, name], Number(entries.get([kind, name])) + units * UNITS[kind]);
+  const isMade = Number(entries.get([kind, from])) >= amount * UNITS[kind];
+  if (isMade) {
+    add(from, -amount);
+    add(to, amount);
+  }
+  const name = `${from}/${id}`;
+  const paid = { index, isMade, times: 1 + (entries.get<Paid>(['paid', name])?.times ?? 0) };
+  entries.put(['paid', name], { ...paid });
+  const glitch = observer.paid(name, paid, from);
+  if (glitch === 'state') entries.put(['glitch', 'at'], index);
+  return glitch === 'result' ? { ...paid, isMade: !isMade } : paid;
+}
+
+/** Lets a plain object be read and written like keys of two parts. */
+export function entriesOf(books: Books): Entries {
+  return {
+    get: <Value>([kind, name]: Key) => {
+      const values = books[String(kind)] ?? {};
+      return Object.hasOwn(values, String(name)) ? (values[String(name)] as Value) : undefined;
+    },
+    put: ([kind, name], value) => {
+      const values = books[String(kind)] ?? {};
+      values[String(name)] = value;
+      books[String(kind)] = values;
+    },
+  };
+}

@@ -1,0 +1,218 @@
+import { createHash } from 'node:crypto';
+import { nextTick } from 'node:process';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { channelFrame, channelMessageIn } from '../../../base/codec/channel-frame.ts';
+import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../base/codec/frame.ts';
+import { Prng } from '../../../base/prng.ts';
+import { nativeSha256 } from '../../../host/platform/sha256.ts';
+import { RecordChecker } from '../../virtual/record-checker.ts';
+import { VirtualNetwork } from '../network.ts';
+import { Auditor } from './auditor.ts';
+import { castOf } from './cast.ts';
+import { booksOf } from './customer.ts';
+import { CorrectMember, LyingMember, type Stage } from './members.ts';
+import { Operator } from './operator.ts';
+import { type LedgerPlan, LIES, ledgerPlan } from './plan.ts';
+
+const STEP_MS = 5;
+/** Members dial this often, and operators look at their servers. */
+const LOOK_MS = 200;
+const PATIENCE_MS = 240_000;
+
+/** A long campaign fails unless each of these is `seen` in some run. */
+export const LEDGER_PATHS: readonly string[] = [
+  ...LIES,
+  'torn',
+  'EIO',
+  'full disk',
+  'commit repeated',
+  'joiner fetched',
+  'founder fetched',
+  'fetched from one holder',
+  'hidden state',
+  'change: half',
+  'change: grow',
+  'change: shrink',
+  'away in turn',
+  'fault in a fetch',
+  'begun late',
+  'migrated',
+  'migration resumed',
+  'version lacking',
+  'repaired',
+  'definite rejection',
+  'submit: ERR_RETENTION',
+  'receipt verified',
+  'proof verified',
+];
+
+/** Options of `runLedger`. The seed draws what they leave open. */
+export interface LedgerOptions extends Partial<LedgerPlan> {
+  readonly seed: number;
+  /** What has not happened after so much virtual time counts as never. Default: four minutes. */
+  readonly patienceMs?: number;
+  /** Hears every line that a correct member logs. */
+  readonly log?: (line: string) => void;
+}
+
+/** What a run of the ledger came to. */
+export interface LedgerResult {
+  /** The promises that were broken, in sentences that begin with the name of their checker. */
+  readonly violations: readonly string[];
+  /** SHA-256 of every byte that was sent, with its time, and of every file in the end. */
+  readonly fingerprint: string;
+  /** Virtual time. */
+  readonly ms: number;
+  /** How often each log event, way to fail and lie occurred. */
+  readonly seen: Readonly<Record<string, number>>;
+}
+
+/**
+ * Runs a replicated ledger on whole nodes in virtual time, as `createNode` and `replicate` make them: with liars, short
+ * retention, failing disks, an upgrade of the rules, and a change of members. The same options
+ * give the same bytes on every link and disk.
+ */
+export function runLedger(options: LedgerOptions): Promise<LedgerResult> {
+  return new LedgerRun(options).run();
+}
+
+class LedgerRun {
+  readonly #stage: Stage;
+  readonly #correct: readonly CorrectMember[];
+  /** Those of them that are members of the second epoch. */
+  readonly #last: readonly CorrectMember[];
+  readonly #members: ReadonlyMap<string, CorrectMember | LyingMember>;
+  readonly #hash = createHash('sha256');
+  readonly #patienceMs: number;
+  #nowMs = 0;
+  #isEnding = false;
+  /** When members were allowed to start the machine. */
+  #beganMs: number | undefined;
+
+  constructor({ seed, log, patienceMs = PATIENCE_MS, ...fixed }: LedgerOptions) {
+    this.#patienceMs = patienceMs;
+    const prng = new Prng(seed);
+    const plan = ledgerPlan(seed, fixed);
+    const nowMs = (): number => this.#nowMs;
+    const auditor = new Auditor();
+    const cast = castOf(plan, prng);
+    const network = new VirtualNetwork(
+      prng,
+      nowMs,
+      (bytes) => this.#hash.update(`${nowMs()}`).update(bytes),
+      (bytes, from, to) => this.#bend(bytes, from, to),
+    );
+    const record = new RecordChecker((member, violation) => auditor.report(`${violation}, at ${member}`));
+    const planMs = (): number => (this.#beganMs === undefined ? -1 : this.#nowMs - this.#beganMs);
+    const shared = {
+      plan,
+      cast,
+      prng,
+      network,
+      nowMs,
+      planMs,
+      isEnding: () => this.#isEnding,
+      auditor,
+      record,
+      log,
+      correct: () => this.#correct,
+    };
+    const stage = { ...shared, operator: new Operator(shared) };
+    const members = cast.roles.map((role) =>
+      role.lies ? new LyingMember(stage, role) : new CorrectMember(stage, role),
+    );
+    this.#stage = stage;
+    this.#members = new Map(members.map((member) => [member.name, member]));
+    this.#correct = members.filter((member) => member instanceof CorrectMember);
+    this.#last = this.#correct.filter(({ role }) => !role.leaves);
+  }
+
+  async run(): Promise<LedgerResult> {
+    const { auditor, plan } = this.#stage;
+    const correct = this.#last;
+    await this.#runUntil('the payments', () => correct.every(({ isDone }) => isDone));
+    this.#isEnding = true;
+    await this.#await('the last calls', (member) => member.lastCalls());
+    await this.#runUntil('one certified state', () => this.#isOneState());
+    if (auditor.violations.size === 0) auditor.note(`change: ${plan.change}`);
+    if (auditor.violations.size === 0) for (const member of correct) member.judge(this.#liarBytes());
+    // Machines with a clock never let the record come to rest.
+    for (const member of this.#members.values()) member.endMachine();
+    if (this.#stage.cast.next.record !== undefined) {
+      await this.#await('a whole record with receipts', (member) => member.judgeRecord());
+      auditor.seen['sizes signed'] = this.#stage.record.signed;
+    }
+    for (const { server } of this.#members.values()) {
+      server.kill('before', false);
+      for (const [path, file] of server.disk.names) this.#hash.update(path).update(file.content.whole());
+    }
+    const { violations, seen } = auditor;
+    return { violations: [...violations], fingerprint: this.#hash.digest('hex'), ms: this.#nowMs, seen };
+  }
+
+  async #runUntil(what: string, isDone: () => boolean): Promise<void> {
+    const { plan, auditor, network, operator } = this.#stage;
+    while (auditor.violations.size === 0) {
+      if (this.#nowMs % LOOK_MS === 0) {
+        if (isDone()) return;
+        if (!plan.startsLate || this.#correct.every(({ isTrimmed }) => isTrimmed))
+          this.#beganMs ??= this.#nowMs;
+        if (this.#nowMs >= this.#patienceMs)
+          auditor.report(
+            `progress: in vain for ${what}: ${this.#correct.map((member) => member.describe()).join(' | ')}`,
+          );
+        operator.look();
+        for (const member of this.#members.values()) member.look();
+        network.dial();
+      }
+      operator.step();
+      network.deliver();
+      for (const member of this.#members.values()) member.step();
+      // All code that can run does so before time moves. Now and then the process gets to hear Ctrl-C.
+      await (this.#nowMs % 1_000 === 0 ? nextTurn() : new Promise((resolve) => nextTick(resolve)));
+      this.#nowMs += STEP_MS;
+    }
+  }
+
+  async #await(what: string, work: (member: CorrectMember) => Promise<void>): Promise<void> {
+    if (this.#stage.auditor.violations.size > 0) return;
+    let waiting = this.#last.length;
+    for (const member of this.#last)
+      void work(member).finally(() => {
+        waiting -= 1;
+      });
+    await this.#runUntil(what, () => waiting === 0);
+  }
+
+  /** Lets liars change their messages on channels, and charges correct members for what they send to liars there. */
+  #bend(bytes: Uint8Array, from: string, to: string): readonly Uint8Array[] {
+    const [sender, receiver] = [this.#members.get(from), this.#members.get(to)];
+    const hasLiar = sender instanceof LyingMember || receiver instanceof LyingMember;
+    if (!hasLiar || bytes[FRAME_HEADER_BYTES - 1] !== FRAME_KIND.channel) return [bytes];
+    const message = channelMessageIn(bytes.subarray(FRAME_HEADER_BYTES), nativeSha256);
+    if (message === undefined) return [bytes];
+    const { topic } = message;
+    if (sender instanceof CorrectMember) sender.sentToLiar(to, topic, bytes.length);
+    if (!(sender instanceof LyingMember)) return [bytes];
+    const body = sender.liar.bend(topic, message.body);
+    return body === undefined ? [] : [channelFrame({ topic, body }, nativeSha256)];
+  }
+
+  #liarBytes(): number {
+    const liars = [...this.#members.values()].filter((member) => member instanceof LyingMember);
+    return liars.reduce((sum, { liar }) => sum + liar.broadcastBytes, 0);
+  }
+
+  /** Whether all correct members stand at one index, with one state and one outcome log that a quorum has signed. */
+  #isOneState(): boolean {
+    const ledgers = this.#last.flatMap(({ ledger }) => ledger ?? []);
+    const places = ledgers.map((ledger) => {
+      const { ready, index, outcomes } = ledger.status();
+      return ready && outcomes !== undefined && outcomes.certified === outcomes.size && { index, outcomes };
+    });
+    const areEqual = (all: readonly unknown[]): boolean =>
+      all.every((one) => one && isDeepStrictEqual(one, all[0]));
+    return ledgers.length === this.#last.length && areEqual(places) && areEqual(ledgers.map(booksOf));
+  }
+}

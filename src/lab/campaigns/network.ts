@@ -1,0 +1,152 @@
+import { bytesEqual } from '../../base/bytes.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { Prng } from '../../base/prng.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import type { LinkPort } from '../../node/ports.ts';
+import { VirtualEndpoint } from '../virtual-ports/endpoint.ts';
+import { framesIn } from '../virtual-ports/links.ts';
+
+/** The longest time that bytes take from one member to another. */
+const DELAY_MS_MAX = 20;
+
+/** The links of one process in one epoch. */
+interface Listener {
+  readonly cluster: ClusterDefinition;
+  readonly endpoint: VirtualEndpoint;
+  /** By peer: what is on its way there, while the link is up. */
+  readonly wires: Map<NodeId, Wire>;
+}
+
+interface Wire {
+  readonly to: Listener;
+  readonly packets: { readonly bytes: Uint8Array; readonly atMs: number }[];
+  /** One end has given the link up. */
+  isDropped: boolean;
+}
+
+/** Returns what goes over the link in the place of these bytes. */
+export type Bend = (bytes: Uint8Array, from: string, to: string) => readonly Uint8Array[];
+
+/** A network in virtual time on which members find each other by name. As over TLS, only members of the same epoch connect. */
+export class VirtualNetwork {
+  readonly #prng: Prng;
+  readonly #nowMs: () => number;
+  readonly #onSend: (bytes: Uint8Array) => void;
+  readonly #bend: Bend;
+  readonly #listeners = new Map<string, Listener>();
+
+  constructor(
+    prng: Prng,
+    nowMs: () => number,
+    onSend: (bytes: Uint8Array) => void,
+    bend: Bend = (bytes) => [bytes],
+  ) {
+    this.#bend = bend;
+    this.#prng = prng;
+    this.#nowMs = nowMs;
+    this.#onSend = onSend;
+  }
+
+  /** Returns the links of the member of this name. */
+  portOf(name: string): LinkPort<ClusterDefinition> {
+    return {
+      open: (cluster, events) => {
+        this.unplug(name);
+        const self = cluster.memberNamed(name)?.id ?? cluster.committee.member(0);
+        const wires = new Map<NodeId, Wire>();
+        const endpoint = new VirtualEndpoint(cluster, self, events, {
+          nowMs: this.#nowMs,
+          send: (peer, bytes) => {
+            const wire = wires.get(peer);
+            if (wire === undefined || !endpoint.isOpen) return false;
+            for (const bent of this.#bend(bytes, name, cluster.member(peer).name)) this.#put(wire, bent);
+            return true;
+          },
+          queuedBytes: (peer) =>
+            wires.get(peer)?.packets.reduce((sum, { bytes }) => sum + bytes.length, 0) ?? 0,
+          drop: (peer) => {
+            const wire = wires.get(peer);
+            if (wire !== undefined) wire.isDropped = true;
+          },
+          // The next `deliver` sees both.
+          pause: () => undefined,
+          close: () => undefined,
+        });
+        this.#listeners.set(name, { cluster, endpoint, wires });
+        return endpoint;
+      },
+    };
+  }
+
+  /** Sends bytes over a member's link behind the back of its node. They are lost if the link is down. */
+  inject(bytes: Uint8Array, from: string, to: string): void {
+    const listener = this.#listeners.get(from);
+    const peer = listener?.cluster.memberNamed(to)?.id;
+    const wire = peer === undefined ? undefined : listener?.wires.get(peer);
+    if (wire !== undefined) this.#put(wire, bytes);
+  }
+
+  #put({ packets }: Wire, bytes: Uint8Array): void {
+    this.#onSend(bytes);
+    packets.push({ bytes: bytes.slice(), atMs: this.#nowMs() + this.#prng.below(DELAY_MS_MAX) });
+  }
+
+  /** The process of this member has ended. */
+  unplug(name: string): void {
+    this.#listeners.get(name)?.endpoint.kill();
+    this.#listeners.delete(name);
+  }
+
+  /** Hands over what has arrived by now, and ends the links that are broken. */
+  deliver(): void {
+    for (const { endpoint, wires } of this.#listeners.values()) {
+      for (const [peer, { to, packets, isDropped }] of wires) {
+        if (isDropped || !endpoint.isOpen || !to.endpoint.isOpen) {
+          wires.delete(peer);
+          to.wires.delete(endpoint.self);
+          endpoint.down(peer, 'ended');
+          to.endpoint.down(endpoint.self, 'ended');
+          continue;
+        }
+        if (packets.length === 0 || to.endpoint.paused.has(endpoint.self)) continue;
+        for (let next = packets[0]; next !== undefined && next.atMs <= this.#nowMs(); next = packets[0]) {
+          packets.shift();
+          to.endpoint.receive(endpoint.self, framesIn(next.bytes));
+        }
+        if (packets.length === 0) endpoint.drained(peer);
+      }
+    }
+  }
+
+  /** Every member dials the peers to which it has no link. */
+  dial(): void {
+    for (const [name, here] of this.#listeners) {
+      for (const { id: peer, name: called } of here.cluster.members) {
+        if (called === name || here.wires.has(peer) || !here.endpoint.isOpen) continue;
+        const there = this.#listeners.get(called);
+        if (there?.endpoint.isOpen !== true) here.endpoint.down(peer, 'connection-refused');
+        else if (there.cluster.memberNamed(name) === undefined)
+          here.endpoint.refused(peer, 'not-a-member', true);
+        else if (!bytesEqual(there.cluster.digest, here.cluster.digest))
+          here.endpoint.refused(peer, 'wrong-epoch', true);
+        else if (!there.wires.has(here.endpoint.self)) shakeHands(here, there);
+      }
+    }
+  }
+}
+
+function shakeHands(one: Listener, other: Listener): void {
+  const bothWays = [
+    [one, other],
+    [other, one],
+  ] as const;
+  for (const [{ endpoint: here }, { endpoint: there }] of bothWays) {
+    const admission = here.admit(there) ?? 'ended';
+    if (admission === 'ok') continue;
+    here.refused(there.self, admission, false);
+    there.refused(here.self, admission, true);
+    return;
+  }
+  for (const [here, to] of bothWays) here.wires.set(to.endpoint.self, { to, packets: [], isDropped: false });
+  for (const [here, there] of bothWays) here.endpoint.up(there.endpoint.self);
+}

@@ -1,0 +1,133 @@
+import type { Prng } from '../../base/prng.ts';
+import { startNode } from '../../cluster/create-node.ts';
+import type { ClusterNode, NodeInternals } from '../../cluster/epochs/internals.ts';
+import type { NodeOptions } from '../../host/options/api.ts';
+import type { NodeClock } from '../../node/clock.ts';
+import { type CrashWay, type DiskCalls, VirtualDisk } from '../virtual/disk.ts';
+import { VirtualTimers } from '../virtual-ports/timers.ts';
+import type { VirtualNetwork } from './network.ts';
+
+/** Calls that a disk carries out in one step at most. */
+const DISK_CALLS_MAX = 3;
+
+/** One process of a server, as its program sees it. */
+export interface ServerProcess {
+  readonly clock: NodeClock;
+  /** Does what `createNode` does, on the ports of this process. */
+  readonly createNode: (options: NodeOptions, internals: NodeInternals) => Promise<ClusterNode>;
+  /** False once the process has ended: what its program does then counts for nothing. */
+  readonly isAlive: () => boolean;
+}
+
+interface Running {
+  readonly calls: DiskCalls;
+  readonly timers: VirtualTimers;
+  readonly due: (() => void)[];
+  node: ClusterNode | undefined;
+}
+
+/** A machine in virtual time that runs a whole program: its node with all epochs, and what stands on that. */
+export class VirtualServer {
+  readonly name: string;
+  readonly disk: VirtualDisk;
+  /** Called before each call that changes the disk. It returns true if it has ended or failed that call. */
+  onWrite: ((path: string) => boolean) | undefined;
+  readonly #prng: Prng;
+  readonly #network: VirtualNetwork;
+  readonly #nowMs: () => number;
+  #running: Running | undefined;
+  #fullUntilMs = 0;
+
+  constructor(name: string, prng: Prng, network: VirtualNetwork, nowMs: () => number) {
+    this.name = name;
+    this.disk = new VirtualDisk(prng, { writesDurably: prng.chance(1, 2) });
+    this.#prng = prng;
+    this.#network = network;
+    this.#nowMs = nowMs;
+  }
+
+  get isRunning(): boolean {
+    return this.#running !== undefined;
+  }
+
+  /** Undefined until the node of the present process has started. */
+  get node(): ClusterNode | undefined {
+    return this.#running?.node;
+  }
+
+  /** Whether its process waits for a call that changes the disk. */
+  get isWriting(): boolean {
+    return (this.#running?.calls.waiting ?? 0) > 0;
+  }
+
+  /** The files that its process has open, and how often it has begun to read one. */
+  get files(): { readonly open: number; readonly reads: number } {
+    const { openFiles = 0, reads = 0 } = this.#running?.calls ?? {};
+    return { open: openFiles, reads };
+  }
+
+  start(): ServerProcess {
+    const nowMs = this.#nowMs;
+    const running: Running = {
+      calls: this.disk.open(),
+      timers: new VirtualTimers(nowMs),
+      due: [],
+      node: undefined,
+    };
+    this.#running = running;
+    const { after, every } = running.timers;
+    const clock: NodeClock = {
+      nowMs,
+      wallMs: nowMs,
+      soon: (run) => void running.due.push(run),
+      after,
+      every,
+    };
+    return {
+      clock,
+      isAlive: () => this.#running === running,
+      createNode: async (options, internals) => {
+        running.node = await startNode(options, {
+          ...internals,
+          clock,
+          disk: running.calls,
+          links: this.#network.portOf(this.name),
+          random: (length) => this.#prng.bytes(length),
+        });
+        return running.node;
+      },
+    };
+  }
+
+  /** Runs what is due, and lets the disk carry out some calls. */
+  step(): void {
+    const running = this.#running;
+    if (running === undefined) return;
+    running.timers.fire();
+    for (const run of running.due.splice(0)) run();
+    for (let calls = this.#prng.below(DISK_CALLS_MAX + 1); calls > 0 && this.isWriting; calls -= 1)
+      if (this.onWrite?.(running.calls.path) === true) return;
+      else if (running.calls.grows && this.#nowMs() < this.#fullUntilMs) running.calls.fail('ENOSPC');
+      else running.calls.step();
+  }
+
+  /** The disk has no room for so long, also for later processes. */
+  fill(ms: number): void {
+    this.#fullUntilMs = this.#nowMs() + ms;
+  }
+
+  /** The present call to the disk fails. */
+  failWrite(code: 'EIO' | 'ENOSPC'): void {
+    this.#running?.calls.fail(code);
+  }
+
+  /** Ends the process in its present call to the disk. With the `power` goes what was not synced. */
+  kill(way: CrashWay, power: boolean): void {
+    const running = this.#running;
+    this.#running = undefined;
+    running?.calls.end(way);
+    this.#network.unplug(this.name);
+    running?.node?.crash();
+    if (power) this.disk.losePower();
+  }
+}

@@ -1,0 +1,67 @@
+import type { ClusterNode } from '../../../cluster/epochs/internals.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { MACHINE_PLATFORM } from '../../../host/platform/machine.ts';
+import { checkRules } from '../../../machine/executor/check-rules.ts';
+import { Machine } from '../../../machine/executor/machine.ts';
+import { MachineMessages } from '../../../machine/executor/outgoing.ts';
+import { type Accounts, ledgerOf, type Payment } from './rules.ts';
+
+/** The accounts at one member. */
+export interface Books {
+  /** The balances by the total order. */
+  readonly ordered: Accounts;
+  /** The balances by the order in which this member happened to deliver the messages. */
+  readonly delivered: Accounts;
+  /** Number of messages with an index in the total order. */
+  readonly index: number;
+}
+
+/** The rules of the ledger among the members of this node's cluster. */
+export function ledgerAt(node: ClusterNode): ReturnType<typeof ledgerOf> {
+  return ledgerOf([node, ...node.peers()].map(({ name }) => name).sort());
+}
+
+/** The result of the same rules without the total order, as for a program that reads `deliveries()`. */
+export async function asDelivered(node: ClusterNode): Promise<Accounts> {
+  const machine = new Machine({
+    rules: checkRules(ledgerAt(node)),
+    // Nothing is committed: all writes stay with the machine.
+    store: { get: () => undefined, range: () => [] },
+    platform: MACHINE_PLATFORM,
+    self: node.name,
+    origin: node.cluster.name,
+  });
+  // Without members it counts no requests for seals.
+  const epoch = { number: 1, names: [], f: node.cluster.f };
+  const { delivered } = node.status();
+  let index = 0;
+  for await (const { senderName: from, payload } of node.deliveries()) {
+    index += 1;
+    machine.take({ payload, from, index, epoch });
+    if (index >= delivered) break;
+  }
+  return machine.query('accounts', []) as Accounts;
+}
+
+/** A payment, the message that carried it, and the receipt of that. */
+export interface PaymentReceipt {
+  readonly payment: Payment;
+  /** A character for each byte. */
+  readonly payload: string;
+  readonly receipt: string;
+}
+
+/** The receipt of this member's first payment, which must have been ordered. */
+export async function firstReceipt(node: ClusterNode): Promise<PaymentReceipt> {
+  const { binary } = new MachineMessages(checkRules(ledgerAt(node)), MACHINE_PLATFORM);
+  for await (const { senderName, index, payload } of node.ordered()) {
+    const message = senderName === node.name ? binary.decode(payload) : undefined;
+    if (message?.kind !== 'commands') continue;
+    return {
+      payment: message.commands[0]?.command as Payment,
+      payload: Buffer.from(payload).toString('latin1'),
+      receipt: (await node.receipt(index)).text,
+    };
+  }
+  throw new QuorumcastError('ERR_CLOSED', 'the member closed before it found a payment');
+}

@@ -1,0 +1,310 @@
+import { AssertionError, assert } from '../../../base/assert.ts';
+import type { ShardMessage } from '../../../base/codec/message.ts';
+import type { Committee, NodeId } from '../../../base/committee/committee.ts';
+import { type Digest, PayloadHasher, portableSha256, type Sha256 } from '../../../base/crypto/digest.ts';
+import { ErasureCode } from '../../../base/crypto/erasure/code.ts';
+import { merkleTree } from '../../../base/crypto/merkle.ts';
+import { badEncodingProof, Coding } from '../../../protocol/broadcast/code-word.ts';
+import type { Automaton } from './automaton.ts';
+import { CanonicalState, type Symmetry } from './canonical-state.ts';
+import type { ExplorationSetup, Model } from './explore.ts';
+import { bitsOf, broken, labelBit } from './member-replay.ts';
+import { PathNarrator } from './minimise.ts';
+
+/** Messages that change a state, as three numbers each: message, required statement, and the next state. */
+interface Steps {
+  readonly begin: Int32Array;
+  readonly message: Int32Array;
+  readonly target: Int32Array;
+}
+const NO_PROPERTY: readonly string[] = [];
+
+/**
+ * One instance of broadcast among correct members and liars. A state consists of the states of the correct members. The
+ * messages in flight follow from it: every statement goes to all members, and repeated messages have no effect. Liars need
+ * no state: they can send anything to any member at any time.
+ */
+export class BroadcastModel implements Model {
+  readonly words: number;
+  readonly #setting: ExplorationSetup;
+  readonly #automata: readonly Automaton[];
+  readonly #steps: readonly Steps[];
+  /** Undefined if there is no renaming but the identity. */
+  readonly #least: CanonicalState | undefined;
+  /** By member: its word and its first bit in it. */
+  readonly #word: number[] = [];
+  readonly #shift: number[] = [];
+  readonly #mask: number[] = [];
+  readonly #successor: Uint32Array;
+  readonly #tuple: Int32Array;
+  /** By member: its label in the state that is being expanded. */
+  readonly #seen: Int32Array;
+  /** By message: the correct member that must have said it and the bit of its label, or -1 for a liar's. */
+  readonly #speaker: Int32Array;
+  readonly #needs: Int32Array;
+  readonly #owed: Uint8Array;
+
+  constructor(setting: ExplorationSetup, automata: readonly Automaton[], symmetries: readonly Symmetry[]) {
+    this.#setting = setting;
+    this.#automata = automata;
+    const states = automata.map((automaton) => automaton.states);
+    this.#least = symmetries.length === 0 ? undefined : new CanonicalState(symmetries, states);
+    this.#steps = automata.map(stepsOf);
+    let word = 0;
+    let shift = 0;
+    for (const { states } of automata) {
+      const bits = Math.max(1, 32 - Math.clz32(states - 1));
+      if (shift + bits > 32) {
+        word += 1;
+        shift = 0;
+      }
+      this.#word.push(word);
+      this.#shift.push(shift);
+      this.#mask.push(2 ** bits - 1);
+      shift += bits;
+    }
+    this.words = word + 1;
+    this.#successor = new Uint32Array(this.words);
+    this.#tuple = new Int32Array(automata.length);
+    this.#seen = new Int32Array(automata.length);
+    const { messages, correct } = setting;
+    this.#speaker = Int32Array.from(messages, ({ from }) => correct.indexOf(from));
+    this.#needs = Int32Array.from(messages, (message) =>
+      message.value < setting.values ? labelBit(setting, message.kind, message.value) : 0,
+    );
+    this.#owed = Uint8Array.from(messages, ({ from, kind }) =>
+      Number(correct.includes(from) && kind !== 'done'),
+    );
+  }
+
+  start(emit: (state: Uint32Array) => void): void {
+    this.#tuple.fill(0);
+    emit(this.#pack(this.#canonical(this.#tuple)));
+  }
+
+  expand(state: Uint32Array, emit: (state: Uint32Array) => void): readonly string[] {
+    const tuple = this.#tuple;
+    this.#unpack(state, tuple);
+    const seen = this.#seen;
+    for (let member = 0; member < tuple.length; member += 1) seen[member] = this.#label(tuple, member);
+    let quiescent = true;
+    for (let member = 0; member < tuple.length; member += 1) {
+      const own = tuple[member] ?? 0;
+      const steps = this.#steps[member];
+      assert(steps !== undefined, 'every correct member has its steps');
+      const end = steps.begin[own + 1] ?? 0;
+      for (let step = steps.begin[own] ?? 0; step < end; step += 1) {
+        const message = steps.message[step] ?? 0;
+        // Whether it was sent depends on this state, not on its successors.
+        const speaker = this.#speaker[message] ?? -1;
+        if (speaker >= 0 && ((seen[speaker] ?? 0) & (this.#needs[message] ?? 0)) === 0) continue;
+        if (this.#owed[message] === 1) quiescent = false;
+        tuple[member] = steps.target[step] ?? 0;
+        emit(this.#pack(this.#canonical(tuple)));
+        tuple[member] = own;
+      }
+    }
+    return this.#broken(tuple, quiescent);
+  }
+
+  /** One sentence a step, and one on what is wrong in the end. Names are those of the run, not of its least renaming. */
+  describe(states: readonly Uint32Array[]): string[] {
+    const tuple = new Int32Array(this.#automata.length);
+    const story = new PathNarrator(this.#setting);
+    story.begin(this.#labels(tuple));
+    for (const wanted of states.slice(1)) {
+      const step = this.#stepTo(tuple, wanted);
+      const before = this.#label(tuple, step.member);
+      tuple[step.member] = step.target;
+      story.step(step.member, step.message, before, this.#label(tuple, step.member));
+    }
+    story.end(this.#labels(tuple));
+    return story.lines;
+  }
+
+  #labels(tuple: Int32Array): number[] {
+    return Array.from(tuple, (_, member) => this.#label(tuple, member));
+  }
+
+  /** A step from `tuple` to `wanted`, or to what `wanted` is a renaming of. */
+  #stepTo(tuple: Int32Array, wanted: Uint32Array) {
+    for (const [member, steps] of this.#steps.entries()) {
+      const own = tuple[member] ?? 0;
+      for (let step = steps.begin[own] ?? 0; step < (steps.begin[own + 1] ?? 0); step += 1) {
+        const message = steps.message[step] ?? 0;
+        if (!this.#said(tuple, message)) continue;
+        const target = steps.target[step] ?? 0;
+        tuple[member] = target;
+        const found = this.#pack(this.#canonical(tuple)).every((word, index) => word === wanted[index]);
+        tuple[member] = own;
+        if (found) return { member, message, target };
+      }
+    }
+    throw new AssertionError('a state was come to by a step');
+  }
+
+  #said(tuple: Int32Array, message: number): boolean {
+    const speaker = this.#speaker[message] ?? -1;
+    if (speaker < 0) return true;
+    return (this.#label(tuple, speaker) & (this.#needs[message] ?? 0)) !== 0;
+  }
+
+  #label(tuple: Int32Array, member: number): number {
+    return this.#automata[member]?.labels[tuple[member] ?? 0] ?? 0;
+  }
+
+  #broken(tuple: Int32Array, quiescent: boolean): readonly string[] {
+    const setting = this.#setting;
+    const delivery = bitsOf(setting, 'done');
+    let seen = 0;
+    let delivered = 0;
+    let all = -1;
+    for (let member = 0; member < tuple.length; member += 1) {
+      const label = this.#label(tuple, member);
+      seen |= label;
+      all &= label;
+      if ((label & delivery) !== 0) delivered += 1;
+    }
+    const values = seen & delivery;
+    const isSenderCorrect = setting.correct.includes(setting.sender);
+    const sent = isSenderCorrect ? labelBit(setting, 'done', 0) : delivery;
+    const found: string[] = [];
+    if ((values & (values - 1)) !== 0) found.push('agreement');
+    if ((values & ~sent) !== 0 || (seen & broken(setting, 'integrity')) !== 0) found.push('integrity');
+    for (const promise of ['say-once', 'no-assertion-fails'] as const) {
+      if ((seen & broken(setting, promise)) !== 0) found.push(promise);
+    }
+    if (quiescent && delivered > 0 && delivered < tuple.length) found.push('totality');
+    if (quiescent && isSenderCorrect && (all & sent) === 0) found.push('validity');
+    return found.length === 0 ? NO_PROPERTY : found;
+  }
+
+  /** The least of the tuples that differ from this one in names only. Valid until the next call. */
+  #canonical(tuple: Int32Array): Int32Array {
+    return this.#least === undefined ? tuple : this.#least.of(tuple);
+  }
+
+  #pack(tuple: Int32Array): Uint32Array {
+    const state = this.#successor.fill(0);
+    for (let member = 0; member < tuple.length; member += 1) {
+      const word = this.#word[member] ?? 0;
+      state[word] = (state[word] ?? 0) | ((tuple[member] ?? 0) << (this.#shift[member] ?? 0));
+    }
+    return state;
+  }
+
+  #unpack(state: Uint32Array, tuple: Int32Array): void {
+    for (let member = 0; member < tuple.length; member += 1) {
+      const word = state[this.#word[member] ?? 0] ?? 0;
+      tuple[member] = (word >>> (this.#shift[member] ?? 0)) & (this.#mask[member] ?? 0);
+    }
+  }
+}
+
+function stepsOf({ states, messages, next }: Automaton): Steps {
+  const begin = new Int32Array(states + 1);
+  const message: number[] = [];
+  const target: number[] = [];
+  for (let state = 0; state < states; state += 1) {
+    for (let index = 0; index < messages; index += 1) {
+      const to = next[state * messages + index] ?? state;
+      if (to === state) continue;
+      message.push(index);
+      target.push(to);
+    }
+    begin[state + 1] = message.length;
+  }
+  return { begin, message: Int32Array.from(message), target: Int32Array.from(target) };
+}
+
+/** The shards under one root, and their payload. */
+export interface ExploredWord {
+  readonly digest: Digest;
+  readonly shardOf: (member: NodeId) => ShardMessage;
+  /** The answer of a member that has delivered it: the payload, or the proof that the shards do not decode. */
+  readonly answer: Uint8Array;
+  /** The payload that every correct member delivers: empty if the shards do not decode. */
+  readonly stands: Uint8Array;
+}
+
+/** How an exploration sends payloads in shards. */
+export interface CodedWords {
+  readonly coding: Coding;
+  /** By value. The last is no code word, unless it is that of a correct sender. */
+  readonly words: readonly ExploredWord[];
+  /** The digest of a payload that is sent whole. */
+  readonly plainDigest: (payload: Uint8Array) => Digest;
+}
+
+/** A code word for each payload; the shards of the last one, if it is not that of a correct sender, fit to no payload at all. */
+export function codedWords(
+  committee: Committee,
+  sender: NodeId,
+  senderLies: boolean,
+  payloads: readonly Uint8Array[],
+): CodedWords {
+  const cluster = new Uint8Array(32);
+  const sha256 = remembering(portableSha256);
+  const hasher = new PayloadHasher(sha256, cluster);
+  const code = new ErasureCode(committee.quorums.dataShards, committee.n);
+  const { k, n } = code;
+  const digestOf = (length: number, root: Digest): Digest =>
+    hasher.codeWord(sender, 1, { k, n, length }, root);
+  const coding = new RememberingCoding({ code, sha256, digestOf });
+  const words = payloads.map((payload, value): ExploredWord => {
+    if ((senderLies || value > 0) && value === payloads.length - 1) return noCodeWord();
+    const { digest, shardOf } = coding.encode(payload);
+    const messages = committee.ids.map(shardOf);
+    return { digest, shardOf: (member) => at(messages, member), answer: payload, stands: payload };
+  });
+  return { coding, words, plainDigest: (payload) => hasher.digest(sender, 1, payload) };
+
+  /** Each shard is a byte of its own: no two of them are of one payload that gives the others too. */
+  function noCodeWord(): ExploredWord {
+    const shards = committee.ids.map((id) => Uint8Array.of(0x40 + id));
+    const tree = merkleTree(sha256, shards);
+    const digest = digestOf(1, tree.root);
+    const messages = shards.map((shard, member): ShardMessage => {
+      return { kind: 'shard', digest, length: 1, proof: tree.proof(member), shard };
+    });
+    const shardOf = (member: NodeId): ShardMessage => at(messages, member);
+    const answer = badEncodingProof(
+      coding,
+      new Map(committee.ids.slice(0, k).map((id) => [id, shardOf(id)])),
+    );
+    return { digest, shardOf, answer, stands: new Uint8Array(0) };
+  }
+}
+
+function at(messages: readonly ShardMessage[], member: NodeId): ShardMessage {
+  const message = messages[member];
+  assert(message !== undefined, 'every member has a shard');
+  return message;
+}
+
+/** Judges each message once: an exploration has few of them, and takes each a million times. */
+class RememberingCoding extends Coding {
+  readonly #judged = new WeakMap<ShardMessage, Map<number, boolean>>();
+
+  override holds(message: ShardMessage, member: number): boolean {
+    let known = this.#judged.get(message);
+    if (known === undefined) {
+      known = new Map();
+      this.#judged.set(message, known);
+    }
+    const found = known.get(member) ?? super.holds(message, member);
+    known.set(member, found);
+    return found;
+  }
+}
+
+/** The same function, which keeps what it found: an exploration asks for few hashes, each a million times. */
+function remembering(sha256: Sha256): Sha256 {
+  const known = new Map<string, Uint8Array>();
+  return (...parts) => {
+    const text = parts.map((part) => String.fromCharCode(...part)).join('');
+    const found = known.get(text) ?? sha256(...parts);
+    known.set(text, found);
+    return found;
+  };
+}

@@ -1,0 +1,270 @@
+import { assert } from '../../../../base/assert.ts';
+import type { ExplorationSetup, Model } from '../explore.ts';
+import { bitsOf, broken, labelBit } from '../member-replay.ts';
+import { CountStory } from './count-story.ts';
+import { type Cuts, cutValue, OPEN, OUT } from './cuts.ts';
+import { DROPPED, SKIPPED } from './skip-rules.ts';
+import type { Move, Need, Standings } from './standings.ts';
+
+/** Bits of the number of members in one standing. */
+const COUNT_BITS = 4;
+const COUNT_MAX = 2 ** COUNT_BITS - 1;
+const PER_WORD = 32 / COUNT_BITS;
+
+/** The members of an exploration by counts. */
+export interface CountParts {
+  /** Correct members that are not the sender. */
+  readonly others: Standings;
+  /** Undefined if it lies. */
+  readonly sender: Standings | undefined;
+  /** Undefined if the sender is never given up. */
+  readonly cuts: Cuts | undefined;
+}
+
+/** A member can make a move now. */
+export interface CountStep {
+  readonly move: Move;
+  /** The visible part of its state before and after. */
+  readonly before: number;
+  readonly after: number;
+  readonly isSender: boolean;
+  /** How much of what it needs has to come from liars, the sender not counted. */
+  readonly lies: number;
+  /** Whether it comes to make it in the end, whatever liars do: what correct members still tell is enough. */
+  readonly isOwed: boolean;
+}
+
+/**
+ * One instance of broadcast as numbers: how many correct members are in each state, the state of the sender if it is
+ * correct, and whether its stream was cut if it is not. Messages can arrive at any later time, or never; liars send anything
+ * to any member.
+ *
+ * Counts are enough because
+ * - the log stands for the member: what a running member has counted without writing anything can be sent again to a restarted one;
+ * - rules come from the code: the real machine gets votes of one type for one payload until it writes something, and every threshold
+ *   counts such votes;
+ * - names do not matter: apart from the sender, thresholds depend only on the number of voters;
+ * - liars do not help at the end: totality is judged by what correct members have said, which streams repeat;
+ * - f liars include fewer, since a liar may follow the protocol;
+ * - a cut happens at one moment: a member that stopped earlier is one that received nothing since.
+ */
+export class CountModel implements Model {
+  readonly words: number;
+  readonly #setting: ExplorationSetup;
+  readonly #parts: CountParts;
+  /** The state at hand: the sender's standing and the cut, then by standing how many members are in it. */
+  readonly #state: Uint32Array;
+  readonly #counts: Int32Array;
+  #senderAt = 0;
+  #cut = OPEN;
+  /** By bit of a label: how many members, without the sender, ever sent this, and how many still do. */
+  readonly #said = new Int32Array(32);
+  readonly #told = new Int32Array(32);
+
+  constructor(setting: ExplorationSetup, parts: CountParts) {
+    this.#setting = setting;
+    this.#parts = parts;
+    const standings = parts.others.labels.length;
+    this.words = 1 + Math.ceil(standings / PER_WORD);
+    this.#state = new Uint32Array(this.words);
+    this.#counts = new Int32Array(standings);
+  }
+
+  /** How many standings the sender has, if it is correct, and how many any other member. */
+  get standings(): readonly number[] {
+    const { sender, others } = this.#parts;
+    return [...(sender === undefined ? [] : [sender.labels.length]), others.labels.length];
+  }
+
+  start(emit: (state: Uint32Array) => void): void {
+    const members = this.#setting.correct.length - (this.#parts.sender === undefined ? 0 : 1);
+    assert(members <= COUNT_MAX, 'so many members can be counted');
+    this.#state.fill(0);
+    this.#add(0, members);
+    emit(this.#state);
+  }
+
+  expand(state: Uint32Array, emit: (state: Uint32Array) => void): readonly string[] {
+    this.#enter(state);
+    let isSettled = true;
+    this.#eachStep(({ isOwed }) => {
+      if (isOwed) isSettled = false;
+      emit(this.#state);
+    });
+    if (this.#cut === OPEN) {
+      for (const cut of this.#parts.cuts?.outcomes(this.#counts) ?? []) {
+        this.#setHead(this.#senderAt, cut);
+        emit(this.#state);
+      }
+    }
+    return this.#broken(isSettled);
+  }
+
+  /** One sentence a step, and one on what there is in the end. */
+  describe(states: readonly Uint32Array[]): string[] {
+    const { sender } = this.#parts;
+    const story = new CountStory(this.#setting);
+    story.begin(sender?.labels[0]);
+    for (const [index, next] of states.slice(1).entries()) {
+      const step = this.#stepTo(states[index] ?? next, next);
+      if (step === undefined) story.cut(cutIn(next));
+      else story.step(step);
+    }
+    story.end(this.labelsIn(states.at(-1) ?? this.#state), sender !== undefined);
+    return story.lines;
+  }
+
+  /** The visible state of each correct member, the sender first if it is correct. */
+  labelsIn(state: Uint32Array): readonly number[] {
+    this.#enter(state);
+    const { others, sender } = this.#parts;
+    const labels = others.labels.flatMap((label, at) => new Array<number>(this.#counts[at] ?? 0).fill(label));
+    return sender === undefined ? labels : [sender.labels[this.#senderAt] ?? 0, ...labels];
+  }
+
+  /** The step between two states that takes the fewest lies; undefined if the sender was given up. */
+  #stepTo(before: Uint32Array, next: Uint32Array): CountStep | undefined {
+    this.#enter(before);
+    let found: CountStep | undefined;
+    this.#eachStep((step) => {
+      const isIt = this.#state.every((word, at) => word === next[at]);
+      if (isIt && (found === undefined || step.lies < found.lies)) found = step;
+    });
+    return found;
+  }
+
+  /** Shows each step that can be made, the state at hand being that after it. */
+  #eachStep(visit: (step: CountStep) => void): void {
+    if (this.#cut === OUT) return;
+    this.#listen();
+    const { others, sender } = this.#parts;
+    for (let at = 0; at < this.#counts.length; at += 1) {
+      if (this.#counts[at] === 0) continue;
+      for (const move of others.moves[at] ?? []) {
+        const step = this.#step(move, others, at, false);
+        if (step === undefined) continue;
+        this.#add(at, -1);
+        this.#add(move.to, 1);
+        visit(step);
+        this.#add(at, 1);
+        this.#add(move.to, -1);
+      }
+    }
+    for (const move of sender?.moves[this.#senderAt] ?? []) {
+      const step = sender && this.#step(move, sender, this.#senderAt, true);
+      if (step === undefined) continue;
+      this.#setHead(move.to, this.#cut);
+      visit(step);
+      this.#setHead(this.#senderAt, this.#cut);
+    }
+  }
+
+  /** Undefined if it cannot be made yet. */
+  #step(move: Move, { labels, told }: Standings, at: number, isSender: boolean): CountStep | undefined {
+    let lies = 0;
+    let isOwed = true;
+    const before = labels[at] ?? 0;
+    for (const need of move.needs) {
+      const missing = this.#missing(need, this.#said, isSender ? 0 : before);
+      if (missing > this.#liarsFor(need)) return undefined;
+      if (missing > 0 && need.of !== 'sender') lies += missing;
+      isOwed &&= this.#missing(need, this.#told, isSender ? 0 : (told[at] ?? 0)) <= 0;
+    }
+    return { move, before, after: labels[move.to] ?? 0, isSender, lies, isOwed };
+  }
+
+  /** How many more have to say it than the correct members that `by` counts; `own`: what the member says itself. */
+  #missing({ bit, count, of }: Need, by: Int32Array, own: number): number {
+    if (of === 'cut') {
+      const value = cutValue(this.#cut);
+      return value !== undefined && labelBit(this.#setting, 'ready', value) === bit ? 0 : 1;
+    }
+    const { sender } = this.#parts;
+    const labels = by === this.#said ? sender?.labels : sender?.told;
+    const ofSender = of === 'others' || ((labels?.[this.#senderAt] ?? 0) & bit) === 0 ? 0 : 1;
+    if (of === 'sender') return count - ofSender;
+    return count - ofSender - (by[31 - Math.clz32(bit)] ?? 0) + ((own & bit) === 0 ? 0 : 1);
+  }
+
+  #liarsFor({ of }: Need): number {
+    const ofSender = this.#parts.sender === undefined ? 1 : 0;
+    if (of === 'cut') return 0;
+    if (of === 'sender') return ofSender;
+    return this.#setting.faulty.length - (of === 'others' ? ofSender : 0);
+  }
+
+  /** Counts what correct members tell that are not the sender. */
+  #listen(): void {
+    const { labels, told } = this.#parts.others;
+    this.#said.fill(0);
+    this.#told.fill(0);
+    for (let at = 0; at < this.#counts.length; at += 1) {
+      const count = this.#counts[at] ?? 0;
+      if (count === 0) continue;
+      addBits(this.#said, labels[at] ?? 0, count);
+      addBits(this.#told, told[at] ?? 0, count);
+    }
+  }
+
+  /** `isSettled`: the messages of correct members have no further effect. */
+  #broken(isSettled: boolean): readonly string[] {
+    const setting = this.#setting;
+    const { others, sender } = this.#parts;
+    const delivery = bitsOf(setting, 'done');
+    const own = sender?.labels[this.#senderAt];
+    let seen = own ?? 0;
+    let isWaiting = false;
+    let isDropped = ((own ?? 0) & DROPPED) !== 0;
+    for (let at = 0; at < this.#counts.length; at += 1) {
+      if (this.#counts[at] === 0) continue;
+      const label = others.labels[at] ?? 0;
+      seen |= label;
+      if ((label & (delivery | SKIPPED)) === 0) isWaiting = true;
+      if ((label & DROPPED) !== 0) isDropped = true;
+    }
+    const values = seen & delivery;
+    const found: string[] = [];
+    if ((values & (values - 1)) !== 0) found.push('agreement');
+    const isForged = own !== undefined && (values & ~labelBit(setting, 'done', 0)) !== 0;
+    if (isForged || (seen & broken(setting, 'integrity')) !== 0) found.push('integrity');
+    for (const promise of ['say-once', 'no-assertion-fails'] as const)
+      if ((seen & broken(setting, promise)) !== 0) found.push(promise);
+    // A member skips what a correct member has dropped, or waits for an operator.
+    const isLost = isSettled && isWaiting && !isDropped;
+    if ((isLost && values !== 0) || ((seen & SKIPPED) !== 0 && !isDropped)) found.push('totality');
+    if (own === undefined) return found;
+    const hasOwn = (own & delivery) !== 0;
+    if (isLost || (isSettled && !hasOwn) || (own & SKIPPED) !== 0) found.push('validity');
+    return found;
+  }
+
+  #enter(state: Uint32Array): void {
+    this.#state.set(state);
+    this.#senderAt = (state[0] ?? 0) & 0xffff;
+    this.#cut = cutIn(state);
+    for (let at = 0; at < this.#counts.length; at += 1) {
+      const word = state[1 + Math.floor(at / PER_WORD)] ?? 0;
+      this.#counts[at] = (word >>> ((at % PER_WORD) * COUNT_BITS)) & COUNT_MAX;
+    }
+  }
+
+  #add(standing: number, members: number): void {
+    const word = 1 + Math.floor(standing / PER_WORD);
+    this.#state[word] = ((this.#state[word] ?? 0) | 0) + (members << ((standing % PER_WORD) * COUNT_BITS));
+  }
+
+  #setHead(senderAt: number, cut: number): void {
+    this.#state[0] = senderAt | (cut << 16);
+  }
+}
+
+function cutIn(state: Uint32Array): number {
+  return (state[0] ?? 0) >>> 16;
+}
+
+function addBits(sums: Int32Array, label: number, count: number): void {
+  for (let rest = label; rest !== 0; rest &= rest - 1) {
+    const bit = 31 - Math.clz32(rest & -rest);
+    sums[bit] = (sums[bit] ?? 0) + count;
+  }
+}

@@ -1,0 +1,112 @@
+import type { StreamClaim } from '../../../../base/codec/end.ts';
+import type { Digest } from '../../../../base/crypto/digest.ts';
+import { boundaryOf } from '../../../../protocol/stream/boundary.ts';
+import type { ExplorationSetup, ExploredKind } from '../explore.ts';
+import { labelBit } from '../member-replay.ts';
+import { GONE, PAST } from './skip-rules.ts';
+
+/** The sender was not given up. */
+export const OPEN = 0;
+/** It was, and its stream ends before the instance. */
+export const OUT = 1;
+/** The stream includes the instance. The votes decide the payload; or, for value v, the cut does: `IN + 1 + v`. */
+const IN = 2;
+
+/** The value that a cut delivers; undefined if it leaves that open. */
+export function cutValue(cut: number): number | undefined {
+  return cut > IN ? cut - IN - 1 : undefined;
+}
+
+/** The possible results of giving up the sender: other liars may claim anything. */
+export class Cuts {
+  readonly #setting: ExplorationSetup;
+  /** All that correct members and liars claim, each once, and its name. */
+  readonly #claims: StreamClaim[] = [];
+  readonly #names: string[] = [];
+  /** By standing: the claim of a member in it. */
+  readonly #claimAt: readonly number[];
+  /** The combined claims of the remaining liars: all possibilities. */
+  readonly #lies: readonly (readonly number[])[];
+  /** By how many members make each claim. */
+  readonly #outcomes = new Map<string, number>();
+  /** The same for the claims of correct members alone, with any claims of liars. */
+  readonly #known = new Map<string, ReadonlySet<number>>();
+
+  constructor(setting: ExplorationSetup, labels: readonly number[]) {
+    this.#setting = setting;
+    this.#claimAt = labels.map((label) => this.#enter(claimOf(setting, label)));
+    const lies = liesOf(setting).map((claim) => this.#enter(claim));
+    this.#lies = choices(lies, setting.faulty.length - 1);
+  }
+
+  /** `counts`: how many correct members there are in each standing. */
+  outcomes(counts: ArrayLike<number>): ReadonlySet<number> {
+    const made = this.#claims.map(() => 0);
+    for (const [standing, claim] of this.#claimAt.entries())
+      made[claim] = (made[claim] ?? 0) + (counts[standing] ?? 0);
+    const key = made.join();
+    const known = this.#known.get(key) ?? new Set(this.#lies.map((lies) => this.#outcome(made, lies)));
+    this.#known.set(key, known);
+    return known;
+  }
+
+  #outcome(made: readonly number[], lies: readonly number[]): number {
+    const all = [...made];
+    for (const claim of lies) all[claim] = (all[claim] ?? 0) + 1;
+    const key = all.join();
+    const known = this.#outcomes.get(key) ?? this.#cut(all);
+    this.#outcomes.set(key, known);
+    return known;
+  }
+
+  #cut(made: readonly number[]): number {
+    const { committee, rules, digests } = this.#setting;
+    const claims = this.#claims.flatMap((claim, at) => new Array<StreamClaim>(made[at] ?? 0).fill(claim));
+    const { last, digests: decided } = boundaryOf({ committee, rules, claims });
+    const digest = decided.get(1);
+    if (last === 0) return OUT;
+    return digest === undefined ? IN : IN + 1 + digests.indexOf(digest);
+  }
+
+  #enter(claim: StreamClaim): number {
+    const name = JSON.stringify(claim);
+    const known = this.#names.indexOf(name);
+    if (known >= 0) return known;
+    this.#names.push(name);
+    return this.#claims.push(claim) - 1;
+  }
+}
+
+/**
+ * The claim about the instance in a member's END. A member that dropped it knows that 2f+1 have delivered it, and names no
+ * digest. Nor does one that skipped later instances.
+ */
+function claimOf(setting: ExplorationSetup, label: number): StreamClaim {
+  const { sender, values, digests } = setting;
+  const said = (kind: ExploredKind): Digest | undefined =>
+    digests.slice(0, values).find((_, value) => (label & labelBit(setting, kind, value)) !== 0);
+  const [done, echo, ready] = [said('done'), said('echo'), said('ready')];
+  if ((label & PAST) === 0) return { sender, base: 1, delivered: [], open: [{ instance: 1, echo, ready }] };
+  const isNamed = done !== undefined && (label & GONE) === 0;
+  return { sender, base: 2, delivered: isNamed ? [done] : [], open: [] };
+}
+
+/**
+ * The claims that matter: none, that the instance has passed, or an ECHO for one value and a READY for one. All other claims
+ * have the same results: support for a value that is not included has no effect, and support for an included one is covered.
+ */
+function liesOf({ sender, values, digests }: ExplorationSetup): StreamClaim[] {
+  const all = digests.slice(0, values);
+  const open = all.flatMap((echo) => all.map((ready) => [{ instance: 1, echo, ready }]));
+  return [
+    { sender, base: 1, delivered: [], open: [] },
+    { sender, base: 2, delivered: [], open: [] },
+    ...open.map((claims) => ({ sender, base: 1, delivered: [], open: claims })),
+  ];
+}
+
+/** Every way to choose `count` of the items, each as often as one likes, in whatever order. */
+function choices<Item>(items: readonly Item[], count: number): Item[][] {
+  if (count === 0) return [[]];
+  return items.flatMap((item, at) => choices(items.slice(at), count - 1).map((rest) => [item, ...rest]));
+}

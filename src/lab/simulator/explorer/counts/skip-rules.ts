@@ -1,0 +1,81 @@
+import type { Committee } from '../../../../base/committee/committee.ts';
+import type { ExplorationSetup } from '../explore.ts';
+import { bitsOf, labelBit } from '../member-replay.ts';
+import type { Need, Standings } from './standings.ts';
+
+// Additional bits of a label: what a member reports about a past instance.
+/** By STATUS: that it continues after it. */
+export const PAST = 2 ** 24;
+/** By DONE, or by HORIZON if it keeps it no more: that it delivered it. */
+export const DELIVERED = 2 ** 25;
+/** By HORIZON: that it delivered it and keeps it no more. */
+export const DROPPED = 2 ** 26;
+/** Nothing: it skipped it, and never delivers it. */
+export const SKIPPED = 2 ** 27;
+/** That it does not keep it, for whatever reason: then later instances may be skipped as well. */
+export const GONE = 2 ** 28;
+
+/** When a member skips an instance that it lacks. */
+export interface SkipRules {
+  /** So many peers have to say HORIZON. */
+  readonly horizons: number;
+  /**
+   * What a sender without its own instance does: it takes for DONE that peers are past it, or only HORIZON, or it skips the
+   * instance.
+   */
+  readonly own: 'past' | 'horizon' | 'skip';
+}
+
+/** The rules of `SkipAhead`. */
+export function skipRulesOf({ quorums }: Committee): SkipRules {
+  return { horizons: quorums.passOver, own: 'past' };
+}
+
+/**
+ * Adds retention: a member that delivered an instance may drop it once 2f+1 members have passed it, and a member that lacks
+ * it may skip it. Both are final. A member that delivered it and then skips later ones only repeats its votes.
+ */
+export function withRetention(
+  setting: ExplorationSetup,
+  own: boolean,
+  { labels, moves }: Standings,
+  rules: SkipRules,
+): Standings {
+  const { adopt, deliver } = setting.committee.quorums;
+  const done = bitsOf(setting, 'done');
+  const of = own ? 'others' : 'anybody';
+  const all = { labels: [...labels], told: [...labels], moves: moves.map((some) => [...some]) };
+  const end = (standing: number, label: number, told: number, needs: readonly Need[]): void => {
+    all.moves[standing]?.push({ needs, to: all.labels.length });
+    all.labels.push(label);
+    all.told.push(told);
+    all.moves.push([]);
+  };
+  for (const [standing, label] of labels.entries()) {
+    if ((label & done) !== 0) {
+      const shown = PAST | DELIVERED;
+      all.labels[standing] = all.told[standing] = label | shown;
+      const needs = [{ bit: PAST, count: deliver - 1, of }] as const;
+      end(standing, label | shown | DROPPED | GONE, shown | DROPPED | GONE, needs);
+      if (own) continue;
+      const votes = (label & ~done) | PAST | GONE;
+      end(standing, label | shown | GONE, votes, [{ bit: GONE, count: rules.horizons, of }]);
+    } else if (!own || rules.own === 'skip') {
+      const needs = [
+        { bit: DROPPED, count: rules.horizons, of },
+        // They say with which message the stream continues.
+        { bit: DELIVERED, count: adopt, of },
+      ] as const;
+      // Others may still need its votes, and what it vouched for.
+      const skipped = label | PAST | SKIPPED | GONE;
+      end(standing, skipped, skipped, needs);
+    }
+  }
+  if (!own || rules.own === 'skip') return all;
+  // What others are past in this member's own stream, a correct one has delivered.
+  const ownDone = labelBit(setting, 'done', 0);
+  const bit = rules.own === 'past' ? PAST : DELIVERED;
+  const shown = (need: Need): Need => (need.bit === ownDone ? { ...need, bit } : need);
+  all.moves = all.moves.map((some) => some.map((move) => ({ ...move, needs: move.needs.map(shown) })));
+  return all;
+}

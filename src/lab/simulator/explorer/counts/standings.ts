@@ -1,0 +1,164 @@
+import { assert } from '../../../../base/assert.ts';
+import type { NodeId } from '../../../../base/committee/committee.ts';
+import type { Durable } from '../../disk.ts';
+import type { ExplorationSetup, ExploredKind, ExploredMessage } from '../explore.ts';
+import { bitsOf, broken, labelBit, MemberReplay, PROMISES } from '../member-replay.ts';
+
+/** Something that has to be said or given before a member does something more. */
+export interface Need {
+  /** A bit of labels: those that have it say or give this. */
+  readonly bit: number;
+  /** Number of members needed, without the one in question. */
+  readonly count: number;
+  /** The members that count: the sender, others than the sender, any member, or a cut of the stream. */
+  readonly of: 'sender' | 'others' | 'anybody' | 'cut';
+}
+
+/** A member gets what it needs and does something: it has another standing then. */
+export interface Move {
+  readonly needs: readonly Need[];
+  readonly to: number;
+}
+
+/**
+ * All standings of a member, the one it begins in first. A standing is what its log holds of the instance: that is all there is
+ * of a member that starts again, and all that others can ever tell of it.
+ */
+export interface Standings {
+  /** By state: the bits of `labelBit`, and those of `skip-rules.ts`. Others have received all of them. */
+  readonly labels: readonly number[];
+  /** By state: those of them that others still receive. */
+  readonly told: readonly number[];
+  readonly moves: readonly (readonly Move[])[];
+}
+
+/**
+ * Takes the standings of `self` from the real machine. In each it is started again with its log, and hears one thing after another
+ * until it does something. Each beginning of what it writes then is a standing too: the member may crash before the rest.
+ */
+export function standingsOf(setting: ExplorationSetup, self: NodeId): Standings {
+  const wrong = PROMISES.reduce((bits, promise) => bits | broken(setting, promise), 0);
+  const standings = new Map<number, number>();
+  const logs: (readonly Durable[])[] = [];
+  const enter = (play: MemberReplay): number => {
+    const label = play.label();
+    const known = standings.get(label);
+    if (known !== undefined) return known;
+    standings.set(label, logs.length);
+    return logs.push([...play.log]) - 1;
+  };
+  enter(new MemberReplay(setting, self));
+  const moves: Move[][] = [];
+  for (const [label, standing] of standings) {
+    const own = new Map<string, Move>();
+    const add = (needs: readonly Need[], to: number): void => {
+      if (to !== standing) own.set(JSON.stringify([needs, to]), { needs, to });
+    };
+    const log = logs[standing] ?? [];
+    const isOpen = (label & (wrong | bitsOf(setting, 'done'))) === 0;
+    for (const { needs, play } of isOpen ? new Hearing(setting, self, log, label).all() : []) {
+      const writes = (play.label() & wrong) === 0 ? play.log.length : 0;
+      for (let crash = log.length + 1; crash <= writes; crash += 1)
+        add(needs, enter(new MemberReplay(setting, self, play.log.slice(0, crash))));
+      add(needs, enter(play));
+    }
+    moves.push([...own.values()]);
+  }
+  const labels = [...standings.keys()];
+  return { labels, told: labels, moves };
+}
+
+/** A received message, and the member after it. */
+interface Heard {
+  readonly needs: readonly Need[];
+  readonly play: MemberReplay;
+}
+
+/** Everything that makes a member with this log do something. */
+class Hearing {
+  readonly #setting: ExplorationSetup;
+  readonly #self: NodeId;
+  readonly #log: readonly Durable[];
+  readonly #label: number;
+  readonly #others: readonly NodeId[];
+
+  constructor(setting: ExplorationSetup, self: NodeId, log: readonly Durable[], label: number) {
+    this.#setting = setting;
+    this.#self = self;
+    this.#log = log;
+    this.#label = label;
+    this.#others = setting.committee.ids.filter((id) => id !== self && id !== setting.sender);
+  }
+
+  all(): Heard[] {
+    const setting = this.#setting;
+    const found: Heard[] = [];
+    for (let value = 0; value < setting.values; value += 1) {
+      const certified = this.#after([]);
+      certified.adoptCertified(value);
+      found.push({
+        needs: [{ bit: labelBit(setting, 'ready', value), count: 1, of: 'cut' }],
+        play: certified,
+      });
+      if (this.#self !== setting.sender) found.push(this.#initial(value));
+      for (const kind of ['echo', 'ready', 'done'] as const) {
+        found.push(...this.#votes(kind, value, false));
+        if (this.#self !== setting.sender) found.push(...this.#votes(kind, value, true));
+      }
+    }
+    return found.filter(({ play }) => this.#acts(play));
+  }
+
+  #initial(value: number): Heard {
+    const needs = [this.#need('initial', value, 1, 'sender')];
+    return { needs, play: this.#after([{ from: this.#setting.sender, kind: 'initial', value }]) };
+  }
+
+  /** One vote after another, until the member does something, or would if it had the payload. */
+  #votes(kind: ExploredKind, value: number, withSender: boolean): Heard[] {
+    const said: ExploredMessage[] = withSender ? [{ from: this.#setting.sender, kind, value }] : [];
+    const needs = withSender ? [this.#need(kind, value, 1, 'sender')] : [];
+    for (let votes = 0; votes <= this.#others.length; votes += 1) {
+      const play = this.#after(said);
+      const heard = votes === 0 ? needs : [...needs, this.#need(kind, value, votes, 'others')];
+      if (this.#acts(play)) return [{ needs: heard, play }];
+      if (play.pulling) return this.#payload(value, said, heard);
+      const from = this.#others[votes];
+      if (from !== undefined) said.push({ from, kind, value });
+    }
+    return [];
+  }
+
+  /** The payload arrives as a whole, from a member that claims to have it, or in shards. */
+  #payload(value: number, said: readonly ExploredMessage[], needs: readonly Need[]): Heard[] {
+    const [{ from, kind } = { from: this.#others[0], kind: 'ready' }] = said;
+    assert(from !== undefined, 'there is somebody to ask');
+    const vouched: ExploredMessage[] =
+      kind === 'ready' ? [...said, { from, kind: 'echo', value }] : [...said];
+    const whole = this.#after([...vouched, { from, kind: 'payload', value }]);
+    const found = [{ needs: [...needs, this.#need('payload', value, 1, 'anybody')], play: whole }];
+    if (this.#setting.coded === undefined) return found;
+    const messages = [...said];
+    for (const [index, other] of this.#others.entries()) {
+      messages.push({ from: other, kind: 'shard', value });
+      const play = this.#after(messages);
+      if (!this.#acts(play)) continue;
+      return [...found, { needs: [...needs, this.#need('shard', value, index + 1, 'others')], play }];
+    }
+    return found;
+  }
+
+  #need(kind: ExploredKind, value: number, count: number, of: Need['of']): Need {
+    return { bit: labelBit(this.#setting, kind, value), count, of };
+  }
+
+  #after(messages: readonly ExploredMessage[]): MemberReplay {
+    const play = new MemberReplay(this.#setting, this.#self, this.#log);
+    for (const message of messages) play.take(message);
+    return play;
+  }
+
+  #acts(play: MemberReplay): boolean {
+    return play.label() !== this.#label;
+  }
+}

@@ -1,0 +1,76 @@
+import type { Committee } from '../../../../base/committee/committee.ts';
+import {
+  type Mark,
+  type OrderCut,
+  type OrderVersion,
+  TotalOrder,
+} from '../../../../protocol/order/total-order.ts';
+
+/** By member: the marks in its stream, one an instance, as all members deliver them. */
+export type Streams = readonly (readonly Mark[])[];
+
+/** A member that delivers known streams in any order, with the code of a node. */
+export class OrderReplica {
+  readonly #committee: Committee;
+  readonly #streams: Streams;
+  readonly #order: TotalOrder;
+  /** Its order as text: if two members agree, one text is a prefix of the other. */
+  ordered = '';
+
+  constructor(committee: Committee, streams: Streams, early = false, version: OrderVersion = 2) {
+    this.#committee = committee;
+    this.#streams = streams;
+    this.#order = new TotalOrder({ committee, self: committee.member(0), early, version });
+  }
+
+  /** The round that it may mark, and its leader. */
+  get round(): number {
+    return this.#order.round;
+  }
+
+  leader(round: number): number {
+    return this.#order.leader(round);
+  }
+
+  get decided(): number {
+    return this.#order.decided.round;
+  }
+
+  /** Whether it has taken in all of these instances: none waits for what its mark names. */
+  hasTaken(until: readonly number[]): boolean {
+    return this.#committee.ids.every((id) => this.#order.next(id) > (until[id] ?? 0));
+  }
+
+  /** The INITIAL of an instance came, with this mark. */
+  hear(member: number, instance: number, mark: Mark): void {
+    this.#note(this.#order.hear(this.#committee.member(member), instance, mark, true));
+  }
+
+  /** All instances up to these, by member, are delivered; streams that wait for others continue as soon as they can. */
+  deliver(until: readonly number[]): this {
+    for (let moved = true; moved; ) {
+      moved = false;
+      for (const id of this.#committee.ids) {
+        const next = this.#order.next(id);
+        if (next > (until[id] ?? 0) || this.#order.isBlocked(id)) continue;
+        this.#note(this.#order.deliver(id, next, this.#streams[id]?.[next - 1], true));
+        moved = true;
+      }
+    }
+    return this;
+  }
+
+  #note(cuts: readonly OrderCut[]): void {
+    for (const { round, segments } of cuts) {
+      // What is ordered before it is here has no place in a node.
+      const here = segments.map((part) => ({
+        ...part,
+        last: Math.min(part.until, this.#order.next(part.sender)) - 1,
+      }));
+      const parts = here.flatMap(({ sender, from, last }) =>
+        from <= last ? [`p${sender}#${from}-${last}`] : [],
+      );
+      this.ordered += `round ${round}: ${parts.join(' ')}; `;
+    }
+  }
+}

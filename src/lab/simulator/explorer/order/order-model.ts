@@ -1,0 +1,226 @@
+import type { Committee } from '../../../../base/committee/committee.ts';
+import type { Mark } from '../../../../protocol/order/total-order.ts';
+import type { Model } from '../explore.ts';
+import { brokenBy, closed } from './judge.ts';
+import { OrderReplica, type Streams } from './observer.ts';
+import { interchangeableMembers, renamed } from './renaming.ts';
+import { leadersOf, liarsOf } from './roles.ts';
+import { storyOf } from './story.ts';
+import { type View, Views } from './views.ts';
+import { decodeStreams, encodeStreams, type StreamsState } from './words.ts';
+
+/** An instance that no stream has. */
+const MISSING = 3;
+
+/**
+ * The order over streams that are taken for granted: a state is what is in all streams, and a step one more mark. A correct member marks
+ * its round whenever it likes, having taken in whatever it likes of the others. Liars say anything. `docs/explorer.md`.
+ */
+export class OrderModel implements Model {
+  readonly words: number;
+  readonly #committee: Committee;
+  readonly #rounds: number;
+  readonly #liars: number;
+  readonly #expects: boolean;
+  readonly #leaders: readonly ReadonlySet<number>[];
+  readonly #leading: ReadonlySet<number>;
+  readonly #views: Views;
+
+  /** `liars`: how many lie. `expects`: whether leaders propose what they expect. */
+  constructor(committee: Committee, rounds: number, liars: number, expects = false) {
+    this.words = 1 + committee.n * rounds;
+    this.#committee = committee;
+    this.#views = new Views(committee);
+    this.#rounds = rounds;
+    this.#liars = liars;
+    this.#expects = expects;
+    this.#leaders = leadersOf(committee, rounds);
+    this.#leading = new Set(this.#leaders.flatMap((of) => [...of]));
+  }
+
+  start(emit: (state: Uint32Array) => void): void {
+    const streams = this.#committee.ids.map(() => []);
+    for (const liars of liarsOf(this.#liars, this.#committee, this.#leaders))
+      this.#write({ liars, streams }, emit);
+  }
+
+  expand(state: Uint32Array, emit: (state: Uint32Array) => void): readonly string[] {
+    const said = decodeStreams(state, this.#committee.n, this.#rounds);
+    const { liars, streams } = said;
+    // If leaders expect marks, it counts who has seen them: members that look alike may have seen each other.
+    const twins = this.#expects ? streams.map(() => -1) : interchangeableMembers(said, this.#leading);
+    for (const id of this.#committee.ids) {
+      if ((streams[id]?.length ?? 0) >= this.#rounds) continue;
+      const lies = ((liars >>> id) & 1) === 1;
+      const marks = lies ? this.#lies(streams, id, twins) : this.#marks(streams, id, twins);
+      for (const plain of marks)
+        for (const mark of this.#withExpected(streams, id, plain, lies))
+          this.#write({ liars, streams: streams.map((one, of) => (of === id ? [...one, mark] : one)) }, emit);
+    }
+    return brokenBy(this.#committee, said);
+  }
+
+  describe(states: readonly Uint32Array[]): string[] {
+    const last = states.at(-1);
+    return last === undefined
+      ? []
+      : storyOf(this.#committee, decodeStreams(last, this.#committee.n, this.#rounds));
+  }
+
+  #write(said: StreamsState, emit: (state: Uint32Array) => void): void {
+    const state = new Uint32Array(this.words);
+    encodeStreams(state, renamed(said, this.#leading), this.#rounds);
+    emit(state);
+  }
+
+  /** All marks that a correct member may say next. `twins`: who could change places with whom before it. */
+  *#marks(streams: Streams, id: number, twins: readonly number[]): Iterable<Mark> {
+    const before = streams[id]?.at(-1);
+    const viewOf = this.#views.of(streams);
+    const low = streams.map((marks, of) => (of === id ? marks.length : (before?.seen[of] ?? 0)));
+    for (let round = (before?.round ?? 0) + 1; round <= this.#rounds; round += 1) {
+      const some = this.#isVote(id, round)
+        ? this.#votes(streams, low, viewOf)
+        : between(low, this.#reach(streams, id, round), twins);
+      for (const seen of some) {
+        const view = viewOf(seen);
+        if (view.isWhole && view.round === round) yield { round, seen: without(seen, id) };
+      }
+    }
+  }
+
+  /**
+   * A mark, and if it is a leader's, also with all that it may expect: of each other member nothing, or what it has said by now and the
+   * leader has not seen. Liars may also expect what nobody has said yet, or ever will.
+   */
+  *#withExpected(streams: Streams, id: number, mark: Mark, lies: boolean): Iterable<Mark> {
+    yield mark;
+    if (!this.#expects || this.#leaders[mark.round]?.has(id) !== true) return;
+    // Of the last round only what is decided counts, and nobody can have seen what never comes.
+    const isLast = mark.round === this.#rounds;
+    const choices = streams.map(({ length }, of) => {
+      const low = (mark.seen[of] ?? 0) + 1;
+      const high = lies && !isLast ? MISSING : length;
+      return of === id ? [0] : [0, ...Array.from({ length: Math.max(0, high - low + 1) }, (_, i) => low + i)];
+    });
+    for (const expected of rowsOf(choices))
+      if (expected.some((instance) => instance > 0)) yield { ...mark, expected };
+  }
+
+  /** All marks that a liar may say next and that others take in, and one that names what does not exist. */
+  *#lies(streams: Streams, id: number, twins: readonly number[]): Iterable<Mark> {
+    const none = streams.map(() => 0);
+    for (let round = (streams[id]?.at(-1)?.round ?? 0) + 1; round <= this.#rounds; round += 1) {
+      // Of a member that leads, so that others can still change places.
+      const whom = id === 1 ? 2 : 1;
+      yield { round, seen: none.map((_, of) => (of === whom ? MISSING : 0)) };
+      const some = this.#isVote(id, round)
+        ? this.#leads(streams, round)
+        : between(none, without(this.#reach(streams, id, round), id), twins);
+      for (const seen of some) {
+        const more = streams.map((marks, of) => (of === id ? [...marks, { round, seen }] : marks));
+        const all = more.map(({ length }) => length);
+        if (new OrderReplica(this.#committee, more).deliver(all).hasTaken(all))
+          yield { round, seen: without(seen, id) };
+      }
+    }
+  }
+
+  /** Nothing follows the last round: for members that do not lead it, only their view of the leader's mark matters. */
+  #isVote(id: number, round: number): boolean {
+    return round === this.#rounds && this.#leaders[round]?.has(id) !== true;
+  }
+
+  /**
+   * How far it matters what a mark of this round has seen: among those of the same round, only the leader's affects the views of others, and
+   * what that expects.
+   */
+  #reach(streams: Streams, id: number, round: number): readonly number[] {
+    const expected = this.#expectedIn(streams, round);
+    return streams.map((marks, of) =>
+      of === id || this.#leaders[round]?.has(of) === true
+        ? marks.length
+        : Math.max(
+            marks.filter((mark) => mark.round < round).length,
+            Math.min(expected[of] ?? 0, marks.length),
+          ),
+    );
+  }
+
+  /** The most that leaders of a round expect. */
+  #expectedIn(streams: Streams, round: number): readonly number[] {
+    const marks = [...(this.#leaders[round] ?? [])].flatMap((id) => streams[id] ?? []);
+    return streams.map((_, of) =>
+      Math.max(0, ...marks.map((mark) => (mark.round === round ? (mark.expected?.[of] ?? 0) : 0))),
+    );
+  }
+
+  /** By leader of the last round that has marked it: its mark alone, and with all that it expects. */
+  *#leads(streams: Streams, round: number): Iterable<readonly number[]> {
+    for (const leader of this.#leaders[round] ?? []) {
+      const at = streams[leader]?.findIndex((mark) => mark.round === round) ?? -1;
+      if (at < 0) continue;
+      yield streams.map((_, of) => (of === leader ? at + 1 : 0));
+      const expected = streams[leader]?.[at]?.expected;
+      if (expected !== undefined) yield expected.map((instance, of) => (of === leader ? at + 1 : instance));
+    }
+  }
+
+  /** The least that a member has taken in which marks the last round after its leader. */
+  *#votes(
+    streams: Streams,
+    low: readonly number[],
+    viewOf: (until: readonly number[]) => View,
+  ): Iterable<readonly number[]> {
+    for (const lead of this.#leads(streams, this.#rounds)) {
+      const least = closed(
+        streams,
+        lead.map((instance, of) => Math.max(instance, low[of] ?? 0)),
+      );
+      if (viewOf(least).round === this.#rounds) yield least;
+      else {
+        // The leader's mark has seen too little: the others do not count.
+        const before = streams.map((marks) => marks.filter(({ round }) => round < this.#rounds).length);
+        yield closed(
+          streams,
+          least.map((instance, of) => Math.max(instance, before[of] ?? 0)),
+        );
+      }
+    }
+  }
+}
+
+/** All rows with one of these numbers in each place. */
+function* rowsOf(choices: readonly (readonly number[])[]): Iterable<readonly number[]> {
+  const [first, ...others] = choices;
+  if (first === undefined) yield [];
+  else for (const row of rowsOf(others)) for (const one of first) yield [one, ...row];
+}
+
+/** Removes a member's view of its own stream, which is always complete. */
+function without(seen: readonly number[], id: number): number[] {
+  return seen.map((instance, of) => (of === id ? 0 : instance));
+}
+
+/** All rows of numbers from `low` to `high`, but for those in which a twin has more than the one before it. */
+function* between(
+  low: readonly number[],
+  high: readonly number[],
+  twins: readonly number[],
+): Iterable<readonly number[]> {
+  const row = [...low];
+  for (let at = 0; at < row.length; ) {
+    const isFirst = twins.every(
+      (twin, id) => twin < 0 || (row[id] ?? 0) <= Math.max(row[twin] ?? 0, low[id] ?? 0),
+    );
+    if (isFirst) yield [...row];
+    for (at = 0; at < row.length; at += 1) {
+      const value = row[at] ?? 0;
+      if (value < (high[at] ?? 0)) {
+        row[at] = value + 1;
+        break;
+      }
+      row[at] = low[at] ?? 0;
+    }
+  }
+}

@@ -1,0 +1,195 @@
+import type { Mutant } from './mutant.ts';
+
+const STREAM = 'protocol/stream/stream.js';
+const MEMBER = 'protocol/member/member.js';
+
+/** Bugs of streams and members. */
+export const STREAM_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'no-window',
+    file: STREAM,
+    find: 'return instance >= this.base + this.#options.limits.window;',
+    replace: 'return instance >= this.base + 1000 * this.#options.limits.window;',
+    wrong: 'instances far beyond the window are held',
+  },
+  {
+    name: 'window-off-by-one',
+    file: STREAM,
+    find: 'return instance >= this.base + this.#options.limits.window;',
+    replace: 'return instance > this.base + this.#options.limits.window;',
+    wrong: 'one instance more than the window is held',
+  },
+  {
+    name: 'window-too-small',
+    file: STREAM,
+    find: 'return instance >= this.base + this.#options.limits.window;',
+    replace: 'return instance >= this.base + this.#options.limits.window - 1;',
+    wrong: 'the last instance of the window is dropped, and nobody is asked to repeat it',
+  },
+  {
+    name: 'accuses-at-window',
+    file: STREAM,
+    find: 'if (instance >= this.base + 2 * this.#options.limits.window)',
+    replace: 'if (instance >= this.base + 1)',
+    wrong: 'whatever is dropped is called a flood',
+    equivalent:
+      'correct members send nothing beyond the window that they were told, and windows only move up, so the accusation is true',
+  },
+  {
+    name: 'no-byte-budget',
+    file: 'protocol/stream/stream.js',
+    find: 'return lowest || this.#bytes + this.#bookedBytes + more <= this.#budget * share;',
+    replace: 'return true;',
+    wrong: 'payloads are held without regard to the byte budget',
+  },
+  {
+    name: 'budget-starves-lowest',
+    file: 'protocol/stream/stream.js',
+    find: 'return lowest || this.#bytes',
+    replace: 'return this.#bytes',
+    wrong: 'a full budget keeps out even the instance that would free it',
+  },
+  {
+    name: 'budget-drop-forgotten',
+    file: STREAM,
+    find: 'this.dropped.overBudget += 1;\n            this.missed = true;',
+    replace: 'this.dropped.overBudget += 1;',
+    wrong: 'what was dropped over budget is not asked for again when there is room',
+    equivalent: 'the stall clock requests the INITIAL later',
+  },
+  {
+    name: 'deferred-pull-forgotten',
+    file: STREAM,
+    find: 'this.#deferred.add(instance);',
+    replace: '',
+    wrong: 'a question that had to wait for room is not asked when there is some',
+    equivalent: 'the next retry sends the PULL, only later',
+  },
+  {
+    name: 'no-fifo',
+    file: 'protocol/stream/stream.js',
+    find: 'return this.#waiting.get(this.base);',
+    replace: 'for (const [instance, output] of this.#waiting) { this.base = instance; return output; }',
+    wrong: 'instances are delivered as they come',
+  },
+  {
+    name: 'batch-counts-one',
+    file: 'protocol/stream/stream.js',
+    find: 'this.nextSeq += messages;',
+    replace: 'this.nextSeq += 1;',
+    wrong: 'a batch counts as one message',
+  },
+  {
+    name: 'no-own-copy',
+    file: STREAM,
+    find: 'const more = machine.handle(this.#options.self, effect.message);',
+    replace: 'const more = NOTHING;',
+    wrong: 'a member does not hear itself',
+  },
+  {
+    name: 'past-pull-unanswered',
+    file: MEMBER,
+    find: "return [{ kind: 'recall-payload', ...asked, ...(base < stream.skippedTo ? LACKING : undefined) }];",
+    replace: 'return NOTHING;',
+    wrong: 'payloads of delivered instances are not handed out',
+  },
+  {
+    name: 'no-recall',
+    file: MEMBER,
+    find: "const about = { kind: 'recall', to: peer.id, sender, ...lacking };",
+    replace: 'return;',
+    wrong: 'who is behind hears nothing of what others have delivered',
+  },
+  {
+    name: 'recall-never-full',
+    file: MEMBER,
+    find: 'from: done, until, full: true }',
+    replace: 'from: done, until, full: false }',
+    wrong: 'a member that delivered forgets the ECHO and INITIAL that others still need',
+  },
+  {
+    name: 'no-resync',
+    file: MEMBER,
+    find: 'this.#sendOwed(peer, sender, peer.bases[sender] ?? 1, effects);\n        }\n    }\n    /** Sends `peer` what',
+    replace:
+      'peer.horizon[sender] = (peer.bases[sender] ?? 1) + this.#options.limits.window;\n        }\n    }\n    /** Sends `peer` what',
+    wrong: 'a new link begins where the old one broke, without what was lost',
+  },
+  {
+    name: 'window-never-moves',
+    file: MEMBER,
+    find: 'this.#sendOwed(peer, sender, Math.max(peer.horizon[sender] ?? 1, peer.bases[sender] ?? 1), effects);',
+    replace: '',
+    wrong: "what lay beyond a peer's window is not sent when the window moves",
+  },
+  {
+    name: 'said-to-synced-only-once',
+    file: 'protocol/member/member.js',
+    find: 'return this.synced &&',
+    replace: 'return false && this.synced &&',
+    wrong: 'statements go out by resync only',
+  },
+  {
+    name: 'ignores-window-of-peers',
+    file: MEMBER,
+    find: 'const lowBase = Math.min(this.#lowBase(), own.base);',
+    replace: 'const lowBase = own.base;',
+    wrong: 'a sender runs ahead of its slowest correct peers',
+    equivalent:
+      "peers still get only what is within their windows, and the sender's own window limits its memory",
+  },
+  {
+    name: 'low-base-of-all',
+    file: MEMBER,
+    find: 'return bases.sort((a, b) => a - b)[this.#options.committee.f] ?? 1;',
+    replace: 'return bases.sort((a, b) => a - b)[0] ?? 1;',
+    wrong: 'one silent member stops every sender after a window',
+  },
+  {
+    name: 'base-falls',
+    file: MEMBER,
+    find: 'if (base > (peer.bases[sender] ?? 0))\n                peer.bases[sender] = base;',
+    replace: 'peer.bases[sender] = base;',
+    wrong: "an old STATUS that comes late takes a peer's progress back",
+    equivalent: 'the next STATUS corrects it; some messages are sent twice',
+  },
+  {
+    name: 'restart-reuses-numbers',
+    file: 'protocol/member/batcher.js',
+    find: 'this.#nextInstance = next.nextInstance;',
+    replace: 'this.#nextInstance = Math.max(1, next.nextInstance - 1);',
+    wrong: 'after a restart the last own instance number is used again',
+  },
+  {
+    name: 'stall-clock-stopped',
+    file: 'protocol/member/member.js',
+    find: "if (state === 'stalled')",
+    replace: 'if (false)',
+    wrong: 'nobody is ever asked to send again on a link that is up',
+    equivalent:
+      'simulated links lose nothing while they are up, and members repeat what they dropped for other reasons',
+  },
+  {
+    name: 'skip-at-f',
+    file: 'protocol/member/skip-ahead.js',
+    find: 'equal(one) >= adopt',
+    replace: 'equal(one) >= adopt - 1',
+    wrong: 'f equal answers say where a stream goes on: liars alone can make them',
+  },
+  {
+    name: 'skip-on-one-word',
+    file: 'protocol/member/skip-ahead.js',
+    find: '.at(-this.#committee.quorums.passOver)',
+    replace: '.at(-1)',
+    wrong: 'what one peer says that it dropped is skipped, though all others keep it',
+  },
+  {
+    name: 'unnamed-shards-held',
+    file: 'protocol/stream/stream.js',
+    find: 'const isNamed = machine.isNamed?.(shard.digest) === true;',
+    replace: 'const isNamed = true;',
+    wrong: 'shards that a liar made up fill the budget of the sender they are said to be of',
+    equivalent:
+      'what is refused is requested again and arrives late; the independent attacker measures how late',
+  },
+];

@@ -1,0 +1,84 @@
+import type { MemberMessage } from '../../../base/codec/message.ts';
+import type { Committee, NodeId } from '../../../base/committee/committee.ts';
+import type { Limits } from '../../../base/committee/limits.ts';
+import type { PayloadHasher } from '../../../base/crypto/digest.ts';
+import type { Prng } from '../../../base/prng.ts';
+import type { BroadcastForm } from '../../../protocol/broadcast/rules.ts';
+import type { MemberEffect } from '../../../protocol/member/effect.ts';
+import type { Member, Participant } from '../../../protocol/member/member.ts';
+
+/** A member whose machine is switched off: only an attacker sends messages in its name. */
+export class SilentMember implements Participant {
+  readonly #honest: Member;
+
+  constructor(honest: Member) {
+    this.#honest = honest;
+  }
+
+  restore(): readonly MemberEffect[] {
+    return [];
+  }
+
+  /** Numbers the message as the honest machine would, but never sends it. */
+  submit(message: Uint8Array): number {
+    return this.#honest.submit(message);
+  }
+
+  handle(_from: NodeId, _message: MemberMessage): readonly MemberEffect[] {
+    return [];
+  }
+
+  linkUp(_peer: NodeId): readonly MemberEffect[] {
+    return [];
+  }
+
+  linkDown(_peer: NodeId): void {}
+
+  tick(): readonly MemberEffect[] {
+    return [];
+  }
+
+  flush(): readonly MemberEffect[] {
+    return [];
+  }
+}
+
+/** The context of the attacker. */
+export interface AttackerContext {
+  readonly committee: Committee;
+  readonly limits: Limits;
+  readonly form: BroadcastForm;
+  readonly hasher: PayloadHasher;
+  /** The members it controls. */
+  readonly faulty: readonly NodeId[];
+  readonly correct: readonly NodeId[];
+  /** Chance that belongs to the run: the same seed, the same lies. */
+  readonly prng: Prng;
+  /** Whether everything has healed: nothing fails from then on, and its attackers act no more. */
+  readonly healed: () => boolean;
+  /** Signs a batch as one of its members; leaves batches of other members unchanged. */
+  readonly sign: (from: number, instance: number, batch: Uint8Array) => void;
+  /** Sends a message as one of its members, through the real codec. Sending as another member is impossible. */
+  readonly send: (from: NodeId, to: NodeId, message: MemberMessage) => void;
+}
+
+/**
+ * Controls all faulty members. It sees every message at the moment it is sent, and may send anything that its members could.
+ * Its members also run an honest state machine, whose messages it may change.
+ */
+export interface Attacker {
+  /** Called for every message. `message` is borrowed. */
+  observe?(from: NodeId, to: NodeId, message: MemberMessage): void;
+  /** Its turn: now and then, a bounded number of times. */
+  act?(): void;
+  /** Takes the place of the honest machine of one of its members. Default: that machine says nothing. */
+  participant?(honest: Member): Participant;
+  /**
+   * In whole nodes with one order: the marks of its members are true, and each leaves this late. `leads`: whether the member leads
+   * that round. Default: half of the marks are false.
+   */
+  markDelayMs?(leads: boolean): number;
+}
+
+/** Makes the attacker of a run. */
+export type AttackerFactory = (context: AttackerContext) => Attacker;

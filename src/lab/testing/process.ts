@@ -1,0 +1,79 @@
+import { assert } from '../../base/assert.ts';
+import type { Bit } from '../../base/bit.ts';
+import { toHex } from '../../base/bytes.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { PayloadHasher, portableSha256 } from '../../base/crypto/digest.ts';
+import { decodeUtf8 } from '../../base/utf8.ts';
+import type { EngineObserver } from '../../node/engine/assemble.ts';
+import type { EventReporter } from '../../node/event-reporter.ts';
+import { Node } from '../../node/node.ts';
+import type { NodePlatform, Ports } from '../../node/ports.ts';
+import { textHashWith } from '../../node/record/text-hash.ts';
+import type { EpochHooks } from '../../node/running-epoch.ts';
+import type { AgreementParticipant, Agreements } from '../../protocol/member/agreements/agreements.ts';
+import { ADVERSARIES } from '../simulator/adversary/adversaries.ts';
+import type { Lie } from '../simulator/adversary/adversary.ts';
+import { AGREEMENT_LIARS, type AgreementLiarName } from '../simulator/adversary/agreement-liars.ts';
+import type { TestClusterPlan } from './options.ts';
+import { TEST_CRYPTO, testCosigner } from './record-keys.ts';
+
+/** Returns the platform of test clusters, which runs in browsers too. */
+export function testPlatform(random: NodePlatform['random']): NodePlatform {
+  return {
+    digestOf: (payload) => toHex(portableSha256(payload)),
+    textOf: decodeUtf8,
+    sha256: portableSha256,
+    textHash: textHashWith(portableSha256),
+    crypto: TEST_CRYPTO,
+    random,
+    // A test fails by it, as by any other unhandled rejection.
+    listenerThrew: (_, error) => void Promise.reject(error),
+  };
+}
+
+/** What the world gives to a node that starts. */
+export interface Surroundings {
+  readonly plan: TestClusterPlan;
+  readonly ports: Ports;
+  /** Listeners stay over restarts. */
+  readonly reporter: EventReporter;
+  readonly toss: () => Bit;
+  readonly observer: Partial<EngineObserver>;
+  readonly lied: (lie: Lie) => void;
+  /** The node has stopped by itself. */
+  readonly failed: (error: unknown) => void;
+}
+
+/** Starts a member of a test cluster from what its storage holds. */
+export function startProcess(self: NodeId, surroundings: Surroundings): Node {
+  const { plan, ports, reporter, toss, observer, lied, failed } = surroundings;
+  const { committee, members: cluster, validate, validateValue } = plan;
+  const hasher = new PayloadHasher(portableSha256, cluster.digest);
+  const liar = plan.byzantine.get(self);
+  const lying: EpochHooks | undefined = liar && {
+    participant: (honest) => ADVERSARIES[liar].make({ committee, self, hasher, honest, report: lied }),
+    agreeing: (honest) => agreementLiar(liar, honest),
+  };
+  const limits = {
+    pendingBytes: plan.pendingBytesMax,
+    bufferedBytesPerPeer: 0,
+    backlogBytes: 0,
+    backlogMessages: 0,
+  };
+  const node = new Node({ ports, limits, reporter, validate, validateValue, onFatal: failed });
+  const begun = node.begin({
+    cluster,
+    self,
+    member: { hasher },
+    cosign: testCosigner(self),
+    hooks: { toss, observer, ...lying },
+  });
+  assert(begun === undefined, 'a node begins at once where all its ports are in memory');
+  return node;
+}
+
+/** A liar behaves alike in agreements, if there is such a way; otherwise it says the opposite of what it should. */
+function agreementLiar(name: string, honest: Agreements): AgreementParticipant {
+  const liar = Object.hasOwn(AGREEMENT_LIARS, name) ? (name as AgreementLiarName) : 'contrary';
+  return AGREEMENT_LIARS[liar].make(honest);
+}

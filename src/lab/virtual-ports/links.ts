@@ -1,0 +1,154 @@
+import { FRAME_HEADER_BYTES } from '../../base/codec/frame.ts';
+import type { MemberMessage } from '../../base/codec/message.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+
+/** Frames that left together, and are handed over together. */
+export interface Packet {
+  readonly frames: readonly PacketFrame[];
+  readonly bytes: number;
+  /** The names of its messages, in order; empty unless the run is recorded. */
+  readonly ids: readonly string[];
+  /** What a schedule makes of it. */
+  rank: number;
+}
+
+/** A frame without its head. */
+export interface PacketFrame {
+  readonly kind: number;
+  readonly body: Uint8Array;
+  /** What it says; empty if nobody asked. */
+  readonly messages: readonly MemberMessage[];
+}
+
+/** One direction of a link that is up: what is on its way arrives in order. */
+export class Wire {
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly packets: Packet[] = [];
+  bytes = 0;
+  /** All that is sent is lost. */
+  isLossy = false;
+  /** Its receiver reads nothing for now. */
+  isPaused: boolean;
+  /** Its place among those on which something can arrive; -1 if nothing can. */
+  at = -1;
+
+  constructor(from: NodeId, to: NodeId, isPaused: boolean) {
+    this.from = from;
+    this.to = to;
+    this.isPaused = isPaused;
+  }
+}
+
+/** All links that are up. To a schedule it is the list of those on which something can arrive, each with its first packet. */
+export class VirtualLinks {
+  readonly #n: number;
+  /** By sender and receiver. */
+  readonly #wires: (Wire | undefined)[];
+  readonly #busy: Wire[] = [];
+
+  /** Among `n` members, all links are down. */
+  constructor(n: number) {
+    this.#n = n;
+    this.#wires = new Array<Wire | undefined>(n * n).fill(undefined);
+  }
+
+  wire(from: NodeId, to: NodeId): Wire | undefined {
+    return this.#wires[from * this.#n + to];
+  }
+
+  /** Brings up one direction. */
+  open(from: NodeId, to: NodeId, isPaused: boolean): void {
+    this.#wires[from * this.#n + to] = new Wire(from, to, isPaused);
+  }
+
+  /** Ends one direction, with all that is on its way. */
+  close(from: NodeId, to: NodeId): void {
+    const wire = this.wire(from, to);
+    if (wire === undefined) return;
+    this.#wires[from * this.#n + to] = undefined;
+    wire.packets.length = 0;
+    this.#list(wire);
+  }
+
+  send(wire: Wire, packet: Packet): void {
+    wire.packets.push(packet);
+    wire.bytes += packet.bytes;
+    if (wire.at < 0) this.#list(wire);
+  }
+
+  /** Takes the packet that is first. */
+  take(wire: Wire): Packet | undefined {
+    const packet = wire.packets.shift();
+    if (packet !== undefined) wire.bytes -= packet.bytes;
+    if (wire.packets.length === 0) this.#list(wire);
+    return packet;
+  }
+
+  pause(from: NodeId, to: NodeId, isPaused: boolean): void {
+    const wire = this.wire(from, to);
+    if (wire === undefined) return;
+    wire.isPaused = isPaused;
+    this.#list(wire);
+  }
+
+  get size(): number {
+    return this.#busy.length;
+  }
+
+  at(index: number): Wire | undefined {
+    return this.#busy[index];
+  }
+
+  rankAt(index: number): number {
+    return this.#busy[index]?.packets[0]?.rank ?? 0;
+  }
+
+  least(): number {
+    let least = 0;
+    for (let index = 1; index < this.#busy.length; index += 1)
+      if (this.rankAt(index) < this.rankAt(least)) least = index;
+    return least;
+  }
+
+  rerank(rank: (from: NodeId, to: NodeId) => number): void {
+    for (const wire of this.#wires)
+      if (wire !== undefined) for (const packet of wire.packets) packet.rank = rank(wire.from, wire.to);
+  }
+
+  /** Keeps it in the list exactly while something can arrive on it. */
+  #list(wire: Wire): void {
+    const isBusy = wire.packets.length > 0 && !wire.isPaused;
+    if (isBusy === wire.at >= 0) return;
+    if (isBusy) {
+      wire.at = this.#busy.length;
+      this.#busy.push(wire);
+      return;
+    }
+    const last = this.#busy.pop();
+    if (last !== undefined && last !== wire) {
+      this.#busy[wire.at] = last;
+      last.at = wire.at;
+    }
+    wire.at = -1;
+  }
+}
+
+const NO_MESSAGES: readonly MemberMessage[] = [];
+
+/** The frames of bytes that a member sent at once, unread. */
+export function framesIn(bytes: Uint8Array): readonly PacketFrame[] {
+  const frames: PacketFrame[] = [];
+  for (let at = 0, end = 0; at < bytes.length; at = end) {
+    end = at + 4 + lengthAt(bytes, at);
+    const body = bytes.subarray(at + FRAME_HEADER_BYTES, end);
+    frames.push({ kind: bytes[at + 5] ?? 0, body, messages: NO_MESSAGES });
+  }
+  return frames;
+}
+
+/** The length of the frame that begins at `at`, without its own four bytes. */
+function lengthAt(bytes: Uint8Array, at: number): number {
+  const high = ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0);
+  return high * 65_536 + (((bytes[at + 2] ?? 0) << 8) | (bytes[at + 3] ?? 0));
+}

@@ -1,0 +1,49 @@
+import type { EncodedMark } from '../../base/codec/mark.ts';
+import type { Prng } from '../../base/prng.ts';
+import type { OrdererOptions } from '../../node/engine/ordering/orderer.ts';
+
+/** Far more than any run has. */
+const MUCH = 999;
+
+/** A liar's marks: of other rounds than its own, with less than it has seen, or with what does not exist or never comes. */
+export function falseMarks(member: OrdererOptions['member'], prng: Prng): OrdererOptions['member'] {
+  return markingBy(member, (mark) => member.mark(prng.chance(1, 2) ? mark : bent(mark, prng)));
+}
+
+/** A member whose marks go to `mark` instead of its stream. */
+export function markingBy(
+  member: OrdererOptions['member'],
+  mark: (mark: EncodedMark) => void,
+): OrdererOptions['member'] {
+  return {
+    mark,
+    get pending() {
+      return member.pending;
+    },
+    get isEnding() {
+      return member.isEnding;
+    },
+    get isClosing() {
+      return member.isClosing;
+    },
+    closeFrom: (instance) => member.closeFrom(instance),
+    allow: (until, bytes) => member.allow(until, bytes),
+  };
+}
+
+function bent(mark: EncodedMark, prng: Prng): EncodedMark {
+  const whom = prng.below(mark.seen.length);
+  const seenOf = (change: (instance: number) => number): readonly number[] =>
+    mark.seen.map((instance, id) => (id === whom ? change(instance) : instance));
+  const lies = [
+    { ...mark, round: mark.round + 1 + prng.below(5) },
+    { ...mark, round: mark.round + MUCH },
+    { ...mark, seen: seenOf((instance) => Math.max(0, instance - 1 - prng.below(5))) },
+    { ...mark, seen: seenOf((instance) => instance + 1 + prng.below(3)) },
+    { ...mark, seen: seenOf((instance) => instance + MUCH) },
+    { ...mark, decided: mark.decided + 1, ordered: MUCH },
+    { ...mark, expected: seenOf((instance) => instance + 1) },
+    { ...mark, expected: seenOf((instance) => instance + MUCH) },
+  ];
+  return prng.pick(lies);
+}

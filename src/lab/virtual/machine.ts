@@ -1,0 +1,317 @@
+import { assert } from '../../base/assert.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import type { Limits } from '../../base/committee/limits.ts';
+import type { PayloadHasher } from '../../base/crypto/digest.ts';
+import type { KeyPair } from '../../base/crypto/ed25519.ts';
+import { Prng } from '../../base/prng.ts';
+import type { Logger } from '../../host/options/api.ts';
+import { NODE_LIMITS_DEFAULT } from '../../host/options/options.ts';
+import { retentionOf } from '../../host/options/store-notices.ts';
+import { NODE_PLATFORM } from '../../host/ports/platform.ts';
+import { diskStorage } from '../../host/ports/storage.ts';
+import type { FileStoreOptions } from '../../host/storage/file-store.ts';
+import type { NodeClock } from '../../node/clock.ts';
+import type { EngineObserver, EpochDefinition } from '../../node/engine/assemble.ts';
+import type { OrdererOptions } from '../../node/engine/ordering/orderer.ts';
+import { Node } from '../../node/node.ts';
+import type { Ports } from '../../node/ports.ts';
+import type { RunningEpoch } from '../../node/running-epoch.ts';
+import type { MemberEffect } from '../../protocol/member/effect.ts';
+import type { Member, MemberOptions, Participant } from '../../protocol/member/member.ts';
+import { ORDER_VERSION, type OrderCut } from '../../protocol/order/total-order.ts';
+import type { Strike } from '../simulator/event.ts';
+import { VirtualEndpoint } from '../virtual-ports/endpoint.ts';
+import { VirtualTimers } from '../virtual-ports/timers.ts';
+import { CRASH_WAYS, type CrashWay, type DiskCalls, VirtualDisk } from './disk.ts';
+import { falseMarks, markingBy } from './false-marks.ts';
+import { falseRoots } from './false-roots.ts';
+import type { RecordChecker } from './record-checker.ts';
+
+/** The epoch of every virtual cluster. */
+export const EPOCH = 1;
+const ORIGIN = `quorumcast/virtual/${'0'.repeat(32)}`;
+/** Small files: a run fills several. */
+const SEGMENT_BYTES = 65_536;
+/** Where logs drop anything, they drop what is older, and begin a new file ten times as often. */
+const KEPT_MS = 400;
+
+/** What all machines of a world share. */
+export interface MachineContext {
+  readonly committee: Committee;
+  readonly limits: Limits;
+  readonly hasher: PayloadHasher;
+  readonly cluster: Uint8Array;
+  readonly seed: number;
+  readonly nowMs: () => number;
+  readonly lyingDisks: boolean;
+  readonly record: RecordChecker;
+  /** Delivered messages that logs keep, and those that others may still need; all if undefined. */
+  readonly keeps: number | undefined;
+  readonly memberOptions: (id: NodeId) => MemberOptions;
+  /** Puts a liar in the member's place; undefined for who is correct. */
+  readonly corruptOf: (id: NodeId) => ((honest: Member) => Participant) | undefined;
+  /** How late the true marks of a liar leave; undefined if it sends false ones. */
+  readonly markDelayMs: (leads: boolean) => number | undefined;
+  /** Bytes leave a machine. */
+  readonly send: (from: NodeId, to: NodeId, frames: Uint8Array) => boolean;
+  readonly queuedBytes: (from: NodeId, to: NodeId) => number;
+  /** A member ends the link to a peer. */
+  readonly drop: (from: NodeId, to: NodeId, detail: string) => void;
+  /** A member reads nothing of a peer for now, or does so again. */
+  readonly pause: (from: NodeId, to: NodeId, isPaused: boolean) => void;
+  readonly delivered: (node: NodeId, effect: Extract<MemberEffect, { readonly kind: 'deliver' }>) => void;
+  /** Messages of a sender will never be delivered there. */
+  readonly skipped: (node: NodeId, effect: Extract<MemberEffect, { readonly kind: 'skip' }>) => void;
+  /** The log of a member has dropped some of what was delivered. */
+  readonly dropped: (life: Process) => void;
+  /** Behind the cut of round `after` this one comes next in a member's order. */
+  readonly cut: (node: NodeId, after: number, cut: OrderCut) => void;
+  readonly fault: (node: NodeId, fault: Extract<MemberEffect, { readonly kind: 'fault' }>) => void;
+  /** A member takes a peer for faulty, for a reason that has no code. */
+  readonly accused: (node: NodeId, accused: NodeId, reason: string) => void;
+  /** A member did what no correct one does. */
+  readonly broken: (node: NodeId, note: string) => void;
+  /** The log is open and the member at work: its links may come up. */
+  readonly started: (life: Process) => Promise<void>;
+  /** It ended by itself. */
+  readonly failed: (life: Process) => void;
+}
+
+/** One life of a member: a node on virtual ports, with the files that the life before left. */
+export class Process {
+  readonly id: NodeId;
+  readonly disk: DiskCalls;
+  readonly timers: VirtualTimers;
+  readonly #around: MachineContext;
+  /** What is to run soon. */
+  readonly #due: (() => void)[] = [];
+  /** Numbers of own messages that it called durable. */
+  readonly accepted: number[] = [];
+  /** Undefined until the node has begun. */
+  running: RunningEpoch | undefined;
+  node: Node | undefined;
+  endpoint: VirtualEndpoint | undefined;
+  /** By sender: where its stream went on after what this member skipped last, as its log had it; 0 if there was nothing. */
+  skippedTo: readonly number[] = [];
+  /** It ended by itself, for this reason. */
+  failed: unknown;
+
+  constructor(id: NodeId, disk: DiskCalls, around: MachineContext, chance: Prng) {
+    this.id = id;
+    this.disk = disk;
+    this.timers = new VirtualTimers(around.nowMs);
+    this.#around = around;
+    this.#begin(chance).catch((error: unknown) => this.#fail(error));
+  }
+
+  /** Things that wait to run. */
+  get due(): number {
+    return this.#due.length;
+  }
+
+  /** Runs the one that waits longest. */
+  turn(): void {
+    this.#due.shift()?.();
+  }
+
+  async #begin(chance: Prng): Promise<void> {
+    const { id: self } = this;
+    const { memberOptions, corruptOf, cut, seed, record } = this.#around;
+    const { sign } = recordKeyOf(self);
+    const member = memberOptions(self);
+    const participant = corruptOf(self);
+    const node = new Node({
+      ports: this.#ports(chance),
+      limits: NODE_LIMITS_DEFAULT,
+      onFatal: (error) => this.#fail(error),
+    });
+    await node.begin({
+      cluster: definitionOf(this.#around.cluster, member),
+      self,
+      member,
+      cosign: sign,
+      hooks: {
+        cosigning: participant
+          ? falseRoots(sign, new Prng(seed + self))
+          : record.watch(`p${self}`, () => this.node),
+        participant,
+        marking: participant && ((honest) => this.#lyingMarks(honest)),
+        onCut: (after, next) => cut(self, after, next),
+        observer: this.#observer(),
+      },
+    });
+    this.running = node.current;
+    this.node = node;
+    await this.#around.started(this);
+  }
+
+  #lyingMarks(honest: OrdererOptions['member']): OrdererOptions['member'] {
+    const { markDelayMs, seed } = this.#around;
+    const lying = falseMarks(honest, new Prng(seed + this.id));
+    return markingBy(honest, (mark) => {
+      const delayMs = markDelayMs(this.running?.orderer?.view().leader === this.running?.name);
+      if (delayMs === undefined) lying.mark(mark);
+      else if (delayMs === 0) honest.mark(mark);
+      else if (Number.isFinite(delayMs))
+        this.timers.after(delayMs, () => {
+          honest.mark(mark);
+          this.running?.driver.wake();
+        });
+    });
+  }
+
+  #ports(chance: Prng): Ports {
+    const { id: self, disk } = this;
+    const { nowMs, keeps, send, queuedBytes, drop, pause, dropped } = this.#around;
+    const { after, every } = this.timers;
+    const clock: NodeClock = { nowMs, wallMs: nowMs, soon: (run) => void this.#due.push(run), after, every };
+    const random = (length: number): Uint8Array => chance.bytes(length);
+    const ignore = (): void => undefined;
+    const info: Logger['info'] = (event) => {
+      if (event === 'storage.dropped') dropped(this);
+    };
+    const storage = diskStorage({
+      dir: `/p${self}`,
+      disk,
+      clock,
+      random,
+      retention: retentionOf(),
+      sizes: { segmentBytes: SEGMENT_BYTES, ...shortRetention(keeps) },
+      logger: { debug: ignore, info, warn: ignore, error: ignore },
+    });
+    return {
+      clock,
+      // The world ends a process that has failed, so it closes nothing, and needs no guard against rejections.
+      platform: { ...NODE_PLATFORM, random, tolerateClosed: () => ignore },
+      storage: {
+        ...storage,
+        openLog: async (cluster, options) => {
+          const store = await storage.openLog(cluster, options);
+          this.skippedTo = store.restored().streams.map(({ skippedTo = 0 }) => skippedTo);
+          return store;
+        },
+      },
+      links: {
+        open: (cluster, events) => {
+          this.endpoint = new VirtualEndpoint(cluster, self, events, {
+            nowMs,
+            send: (peer, frames) => send(self, peer, frames),
+            queuedBytes: (peer) => queuedBytes(self, peer),
+            drop: (peer, detail) => drop(self, peer, detail),
+            pause: (peer, isPaused) => pause(peer, self, isPaused),
+            close: ignore,
+          });
+          return this.endpoint;
+        },
+      },
+    };
+  }
+
+  #observer(): Partial<EngineObserver> {
+    const { delivered, skipped, fault, accused, broken, keeps } = this.#around;
+    return {
+      accepted: (firstSeq, count) => {
+        for (let seq = firstSeq; seq < firstSeq + count; seq += 1) this.accepted.push(seq);
+      },
+      delivered: (effect) => delivered(this.id, effect),
+      skipped: (effect) => skipped(this.id, effect),
+      fault: (found) => fault(this.id, found),
+      exceeded: (peer, limit) => accused(this.id, peer, `too many ${limit}`),
+      beyond: (peer) => {
+        if (keeps === undefined) broken(this.id, `it cannot help p${peer}, and has dropped nothing`);
+      },
+      overwritten: () => broken(this.id, 'a payload is not what was delivered'),
+      denied: (peer) => accused(this.id, peer, 'denying what this member said'),
+    };
+  }
+
+  #fail(error: unknown): void {
+    if (this.failed !== undefined) return;
+    this.failed = error;
+    this.#around.failed(this);
+  }
+}
+
+/** By member. All runs share them, since deriving a key takes longer than many steps. */
+const recordKeys: KeyPair[] = [];
+
+function recordKeyOf(id: NodeId): KeyPair {
+  const { crypto } = NODE_PLATFORM;
+  recordKeys[id] ??= crypto.keyPair(crypto.sha256(Uint8Array.of(id)));
+  return recordKeys[id];
+}
+
+/** The definition of a virtual cluster, whose members are named after their numbers. */
+function definitionOf(digest: Uint8Array, { committee, form, limits }: MemberOptions): EpochDefinition {
+  const members = committee.ids.map((id) => ({ id, name: `p${id}`, addresses: [] }));
+  const keys = committee.ids.map((id) => recordKeyOf(id).publicKey);
+  return {
+    name: 'virtual',
+    epoch: EPOCH,
+    digest,
+    shortDigest: '',
+    committee,
+    form,
+    limits,
+    ordered: limits.ordered === true,
+    orderVersion: ORDER_VERSION,
+    record: limits.ordered === true ? { origin: ORIGIN, keys, since: EPOCH, midway: false } : undefined,
+    member: (id) => members[id] ?? { id, name: `p${id}`, addresses: [] },
+    memberNamed: (name) => members.find((member) => member.name === name),
+  };
+}
+
+/** Files get so old that most of them have a few turns in them, and go soon: runs are short. */
+function shortRetention(messages: number | undefined): Pick<FileStoreOptions, 'retention'> {
+  if (messages === undefined) return {};
+  const { POSITIVE_INFINITY: ALL } = Number;
+  return { retention: { bytes: ALL, messages, ageMs: KEPT_MS, laggardBytes: ALL } };
+}
+
+/** A machine with a disk, on which one process runs at a time. */
+export class Machine {
+  readonly id: NodeId;
+  readonly #around: MachineContext;
+  readonly #disk: VirtualDisk;
+  /** Chooses the identity of its log. */
+  readonly #chance: Prng;
+  /** Processes that it started so far. */
+  lives = 0;
+  /** Undefined while nothing runs. */
+  process: Process | undefined;
+  /** What befalls the process in its next call to the disk. */
+  strike: Strike | undefined;
+  /** The disk has no room for more. */
+  isFull = false;
+  /** Messages that it called accepted, by number, in the lives that are over. */
+  readonly accepted = new Set<number>();
+
+  constructor(id: NodeId, around: MachineContext) {
+    this.id = id;
+    this.#around = around;
+    this.#chance = new Prng(around.seed + id);
+    this.#disk = new VirtualDisk(new Prng(around.seed + id), {
+      lies: around.lyingDisks,
+      writesDurably: around.seed % 2 === 0,
+    });
+  }
+
+  start(): void {
+    assert(this.process === undefined, 'one process runs on a machine');
+    this.lives += 1;
+    this.process = new Process(this.id, this.#disk.open(), this.#around, this.#chance);
+  }
+
+  /** The process ends at once, in its present call to the disk. `power`: the whole machine does. */
+  end(way: CrashWay, power: boolean): void {
+    for (const seq of this.process?.accepted ?? []) this.accepted.add(seq);
+    this.process?.disk.end(way);
+    this.process?.endpoint?.kill();
+    this.process = undefined;
+    this.strike = undefined;
+    if (power) this.#disk.losePower();
+  }
+}
+
+/** All that can befall a process in a call to its disk. */
+export const STRIKES: readonly Strike[] = [...CRASH_WAYS, 'power', 'EIO', 'ENOSPC'];

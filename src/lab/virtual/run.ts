@@ -1,0 +1,171 @@
+import type { Prng } from '../../base/prng.ts';
+import type { CrashPoint, RunDecision, Strike } from '../simulator/event.ts';
+import { STRATEGIES } from '../simulator/strategies/all.ts';
+import type { AttackerFactory } from '../simulator/world/attacker.ts';
+import type { RunResult } from '../simulator/world/run.ts';
+import { PAUSE_TICKS, Run, SKIPPING_TICKS } from '../simulator/world/run.ts';
+import type { RunOptions } from '../simulator/world/run-members.ts';
+import type { Scenario } from '../simulator/world/scenario.ts';
+import { FaultInjector } from '../simulator/world/schedule.ts';
+import { type DiskPlan, NodeWorld } from './world.ts';
+
+/** Missing messages have ten minutes to arrive once nothing fails any more. */
+const PATIENCE_TICKS = 12_000;
+/** How many steps there are to a message, and to a tick. */
+const BRISK = { submit: 6, tick: 64 };
+/** Where logs drop what is old, runs are slower, so that something new is said meanwhile. */
+const SLOW = { submit: 24, tick: 12 };
+/** Steps between two ticks of a pause at most, for each member. */
+const PAUSE_STEPS = 40;
+/** Steps between two ticks at most: more is a storm that never ends. */
+const STEPS_PER_TICK = 100_000;
+/** After so many steps in a row in which nothing could happen, nothing will. */
+const IDLE_MAX = 32;
+const PASS: RunDecision = ['pass'];
+
+/** Maps each crash point to disk faults. */
+const STRIKES_AT: Readonly<Record<Exclude<CrashPoint, 'full'>, readonly Strike[]>> = {
+  'before-sync': ['before', 'before', 'power'],
+  torn: ['torn', 'power'],
+  'after-sync': ['after'],
+  disk: ['EIO', 'ENOSPC', 'failed'],
+};
+
+/** How to run whole nodes. */
+export interface NodesOptions extends Pick<RunOptions, 'scenario' | 'observe' | 'replay'>, DiskPlan {
+  /** Controls the liars; default: the strategy that the scenario names. */
+  readonly attacker?: AttackerFactory;
+  /** Ticks in which missing messages must arrive once nothing fails any more; default 12,000, which is ten minutes. */
+  readonly patienceTicks?: number;
+}
+
+/** The result of a run of whole nodes. */
+export interface NodesResult extends RunResult {
+  /** Calls to its disk in the first life of member 0. */
+  readonly diskCalls: number;
+  /** Processes that ended early. */
+  readonly ends: number;
+}
+
+/**
+ * Runs whole nodes on virtual machines: the engine and the log of a real one, with disks, links and time in memory. First
+ * everything may go wrong that the scenario names, then nothing does, and all that was promised must come true. The same options
+ * give the same run.
+ */
+export async function runNodes(options: NodesOptions): Promise<NodesResult> {
+  const { scenario, replay, patienceTicks = PATIENCE_TICKS } = options;
+  const attacker = replay === undefined ? (options.attacker ?? strategyOf(scenario)) : undefined;
+  const recorded = options.observe !== undefined;
+  const run = new Run(
+    scenario,
+    options.observe,
+    (observe) => new NodeWorld({ scenario, attacker, recorded, observe }, options),
+  );
+  const { world } = run;
+  // The logs open in the same steps in a replay, so those are not recorded.
+  run.isRecording = false;
+  await world.settled();
+  await drain(run, Number.POSITIVE_INFINITY);
+  run.isRecording = recorded && replay === undefined;
+  if (replay === undefined) await unfold(run);
+  for (const step of replay ?? []) {
+    run.apply(step);
+    if (!world.isSettled) await world.settled();
+  }
+  run.isRecording = false;
+  const quiescent = !run.judge.violated && (await complete(run, patienceTicks));
+  return { ...run.end(quiescent), ends: world.ends, diskCalls: world.diskCalls };
+}
+
+/** Lets everything go wrong that the scenario names, until nothing is left to happen. */
+async function unfold(run: Run<NodeWorld>): Promise<void> {
+  const { world } = run;
+  const faults = new FaultInjector(world, (decision) => run.apply(forNodes(decision, world.prng)));
+  faults.begin();
+  await world.settled();
+  for (let left = run.stepsMax, idle = 0; left > 0 && idle < IDLE_MAX && !run.judge.violated; left -= 1) {
+    // Two tries a step make faults as frequent as in runs where a step hands over one message.
+    const hasMoved = faults.next() || faults.next() || advance(run, faults);
+    idle = hasMoved ? 0 : idle + 1;
+    if (!world.isSettled) await world.settled();
+    if (!run.drawPause()) continue;
+    for (let tick = 0; tick < PAUSE_TICKS && !run.judge.violated; tick += 1) {
+      await drain(run, PAUSE_STEPS * world.scenario.n);
+      run.apply(PASS);
+      await world.settled();
+    }
+  }
+}
+
+/** Makes one more thing happen. Returns false if nothing can. */
+function advance(run: Run<NodeWorld>, faults: FaultInjector): boolean {
+  const { world } = run;
+  const { prng } = world;
+  const { due } = world.submissions;
+  const rhythm = world.scenario.keeps === undefined ? BRISK : SLOW;
+  if (due.length > 0 && prng.chance(1, rhythm.submit)) return run.apply(['submit', prng.pick(due)]);
+  if (!run.mayAct || !prng.chance(1, 5)) {
+    const step = world.isTickNext || prng.chance(1, rhythm.tick) ? PASS : world.pick();
+    if (step !== undefined) return run.apply(step);
+    if (due.length > 0) return run.apply(['submit', prng.pick(due)]);
+    if (faults.arrive()) return true;
+    if (!run.mayAct) return false;
+  }
+  run.act();
+  return true;
+}
+
+/** Carries out at most so many steps, until nothing is under way or a tick is due. */
+async function drain(run: Run<NodeWorld>, stepsMax: number): Promise<void> {
+  const { world } = run;
+  for (let left = stepsMax; left > 0 && !world.isTickNext; left -= 1) {
+    const step = world.pick();
+    if (step === undefined) return;
+    run.apply(step);
+    if (!world.isSettled) await world.settled();
+  }
+}
+
+/** Heals everything. Returns true once all that was promised has come, or has had enough time to come. */
+async function complete(run: Run<NodeWorld>, patienceTicks: number): Promise<boolean> {
+  const { world, judge } = run;
+  run.apply(['heal']);
+  await world.settled();
+  for (let tick = 0; tick < patienceTicks; tick += 1) {
+    run.submitAll();
+    for (let left = STEPS_PER_TICK; ; left -= 1) {
+      const step = world.isTickNext ? PASS : world.pick();
+      if (step === undefined) break;
+      run.apply(step);
+      if (!world.isSettled) await world.settled();
+      if (judge.violated || left === 0) return false;
+      // A liar that turns its marks into messages keeps the order busy for good. A storm without liars still counts.
+      if (left === STEPS_PER_TICK / 2) world.areLiarsMuted = true;
+    }
+    const hasSentAll = world.correct.every((id) => world.hasSentAll(id));
+    if (hasSentAll && !judge.lacking && (world.findUnordered() ?? world.findUncertified()) === undefined)
+      break;
+    if (world.scenario.keeps !== undefined && (tick + 1) % SKIPPING_TICKS === 0) run.skipAll();
+    run.apply(PASS);
+    await world.settled();
+  }
+  world.requireAccepted();
+  const unordered = world.findUnordered();
+  if (unordered !== undefined) world.broken(unordered, 'what it delivered has no index in the order');
+  else world.judgeRecords();
+  return true;
+}
+
+/** Turns the crash of a bare member into a fault of the disk or the process of a whole node. */
+function forNodes(decision: RunDecision, prng: Prng): RunDecision {
+  if (decision[0] !== 'crash') return decision;
+  const [, node, point] = decision;
+  return point === 'full' ? ['full', node] : ['strike', node, prng.pick(STRIKES_AT[point])];
+}
+
+function strategyOf({ adversary }: Scenario): AttackerFactory | undefined {
+  if (adversary === '') return undefined;
+  const strategy = STRATEGIES[adversary];
+  if (strategy === undefined) throw new RangeError(`there is no strategy called "${adversary}"`);
+  return strategy.make;
+}

@@ -1,0 +1,343 @@
+import { assert } from '../base/assert.ts';
+import { toBase64 } from '../base/base64.ts';
+import { checkCall } from '../base/call-options.ts';
+import { SIGNATURE_BYTES } from '../base/crypto/digest.ts';
+import { QuorumcastError } from '../base/quorumcast-error.ts';
+import { reasonOf } from '../base/reason.ts';
+import type { Signal } from '../base/signal.ts';
+import { noRecord } from '../node/calls/record.ts';
+import { abortError, ignoreUnhandledClose, withSignal } from '../node/calls/wait.ts';
+import { hexField, type SignedCommand, signedFields } from '../proof/signed-command.ts';
+import { isCount } from '../proof/tree.ts';
+import { encodeKey, type Key, MACHINE_SPACE, USER_SPACE } from '../proof/trie/key.ts';
+import { proofStaysWithin } from '../proof/trie/proof.ts';
+import type { ProvenValue } from '../proof/trie/proven-value.ts';
+import type { StateReader } from '../proof/trie/store.ts';
+import { encodeValue } from '../proof/trie/value.ts';
+import type { Applier } from './applier.ts';
+import { withEffect } from './calls.ts';
+import { obstacleError, untimelyAt } from './executor/client-commands.ts';
+import { prepareSigned } from './executor/outgoing.ts';
+import { isRefusal, REFUSED } from './executor/refusal.ts';
+import type { SignedPart } from './executor/signed-list.ts';
+import type { SealOffer } from './peer-messages.ts';
+import { type Logged, RelayedCommands, type Verdict } from './relayed-commands.ts';
+import type { Replica } from './replica.ts';
+import { SealDemand } from './seal-demand.ts';
+import type { ClientAccess, ProvenSeal, RelayOptions, SealOptions, SignedOutcome } from './types.ts';
+
+/** The rules choose the text of a refusal, so its length must be limited here. */
+const MESSAGE_LENGTH_MAX = 1_024;
+
+type ProveOptions = NonNullable<Parameters<ClientAccess['prove']>[1]>;
+
+/**
+ * Serves external clients, which trust no single member: it relays their signed commands, and proves seals and values.
+ *
+ * `relay` verifies the signature, has the command ordered unless its verdict is cached, and waits for the receipt.
+ * Every successful answer carries a receipt that a quorum has signed.
+ */
+export class ClientService implements ClientAccess {
+  readonly #replica: Replica;
+  /** Many readers share the receipt of one seal, until the epoch of its signatures ends. */
+  readonly #receipts = new WeakMap<
+    SealOffer,
+    { readonly epoch: number; readonly receipt: Promise<string> }
+  >();
+  readonly #relayed = new RelayedCommands();
+  /** The appliers seen by earlier relays. A new applier invalidates the cached verdicts. */
+  readonly #appliers = new WeakSet<Applier>();
+  readonly #demand: SealDemand;
+  /** The signature checks that began in this turn, and a promise that resolves when all have settled. */
+  #turn: { readonly checks: Promise<boolean>[]; readonly done: Promise<unknown> } | undefined;
+
+  constructor(replica: Replica) {
+    this.#replica = replica;
+    this.#demand = new SealDemand(replica);
+  }
+
+  get accepted(): boolean {
+    return this.#replica.served?.machine.hasClients === true;
+  }
+
+  relay(signed: SignedCommand, options: RelayOptions = {}): Promise<SignedOutcome> {
+    return this.#driven(this.#relay(signed, options), 'the receipt');
+  }
+
+  seal(options: SealOptions = {}): Promise<ProvenSeal> {
+    return this.#driven(
+      this.#atSeal('seal', options, () => ({})),
+      'the seal',
+    );
+  }
+
+  prove(key: Key, options: ProveOptions = {}): Promise<ProvenValue & ProvenSeal> {
+    return this.#driven(this.#prove(key, options), 'the proof');
+  }
+
+  async #relay(signed: SignedCommand, options: RelayOptions): Promise<SignedOutcome> {
+    checkCall('relay', options, ['signal', 'onVerified', 'reuseReceipt']);
+    const { signal, reuseReceipt = false } = options;
+    const replica = this.#replica;
+    const { part, json } = partOf(signed);
+    const { log, client, id, expires, version } = signed;
+    const { machine } = this.#served();
+    this.#requireLog(log);
+    const obstacle = machine.clients === undefined ? 'closed' : untimelyAt(signed, machine.now);
+    if (obstacle !== undefined) throw obstacleError(obstacle);
+    if (!(await this.#together(replica.signatures.verifyOwn(log, part))))
+      throw withEffect(obstacleError('forged'), 'none');
+    options.onVerified?.();
+    const digest = toBase64(replica.node.ports.platform.sha256(part.bytes));
+    for (let isRepetition = false; ; isRepetition = true) {
+      const verdict = await this.#verdict(digest, part, isRepetition, signal);
+      if ('error' in verdict) throw verdict.error;
+      const receipt = await this.#commandReceipt(digest, verdict, signal);
+      // Programs recognise a repetition by its receipt, and only a second entry can be marked as one. So order it
+      // again.
+      if (verdict.isAnswered && !verdict.isRepetition && !reuseReceipt) {
+        this.#relayed.forget(digest, verdict);
+        continue;
+      }
+      verdict.isAnswered = true;
+      const command = JSON.parse(json);
+      return {
+        index: verdict.index,
+        log,
+        client,
+        id,
+        expires,
+        version,
+        command,
+        ...JSON.parse(verdict.claim),
+        receipt,
+      };
+    }
+  }
+
+  /**
+   * Has a command ordered unless its verdict is known or pending. Aborting does not withdraw the command, so a retry
+   * finds it.
+   */
+  #verdict(digest: string, part: SignedPart, isRepetition: boolean, signal?: Signal): Promise<Verdict> {
+    const served = this.#served();
+    // A state that was fetched or repaired may have other entries at the same places.
+    if (!this.#appliers.has(served)) {
+      this.#appliers.add(served);
+      this.#relayed.clear();
+    }
+    if (signal?.aborted === true) throw withEffect(abortError(signal, 'the command'), 'none');
+    const verdict =
+      this.#relayed.find(digest, served.machine.now) ??
+      this.#relayed.add(digest, part.bytes.length, () => this.#order(part, isRepetition));
+    return withSignal(verdict, signal, 'the command');
+  }
+
+  async #order(part: SignedPart, isRepetition: boolean): Promise<Verdict> {
+    const replica = this.#replica;
+    const { index, outcome, entry } = await replica.calls
+      .add(prepareSigned(part), undefined)
+      .catch(this.#unknown);
+    assert(outcome !== undefined, 'a command has an outcome');
+    if (entry === undefined) {
+      if (outcome.accepted) throw this.#notReady();
+      return { error: outcome.error, now: replica.served?.machine.now ?? 0 };
+    }
+    const claim = outcome.accepted
+      ? { result: outcome.result }
+      : { refused: outcome.code, ...messageOf(outcome.error) };
+    return { index, ...entry, claim: JSON.stringify(claim), isRepetition, isAnswered: false };
+  }
+
+  /** Each answer gets a new receipt, since clients accept only the signatures of the newest epoch. */
+  async #commandReceipt(digest: string, logged: Logged, signal?: Signal): Promise<string> {
+    const { log } = this.#replica;
+    try {
+      if (log === undefined) throw this.#notReady();
+      return await log.receipt(logged.base, logged.leaf, signal).catch(this.#unknown);
+    } catch (error) {
+      if (signal?.aborted !== true) this.#relayed.forget(digest, logged);
+      throw error instanceof QuorumcastError ? withEffect(error, 'unknown') : error;
+    }
+  }
+
+  /**
+   * To a client, ERR_RETENTION means that every member has forgotten its command. If only this member has missed the
+   * outcome, a retry will find it, so the error becomes ERR_NOT_READY.
+   */
+  readonly #unknown = (error: unknown): never => {
+    throw error instanceof QuorumcastError && error.code === 'ERR_RETENTION' ? this.#notReady(error) : error;
+  };
+
+  /**
+   * Waits for all signature checks of this turn, so that their commands keep their order and are sent in one message.
+   */
+  async #together(check: Promise<boolean>): Promise<boolean> {
+    if (this.#turn === undefined) {
+      const checks: Promise<boolean>[] = [];
+      const done = Promise.resolve().then(() => {
+        this.#turn = undefined;
+        return Promise.allSettled(checks);
+      });
+      this.#turn = { checks, done };
+    }
+    this.#turn.checks.push(check);
+    await this.#turn.done;
+    return check;
+  }
+
+  async #prove(key: Key, options: ProveOptions): Promise<ProvenValue & ProvenSeal> {
+    checkCall('prove', options, ['index', 'time', 'signal', 'shown']);
+    const { shown, ...recent } = options;
+    if (shown !== undefined && !Array.isArray(shown))
+      throw new QuorumcastError('ERR_USAGE', '`shown` is a list of the first parts of keys');
+    const encoded = encodeKey(key, USER_SPACE);
+    const prefixes = shown?.map((part) => encodeKey([part], USER_SPACE));
+    if (prefixes?.some((prefix) => encoded.startsWith(prefix)) === false)
+      throw new QuorumcastError('ERR_FORBIDDEN', 'this member does not show this key');
+    return this.#atSeal('prove', recent, (state) => {
+      const text = state.get(encoded);
+      // The machine's own keys hold only counters and the names of members.
+      if (
+        text === undefined &&
+        prefixes &&
+        !proofStaysWithin(state.trie, encoded, [MACHINE_SPACE, ...prefixes])
+      )
+        throw hiddenNeighbour();
+      return {
+        key: [...key],
+        ...(text !== undefined && { value: JSON.parse(text) }),
+        proof: toBase64(state.prove(encoded)),
+      };
+    });
+  }
+
+  /** Reads the newest seal that a quorum has signed, or waits for the first that is recent enough. */
+  async #atSeal<Read>(
+    call: string,
+    options: SealOptions,
+    read: (state: StateReader) => Read,
+  ): Promise<Read & ProvenSeal> {
+    checkCall(call, options, ['index', 'time', 'signal']);
+    const { index = 0, time = 0, signal } = options;
+    if (!isCount(index) || !isCount(time))
+      throw new QuorumcastError('ERR_USAGE', '`index` and `time` are whole numbers');
+    const replica = this.#replica;
+    for (;;) {
+      this.#served();
+      const name = this.#logName();
+      const { log, sources } = replica;
+      const offers = sources?.sealStore.offers ?? [];
+      const recent = offers.filter((offer) => offer.index >= index && offer.now >= time);
+      const isSigned = (offer: SealOffer): boolean =>
+        this.#receipts.has(offer) || offer.size < (log?.certified ?? 0);
+      const offer = recent.find(isSigned) ?? recent.at(-1);
+      const state = offer && sources?.sealStore.stateAt(offer);
+      if (offer !== undefined && state !== undefined) {
+        const found = read(state);
+        const receipt = await withSignal(this.#receiptOf(offer), signal, 'the proof');
+        return { log: name, index: offer.index, now: offer.now, version: offer.version, ...found, receipt };
+      }
+      await this.#demand.nextChange(index, signal);
+    }
+  }
+
+  #receiptOf(offer: SealOffer): Promise<string> {
+    const { log, signal, node } = this.#replica;
+    const { epoch } = node.current.definition;
+    const known = this.#receipts.get(offer);
+    if (known?.epoch === epoch) return known.receipt;
+    if (log === undefined) throw this.#notReady();
+    const receipt = log.receipt(offer.base, offer.size, signal);
+    this.#receipts.set(offer, { epoch, receipt });
+    receipt.catch(() => this.#receipts.delete(offer));
+    return receipt;
+  }
+
+  /** @throws QuorumcastError why this member serves no client at present */
+  #served(): Applier {
+    const { refusal, served, isCurrent } = this.#replica;
+    if (refusal !== undefined) throw refusal;
+    if (served === undefined || !isCurrent) throw this.#notReady();
+    return served;
+  }
+
+  #logName(): string {
+    const { node, signatures } = this.#replica;
+    const { record } = node.current.definition;
+    if (record === undefined) throw noRecord();
+    const name = signatures.logIn({ record: record.origin });
+    if (name === undefined) throw this.#notReady();
+    return name;
+  }
+
+  #requireLog(log: string): void {
+    const name = this.#logName();
+    if (log !== name)
+      throw new QuorumcastError(
+        'ERR_CLUSTER_MISMATCH',
+        'the command is signed for another cluster or machine',
+        {
+          hint: `the "log" of this one is ${name}`,
+        },
+      );
+  }
+
+  #notReady(cause?: unknown): QuorumcastError {
+    return new QuorumcastError(
+      'ERR_NOT_READY',
+      `the state machine "${this.#replica.name}" has no current state here`,
+      {
+        hint: 'try again, or ask another member',
+        retryable: true,
+        ...(cause !== undefined && { cause, definite: false }),
+      },
+    );
+  }
+
+  /** In a test cluster, advances virtual time until the call settles, and explains the failure if it never does. */
+  #driven<Value>(call: Promise<Value>, what: string): Promise<Value> {
+    const work = call.catch((error: unknown) => {
+      // The error that stopped the machine may quote an exception of the rules, and is not the client's fault. So it is
+      // hidden.
+      const isFailure = error instanceof QuorumcastError && error.code === this.#replica.failed?.code;
+      throw isFailure && error.code !== 'ERR_CLOSED' ? this.#notReady(error) : error;
+    });
+    const why = (): string => 'A quorum of members must run this state machine.';
+    return this.#replica.node.ports.clock.driven?.call(work, what, why) ?? ignoreUnhandledClose(work);
+  }
+}
+
+/** @throws QuorumcastError ERR_USAGE */
+function partOf(signed: SignedCommand): { readonly part: SignedPart; readonly json: string } {
+  try {
+    // `encodeValue` enforces the limits of a command, and returns the same text as `sortedJson`.
+    const json = encodeValue(signed.command);
+    const signature = hexField('signature', signed.signature, SIGNATURE_BYTES);
+    return { part: { bytes: signedFields(signed, json), signature }, json };
+  } catch (cause) {
+    throw new QuorumcastError('ERR_USAGE', `this is not a signed command: ${reasonOf(cause)}`, {
+      hint: 'a signed command has "log", "client", "id", "expires", "version", "command" and "signature"',
+      cause,
+    });
+  }
+}
+
+function hiddenNeighbour(): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_FORBIDDEN',
+    'the key has no value, but the proof of that would disclose a key that this member does not show',
+    {
+      hint: 'the rules can store a key on each side of the shown ones: see "Proofs of absence" in docs/public.md',
+    },
+  );
+}
+
+/**
+ * Returns the message of a deliberate refusal. The text of an exception is for the operator, and is never shown to
+ * clients.
+ */
+function messageOf(error: unknown): { readonly message?: string } {
+  const isMeant = isRefusal(error) && error.code !== REFUSED.exception && error.message !== error.code;
+  return isMeant ? { message: error.message.slice(0, MESSAGE_LENGTH_MAX) } : {};
+}

@@ -1,0 +1,67 @@
+import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
+import { decisionIn, RESERVED_PREFIX } from '../../node/calls/reserved.ts';
+import { OPENING } from './client-commands.ts';
+import { BinaryMessages, type CommandList, type Control } from './messages.ts';
+import { REVISION_VOTE } from './revision.ts';
+
+/** The offset of the machine's name, which follows the prefix, the format byte and the length byte. */
+const NAME_AT = RESERVED_PREFIX.length + 2;
+
+/**
+ * Describes a message of a `transact` machine, or a decision, for people who read the order. Returns undefined for any
+ * other payload. The sender controls the text, so display it as untrusted.
+ */
+export function describeMessage(payload: Uint8Array): string | undefined {
+  if (payload[0] !== RESERVED_PREFIX[0]) return undefined;
+  const decided = decisionIn(payload);
+  if (decided !== undefined) return `calls the vote for the definition ${decided}`;
+  const name = nameIn(payload);
+  const message = new BinaryMessages(name, { textOf: decodeUtf8, bytesOf: encodeUtf8 }).decode(payload);
+  return message && `[${name}] ${wordsOf(message)}`;
+}
+
+function wordsOf(message: Control | CommandList): string {
+  switch (message.kind) {
+    case 'commands':
+      return message.commands
+        .map(({ json, signed }) => (signed ? `for client ${signed.client.slice(0, 8)}…: ${json}` : json))
+        .join(' ');
+    case 'sync':
+      return 'waits until all before is applied';
+    case 'ask':
+      return 'asks for a seal';
+    case 'resume':
+      return 'pays for the work of its commands';
+    case 'tick':
+      return `its clock shows ${new Date(message.ms).toISOString()}`;
+    case 'ready':
+      if (message.fingerprint === OPENING) return 'is ready for the commands of clients';
+      if (message.fingerprint === REVISION_VOTE) return 'votes for revision 2 of the machine';
+      return message.version === 0
+        ? 'is no longer ready'
+        : `is ready for version ${message.version} of the rules`;
+    case 'note':
+      return `notes ${message.text}`;
+  }
+}
+
+const MACHINE_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
+/** Matches the start of a control message of a plain-object machine. Every member that runs the machine sends some. */
+const JSON_CONTROL = /^\{"machine":"([^"]*)","(?:sync|format":1,"control)":/;
+const JSON_CONTROL_BYTES = 72;
+
+/**
+ * Returns the name of the machine that a payload is for. Returns undefined for the commands of a plain object, and for
+ * payloads of no machine.
+ */
+export function machineNamedIn(payload: Uint8Array): string | undefined {
+  const name =
+    decisionIn(payload) === undefined && describeMessage(payload) !== undefined
+      ? nameIn(payload)
+      : JSON_CONTROL.exec(String.fromCharCode(...payload.subarray(0, JSON_CONTROL_BYTES)))?.[1];
+  return name !== undefined && MACHINE_NAME.test(name) ? name : undefined;
+}
+
+function nameIn(payload: Uint8Array): string {
+  return decodeUtf8(payload.subarray(NAME_AT, NAME_AT + (payload[NAME_AT - 1] ?? 0)));
+}

@@ -1,0 +1,109 @@
+import { assert } from '../../base/assert.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { utf8Bytes } from '../../base/utf8.ts';
+import { encodeValue } from '../../proof/trie/value.ts';
+import type { CheckedRules } from './check-rules.ts';
+import { keyDigest } from './key-memory.ts';
+import { BinaryMessages, COMMAND_BYTES_MIN, COMMANDS_MAX, JsonMessages, lineOf } from './messages.ts';
+import { commandText, type Warn } from './plain-values.ts';
+import type { MachinePlatform } from './platform.ts';
+import { encodeSignedPart, type SignedPart } from './signed-list.ts';
+
+/** A command that has been validated and encoded, so the caller is free to change the original object. */
+export interface PreparedCommand {
+  /** The version of the rules that applied when it was submitted. */
+  readonly version: number;
+  /** The command's JSON for a plain object, otherwise its line in a list. */
+  readonly text: string;
+  /** Set only for a plain object, and holds the command's idempotency key. */
+  readonly plain: { readonly key: string | undefined } | undefined;
+  /** Set only for a client's command: its encoded part of a list. That part names the version, so `version` is 0. */
+  readonly signed?: Uint8Array;
+}
+
+export function prepareSigned(part: SignedPart): PreparedCommand {
+  return { version: 0, text: '', plain: undefined, signed: encodeSignedPart(part) };
+}
+
+/** A message with the first `count` commands. */
+export interface Packed {
+  readonly payload: Uint8Array;
+  readonly count: number;
+}
+
+/** Encodes and decodes the messages of a machine that do not depend on its state. */
+export class MachineMessages {
+  readonly binary: BinaryMessages;
+  /** Undefined if no version is a plain object. In that case the machine ignores all JSON messages. */
+  readonly json: JsonMessages | undefined;
+  readonly #rules: CheckedRules;
+  readonly #platform: MachinePlatform;
+
+  constructor(rules: CheckedRules, platform: MachinePlatform) {
+    this.binary = new BinaryMessages(rules.name, platform);
+    this.json = rules.versions.get(1)?.form === 'plain' ? new JsonMessages(rules.name, platform) : undefined;
+    this.#rules = rules;
+    this.#platform = platform;
+  }
+
+  /** Encodes a note of up to 1,024 characters for the other replicas. */
+  noteMessage(text: string): Uint8Array {
+    const messages = (this.#rules.versions.size === 1 && this.json) || this.binary;
+    return messages.encode({ kind: 'note', text });
+  }
+
+  noteIn(payload: Uint8Array): string | undefined {
+    const message = this.binary.decode(payload) ?? this.json?.decode(payload);
+    return message?.kind === 'note' ? message.text : undefined;
+  }
+
+  /** Whether a caller may have waited for this message. */
+  isCall(payload: Uint8Array): boolean {
+    const message = this.binary.decode(payload) ?? this.json?.decode(payload);
+    return message !== undefined && !['ask', 'tick', 'ready', 'note', 'resume'].includes(message.kind);
+  }
+
+  /** @throws QuorumcastError ERR_USAGE */
+  prepare(command: unknown, key: string | undefined, version: number, warn: Warn): PreparedCommand {
+    if (this.#rules.versions.get(version)?.form === 'plain')
+      return { version, text: commandText(this.#rules.name, command, warn), plain: { key } };
+    const digest = key === undefined ? undefined : keyDigest(this.#platform, key);
+    try {
+      return { version, text: lineOf(encodeValue(command), digest), plain: undefined };
+    } catch (cause) {
+      throw new QuorumcastError('ERR_USAGE', `the command does not fit: ${reasonOf(cause)}`, {
+        hint: 'a command is JSON of up to 64 KiB and 64 levels',
+        cause,
+      });
+    }
+  }
+
+  /** Packs as many of the commands as fit into one message, and at least one. */
+  pack(commands: readonly PreparedCommand[], id: string, bytesMax: number): Packed {
+    const [first] = commands;
+    assert(first !== undefined, 'a message has a command');
+    if (first.plain !== undefined && this.json !== undefined)
+      return { payload: this.json.encodeCommand(first.text, id, first.plain.key), count: 1 };
+    if (first.signed !== undefined) return this.#packSigned(commands, id, bytesMax);
+    const lines: string[] = [];
+    let bytes = this.binary.listOverheadBytes;
+    for (const { version, text } of commands) {
+      bytes += Math.max(COMMAND_BYTES_MIN, utf8Bytes(text) + 1);
+      if (lines.length > 0 && (bytes > bytesMax || version !== first.version)) break;
+      if (lines.push(text) === COMMANDS_MAX) break;
+    }
+    return { payload: this.binary.encodeCommands(id, first.version, lines), count: lines.length };
+  }
+
+  #packSigned(commands: readonly PreparedCommand[], id: string, bytesMax: number): Packed {
+    const parts: Uint8Array[] = [];
+    let bytes = this.binary.listOverheadBytes;
+    for (const { signed } of commands) {
+      bytes += signed?.length ?? 0;
+      if (signed === undefined || (parts.length > 0 && bytes > bytesMax)) break;
+      if (parts.push(signed) === COMMANDS_MAX) break;
+    }
+    return { payload: this.binary.encodeSigned(id, parts), count: parts.length };
+  }
+}

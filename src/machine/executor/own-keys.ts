@@ -1,0 +1,34 @@
+import type { ByteString } from '../../proof/trie/byte-string.ts';
+import { decodeKey, encodeKey, type Key, MACHINE_SPACE } from '../../proof/trie/key.ts';
+import type { PendingState } from './pending.ts';
+
+/** Long texts are stored in pieces of this many characters. Each piece fits into a value even as a JSON string. */
+export const PIECE_LENGTH = 16_384;
+
+/** Returns a key for the machine's own data, which the rules cannot access. */
+export function ownKey(...key: Key): ByteString {
+  return encodeKey(key, MACHINE_SPACE);
+}
+
+/** Joins the pieces under a prefix. */
+export function readPieces(state: PendingState, prefix: ByteString): string {
+  return state
+    .range(prefix, undefined, Number.POSITIVE_INFINITY)
+    .map(([, piece]): string => JSON.parse(piece))
+    .join('');
+}
+
+export function deletePieces(state: PendingState, prefix: ByteString): void {
+  for (const [key] of state.range(prefix, undefined, Number.POSITIVE_INFINITY)) state.set(key, undefined);
+}
+
+/** Describes, for a human reader, what is stored under a key. */
+export function describeKey(key: ByteString): string {
+  const parts = decodeKey(key);
+  if (!key.startsWith(MACHINE_SPACE)) return JSON.stringify(parts);
+  const [kind, which] = parts;
+  if (kind === 'object') return `piece ${which} of the plain object`;
+  if (kind === 'keys' || kind === 'keys-span') return `the idempotency keys of ${which}`;
+  if (kind === 'client-ids') return 'the ids of the commands of clients';
+  return 'the version, time and counters of the machine';
+}

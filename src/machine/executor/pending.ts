@@ -1,0 +1,214 @@
+import { assert } from '../../base/assert.ts';
+import type { ByteString } from '../../proof/trie/byte-string.ts';
+import { USER_SPACE } from '../../proof/trie/key.ts';
+import type { StateReader } from '../../proof/trie/store.ts';
+import type { Batch } from './steps.ts';
+
+/** The part of a store that a machine uses. */
+export type StoreReader = Pick<StateReader, 'get' | 'range'>;
+
+/** The entry of a key in the top layer before a write: a value, undefined for a deletion, or `UNWRITTEN`. */
+export type Before = string | undefined | typeof UNWRITTEN;
+export const UNWRITTEN = null;
+
+/**
+ * Up to this many new keys are inserted one by one into a separate sorted list. Beyond that, all keys are sorted again.
+ */
+const INSERTS_MAX = 1_024;
+/** The maximum number of entries in one read from the store. */
+const PAGE_MAX = 1_024;
+/** A range that skips at least this many deleted keys before its first entry records a `Gap`. */
+const GAP_KEYS_MIN = 8;
+const GAPS_MAX = 16;
+
+/** The writes between two calls of `freeze`. */
+class Layer implements Batch {
+  readonly writes = new Map<ByteString, string | undefined>();
+  /**
+   * A layer sorts its keys only once a range has read it. The lists may contain duplicates and keys that were rolled
+   * back.
+   */
+  #sorted: ByteString[] | undefined;
+  #inserted: ByteString[] = [];
+  #unsorted: ByteString[] = [];
+
+  add(key: ByteString): void {
+    if (this.#sorted !== undefined) this.#unsorted.push(key);
+  }
+
+  /** Returns the layer's keys as two sorted lists. */
+  sorted(): (readonly ByteString[])[] {
+    const inserted = this.#inserted;
+    if (this.#sorted === undefined || inserted.length + this.#unsorted.length > INSERTS_MAX) {
+      this.#sorted = (this.#sorted?.concat(inserted, this.#unsorted) ?? [...this.writes.keys()]).sort();
+      this.#inserted = [];
+    } else
+      for (const key of this.#unsorted) {
+        const at = firstAfter(inserted, key);
+        if (inserted[at - 1] !== key) inserted.splice(at, 0, key);
+      }
+    this.#unsorted.length = 0;
+    return [this.#sorted, this.#inserted];
+  }
+}
+
+/**
+ * An interval without values: the keys greater than `after`, up to and including `last`. Without gaps, rules that keep
+ * a queue would scan all its deleted keys on every read.
+ */
+interface Gap {
+  readonly after: ByteString;
+  last: ByteString;
+}
+
+/**
+ * The machine's view of the state: the store's last commit, overlaid with layers of writes that are not committed yet.
+ *
+ * `set` writes to the top layer. `freeze` turns that layer into a batch and starts a new one. `committed` drops a batch
+ * once the store has it, and must be called in the order of freezing. Reads give the same result whether or not a batch
+ * has been committed.
+ */
+export class PendingState {
+  readonly #store: StoreReader;
+  #top = new Layer();
+  /** Newest first. */
+  readonly #layers = [this.#top];
+  #gaps: Gap[] = [];
+
+  constructor(store: StoreReader) {
+    this.#store = store;
+  }
+
+  get(key: ByteString): string | undefined {
+    for (const { writes } of this.#layers) {
+      const value = writes.get(key);
+      if (value !== undefined || writes.has(key)) return value;
+    }
+    return this.#store.get(key);
+  }
+
+  /** Returns what `restore` needs to undo the next write of this key. */
+  before(key: ByteString): Before {
+    const { writes } = this.#top;
+    return writes.get(key) ?? (writes.has(key) ? undefined : UNWRITTEN);
+  }
+
+  /** Sets a key, or deletes it if `value` is undefined. */
+  set(key: ByteString, value: string | undefined): void {
+    const { writes } = this.#top;
+    const { size } = writes;
+    if (writes.set(key, value).size > size) this.#top.add(key);
+    if (value !== undefined) this.#fill(key);
+  }
+
+  /** Undoes a write that was made since the last `freeze`. */
+  restore(key: ByteString, before: Before): void {
+    if (before === UNWRITTEN) this.#top.writes.delete(key);
+    else this.#top.writes.set(key, before);
+    this.#fill(key);
+  }
+
+  /**
+   * Returns, in order, the entries whose keys begin with `prefix` and are greater than `after`. The list ends early
+   * with the entry that takes the total length of keys and values beyond `lengthMax`.
+   */
+  range(
+    prefix: ByteString,
+    after: ByteString | undefined,
+    limit: number,
+    lengthMax = Number.POSITIVE_INFINITY,
+  ): [ByteString, string][] {
+    const found: [ByteString, string][] = [];
+    const own = (after === undefined || after < prefix) && limit > 0 ? this.get(prefix) : undefined;
+    if (own !== undefined) found.push([prefix, own]);
+    const start = after === undefined || after < prefix ? prefix : after;
+    const gap = this.#gaps.find((one) => one.after === start);
+    let last = gap?.last ?? start;
+    let passed = 0;
+    let isLeading = true;
+    const noteGap = (): void => {
+      if (isLeading && gap !== undefined) gap.last = last;
+      else if (isLeading && passed >= GAP_KEYS_MIN && prefix.startsWith(USER_SPACE))
+        this.#gaps = [{ after: start, last }, ...this.#gaps.slice(0, GAPS_MAX - 1)];
+      isLeading = false;
+    };
+    let length = own === undefined ? 0 : prefix.length + own.length;
+    if (found.length >= limit || length > lengthMax) return found;
+    for (const [key, value] of this.#merged(prefix, last, limit)) {
+      if (value !== undefined) {
+        noteGap();
+        length += key.length + value.length;
+        if (found.push([key, value]) >= limit || length > lengthMax) break;
+      }
+      last = key;
+      passed += 1;
+    }
+    noteGap();
+    return found;
+  }
+
+  /**
+   * Returns the top layer as a batch, and starts a new layer. The batch's writes stay visible until it is `committed`.
+   */
+  freeze(): Batch {
+    const frozen = this.#top;
+    this.#top = new Layer();
+    this.#layers.unshift(this.#top);
+    return frozen;
+  }
+
+  committed(batch: Batch): void {
+    assert(this.#layers.at(-1) === batch, 'batches are committed in order');
+    this.#layers.pop();
+  }
+
+  #fill(key: ByteString): void {
+    const isInside = ({ after, last }: Gap): boolean => after < key && key <= last;
+    if (this.#gaps.length > 0 && this.#gaps.some(isInside))
+      this.#gaps = this.#gaps.filter((gap) => !isInside(gap));
+  }
+
+  /** Yields the keys of the store and of all layers in order, with the value undefined for deleted keys. */
+  *#merged(
+    prefix: ByteString,
+    after: ByteString,
+    limit: number,
+  ): Generator<[ByteString, string | undefined]> {
+    const cursors = this.#layers
+      .flatMap((layer) => layer.sorted())
+      .map((keys) => ({ keys, at: firstAfter(keys, after) }));
+    let pageSize = Math.min(limit, PAGE_MAX);
+    let page = this.#store.range({ prefix, after, limit: pageSize });
+    let inPage = 0;
+    for (let last = after; ; ) {
+      if (inPage === pageSize) {
+        pageSize = Math.min(2 * pageSize, PAGE_MAX);
+        page = this.#store.range({ prefix, after: last, limit: pageSize });
+        inPage = 0;
+      }
+      const stored = page[inPage];
+      let key = stored?.[0];
+      for (const { keys, at } of cursors) {
+        const next = keys[at];
+        if (next?.startsWith(prefix) && (key === undefined || next < key)) key = next;
+      }
+      if (key === undefined) return;
+      last = key;
+      for (const cursor of cursors) while (cursor.keys[cursor.at] === last) cursor.at += 1;
+      const isStored = stored?.[0] === last;
+      if (isStored) inPage += 1;
+      const layer = this.#layers.find(({ writes }) => writes.has(last));
+      yield [last, layer !== undefined ? layer.writes.get(last) : isStored ? stored[1] : undefined];
+    }
+  }
+}
+
+function firstAfter(keys: readonly ByteString[], key: ByteString): number {
+  let low = 0;
+  for (let high = keys.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if ((keys[middle] as ByteString) <= key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,236 @@
+import type { Key } from '../../proof/trie/key.ts';
+
+/** The origin of a command. The same at every member. */
+export interface CommandContext {
+  /** Name of the member that submitted it. */
+  readonly from: string;
+  /** The command's index in the total order. With `transact`, commands that were submitted together share an index. */
+  readonly index: number;
+}
+
+/** Rules for a small state that is one object in memory. They must be equal at all members. */
+export interface StateMachine<State, Command, Result> {
+  /** Distinguishes several state machines in a cluster: 1 to 32 of a-z, 0-9 and "-". Default: `state`. */
+  readonly name?: string;
+  /** The state before the first command. */
+  initial(): State;
+  /**
+   * Applies one command and returns its result. It may change `state` in place. It must do the same at every member: no
+   * clock, no randomness, no external data. If it throws, the command is refused at all members, so check before you change
+   * anything. Members may lie: `command` can be any JSON value.
+   */
+  apply(state: State, command: Command, context: CommandContext): Result;
+  /** Converts the state to JSON, and back. Default: unchanged. */
+  save?(state: State): unknown;
+  load?(saved: unknown): State;
+}
+
+/** Which entries `range` returns. */
+export interface RangeOptions {
+  /** Only keys that begin with these parts. Default: all keys. */
+  readonly prefix?: Key | undefined;
+  /** Only keys after this one: the last key of the previous page. */
+  readonly after?: Key | undefined;
+  /** The maximum number of entries, up to 10,000. Without a limit, a range of more than 10,000 entries throws. */
+  readonly limit?: number | undefined;
+}
+
+/** A key and its value. */
+export interface StateEntry<Value = unknown> {
+  readonly key: Key;
+  readonly value: Value;
+}
+
+/**
+ * Reads the state. Values are copies, so modifying one does not affect the state. A view is valid only until the
+ * function that received it returns.
+ */
+export interface StateView {
+  /** The value of a key; undefined if it has none. */
+  get<Value = unknown>(key: Key): Value | undefined;
+  /** Entries in the order of their keys. */
+  range<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
+}
+
+/** Reads and changes the state. A transaction sees its own writes, and an exception discards all of them. */
+export interface Transaction extends StateView {
+  /** Sets a key to a JSON value. */
+  put(key: Key, value: unknown): void;
+  delete(key: Key): void;
+}
+
+/** The context that `transact`, `onTick` and `migrate` all receive. */
+export interface RulesContext {
+  /**
+   * Writes a line to this member's log. The call has no effect on the state and never throws. Excess lines are dropped.
+   */
+  readonly log: (text: string) => void;
+}
+
+/** Information about a command besides its content. The values are the same at every member. */
+export interface TransactContext extends CommandContext, RulesContext {
+  /**
+   * The name of the member that submitted the command, or the key of the client that signed it. Never the relaying
+   * member.
+   */
+  readonly from: string;
+  /**
+   * The key of the client that signed the command, as 64 hexadecimal digits; undefined for a member's command. Anybody
+   * can create keys.
+   */
+  readonly client?: string | undefined;
+  /** The member that relayed a client's command. Any member that sees the command can relay it. */
+  readonly via?: string | undefined;
+  /**
+   * The agreed time in milliseconds since 1970. The time never decreases, except through `resetTime`. Reading it throws
+   * unless the rules have `tickMs` or `onTick`.
+   */
+  readonly now: number;
+  /**
+   * Returns a new id of 32 hexadecimal digits at each call. Members can predict the ids, so do not use them as secrets
+   * or as random numbers.
+   */
+  readonly id: () => string;
+}
+
+/** The context that `migrate` receives. */
+export interface MigrationContext extends RulesContext {
+  /** The last state of the previous version if that was a plain object. Do not modify it. */
+  readonly state: unknown;
+}
+
+/** The part of Standard Schema 1 (standardschema.dev) that is used here. Valibot, zod and ArkType implement it. */
+export interface CommandSchema<Input = unknown, Output = Input> {
+  readonly '~standard': {
+    readonly validate: (value: unknown) => unknown;
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
+  };
+}
+
+/** Named functions that read the state of one member. */
+export type Queries = Readonly<Record<string, (view: StateView, ...args: never[]) => unknown>>;
+
+/** Rules for a state of ordered keys on disk. They must be equal at all members, and synchronous. */
+export interface TransactRules<
+  Command = unknown,
+  Result = unknown,
+  Named extends Queries = Queries,
+  Input = Command,
+> {
+  /** Distinguishes several state machines in a cluster: 1 to 32 of a-z, 0-9 and "-". Default: `state`. */
+  readonly name?: string;
+  /**
+   * A schema for commands. Commands that fail it are refused before `transact` sees them. Without a schema a command
+   * can be any JSON value.
+   */
+  readonly command?: CommandSchema<Input, Command>;
+  /** Writes the state before the first command. Only the `initial` of version 1 is called. */
+  initial?(tx: Transaction): void;
+  /** Applies one command and returns its result, as JSON or undefined. Throw a `Refusal` to refuse it. */
+  transact(tx: Transaction, command: Command, context: TransactContext): Result;
+  readonly queries?: Named;
+  /**
+   * The interval at which members exchange their clocks to agree on `context.now`. Default: 1,000 with `onTick`,
+   * otherwise never.
+   */
+  readonly tickMs?: number;
+  /** Called when the agreed time has reached another multiple of `tickMs`. */
+  onTick?(tx: Transaction, now: number, context: RulesContext): void;
+  /**
+   * Whether the machine also accepts commands signed by clients, which any member may relay. Requires `tickMs`.
+   * Default: false.
+   */
+  readonly clients?: boolean;
+  /** Whether values may contain numbers that are not safe integers. Default: false. */
+  readonly fractions?: boolean;
+  /**
+   * Converts the state of the previous version, a part at each call. `cursor` is undefined at first, and then what the last
+   * call returned. Undefined or null ends the migration.
+   */
+  migrate?(tx: Transaction, cursor: unknown, context: MigrationContext): unknown;
+  /**
+   * Whether the change to this version resets the agreed time. Use it after wrong clocks have moved that time far
+   * ahead. Default: false.
+   */
+  readonly resetTime?: boolean;
+  /**
+   * Members change to this version only if their fingerprints are equal. Default: a digest of the source text of the
+   * version's functions.
+   */
+  readonly fingerprint?: string;
+}
+
+/** One version of the rules, with any types of commands and results. */
+export type RulesVersion =
+  | TransactRules<never, unknown, Queries, unknown>
+  | TransactRules<unknown, unknown, Queries, unknown>
+  | { transact(tx: Transaction, command: never, context: TransactContext): unknown }
+  | StateMachine<unknown, never, unknown>;
+
+/** Rules with several versions. All members change from one version to the next at the same index. */
+export interface VersionedRules<Versions = Readonly<Record<number, RulesVersion>>> {
+  /** As in `TransactRules`. */
+  readonly name?: string;
+  /**
+   * The versions, under consecutive numbers. Rules without `versions` are version 1. Only version 1 may be a plain
+   * object.
+   */
+  readonly versions: Versions;
+  /** Allows a change of version without the members that are not ready, if a quorum allows it too. Default: false. */
+  readonly force?: boolean;
+}
+
+type VersionsOf<Rules> = Rules extends { readonly versions: infer All } ? All[keyof All] : Rules;
+
+type InputOf<One> = One extends { transact(tx: never, command: infer Command, context: never): unknown }
+  ? One extends { readonly command?: CommandSchema<infer Input, unknown> }
+    ? unknown extends Input
+      ? Command
+      : Input
+    : Command
+  : One extends { apply(state: never, command: infer Command, context: never): unknown }
+    ? Command
+    : never;
+
+type OutputOf<One> = One extends { transact(...args: never[]): infer Result }
+  ? Result
+  : One extends { apply(...args: never[]): infer Result }
+    ? Result
+    : never;
+
+/** Rules without queries have the type `Queries`, which would allow any name. */
+type NamedOf<One> = One extends { readonly queries?: infer Named extends Queries }
+  ? string extends keyof Named
+    ? never
+    : Named
+  : never;
+
+type Intersection<Union> = (Union extends unknown ? (one: Union) => void : never) extends (
+  all: infer All,
+) => void
+  ? All
+  : never;
+
+/** What `submit` takes under these rules, in some version. */
+export type CommandOf<Rules> = InputOf<VersionsOf<Rules>>;
+
+/** What `submit` resolves to. */
+export type ResultOf<Rules> = OutputOf<VersionsOf<Rules>>;
+
+/** The queries of all versions. */
+export type QueriesOf<Rules> = Intersection<NamedOf<VersionsOf<Rules>>>;
+
+/** What `query` takes after the name of this query. */
+export type QueryArguments<Query> = Query extends (view: never, ...args: infer Args) => unknown
+  ? Args
+  : never;
+
+/** What `query` returns for this query. */
+export type QueryResult<Query> = Query extends (...args: never[]) => infer Result ? Result : never;
+
+/** Returns its argument. Use it to infer the types of rules that are written outside the call of `replicate`. */
+export function defineRules<Command, Result, Named extends Queries = Queries, Input = Command>(
+  rules: TransactRules<Command, Result, Named, Input>,
+): TransactRules<Command, Result, Named, Input> {
+  return rules;
+}

@@ -1,0 +1,108 @@
+import type { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { EntryDraft } from '../../node/record/entry-drafts.ts';
+import type { Writes } from '../../proof/trie/store.ts';
+
+/** The members of the epoch in which a message was ordered. */
+export interface EpochMembers {
+  readonly number: number;
+  readonly names: readonly string[];
+  readonly f: number;
+  /** The origin of the cluster's record; undefined if it has none. */
+  readonly record?: string | undefined;
+}
+
+/** A message of the total order. */
+export interface OrderedMessage {
+  readonly payload: Uint8Array;
+  /** The name of the sender. */
+  readonly from: string;
+  readonly index: number;
+  readonly epoch: EpochMembers;
+}
+
+/** The outcome of a command, as reported to the member that submitted it. */
+export type Outcome =
+  | { readonly accepted: true; readonly result: unknown }
+  | {
+      readonly accepted: false;
+      readonly code: string;
+      /** What `submit` rejects with. */
+      readonly error: unknown;
+    };
+
+/** A frozen set of writes. Batches must be committed in the order in which the machine returned them. */
+export interface Batch {
+  readonly writes: Writes;
+}
+
+/** The content of a seal's entry in the outcome log, except for the state root. Committing `batch` yields that root. */
+export interface Seal {
+  readonly batch: Batch;
+  readonly index: number;
+  readonly version: number;
+  /** The agreed time in milliseconds; 0 if there is none. */
+  readonly now: number;
+}
+
+/** What a machine reports, in the order in which it happened. */
+export type Step =
+  /** The next entry of the outcome log. `Verdict` explains `mayBeLocal`. */
+  | { readonly kind: 'leaf'; readonly leaf: EntryDraft; readonly mayBeLocal: boolean }
+  /**
+   * Reported only for this member's own commands, directly after the command's leaf if it has one. `position` is the
+   * command's place in its message.
+   */
+  | { readonly kind: 'outcome'; readonly id: string; readonly position: number; readonly outcome: Outcome }
+  /**
+   * This member is paused, so the commands of its message from `position` on had no effect. They may be sent again once
+   * it has resumed.
+   */
+  | { readonly kind: 'put-off'; readonly id: string; readonly position: number }
+  /** A `sync` message of this member has been applied. */
+  | { readonly kind: 'sync'; readonly id: string }
+  /** A member has asked for a seal, for the first time since the last one. */
+  | { readonly kind: 'ask'; readonly from: string }
+  /** A note from one replica to the others. Notes have no effect on the state. */
+  | { readonly kind: 'note'; readonly from: string; readonly text: string }
+  /** Every member seals here. The seal's leaf comes next in the outcome log. One index can have several seals. */
+  | { readonly kind: 'seal'; readonly seal: Seal }
+  /** Every member changes to this version of the rules here. */
+  | { readonly kind: 'version'; readonly version: number }
+  /** The rules have called `context.log`. */
+  | ({ readonly kind: 'log' } & LoggedLines)
+  /** A warning for the programmer, which does not stop the machine. Each kind is reported once. */
+  | { readonly kind: 'warning'; readonly warning: RulesWarning };
+
+/** What the rules have logged during one message or one step of a migration. */
+export interface LoggedLines {
+  readonly lines: readonly string[];
+  /** The number of further lines, which were not kept. */
+  readonly dropped: number;
+}
+
+/** A mistake in the rules that does not stop the machine. */
+export interface RulesWarning {
+  /** The code of the process warning. */
+  readonly code: 'QUORUMCAST_ASYNC' | 'QUORUMCAST_JSON' | 'QUORUMCAST_RULES' | 'QUORUMCAST_STATE_SIZE';
+  readonly message: string;
+  readonly hint: string;
+}
+
+/** Whether a machine can take the next message. */
+export type MachineCondition =
+  | { readonly kind: 'running' }
+  /** The machine takes no message until calls of `migrate` have completed the migration. */
+  | { readonly kind: 'migrating'; readonly version: number; readonly steps: number }
+  /** The machine has stopped, because this program lacks the version of the rules that applies from here on. */
+  | { readonly kind: 'lacking'; readonly version: number; readonly error: QuorumcastError };
+
+/** A change of version for which this member is ready. */
+export interface Upgrade {
+  /** Set if the members are opening the machine for clients rather than changing its version. */
+  readonly isOpening?: true;
+  readonly version: number;
+  /** The members that have not announced that they are ready. */
+  readonly waitingFor: readonly string[];
+  /** The members whose rules of that version have another fingerprint. */
+  readonly differing: readonly string[];
+}

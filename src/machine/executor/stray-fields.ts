@@ -1,0 +1,138 @@
+// Finds fields of rules that have no effect. Rules may carry their own helpers and data, so only a clear mistake is an
+// error.
+import { nearName } from '../../node/calls/events.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** A field that has no effect in its present place. */
+export interface StrayField {
+  readonly message: string;
+  readonly hint: string;
+  /** True if the field can only be a mistake. Otherwise the program may have a use for it. */
+  readonly isError: boolean;
+}
+
+const isFunction = (value: unknown): boolean => typeof value === 'function';
+const isBoolean = (value: unknown): boolean => typeof value === 'boolean';
+const isSchema = (value: unknown): boolean => '~standard' in Object(value);
+/** The test for a field whose values are too ordinary to prove that this field was meant. */
+const never = (): boolean => false;
+
+/** The fields of each form, with a test for the values that they take. */
+type Form = Readonly<Record<string, (value: unknown) => boolean>>;
+
+const TRANSACT: Form = {
+  name: never,
+  command: isSchema,
+  initial: isFunction,
+  transact: isFunction,
+  queries: never,
+  tickMs: Number.isInteger,
+  onTick: isFunction,
+  clients: isBoolean,
+  fractions: isBoolean,
+  migrate: isFunction,
+  resetTime: isBoolean,
+  fingerprint: never,
+};
+const PLAIN: Form = { name: never, initial: never, apply: never, save: never, load: never };
+const VERSIONED: Form = { name: never, versions: never, force: isBoolean };
+
+/** Names that other libraries use for our fields. */
+const SYNONYMS = new Map([
+  ['schema', 'command'],
+  ['commandSchema', 'command'],
+  ['init', 'initial'],
+  ['initialState', 'initial'],
+  ['migration', 'migrate'],
+  ['migrations', 'migrate'],
+  ['upgrade', 'migrate'],
+  ['query', 'queries'],
+  ['tick', 'onTick'],
+  ['tickInterval', 'tickMs'],
+]);
+
+/** Checks the object that holds `versions`. */
+export function straysBesideVersions(fields: Fields): StrayField[] {
+  return unknownIn(fields, VERSIONED).map((name) => {
+    const meant = meantBy(name, TRANSACT);
+    if (meant === undefined) return misspelt(fields, name, VERSIONED, 'beside `versions`');
+    return {
+      message: `\`${name}\` beside \`versions\` has no effect`,
+      hint: `write \`${meant}\` in each version that needs it, or remove it`,
+      isError: TRANSACT[meant]?.(fields[name]) === true,
+    };
+  });
+}
+
+/** Checks one version. `previous` is the version before it, if the program still has that. */
+export function straysInVersion(fields: Fields, number: number, previous: Fields | undefined): StrayField[] {
+  const isPlain = fields['apply'] !== undefined;
+  const form = isPlain ? PLAIN : TRANSACT;
+  const where = number === 1 ? 'of the rules' : `of version ${number}`;
+  const strays = unknownIn(fields, form).map((name) => {
+    if (name === 'force') return doubtful(`\`force\` ${where} has no effect`, 'write it beside `versions`');
+    if (isPlain && Object.hasOwn(TRANSACT, name))
+      return doubtful(`\`${name}\` has no effect in rules with \`apply\``, 'it needs rules with `transact`');
+    return misspelt(fields, name, form, where);
+  });
+  if (number === 1 && !isPlain && fields['migrate'] !== undefined)
+    strays.push(
+      doubtful(
+        '`migrate` of version 1 is never called',
+        'changed rules need a new version: { versions: { 1: before, 2: now } }',
+      ),
+    );
+  // A version created by spreading the previous one inherits its `initial`, which is harmless.
+  const hasOwnInitial =
+    previous !== undefined &&
+    fields['initial'] !== undefined &&
+    String(fields['initial']) !== String(previous['initial']);
+  if (hasOwnInitial && fields['migrate'] === undefined)
+    strays.push(
+      doubtful(
+        `\`initial\` ${where} is never called`,
+        'only version 1 has an initial state: did you mean `migrate`?',
+      ),
+    );
+  return strays;
+}
+
+/** Returns the own fields that the form does not define, except those that a function of the rules mentions. */
+function unknownIn(fields: Fields, form: Form): string[] {
+  const unknown = Object.keys(fields).filter(
+    (name) => !Object.hasOwn(form, name) && fields[name] !== undefined,
+  );
+  if (unknown.length === 0) return [];
+  // For an instance of a class, the source of `constructor` is that of the whole class.
+  const sources = [...Object.entries(fields), ...Object.entries(Object(fields['queries']))]
+    .concat([['constructor', fields.constructor]])
+    .filter(([, value]) => isFunction(value))
+    .map(([owner, value]) => ({ owner, words: new Set(String(value).match(/[\p{L}\d_$]+/gu)) }));
+  return unknown.filter((name) => !sources.some(({ owner, words }) => owner !== name && words.has(name)));
+}
+
+function meantBy(name: string, form: Form): string | undefined {
+  const meant = Object.hasOwn(form, name) ? name : (SYNONYMS.get(name) ?? nearName(name, Object.keys(form)));
+  return meant !== undefined && Object.hasOwn(form, meant) ? meant : undefined;
+}
+
+/**
+ * Reports an unknown field. That is an error if the field that was probably meant is absent and would accept this
+ * value.
+ */
+function misspelt(fields: Fields, name: string, form: Form, where: string): StrayField {
+  const meant = meantBy(name, form);
+  const message = `the field \`${name}\` ${where} is unknown, and has no effect`;
+  if (meant === undefined || fields[meant] !== undefined)
+    return doubtful(message, `the fields are ${Object.keys(form).join(', ')}`);
+  return {
+    message,
+    hint: `did you mean \`${meant}\`? If these rules have applied commands, remove the field, and add \`${meant}\` in a new version`,
+    isError: form[meant]?.(fields[name]) === true,
+  };
+}
+
+function doubtful(message: string, hint: string): StrayField {
+  return { message, hint, isError: false };
+}

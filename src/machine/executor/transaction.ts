@@ -1,0 +1,247 @@
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { isError } from '../../base/realm.ts';
+import type { ByteString } from '../../proof/trie/byte-string.ts';
+import { decodeKey, encodeKey, type Key } from '../../proof/trie/key.ts';
+import { encodeValue } from '../../proof/trie/value.ts';
+import type { Before, PendingState } from './pending.ts';
+import type { Guard } from './platform.ts';
+import type { ReadLimits } from './revision.ts';
+import type { RangeOptions, StateEntry, StateView, Transaction } from './rules.ts';
+
+/** The maximum number of entries in one range, and of writes in one transaction. */
+export const RANGE_MAX = 10_000;
+export const WRITES_MAX = 20_000;
+/** The maximum total length of the keys and values that one transaction writes. */
+const WRITTEN_LENGTH_MAX = 16_777_216;
+const MIB = 1_048_576;
+/** The work that a write adds to a seal, besides its length. */
+const WRITE_WORK = 256;
+/** What a read, and each entry of a range, costs besides its length. */
+const READ_WORK = 32;
+/** Reading or hashing this many characters costs as much as writing one. */
+export const READ_LENGTH_PER_WORK = 4;
+
+/**
+ * Gives one call of the rules access to the state, and measures and limits its reads and writes.
+ *
+ * Create a session, pass `view()` or `tx()` to the rules, and always call `close`, which keeps or undoes the writes.
+ * The rules never get the session itself, so they can neither close it nor roll it back.
+ */
+export class Session {
+  readonly #state: PendingState;
+  readonly #guard: Guard;
+  readonly #limits: ReadLimits;
+  readonly #allowsFractions: boolean;
+  readonly #undo: { readonly key: ByteString; readonly before: Before }[] = [];
+  #isOpen = true;
+  #failure: { readonly error: unknown } | undefined;
+  #reads = 0;
+  #readLength = 0;
+  /**
+   * Set once the call has exceeded a read limit. Every later use of the state throws this error again, and the call
+   * fails even if it returns.
+   */
+  excess: QuorumcastError | undefined;
+  /** Whether the call has tried to exceed a write limit. Rules may catch that error and keep their earlier writes. */
+  isFull = false;
+  /** The last exception that a method of `tx` has thrown, which the rules may have caught. */
+  lastThrown: unknown;
+  /** The writes so far, encoded as in `Verdict`. */
+  writes = '';
+  /**
+   * The cost of the reads, in the unit of `work`. The cost depends only on the state, not on which part of it is
+   * committed.
+   */
+  readWork = 0;
+
+  constructor(state: PendingState, guard: Guard, limits: ReadLimits, allowsFractions: boolean) {
+    this.#state = state;
+    this.#guard = guard;
+    this.#limits = limits;
+    this.#allowsFractions = allowsFractions;
+  }
+
+  /** Writes that were rolled back count too, because their keys stay in memory until the next seal. */
+  get work(): number {
+    return this.#undo.length * WRITE_WORK + this.writes.length;
+  }
+
+  view(): StateView {
+    return {
+      get: <Value>(key: Key) => this.#get(key) as Value | undefined,
+      range: <Value>(options?: RangeOptions) => this.#range(options) as StateEntry<Value>[],
+    };
+  }
+
+  tx(): Transaction {
+    return {
+      get: <Value>(key: Key) => this.#watched(this.#get, key, undefined) as Value | undefined,
+      range: <Value>(options?: RangeOptions) =>
+        this.#watched(this.#range, options, undefined) as StateEntry<Value>[],
+      put: (key, value) => this.#watched(this.#put, key, value),
+      delete: (key) => this.#watched(this.#write, key, undefined),
+    };
+  }
+
+  /**
+   * Calls a method and records its exception. The `catch` block calls no function, because the stack may be exhausted.
+   */
+  #watched<First, Second, Value>(
+    method: (this: Session, first: First, second: Second) => Value,
+    first: First,
+    second: Second,
+  ): Value {
+    try {
+      return method.call(this, first, second);
+    } catch (error) {
+      this.lastThrown = error;
+      throw error;
+    }
+  }
+
+  /**
+   * Ends the call. Rethrows an error of the store even if the rules caught it, because other members did not get that
+   * error.
+   */
+  close(keepsWrites: boolean): void {
+    this.#isOpen = false;
+    if (!keepsWrites || this.#failure !== undefined)
+      for (const { key, before } of this.#undo.toReversed()) this.#state.restore(key, before);
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  #get(key: Key): unknown {
+    const encoded = encodeKey(key);
+    const text = this.#read(() => this.#state.get(encoded));
+    this.#count(encoded, text);
+    this.#checkReads();
+    return text === undefined ? undefined : JSON.parse(text);
+  }
+
+  #count(key = '', text = ''): void {
+    this.#reads += 1;
+    this.#readLength += key.length + text.length;
+    this.readWork += READ_WORK + Math.floor(text.length / READ_LENGTH_PER_WORK);
+  }
+
+  #checkReads(): void {
+    const { reads, length } = this.#limits;
+    if (this.#reads > reads || this.#readLength > length)
+      this.#exceed(`one call of the rules reads at most ${reads} times and ${length / MIB} MiB`);
+  }
+
+  #exceed(message: string): never {
+    this.excess = usage(
+      message,
+      'look for a loop that does not end, or spread the work over several commands, ticks, steps of a migration or queries',
+    );
+    throw this.excess;
+  }
+
+  #range(options: RangeOptions = {}): StateEntry[] {
+    const { prefix = [], after, limit } = options;
+    const unknown = Object.keys(options).find((name) => !['prefix', 'after', 'limit'].includes(name));
+    if (unknown !== undefined)
+      throw usage(`\`range\` has no option "${unknown}"`, 'it takes { prefix, after, limit }');
+    if (limit !== undefined && !(Number.isInteger(limit) && limit >= 0 && limit <= RANGE_MAX))
+      throw usage(`the limit of a range is a whole number from 0 to ${RANGE_MAX}`, PAGES_HINT);
+    const first = encodeKey(prefix);
+    const last = after === undefined ? undefined : encodeKey(after);
+    const { length, rangeLength, rangeParts } = this.#limits;
+    const lengthBefore = this.#readLength;
+    const lengthMax = Math.min(rangeLength, length - lengthBefore);
+    const entries = this.#read(() => this.#state.range(first, last, limit ?? RANGE_MAX + 1, lengthMax));
+    this.#count();
+    for (const [key, text] of entries) this.#count(key, text);
+    this.#checkReads();
+    if (this.#readLength - lengthBefore > rangeLength)
+      this.#exceed(`one range has at most ${rangeLength / MIB} MiB`);
+    if (entries.length > RANGE_MAX) throw usage(`the range has more than ${RANGE_MAX} entries`, PAGES_HINT);
+    if (this.#readLength - lengthBefore > rangeParts && countParts(entries) > rangeParts)
+      this.#exceed(`the values of one range have at most ${rangeParts} objects, lists and commas`);
+    return entries.map(([key, text]) => ({ key: decodeKey(key), value: JSON.parse(text) }));
+  }
+
+  #read<Value>(read: () => Value): Value {
+    this.#checkOpen();
+    this.#guard.lifted = true;
+    try {
+      return read();
+    } catch (error) {
+      // Endless recursion in the rules can overflow the stack inside the store. That counts as an exception of the
+      // rules, not as a failure of the store.
+      if (!isStackOverflow(error)) this.#failure ??= { error };
+      throw error;
+    } finally {
+      this.#guard.lifted = false;
+    }
+  }
+
+  #put(key: Key, value: unknown): void {
+    this.#write(key, this.#encode(value));
+  }
+
+  #encode(value: unknown): string {
+    const text = encodeValue(value);
+    const path = this.#allowsFractions ? undefined : pathOfFraction(value);
+    if (path === undefined) return text;
+    throw usage(
+      `value${path} is no safe integer`,
+      'count in the smallest unit, such as cents, or set `fractions: true` in the rules',
+    );
+  }
+
+  #write(key: Key, text: string | undefined): void {
+    this.#checkOpen();
+    const encoded = encodeKey(key);
+    const entry = `${encoded.length}:${encoded}${text === undefined ? '-' : `${text.length}:${text}`}`;
+    if (this.#undo.length === WRITES_MAX || this.writes.length + entry.length > WRITTEN_LENGTH_MAX) {
+      this.isFull = true;
+      throw usage(
+        `a transaction writes at most ${WRITES_MAX} times and 16 MiB`,
+        'spread the work over several commands, ticks or steps of a migration',
+      );
+    }
+    // The stack can overflow between any two calls, so the undo entry is recorded before the write.
+    this.#undo.push({ key: encoded, before: this.#state.before(encoded) });
+    this.writes += entry;
+    this.#state.set(encoded, text);
+  }
+
+  #checkOpen(): void {
+    if (!this.#isOpen)
+      throw usage(
+        'the state is used after the rules have returned',
+        'rules are synchronous: do not keep `tx` or a view',
+      );
+    if (this.excess !== undefined) throw this.excess;
+  }
+}
+
+export function isStackOverflow(thrown: unknown): boolean {
+  return isError(thrown) && thrown.name === 'RangeError' && String(thrown.message).includes('call stack');
+}
+
+const PAGES_HINT = 'read it in pages, with `limit` and `after`';
+
+function countParts(entries: readonly (readonly [ByteString, string])[]): number {
+  let count = 0;
+  for (const [, text] of entries)
+    for (const mark of '[{,')
+      for (let at = text.indexOf(mark); at >= 0; at = text.indexOf(mark, at + 1)) count += 1;
+  return count;
+}
+
+function pathOfFraction(value: unknown): string | undefined {
+  if (typeof value === 'number') return Number.isSafeInteger(value) ? undefined : '';
+  if (typeof value !== 'object' || value === null) return undefined;
+  for (const name of Object.keys(value)) {
+    const path = pathOfFraction((value as Record<string, unknown>)[name]);
+    if (path !== undefined) return `[${Array.isArray(value) ? name : JSON.stringify(name)}]${path}`;
+  }
+  return undefined;
+}
+
+function usage(message: string, hint: string): QuorumcastError {
+  return new QuorumcastError('ERR_USAGE', message, { hint });
+}

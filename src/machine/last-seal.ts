@@ -1,0 +1,111 @@
+// The last commit of a store is usually a little later than its last seal. On closing, a member writes a file from
+// which that seal can be rebuilt, so that a backup of the data directory has a state that a quorum has signed. See
+// docs/backup.md.
+
+import { fromBase64, toBase64 } from '../base/base64.ts';
+import { toHex } from '../base/bytes.ts';
+import type { Sha256 } from '../base/crypto/digest.ts';
+import { encodeUtf8 } from '../base/utf8.ts';
+import type { Files } from '../node/ports.ts';
+import { type ByteString, fromByteString, toByteString } from '../proof/trie/byte-string.ts';
+import type { Path } from '../proof/trie/nodes.ts';
+import { checkPiece } from '../proof/trie/piece.ts';
+import type { StateReader } from '../proof/trie/store.ts';
+import type { Located } from '../proof/trie/trie.ts';
+import type { Replica } from './replica.ts';
+import { rootOf } from './seal-store.ts';
+import { type Snapshot, signedOffer, snapshotOf } from './snapshot.ts';
+
+/** If the pieces are larger than this, as under heavy load, no file is written, so that closing stays fast. */
+const PIECES_BYTES_MAX = 4_194_304;
+
+/** A signed seal, and those of its pieces that the store no longer has. */
+export interface LastSeal {
+  readonly snapshot: Snapshot;
+  readonly pieces: ReadonlyMap<Path, Uint8Array | undefined>;
+}
+
+/**
+ * Writes NAME.seal.json. Call it after the replica's last commit.
+ * @throws QuorumcastError
+ */
+export async function noteLastSeal(replica: Replica): Promise<void> {
+  const { storage, platform } = replica.node.ports;
+  if (storage.files === undefined || replica.node.current.definition.record === undefined) return;
+  const sealStore = replica.sources?.sealStore;
+  // Signatures from before the cluster had a record cannot form a receipt. Drop them now, because closing must not wait
+  // for new ones.
+  replica.log?.review(false);
+  const offer = signedOffer(replica);
+  if (sealStore === undefined || offer === undefined) return;
+  const root = rootOf(offer);
+  const pieces = piecesLacking(sealStore.store, root, (path) => sealStore.transfer.piece(root, path));
+  if (pieces === undefined) return;
+  const snapshot = await snapshotOf(replica, offer, undefined);
+  const fields = { quorumcast: 'seal', version: 1, store: toHex(sealStore.store.root), snapshot, pieces };
+  await writeSealFile(storage.files, platform.sha256, fileOf(replica.name), fields);
+}
+
+/** Returns undefined if the file is missing, damaged, from a later release, or older than the store. */
+export function readLastSeal(
+  files: Files,
+  sha256: Sha256,
+  machine: string,
+  store: StateReader,
+): Promise<LastSeal | undefined> {
+  return readSealFile<Pick<LastSeal, 'snapshot'>>(files, sha256, fileOf(machine), store);
+}
+
+/** The pieces of the state with this root that the store no longer has, in base64; undefined if they are too long, or gone. */
+export function piecesLacking(
+  { trie }: StateReader,
+  root: Uint8Array,
+  pieceAt: (path: Path) => ByteString | undefined,
+): [Path, string][] | undefined {
+  const pieces: [Path, string][] = [];
+  const left: Pick<Located, 'path' | 'hash'>[] = [{ path: '', hash: toByteString(root) }];
+  for (let subtree = left.pop(), length = 0; subtree !== undefined; subtree = left.pop()) {
+    if (trie.subtree(subtree.path).hash === subtree.hash) continue;
+    const bytes = pieceAt(subtree.path) ?? '';
+    const piece = checkPiece(trie.hash, bytes, subtree);
+    length += bytes.length;
+    if (piece === undefined || length > PIECES_BYTES_MAX) return undefined;
+    pieces.push([subtree.path, toBase64(fromByteString(bytes))]);
+    if ('children' in piece) left.push(...piece.children);
+  }
+  return pieces;
+}
+
+/** Writes a file that has the root of the store, and the pieces that lead from there to a seal. @throws QuorumcastError */
+export function writeSealFile(files: Files, sha256: Sha256, name: string, fields: object): Promise<void> {
+  return files.write(name, `${JSON.stringify({ ...fields, checksum: checksumOf(sha256, fields) })}\n`);
+}
+
+/**
+ * Reads a file of `writeSealFile`. Returns undefined if it is missing, damaged, from a later release, or older than the
+ * store.
+ */
+export async function readSealFile<Fields>(
+  files: Files,
+  sha256: Sha256,
+  name: string,
+  store: StateReader,
+): Promise<(Fields & Pick<LastSeal, 'pieces'>) | undefined> {
+  try {
+    const { checksum, ...fields } = JSON.parse((await files.read(name)) ?? '');
+    if (checksum !== checksumOf(sha256, fields) || fields.version !== 1 || fields.store !== toHex(store.root))
+      return undefined;
+    const pieces: [Path, string][] = fields.pieces;
+    return { ...fields, pieces: new Map(pieces.map(([path, text]) => [path, fromBase64(text)])) };
+  } catch {
+    return undefined;
+  }
+}
+
+function fileOf(machine: string): string {
+  return `${machine}.seal.json`;
+}
+
+function checksumOf(sha256: Sha256, fields: object): string {
+  return toHex(sha256(encodeUtf8(JSON.stringify(fields))));
+}

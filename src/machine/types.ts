@@ -1,0 +1,197 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+
+import type { QuorumcastError } from '../base/quorumcast-error.ts';
+import type { Signal } from '../base/signal.ts';
+import type { FetchProgress, MachineStatus } from '../node/calls/machines.ts';
+import type { SignedCommand, UnsignedCommand } from '../proof/signed-command.ts';
+import type { Key } from '../proof/trie/key.ts';
+import type { ProvenValue } from '../proof/trie/proven-value.ts';
+import type { Queries, QueryArguments, QueryResult, RangeOptions, StateEntry } from './executor/rules.ts';
+
+declare global {
+  /** Names the platform's type, so that this compiles without it. */
+  interface AbortSignal {}
+}
+
+/** Options of `replicate`. */
+export interface ReplicateOptions {
+  /** Ends the wait for the state; once the replica runs, closes it. */
+  readonly signal?: AbortSignal & Signal;
+  /** Called for each part of a state that is downloaded from other members. */
+  readonly onProgress?: (progress: FetchProgress) => void;
+}
+
+export interface SubmitOptions {
+  /** Repeated commands with the same key are applied once. 10,000 keys are remembered for each member. */
+  readonly idempotencyKey?: string;
+  readonly signal?: AbortSignal & Signal;
+}
+
+/** A state that all members share. */
+export interface Replicated<State, Command, Result> extends AsyncDisposable {
+  /** The state after the last command that was applied here. Do not modify it. */
+  readonly state: State;
+  /** The index in the total order up to which commands are applied here. */
+  readonly index: number;
+  /**
+   * Why calls are refused at this member; undefined while the machine works. ERR_DIVERGED clears when the state is
+   * repaired.
+   */
+  readonly failed: QuorumcastError | undefined;
+  /**
+   * Submits a command. Resolves to its result, which is the same at every member. Rejects with what the rules threw.
+   * @throws QuorumcastError as `broadcast`; ERR_DIVERGED; ERR_REFUSED, ERR_IDEMPOTENCY_CONFLICT for a key that was used
+   * before; ERR_RETENTION if this member has passed over the command while it fetched the state
+   */
+  submit(command: Command, options?: SubmitOptions): Promise<Result>;
+  /** Resolves once the state contains everything that was ordered at any member before this call. */
+  sync(options?: { readonly signal?: Signal }): Promise<void>;
+  /** Saves the state and stops the replica. The node continues. */
+  close(): Promise<void>;
+}
+
+/** The outcome of a command, and its proof. The whole object is JSON. */
+export interface OutcomeReceipt<Result = unknown> {
+  /** The index of the command in the total order. */
+  readonly index: number;
+  readonly command: unknown;
+  /** Absent if the command was refused. */
+  readonly result?: Result;
+  /** The code of the refusal; absent if the command was accepted. */
+  readonly refused?: string;
+  /** The text that `verifyOutcome` checks. */
+  readonly receipt: string;
+}
+
+/** Keys whose values differ between two members at one seal. */
+export interface StateDifference {
+  /** The index of the seal. */
+  readonly index: number;
+  /**
+   * `key` is a key as JSON, a path in a plain object, or a description of one of the machine's internal keys. Values
+   * are JSON.
+   */
+  readonly keys: readonly {
+    readonly key: string;
+    readonly ours: string | undefined;
+    readonly theirs: string | undefined;
+  }[];
+  /** False if there are more. */
+  readonly complete: boolean;
+}
+
+/**
+ * The final outcome of a client's command, and its proof. The whole object is JSON, and can be passed to
+ * `verifyOutcome` unchanged.
+ */
+export interface SignedOutcome<Result = unknown> extends OutcomeReceipt<Result>, UnsignedCommand {
+  /** Why it was refused, in words, if this member knows that. The receipt does not prove it. */
+  readonly message?: string;
+}
+
+/** A seal and its receipt, which `verifySeal` checks. */
+export interface ProvenSeal {
+  /** The origin of the outcome log, for which clients sign. */
+  readonly log: string;
+  readonly index: number;
+  /** The agreed time in milliseconds since 1970. */
+  readonly now: number;
+  /** The version of the rules. */
+  readonly version: number;
+  readonly receipt: string;
+}
+
+/** How recent a seal must be. The call waits for such a one. */
+export interface SealOptions {
+  /** The lowest acceptable index in the order, such as that of the client's last command. */
+  readonly index?: number;
+  /** The earliest acceptable agreed time. */
+  readonly time?: number;
+  readonly signal?: Signal;
+}
+
+/** Options of `relay`. */
+export interface RelayOptions {
+  readonly signal?: Signal;
+  /** Called once the signature is known to be the client's. An exception keeps the command from being relayed. */
+  readonly onVerified?: () => void;
+  /**
+   * Answers every repetition with the entry that this member knows. By default the first repetition after an answer is ordered,
+   * so that the receipts from then on say `repeated`.
+   */
+  readonly reuseReceipt?: boolean;
+}
+
+/** The calls for external clients, which trust no single member. `servePublic` offers them over HTTP. */
+export interface ClientAccess<Result = unknown> {
+  /** Whether the rules in force have `clients: true`. */
+  readonly accepted: boolean;
+  /**
+   * Relays a client's command, and resolves once a quorum has signed its outcome, even if that is a refusal. A
+   * repetition returns the first outcome. If the promise rejects, another copy of the command may still be applied.
+   * @throws QuorumcastError ERR_USAGE for a false signature; ERR_CLUSTER_MISMATCH, ERR_IDEMPOTENCY_CONFLICT,
+   * ERR_RETENTION, ERR_BACKLOG_FULL, ERR_NOT_READY; as `submit`
+   */
+  relay(signed: SignedCommand, options?: RelayOptions): Promise<SignedOutcome<Result>>;
+  /** Resolves to the newest seal that a quorum has signed. @throws QuorumcastError ERR_NOT_READY; ERR_USAGE without a record */
+  seal(options?: SealOptions): Promise<ProvenSeal>;
+  /**
+   * Proves the value of a key, or that it has none, at that seal. `verifyValue` checks it. A proof of absence contains other keys.
+   * `shown` lists the first parts of the keys that the caller may see; by default it may see all.
+   * @throws QuorumcastError ERR_FORBIDDEN if the key is not shown, or if its proof would contain one that is not; as `seal`
+   */
+  prove(
+    key: Key,
+    options?: SealOptions & { readonly shown?: readonly string[] },
+  ): Promise<ProvenValue & ProvenSeal>;
+}
+
+/** A running state machine of either form. `state` is undefined with `transact`. */
+export interface ReplicatedMachine<State = unknown, Command = unknown, Result = unknown>
+  extends Replicated<State, Command, Result> {
+  readonly name: string;
+  status(): MachineStatus;
+  /**
+   * Submits a command, and resolves once a quorum has signed its outcome, even if the rules have refused it.
+   * `verifyOutcome` checks the answer.
+   * @throws QuorumcastError as `submit`; ERR_USAGE if the cluster has no record; ERR_NOT_READY
+   */
+  submitWithReceipt(command: Command, options?: SubmitOptions): Promise<OutcomeReceipt<Result>>;
+  /**
+   * Resolves to the receipt of an earlier command, as text. `position` counts the commands that share the index, from 0.
+   * @throws QuorumcastError ERR_NOT_FOUND, ERR_RETENTION, ERR_NOT_READY; ERR_USAGE if the cluster has no record
+   */
+  receipt(index: number, options?: { readonly position?: number; readonly signal?: Signal }): Promise<string>;
+  /**
+   * Compares the state with that of one other member, at a seal that includes everything applied here. The other
+   * member's answer is taken on trust. `limit` is the most keys to list: 1 to 1,000, default 100.
+   * @throws QuorumcastError ERR_USAGE, ERR_NOT_READY, ERR_TIMEOUT
+   */
+  diff(
+    member: string,
+    options?: { readonly limit?: number; readonly signal?: Signal },
+  ): Promise<StateDifference>;
+}
+
+/** A running state machine with `transact`. Reads show what is applied here: `sync` makes that current. */
+export interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, State = unknown>
+  extends ReplicatedMachine<State, Command, Result> {
+  /** Serves clients that sign their own commands. */
+  readonly clients: ClientAccess<Result>;
+  /** The names of the queries of the rules in force. */
+  readonly queries: readonly string[];
+  /** Calls a query of the rules. @throws QuorumcastError ERR_NOT_FOUND, ERR_NOT_READY, ERR_DIVERGED; what the query throws */
+  query<Name extends keyof Named & string>(
+    name: Name,
+    ...args: QueryArguments<Named[Name]>
+  ): QueryResult<Named[Name]>;
+  /** The value of a key; undefined if it has none. @throws as `query` */
+  get<Value = unknown>(key: Key): Value | undefined;
+  /** Entries in the order of their keys. @throws as `query` */
+  list<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
+  /**
+   * Proves the value of a key, or that it has none, at a seal that contains all that is applied here. `verifyValue` checks it.
+   * @throws QuorumcastError as `receipt`
+   */
+  prove(key: Key, options?: { readonly signal?: Signal }): Promise<ProvenValue>;
+}

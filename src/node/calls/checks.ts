@@ -1,0 +1,86 @@
+import { isError } from '../../base/realm.ts';
+import type { Candidate } from '../../protocol/member/member.ts';
+
+/** Hears of the first mistake in a check. */
+type OnMisuse = (message: string, cause: unknown) => void;
+
+/** Calls a check of the application safely: exceptions, and results other than true and false, count as refusals. */
+class Check<Given> {
+  readonly #name: string;
+  readonly #check: (given: Given) => boolean;
+  #told = false;
+  readonly #onMisuse: OnMisuse;
+
+  constructor(name: string, check: (given: Given) => boolean, onMisuse: OnMisuse) {
+    this.#onMisuse = onMisuse;
+    this.#name = name;
+    this.#check = check;
+  }
+
+  /** Never throws: an exception that a peer's bytes can cause must not stop the member. A promise does not count as true. */
+  protected ask(given: Given): boolean {
+    try {
+      const answer: unknown = this.#check(given);
+      if (typeof answer === 'boolean') return answer;
+      this.#tell(
+        `${this.#name} answered ${describe(answer)} but must return true or false, and no promise`,
+        answer,
+      );
+    } catch (error) {
+      this.#tell(`${this.#name} threw: ${isError(error) ? error.message : String(error)}`, error);
+    }
+    return false;
+  }
+
+  #tell(message: string, cause: unknown): void {
+    if (this.#told) return;
+    this.#told = true;
+    this.#onMisuse(message, cause);
+  }
+}
+
+/** The caller's check of messages. */
+export class Validator extends Check<Candidate> {
+  constructor(validate: ((candidate: Candidate) => boolean) | undefined, onMisuse: OnMisuse) {
+    super('validate', validate ?? (() => true), onMisuse);
+  }
+
+  /** Whether this member accepts this message. Never throws. */
+  readonly accepts = (candidate: Candidate): boolean => this.ask(candidate);
+}
+
+/** A proposed value and its topic. */
+export interface ProposedValue {
+  readonly topic: string;
+  /** Do not modify or keep it. */
+  readonly value: Uint8Array;
+}
+
+/** The caller's check of values that members may agree on. */
+export class ValueCheck extends Check<ProposedValue> {
+  constructor(validate: ((proposed: ProposedValue) => boolean) | undefined, onMisuse: OnMisuse) {
+    super('validateValue', validate ?? (() => true), onMisuse);
+  }
+
+  /** Whether this member accepts this value. Never throws. */
+  readonly accepts = (topic: string, value: Uint8Array): boolean => this.ask({ topic, value });
+}
+
+function describe(answer: unknown): string {
+  return Object.prototype.toString.call(answer) === '[object Promise]'
+    ? 'with a promise'
+    : `with ${String(answer)}`;
+}
+
+/** The warning about a mistake in a check. */
+export function misuseWarning(message: string): {
+  readonly code: string;
+  readonly message: string;
+  readonly hint: string;
+} {
+  return {
+    code: 'validate',
+    message,
+    hint: 'it was refused; a check that throws or answers later holds up its sender, or the agreement, for good',
+  };
+}

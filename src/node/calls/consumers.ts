@@ -1,0 +1,457 @@
+import { assert } from '../../base/assert.ts';
+import { checkCall } from '../../base/call-options.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../../base/signal.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import type { MemberEffect } from '../../protocol/member/effect.ts';
+import { cursorOf, type RecoveryMark } from './cursors.ts';
+import {
+  type AnyReader,
+  BatchReader,
+  DeliveryReader,
+  type DeliverySource,
+  gapError,
+  messageOf,
+  ORDERED_PREFIX,
+  whyNotKept,
+} from './deliveries.ts';
+import { type DeliveryLog, NAME_BYTES_MAX, type StoredDelivery } from './log.ts';
+import type { Members, Platform } from './members.ts';
+import type {
+  ConsumerView,
+  DeliveriesOptions,
+  Delivery,
+  DeliveryBatch,
+  InstanceRef,
+  NodeEvents,
+  NodeStatus,
+} from './node.ts';
+import { Condition } from './wait.ts';
+
+/** Callers choose the names of consumers, so only this many are reported after a recovery. */
+const FORGOTTEN_MAX = 1_000;
+
+/** Options of `Consumers`. */
+export interface ConsumersOptions {
+  readonly log: DeliveryLog;
+  readonly cluster: Members;
+  /** The name of this member. */
+  readonly member: string;
+  readonly platform: Platform;
+  /** The recoveries of the cluster, the oldest first. Default: none. */
+  readonly recoveries?: (() => readonly RecoveryMark[]) | undefined;
+  /** Number of deliveries kept for readers; undefined if the disk keeps them. */
+  readonly backlogMessages: number | undefined;
+  /** Called when a reader falls so far behind that it may soon be cut off. */
+  readonly onSlow: (slow: NodeEvents['consumer:slow']) => void;
+  /** Called once for each consumer without a position that begins where a recovery has gone on, after this index of the order. */
+  readonly onForgotten?: ((consumer: string, index: number) => void) | undefined;
+  /** Waits until there may be more. Default: awaits the promise. In virtual time it must advance the clock. */
+  readonly wait?: ((more: Promise<void>) => Promise<void>) | undefined;
+}
+
+/** All readers of the deliveries of a node. */
+export class Consumers {
+  readonly #options: ConsumersOptions;
+  readonly #log: DeliveryLog;
+  #cluster: Members;
+  readonly #wake = new Condition();
+  /** By sender and number: the calls that wait for that message. */
+  readonly #awaited = new Map<NodeId, Map<number, Set<Resolve>>>();
+  /** Batches that are being read for `find`, by sender and instance. */
+  readonly #reads = new Map<string, Promise<StoredDelivery | undefined>>();
+  readonly #readers = new OpenReaders();
+  readonly #slow = new WeakSet<AnyReader>();
+  /** The consumers that `onForgotten` was called for. */
+  readonly #forgotten = new Set<string>();
+  readonly #source: DeliverySource;
+  #ended = false;
+  #lost = 0;
+
+  constructor(options: ConsumersOptions) {
+    this.#options = options;
+    const { log, platform } = options;
+    this.#log = log;
+    this.#cluster = options.cluster;
+    this.#source = {
+      log,
+      platform,
+      member: options.member,
+      recoveries: options.recoveries ?? (() => []),
+      senderName: (id: NodeId) => this.#cluster.member(id).name,
+      senderNow: (id, name) => (name === undefined ? id : this.#numberNow(id, name)),
+      more: (signal) => {
+        const more = waitOrAbort(this.#wake, signal);
+        return options.wait?.(more) ?? more;
+      },
+      wake: () => this.#wake.notify(),
+      ended: () => this.#ended,
+    };
+  }
+
+  /** An instance was delivered durably: resolves calls that wait for its messages. */
+  onDelivered(effect: Extract<MemberEffect, { readonly kind: 'deliver' }>): void {
+    this.#wake.notify();
+    this.#watchSlow();
+    const { sender, instance, firstSeq, count, digest } = effect;
+    const awaited = this.#awaited.get(sender);
+    if (awaited === undefined) return;
+    const payload = this.#log.lend?.(effect.payload) ?? effect.payload;
+    const firstNumber = this.#log.find(sender, firstSeq)?.number ?? 0;
+    const stored = { firstNumber, sender, instance, firstSeq, count, digest, payload };
+    // A batch may hold thousands of messages with one waiting call, or the reverse: iterate over the smaller side.
+    const seqs = awaited.size < count ? [...awaited.keys()] : range(firstSeq, count);
+    for (const seq of seqs) {
+      if (seq < firstSeq || seq >= firstSeq + count) continue;
+      const waiters = awaited.get(seq);
+      if (waiters === undefined) continue;
+      this.#forget(sender, seq);
+      for (const resolve of waiters) resolve(messageOf(stored, firstNumber + seq - firstSeq, this.#source));
+    }
+  }
+
+  /** The node continues in another epoch, where members have other numbers. Calls that wait for former members fail. */
+  advance(cluster: Members): void {
+    const before = this.#cluster;
+    this.#cluster = cluster;
+    const waiting = [...this.#awaited];
+    this.#awaited.clear();
+    for (const [sender, awaited] of waiting) {
+      const { id } = cluster.memberNamed(before.member(sender).name) ?? {};
+      if (id !== undefined) this.#awaited.set(id, awaited);
+      else for (const waiters of awaited.values()) for (const resolve of waiters) resolve(undefined);
+    }
+    this.#wake.notify();
+  }
+
+  #numberNow(id: NodeId, name: string): NodeId {
+    const cluster = this.#cluster;
+    // This is on the way of every message, and numbers rarely change.
+    if (id < cluster.committee.n && cluster.member(id).name === name) return id;
+    return cluster.memberNamed(name)?.id ?? id;
+  }
+
+  /** The cursor after the message that has this number now. */
+  cursorAt(number: number): string {
+    return cursorOf(number, this.#log.cursorLetter, this.#source.recoveries());
+  }
+
+  /** Opens a reader of messages. @throws QuorumcastError ERR_CONSUMER_BUSY, ERR_CURSOR, ERR_USAGE */
+  open(options: DeliveriesOptions): DeliveryReader {
+    this.#check(options);
+    const reader = new DeliveryReader(this.#source, options, this.#release);
+    this.#readers.add(reader);
+    this.#reportForgotten(reader, options);
+    return reader;
+  }
+
+  /** As `open`, for reading by the batch. @throws QuorumcastError ERR_CONSUMER_BUSY, ERR_CURSOR, ERR_USAGE */
+  openBatches(options: DeliveriesOptions): AsyncIterableIterator<DeliveryBatch> & AsyncDisposable {
+    this.#check(options);
+    const reader = new BatchReader(this.#source, options, this.#release);
+    this.#readers.add(reader);
+    this.#reportForgotten(reader, options);
+    return reader;
+  }
+
+  /** Nothing tells a new consumer from one whose position a recovery has forgotten, so this cannot be an error. */
+  #reportForgotten({ consumer, position }: AnyReader, { from }: DeliveriesOptions): void {
+    const recovery = this.#source.recoveries().at(-1);
+    if (recovery === undefined || consumer === undefined || from !== undefined) return;
+    const isAtRecovery = position === (this.#log.cursorLetter === 'o' ? recovery.index : 0);
+    if (!isAtRecovery || this.#log.consumers().has(consumer) || this.#forgotten.has(consumer)) return;
+    if (this.#forgotten.size >= FORGOTTEN_MAX) return;
+    this.#forgotten.add(consumer);
+    this.#options.onForgotten?.(consumer, recovery.index);
+  }
+
+  /** The delivered message sender#seq; undefined if it is not delivered here. @throws QuorumcastError ERR_CLOSED */
+  async find(ref: InstanceRef): Promise<Delivery | undefined> {
+    const found = this.#isDelivered(ref) ? this.#log.find(ref.sender, ref.seq) : undefined;
+    if (found === undefined) return undefined;
+    if (found.number === 0) return this.#recall(ref);
+    if (this.#ended) throw new QuorumcastError('ERR_CLOSED', 'this node is closed and cannot be read');
+    const read = await this.#read(ref.sender, found);
+    // Instances of different epochs can have the same number.
+    const isIt = read !== undefined && contains(read, found.number);
+    const stored = isIt ? read : await this.#log.deliveryAt(found.number);
+    return messageOf(stored, found.number, this.#source);
+  }
+
+  /** Finds a message in an old epoch, whose log has to be read first. */
+  async #recall(ref: InstanceRef): Promise<Delivery | undefined> {
+    const recall = this.#log.recall?.(ref.sender, ref.seq);
+    if (recall === undefined) throw this.#notKept(ref);
+    const { name } = this.#cluster.member(ref.sender);
+    await recall();
+    const sender = this.#cluster.memberNamed(name)?.id;
+    return sender === undefined ? undefined : this.find({ sender, seq: ref.seq });
+  }
+
+  /**
+   * Thousands of calls may wait for messages of one batch and look for them at the same time: reads the batch once for
+   * all.
+   */
+  #read(
+    sender: NodeId,
+    { instance, number }: { readonly instance: number; readonly number: number },
+  ): Promise<StoredDelivery | undefined> {
+    const key = `${sender}:${instance}`;
+    const known = this.#reads.get(key);
+    if (known !== undefined) return known;
+    const reading = this.#log.deliveryAt(number).finally(() => this.#reads.delete(key));
+    this.#reads.set(key, reading);
+    return reading;
+  }
+
+  /** All messages of a stored delivery. */
+  messages(stored: StoredDelivery): readonly Delivery[] {
+    const { firstNumber, count } = stored;
+    return [...range(firstNumber, count)].flatMap((number) => messageOf(stored, number, this.#source) ?? []);
+  }
+
+  /** Resolves when name#seq is delivered here; resolves to undefined when the node ends or `signal` fires. */
+  async awaitDelivery(name: string, seq: number, signal: Signal | undefined): Promise<Delivery | undefined> {
+    const ref = this.#refNow(name, seq);
+    if (this.#isDelivered(ref)) return this.find(ref);
+    // It may have been skipped meanwhile: that is an error.
+    return (await this.#await(ref, signal)) ?? this.find(this.#refNow(name, seq));
+  }
+
+  /** As `awaitDelivery`, but without the message. */
+  async delivered(name: string, seq: number, signal: Signal | undefined): Promise<boolean> {
+    const ref = this.#refNow(name, seq);
+    if (this.#isDelivered(ref) || (await this.#await(ref, signal)) !== undefined) return true;
+    return this.#isDelivered(this.#refNow(name, seq));
+  }
+
+  /** Valid until the next epoch, so not after a wait. */
+  #refNow(name: string, seq: number): InstanceRef {
+    const member = this.#cluster.memberNamed(name);
+    assert(member !== undefined, 'a node waits for its own messages, and is a member of its epoch');
+    return { sender: member.id, seq };
+  }
+
+  /** Ends every reader. */
+  close(): void {
+    this.#ended = true;
+    this.#wake.notify();
+    const waiting = [...this.#awaited.values()].flatMap((awaited) => [...awaited.values()]);
+    this.#awaited.clear();
+    for (const waiters of waiting) for (const resolve of waiters) resolve(undefined);
+  }
+
+  /** Ends every reader immediately, even with deliveries left: the node stopped without closing. */
+  dropReaders(): void {
+    for (const reader of [...this.#readers]) void reader.return();
+  }
+
+  /** Removes its entry if the caller gives up. */
+  #await({ sender, seq }: InstanceRef, signal: Signal | undefined): Promise<Delivery | undefined> {
+    if (this.#ended || signal?.aborted === true) return Promise.resolve(undefined);
+    const awaited = this.#awaited.get(sender) ?? new Map<number, Set<Resolve>>();
+    this.#awaited.set(sender, awaited);
+    const waiters = awaited.get(seq) ?? new Set<Resolve>();
+    awaited.set(seq, waiters);
+    return new Promise((resolve) => {
+      const giveUp = (): void => {
+        waiters.delete(end);
+        if (waiters.size === 0 && awaited.get(seq) === waiters) awaited.delete(seq);
+        if (awaited.size === 0 && this.#awaited.get(sender) === awaited) this.#awaited.delete(sender);
+        resolve(undefined);
+      };
+      const release = signal && onAbort(signal, giveUp);
+      const end: Resolve = (delivery) => {
+        release?.();
+        resolve(delivery);
+      };
+      waiters.add(end);
+    });
+  }
+
+  /** Deliveries up to this number were dropped. Wakes readers without a name, too. */
+  onDropped(upTo: number): void {
+    for (const reader of this.#readers) {
+      if (reader.position >= upTo || reader.consumer !== undefined) continue;
+      this.#options.onSlow({ consumer: undefined, lag: this.#log.deliveredCount - reader.position });
+    }
+    this.#wake.notify();
+  }
+
+  countLost(messages: number): void {
+    this.#lost += messages;
+  }
+
+  /** The progress of named consumers. */
+  view(): NodeStatus['consumers'] {
+    const places = [...this.#log.consumers().values()];
+    const lag = places.length === 0 ? 0 : this.#log.deliveredCount - Math.min(...places);
+    return { named: places.length, lag, lost: this.#lost };
+  }
+
+  list(): readonly ConsumerView[] {
+    const { deliveredCount } = this.#log;
+    const own = [...this.#log.consumers()].filter(([name]) => !name.startsWith(ORDERED_PREFIX));
+    return own.map(([name, number]) => ({
+      name,
+      cursor: this.cursorAt(number),
+      lag: deliveredCount - number,
+      reading: [...this.#readers].some(({ consumer }) => consumer === name),
+    }));
+  }
+
+  /** Deletes a named consumer durably. False if there is none. @throws QuorumcastError ERR_CONSUMER_BUSY, ERR_USAGE */
+  async delete(name: string): Promise<boolean> {
+    this.#checkName(name);
+    if (!this.#log.consumers().has(name)) return false;
+    this.#log.append({ kind: 'cursor', consumer: name, number: 0 });
+    await this.#log.sync();
+    return true;
+  }
+
+  /** The store now has these messages, or has skipped them durably: resolves the calls that wait for them. */
+  onKnown(sender: NodeId, fromSeq: number, nextSeq: number): void {
+    this.#wake.notify();
+    const awaited = this.#awaited.get(sender);
+    for (const seq of [...(awaited?.keys() ?? [])]) {
+      if (seq < fromSeq || seq >= nextSeq) continue;
+      const waiters = awaited?.get(seq);
+      this.#forget(sender, seq);
+      for (const resolve of waiters ?? []) resolve(undefined);
+    }
+  }
+
+  #notKept({ sender, seq }: InstanceRef): QuorumcastError {
+    const { name } = this.#cluster.member(sender);
+    const isGap = this.#log.gaps.some(
+      (gap) =>
+        gap.sender === sender && gap.senderName === undefined && gap.fromSeq <= seq && seq <= gap.toSeq,
+    );
+    if (isGap) return gapError({ senderName: name, from: seq, to: seq });
+    return new QuorumcastError(
+      'ERR_RETENTION',
+      `${name}#${seq} is not kept here: it is older than what this node has`,
+      {
+        hint: `other members may still have it; ${whyNotKept(this.#log.firstNumber)}`,
+      },
+    );
+  }
+
+  /** Removes the last waiting call for this message. */
+  #forget(sender: NodeId, seq: number): void {
+    const awaited = this.#awaited.get(sender);
+    awaited?.delete(seq);
+    if (awaited?.size === 0) this.#awaited.delete(sender);
+  }
+
+  readonly #release = (reader: AnyReader): void => {
+    this.#readers.delete(reader);
+    this.#slow.delete(reader);
+  };
+
+  #isDelivered({ sender, seq }: InstanceRef): boolean {
+    const isMember = this.#cluster.committee.node(sender) !== undefined;
+    return isMember && this.#log.find(sender, seq) !== undefined;
+  }
+
+  #check(options: DeliveriesOptions): void {
+    checkCall('deliveries', options, ['from', 'consumer', 'onGap', 'signal']);
+    const { consumer } = options;
+    // The log stores the consumers of the order with a prefix.
+    const prefix = this.#log.cursorLetter === 'o' ? ORDERED_PREFIX.length : 0;
+    if (consumer !== undefined) this.#checkName(consumer, NAME_BYTES_MAX - prefix);
+  }
+
+  #checkName(name: string, bytesMax = NAME_BYTES_MAX): void {
+    const isShort = typeof name === 'string' && name.length <= NAME_BYTES_MAX;
+    const bytes = isShort ? encodeUtf8(name).length : 0;
+    if (bytes < 1 || bytes > bytesMax || /\p{Surrogate}/u.test(name)) {
+      throw new QuorumcastError(
+        'ERR_USAGE',
+        `a consumer's name is well-formed text of 1 to ${bytesMax} bytes, without a lone surrogate`,
+      );
+    }
+    for (const { consumer } of this.#readers) {
+      if (consumer !== name) continue;
+      throw new QuorumcastError('ERR_CONSUMER_BUSY', `another reader already uses the consumer "${name}"`, {
+        hint: 'end that reader first, or use another name',
+        retryable: true,
+      });
+    }
+  }
+
+  /** Emits `consumer:slow` at half of the backlog. */
+  #watchSlow(): void {
+    const { backlogMessages, onSlow } = this.#options;
+    if (backlogMessages === undefined) return;
+    const { firstNumber, deliveredCount } = this.#log;
+    for (const reader of this.#readers) {
+      const lag = deliveredCount - reader.position;
+      const isOld = firstNumber > 1 && lag * 2 > deliveredCount - firstNumber;
+      if (!isOld && lag * 2 <= backlogMessages) this.#slow.delete(reader);
+      else if (!this.#slow.has(reader)) {
+        this.#slow.add(reader);
+        onSlow({ consumer: reader.consumer, lag });
+      }
+    }
+  }
+}
+
+/**
+ * The readers that have not ended. Those without a name are held weakly: many programs call `next` once and forget the
+ * reader, which has a whole page in memory.
+ */
+class OpenReaders implements Iterable<AnyReader> {
+  readonly #named = new Set<AnyReader>();
+  readonly #others = new Set<WeakRef<AnyReader>>();
+  readonly #refs = new WeakMap<AnyReader, WeakRef<AnyReader>>();
+  readonly #forgotten = new FinalizationRegistry<WeakRef<AnyReader>>((ref) => this.#others.delete(ref));
+
+  add(reader: AnyReader): void {
+    if (reader.consumer !== undefined) {
+      this.#named.add(reader);
+      return;
+    }
+    const ref = new WeakRef(reader);
+    this.#others.add(ref);
+    this.#refs.set(reader, ref);
+    this.#forgotten.register(reader, ref);
+  }
+
+  delete(reader: AnyReader): void {
+    this.#named.delete(reader);
+    const ref = this.#refs.get(reader);
+    if (ref !== undefined) this.#others.delete(ref);
+  }
+
+  *[Symbol.iterator](): Iterator<AnyReader> {
+    for (const reader of this.#named) {
+      // Its name is free, even if nobody asks it for more.
+      if (reader.isAborted) this.#named.delete(reader);
+      else yield reader;
+    }
+    for (const ref of this.#others) {
+      const reader = ref.deref();
+      if (reader !== undefined) yield reader;
+    }
+  }
+}
+
+/** Resolves at the next `notify`, or when `signal` fires. */
+async function waitOrAbort(wake: Condition, signal: Signal | undefined): Promise<void> {
+  if (signal === undefined) return wake.wait();
+  const release = onAbort(signal, () => wake.notify());
+  await wake.wait();
+  release();
+}
+
+type Resolve = (delivery: Delivery | undefined) => void;
+
+function* range(from: number, count: number): Iterable<number> {
+  for (let value = from; value < from + count; value += 1) yield value;
+}
+
+function contains({ firstNumber, count }: StoredDelivery, number: number): boolean {
+  return firstNumber <= number && number < firstNumber + count;
+}

@@ -1,0 +1,111 @@
+import type { Signal } from '../../base/signal.ts';
+
+/** One member during the change to the next epoch, as this node sees it. */
+export interface EpochMemberView {
+  readonly name: string;
+  /** Whether its END was delivered here, and hence all of its messages in this epoch. */
+  readonly ended: boolean;
+  /** Whether it has delivered the whole epoch itself, as far as this node knows. */
+  readonly drained: boolean;
+  /** Whether it was given up. */
+  readonly givenUp: boolean;
+}
+
+/** The present epoch, and the one that this node is switching to. */
+export interface EpochsView {
+  readonly epoch: number;
+  /** Short form for people. */
+  readonly digest: string;
+  /** Set once this member has left with the next epoch, and no peer needs it any more. */
+  readonly left?: boolean;
+  /** Undefined if no change is pending. */
+  readonly next:
+    | {
+        readonly epoch: number;
+        readonly digest: string;
+        /** When the change began here, wall clock, ISO 8601. */
+        readonly since: string;
+        /** Names of the members that were given up. */
+        readonly givenUp: readonly string[];
+        readonly members: readonly EpochMemberView[];
+        /** What the change waits for, one sentence each. */
+        readonly reasons: readonly string[];
+      }
+    | undefined;
+}
+
+/** The record key of a member, vouched for by its identity key. Cards contain it, and nodes tell it to their peers. */
+export interface SignedRecordKey {
+  readonly name: string;
+  /** Lower-case hex of the raw Ed25519 key with which the member cosigns checkpoints. */
+  readonly recordKey: string;
+  /** Lower-case hex of the identity key's signature over the name and the record key. */
+  readonly recordKeySignature: string;
+}
+
+/** An epoch in the chain that leads to the present one. */
+export interface EpochLink<Definition> {
+  readonly definition: Definition;
+  /**
+   * The signed statement of where this epoch ended, as `followEpochs` takes it. Undefined for the present epoch, before the record,
+   * and until a quorum has signed.
+   */
+  readonly handover: string | undefined;
+}
+
+/** A message whose payload matches its entry in the record. */
+export interface RecordedMessage {
+  /** Its place in the order, from 1. */
+  readonly index: number;
+  readonly senderName: string;
+  readonly seq: number;
+  readonly payload: Uint8Array;
+}
+
+/** Options of `recorded`. */
+export interface RecordedOptions {
+  /** The most messages to return. Default: as many as one read gives, up to 1,024. */
+  readonly limit?: number;
+  readonly signal?: Signal;
+}
+
+/** A proposal for the next epoch, as this node sees it. All lists of members hold names. */
+export interface ProposalView {
+  /** The digest of the proposed definition, in hex. */
+  readonly digest: string;
+  /** Short form for people. */
+  readonly shortDigest: string;
+  /** Present if this node may have shown another proposal with the same short digest. A vote then needs the whole one. */
+  readonly isShortDigestAmbiguous?: boolean;
+  readonly epoch: number;
+  /** `won`: nodes are approving it. `switching`: the change has begun. */
+  readonly state: 'open' | 'won' | 'switching';
+  readonly proposers: readonly string[];
+  /** The members that were asked for it by somebody who claims to be a lost member. Nobody has checked that claim. */
+  readonly requestedAt: readonly string[];
+  /** What it changes, one sentence each. */
+  readonly changes: readonly string[];
+  readonly givenUp: readonly string[];
+  /** The keys that it adds, in hex. Compare them with their owners before you vote. */
+  readonly newKeys: readonly { readonly name: string; readonly publicKey: string }[];
+  readonly votes: readonly string[];
+  /** What it waits for, one sentence each. */
+  readonly reasons: readonly string[];
+}
+
+/** The proposals that can still take effect, those with most votes first. */
+export interface ProposalsView {
+  readonly epoch: number;
+  /** The digest of the definition in force, in hex. */
+  readonly digest: string;
+  readonly votesNeeded: number;
+  /** The number that a ballot over HTTP has to name. */
+  readonly serial: number;
+  readonly proposals: readonly ProposalView[];
+}
+
+/** Options of `vote`. */
+export interface VoteOptions {
+  /** Takes the vote back, and with it the proposal if it is this member's. */
+  readonly withdraw?: boolean;
+}

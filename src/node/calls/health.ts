@@ -1,0 +1,354 @@
+import { checkCall, SIGNAL_ONLY } from '../../base/call-options.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../../base/signal.ts';
+import { durationText } from '../../protocol/member/explain.ts';
+import type { NodeEvents, NodeState, NodeStatus, PeerLimit, PeerView } from './node.ts';
+import { STALLED_MS } from './status.ts';
+import { abortError, Condition } from './wait.ts';
+
+/** The hint for a log that does not match what the member sent. */
+export const STALE_LOG_HINT =
+  'it must not vote again in this epoch: find the right data directory, or have it given up and come back with a new key ' +
+  '(docs/operations.md, "A member lost its disk"); an earlier copy of the directory would make it contradict itself';
+
+/** Called for every change of state, and of what is wrong. */
+export interface HealthListener {
+  state(from: NodeState, to: NodeState, reason: string): void;
+  warn(warning: NodeEvents['warning']): void;
+}
+
+/** The error for a wait for a quorum whose signal fired. After a timeout it names the members without a link. */
+function notReady(signal: Signal, missing: readonly string[]): QuorumcastError {
+  const error = abortError(signal, 'waiting for a quorum');
+  if (error.code !== 'ERR_TIMEOUT') return error;
+  return new QuorumcastError(error.code, `${error.message}: there is no link to ${missing.join(', ')}`, {
+    hint: 'start them, or check their addresses and firewalls: `peers()` says why each is away',
+    definite: false,
+    retryable: true,
+    cause: signal.reason,
+  });
+}
+
+/** The health of a node: its state, the reasons for it, and when it must stop. */
+export class Health {
+  readonly #f: number;
+  readonly #reporter: HealthListener;
+  /** Peers that claim this member lost its log, or uses an old copy. */
+  readonly #refusedBy = new Map<NodeId, string>();
+  /** When peers last ended a link because this member had opened a newer one, monotonic milliseconds. */
+  readonly #replacedAt = new Map<NodeId, number>();
+  readonly #wake = new Condition();
+  #state: NodeState = 'joining';
+  #beforeDraining: NodeState = 'joining';
+  #quorum = false;
+  #awaitsOrder = false;
+  #missing: readonly string[] = [];
+  #successor: Health | undefined;
+
+  constructor(f: number, reporter: HealthListener) {
+    this.#f = f;
+    this.#reporter = reporter;
+  }
+
+  get state(): NodeState {
+    return this.#state;
+  }
+
+  /** Moves to `state`, but never back to an earlier one. */
+  set(state: NodeState, reason: string): void {
+    const from = this.#state;
+    if (from === state || from === 'closed' || (from === 'draining' && state !== 'closed')) return;
+    if (state === 'draining') this.#beforeDraining = from;
+    this.#state = state;
+    this.#reporter.state(from, state, reason);
+    this.#wake.notify();
+  }
+
+  /** Takes new broadcasts again after `draining`. */
+  resume(): void {
+    if (this.#state !== 'draining') return;
+    this.#state = this.#beforeDraining;
+    this.#reporter.state('draining', this.#state, 'takes new broadcasts again');
+    this.#wake.notify();
+  }
+
+  /** The next epoch has begun: calls that wait for a quorum wait for one there. */
+  handOver(successor: Health): void {
+    this.#successor = successor;
+    this.#wake.notify();
+  }
+
+  /** Whether the last review found that this member does not know where the order of its epoch begins. */
+  get awaitsOrder(): boolean {
+    return this.#awaitsOrder;
+  }
+
+  /** Updates the state after a change of links, or of `awaitsOrder`. A member stays `joining` while that is true. */
+  review(margin: number, peers: readonly PeerView[], awaitsOrder = false): void {
+    this.#awaitsOrder = awaitsOrder;
+    const had = this.#quorum;
+    this.#quorum = margin >= 0;
+    const missing = peers.filter(({ connected }) => !connected).map(({ name }) => name);
+    this.#missing = missing;
+    if (had && !this.#quorum && this.refusal() === undefined) this.#reporter.warn(quorumLost(missing));
+    if (awaitsOrder) return;
+    if (missing.length === 0) this.set('ready', 'all members connected');
+    else if (this.#quorum || this.#state !== 'joining') this.set('degraded', `missing ${missing.join(', ')}`);
+    this.#wake.notify();
+  }
+
+  /** Why the node is not `ready`, one sentence each. `nowMs`: of a monotonic clock. */
+  reasons(peers: readonly PeerView[], nowMs = 0): readonly string[] {
+    const missing = peers.filter(({ connected }) => !connected);
+    const reasons = missing.map(({ name, reason }) => `${name} is away: ${reason}`);
+    if (!this.#quorum) reasons.unshift('too few members are connected: nothing can be delivered');
+    if (this.#awaitsOrder)
+      reasons.push('joining: needs f+1 members to report how many messages were ordered before this epoch');
+    const rivals = peers.filter(({ id }) => nowMs - (this.#replacedAt.get(id) ?? -Infinity) < REPLACED_MS);
+    if (rivals.length > this.#f) reasons.unshift(usedTwice(rivals.map(({ name }) => name).join(', ')));
+    if (this.#state === 'draining') reasons.unshift('draining: no new broadcasts are taken');
+    return this.#state === 'closed' ? ['closed'] : reasons;
+  }
+
+  /** Why broadcasts are refused at present; undefined if they are not. */
+  refusal(): QuorumcastError | undefined {
+    if (this.#state !== 'closed' && this.#state !== 'draining') return undefined;
+    return new QuorumcastError('ERR_CLOSED', `this node is ${this.#state}: it takes no new broadcasts`, {
+      hint:
+        this.#state === 'draining'
+          ? 'resume it (`quorumcast drain --undo`), or broadcast through another node'
+          : 'broadcast through another node, or start this one again',
+    });
+  }
+
+  /** @throws QuorumcastError ERR_ABORTED, ERR_TIMEOUT, ERR_CLOSED, ERR_USAGE */
+  async whenReady(options: { readonly signal?: Signal }): Promise<void> {
+    checkCall('whenReady', options, SIGNAL_ONLY);
+    const { signal } = options;
+    const release = signal && onAbort(signal, () => this.#wake.notify());
+    try {
+      for (;;) {
+        if (this.#state === 'closed') {
+          throw new QuorumcastError('ERR_CLOSED', 'this node is closed: it is not ready and will not be');
+        }
+        if (this.#successor !== undefined) return await this.#successor.whenReady(options);
+        if (this.#quorum && !this.#awaitsOrder) return;
+        if (signal?.aborted === true) throw notReady(signal, this.#missing);
+        await this.#wake.wait();
+      }
+    } finally {
+      release?.();
+    }
+  }
+
+  /**
+   * A peer refused this member because its log is missing or old. One peer may lie, but f+1 include a correct one: then this
+   * member must stay silent for the rest of the epoch, and the error says so.
+   */
+  logRefused(peer: NodeId, reason: string, name: string): QuorumcastError | undefined {
+    if (reason === 'state-lost')
+      return this.#disown(
+        peer,
+        name,
+        'ERR_STATE_LOST',
+        (names) => `${names} know a different log of this member`,
+      );
+    if (reason !== 'state-rolled-back') return undefined;
+    return this.#disown(
+      peer,
+      name,
+      'ERR_STATE_ROLLED_BACK',
+      (names) => `${names} know a later state of this member's log`,
+    );
+  }
+
+  /**
+   * A peer ended the present link for a newer one of this member. This node opens a new link only after the old one has
+   * ended, so another process did, or the peer lies.
+   */
+  replaced(peer: NodeId, name: string, nowMs: number): void {
+    const before = this.#replacedAt.get(peer) ?? -Infinity;
+    this.#replacedAt.set(peer, nowMs);
+    if (nowMs - before < REPLACED_MS) return;
+    this.#reporter.warn({ code: 'key-used-twice', message: usedTwice(name), hint: USED_TWICE_HINT });
+  }
+
+  /** A peer reports messages of this member that it did not send. As with `logRefused`, f+1 peers decide. */
+  denied(peer: NodeId, name: string): QuorumcastError | undefined {
+    if (!this.#refusedBy.has(peer)) this.#reporter.warn(deniedBy(name));
+    return this.#disown(
+      peer,
+      name,
+      'ERR_STATE_ROLLED_BACK',
+      (names) => `${names} know messages of this member that are not in its log`,
+    );
+  }
+
+  #disown(
+    peer: NodeId,
+    name: string,
+    code: 'ERR_STATE_LOST' | 'ERR_STATE_ROLLED_BACK',
+    say: (names: string) => string,
+  ): QuorumcastError | undefined {
+    this.#refusedBy.set(peer, name);
+    if (this.#refusedBy.size <= this.#f) return undefined;
+    const cause = this.#replacedAt.size > 0 ? ': another process has used its key' : '';
+    return new QuorumcastError(code, `${say([...this.#refusedBy.values()].join(', '))}${cause}`, {
+      hint: STALE_LOG_HINT,
+    });
+  }
+}
+
+/** For how long after a link was replaced the status says so. */
+const REPLACED_MS = 60_000;
+
+const usedTwice = (names: string): string =>
+  `another process uses the key of this member: it took over the link to ${names}`;
+
+const USED_TWICE_HINT =
+  'stop one of them at once, the copy: look for a second service, container or copy of the data directory. ' +
+  'If both send, the others refuse this member';
+
+function deniedBy(name: string): NodeEvents['warning'] {
+  return {
+    code: 'own-message-denied',
+    message: `${name} reports a message of this member that this node did not send`,
+    hint:
+      `${name} lies, or a second process runs with the key of this member: look for a copy of the machine or of its data ` +
+      'directory. This node stops once more than f peers report it',
+  };
+}
+
+function quorumLost(missing: readonly string[]): NodeEvents['warning'] {
+  return {
+    code: 'quorum-lost',
+    message: `too few members are connected, nothing can be delivered: missing ${missing.join(', ')}`,
+    hint: 'accepted messages are durable and will be delivered once enough members are back; see `quorumcast peers`',
+  };
+}
+
+/** Round trips from this length on, milliseconds, count as slow. Between continents they take 300. */
+const ROUND_TRIP_MS_SLOW = 1_000;
+/** From this many queued bytes for one peer on, its link counts as too slow for what is sent. */
+const QUEUED_BYTES_SLOW = 8_388_608;
+const MIB = 1_048_576;
+
+/** Why the link to a connected peer counts as slow, in words; undefined if it does not. */
+export function describeSlowLink(
+  peer: Pick<PeerView, 'connected' | 'rttMs' | 'queuedBytes'>,
+): string | undefined {
+  const { connected, rttMs = 0, queuedBytes } = peer;
+  if (!connected) return undefined;
+  const reasons: string[] = [];
+  if (rttMs >= ROUND_TRIP_MS_SLOW) reasons.push(`a round trip takes ${durationText(rttMs)}`);
+  if (queuedBytes >= QUEUED_BYTES_SLOW) reasons.push(`${Math.floor(queuedBytes / MIB)} MiB wait for it`);
+  return reasons.length === 0 ? undefined : reasons.join(', ');
+}
+
+/** Connected peers with slow links, one sentence each. */
+export function slowReasons(peers: readonly PeerView[]): readonly string[] {
+  return peers.flatMap((peer) => {
+    const why = describeSlowLink(peer);
+    return why === undefined ? [] : [`the link to ${peer.name} is slow: ${why}`];
+  });
+}
+
+/** Reports streams whose lowest open instance has waited for too long: once per stall. */
+export class StallWatch {
+  readonly #stalled = new Set<NodeId>();
+  readonly #beyond = new Set<NodeId>();
+
+  /** Streams whose next messages peers no longer keep, since the last call. */
+  lookBeyond(streams: NodeStatus['streams']): readonly NodeId[] {
+    return streams.flatMap(({ sender, beyond }) => {
+      if (!beyond) this.#beyond.delete(sender);
+      if (!beyond || this.#beyond.has(sender)) return [];
+      this.#beyond.add(sender);
+      return [sender];
+    });
+  }
+
+  /** The first undelivered message of every stream that has stalled since the last call. */
+  look(streams: NodeStatus['streams']): { readonly sender: NodeId; readonly seq: number }[] {
+    return streams.flatMap(({ sender, open, waitingMs, delivered }) => {
+      if (open === 0 || waitingMs <= STALLED_MS) {
+        this.#stalled.delete(sender);
+        return [];
+      }
+      if (this.#stalled.has(sender)) return [];
+      this.#stalled.add(sender);
+      return [{ sender, seq: delivered + 1 }];
+    });
+  }
+}
+
+/** How long a violation of a limit is reported, milliseconds. */
+const RECENT_MS = 10_000;
+
+/** The violation of each limit, in words. */
+const DOES: Readonly<Record<PeerLimit, string>> = {
+  messages: 'sends more messages than a correct member needs to',
+  pings: 'sends pings without end',
+  questions: 'repeats requests more often than a correct member needs to',
+  faults: 'keeps violating the protocol',
+};
+
+/** All limits on peers. */
+export const PEER_LIMITS = Object.keys(DOES) as readonly PeerLimit[];
+
+interface LimitViolation {
+  times: number;
+  lastMs: number;
+}
+
+/** Violations of limits, counted by peer. */
+export class LimitViolations {
+  readonly #peers = new Map<NodeId, Map<PeerLimit, LimitViolation>>();
+
+  /** Counts a violation. True if it is the first one of this limit. `nowMs`: of a monotonic clock. */
+  note(peer: NodeId, limit: PeerLimit, nowMs: number): boolean {
+    const limits = this.#peers.get(peer) ?? new Map<PeerLimit, LimitViolation>();
+    this.#peers.set(peer, limits);
+    const entry = limits.get(limit);
+    limits.set(limit, { times: (entry?.times ?? 0) + 1, lastMs: nowMs });
+    return entry === undefined;
+  }
+
+  /** Number of violations by this peer. */
+  times(peer: NodeId): number {
+    let times = 0;
+    for (const entry of this.#peers.get(peer)?.values() ?? []) times += entry.times;
+    return times;
+  }
+
+  /** The limits that this peer has exceeded, in order of the first time. */
+  limits(peer: NodeId): readonly PeerLimit[] {
+    return [...(this.#peers.get(peer)?.keys() ?? [])];
+  }
+
+  /** The limits that this peer has exceeded recently. */
+  recent(peer: NodeId, nowMs: number): readonly PeerLimit[] {
+    const entries = [...(this.#peers.get(peer) ?? [])];
+    return entries.flatMap(([limit, { lastMs }]) => (nowMs - lastMs < RECENT_MS ? [limit] : []));
+  }
+}
+
+/** Describes the violations of a peer and their number. Nodes of earlier versions count requests only. */
+export function violationsOf({ limited, exceeded }: Pick<PeerView, 'limited'> & Partial<PeerView>): string {
+  return `${violationText(exceeded ?? ['questions'])}: ${limited} times over a limit`;
+}
+
+/** Describes the violations. */
+export function violationText(limits: readonly PeerLimit[]): string {
+  return limits.map((limit) => DOES[limit]).join(', ');
+}
+
+/** The warning about a peer that exceeded a limit. */
+export function violationWarning(peer: string, limit: PeerLimit): NodeEvents['warning'] {
+  return {
+    code: limit === 'questions' ? 'peer-asks-too-much' : 'peer-floods',
+    message: `${peer} ${DOES[limit]}: its messages are throttled`,
+    hint: 'other peers are not affected; docs/limits.md lists the limits; ask the operators of that member for the cause',
+  };
+}

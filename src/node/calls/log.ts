@@ -1,0 +1,103 @@
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { Digest } from '../../base/crypto/digest.ts';
+
+/** Longest idempotency key or consumer name, bytes of UTF-8. */
+export const NAME_BYTES_MAX = 1_024;
+
+/** A delivered instance, as consumers read it. */
+export interface StoredDelivery {
+  /** The local delivery number of its first message. The others follow. */
+  readonly firstNumber: number;
+  readonly sender: NodeId;
+  /** The name of its sender, in logs that span epochs: numbers change between them. */
+  readonly senderName?: string;
+  readonly instance: number;
+  readonly firstSeq: number;
+  readonly count: number;
+  /** The encoded batch. Never modify it: the store and the member may use the same bytes. */
+  readonly payload: Uint8Array;
+}
+
+/** Messages of one sender that were skipped here: they are never delivered. */
+export interface Gap {
+  /** The number of this gap in the log, from 1. */
+  readonly id: number;
+  readonly sender: NodeId;
+  /** The name of a sender that has left the cluster: its number may belong to another member now. */
+  readonly senderName?: string;
+  /** The first and the last of them, sender#fromSeq to sender#toSeq. */
+  readonly fromSeq: number;
+  readonly toSeq: number;
+  /** The missing messages come before the delivery of this number. */
+  readonly before: number;
+}
+
+/** Records that callers append. */
+export type CallerRecord =
+  /** The idempotency key of this member's message `seq`, and the SHA-256 of that message. */
+  | { readonly kind: 'key'; readonly seq: number; readonly key: string; readonly digest: Digest }
+  /** A consumer has acknowledged all local deliveries up to `number`. The last record counts; 0 deletes the consumer. */
+  | { readonly kind: 'cursor'; readonly consumer: string; readonly number: number };
+
+/**
+ * The deliveries of this node, as callers read them. `consumers` includes records appended since the last `sync`; everything
+ * else is durable.
+ */
+export interface DeliveryLog {
+  /** Number of application messages delivered here durably. Local delivery numbers run from 1 to this. */
+  readonly deliveredCount: number;
+  /** First letter of its cursors. Default: `d`. */
+  readonly cursorLetter?: string;
+  /** From this local delivery number on all payloads are kept: 1 unless older ones were dropped. */
+  readonly firstNumber: number;
+  /** Skipped ranges within the kept deliveries, in order. */
+  readonly gaps: readonly Gap[];
+
+  /** Adds a record to those that the next `sync` makes durable. */
+  append(record: CallerRecord): void;
+
+  /** Resolves when everything appended before the call is durable; undefined if it is already. */
+  sync(): Promise<void> | undefined;
+
+  /**
+   * Deliveries in local order, whole instances, the first of them holding message `fromNumber`. Stops before more than
+   * `limitMessages` messages or `limitBytes` (default 16 MiB) of payload, but holds at least one instance unless there is
+   * none.
+   * @throws QuorumcastError ERR_RETENTION, or of a log in memory ERR_BACKLOG_FULL, for one below `firstNumber`.
+   */
+  deliveries(fromNumber: number, limitMessages: number, limitBytes?: number): Promise<StoredDelivery[]>;
+
+  /**
+   * The instance that holds this delivery; undefined if there is none yet. Also one below `firstNumber`, if it is kept
+   * although some after it are not.
+   * @throws QuorumcastError as `deliveries`
+   */
+  deliveryAt(number: number): Promise<StoredDelivery | undefined>;
+
+  /**
+   * Where sender#seq was delivered; undefined if it was not, or not durably. Instance and number are 0 for a message that is
+   * no longer kept, or was skipped.
+   */
+  find(sender: NodeId, seq: number): { readonly instance: number; readonly number: number } | undefined;
+
+  /** If sender#seq is in the log of an old epoch that is not in memory: returns the call after which `find` knows it. */
+  recall?(sender: NodeId, seq: number): (() => Promise<unknown>) | undefined;
+
+  /** When the delivery of this number was made here, milliseconds since 1970, accurate to a second; undefined if unknown. */
+  deliveredAtMs(number: number): number | undefined;
+
+  /** Returns what a program gets in place of a payload that the member still uses. Default: the payload itself. */
+  lend?(payload: Uint8Array): Uint8Array;
+
+  /** By consumer: the last `cursor` record. */
+  consumers(): ReadonlyMap<string, number>;
+}
+
+/** The log of a node, as callers know it. */
+export interface NodeLog extends DeliveryLog {
+  /** The digest that an instance delivered. */
+  entry(sender: NodeId, instance: number): { readonly digest: Digest } | undefined;
+
+  /** This member's own message broadcast under this idempotency key. */
+  keyOf(key: string): { readonly seq: number; readonly digest: Digest } | undefined;
+}

@@ -1,0 +1,36 @@
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import type { Limits } from '../../base/committee/limits.ts';
+import type { BroadcastForm } from '../../protocol/broadcast/rules.ts';
+
+/** One member, as the cluster definition has it. */
+export interface MemberInfo {
+  readonly id: NodeId;
+  readonly name: string;
+  /** HOST:PORT each. */
+  readonly addresses: readonly string[];
+}
+
+/** The part of a cluster definition that callers see. */
+export interface Members {
+  readonly name: string;
+  readonly epoch: number;
+  /** Short form of the digest for people. */
+  readonly shortDigest: string;
+  readonly committee: Committee;
+  /** Whether all messages have one total order. */
+  readonly ordered: boolean;
+  readonly form: BroadcastForm;
+  readonly limits: Limits;
+  /** Undefined if the cluster has no record. */
+  readonly record?: { readonly origin: string } | undefined;
+  member(id: NodeId): MemberInfo;
+  memberNamed(name: string): MemberInfo | undefined;
+}
+
+/** Platform-specific functions: a node uses the faster ones of Node.js. */
+export interface Platform {
+  /** SHA-256, hexadecimal. */
+  readonly digestOf: (payload: Uint8Array) => string;
+  /** Decodes UTF-8. Keeps a byte order mark. */
+  readonly textOf: (payload: Uint8Array) => string;
+}

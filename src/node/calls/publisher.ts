@@ -1,0 +1,684 @@
+import { assert } from '../../base/assert.ts';
+import { fromHex, toHex } from '../../base/bytes.ts';
+import { checkCall, SIGNAL_ONLY } from '../../base/call-options.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { Limits } from '../../base/committee/limits.ts';
+import { asDigest } from '../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { isBytes } from '../../base/realm.ts';
+import type { Signal } from '../../base/signal.ts';
+import { utf8Bytes } from '../../base/utf8.ts';
+import type { Consumers } from './consumers.ts';
+import type { CallerRecord, NodeLog } from './log.ts';
+import type { Platform } from './members.ts';
+import { MessageCopier } from './message-copier.ts';
+import type {
+  Broadcast,
+  BroadcastManyOptions,
+  BroadcastOptions,
+  BroadcastRange,
+  Delivery,
+  OrderedDelivery,
+} from './node.ts';
+import { noRecord, type Receipt } from './record.ts';
+import { checkNotReserved } from './reserved.ts';
+import { bytesOfText } from './text.ts';
+import { abortError, Condition, ignoreUnhandledClose, withSignal } from './wait.ts';
+
+/** Longest idempotency key, characters. */
+const KEY_LENGTH_MAX = 256;
+/** Memory of a waiting message in addition to its bytes. */
+export const PENDING_OVERHEAD_BYTES = 64;
+
+/** What a publisher asks of the record. */
+interface Certifying {
+  /** A checkpoint will soon be needed. */
+  hurry(): void;
+  whenCertified(index: number, signal?: Signal): Promise<unknown>;
+  receipt(index: number, signal?: Signal): Promise<Receipt>;
+}
+
+/** Options of `Publisher`. */
+export interface PublisherOptions {
+  readonly self: NodeId;
+  /** Unlike its number, this member's name is the same in later epochs. */
+  readonly name: string;
+  /** The number of its last message before the start; 0 if there is none. */
+  readonly lastSeq: number;
+  readonly limits: Limits;
+  /** Bytes of own messages waiting for the window before `broadcast` refuses. */
+  readonly pendingBytesMax: number;
+  /** Whether this member accepts a message. */
+  readonly accepts: (candidate: { readonly sender: NodeId; readonly payload: Uint8Array }) => boolean;
+  readonly log: NodeLog;
+  readonly platform: Platform;
+  readonly consumers: Consumers;
+  /** Calls that wait for places in the total order; undefined if the cluster has none. */
+  readonly ordered: Consumers | undefined;
+  /** Undefined if the cluster has no record. */
+  readonly record: Certifying | undefined;
+  readonly pending: () => { readonly messages: number; readonly bytes: number };
+  /** Passes a message to the member. Returns its number. */
+  readonly submit: (payload: Uint8Array) => number;
+  /** Passes several messages to the member. Returns the number of the last. Copies them. */
+  readonly submitMany: (payloads: readonly Uint8Array[]) => number;
+  /** Waits for the delivery of an own message. Default: awaits the promise. In virtual time it must advance the clock. */
+  readonly wait?: (<Value>(delivered: Promise<Value>, seq: number) => Promise<Value>) | undefined;
+}
+
+/** Broadcasts this node's own messages. */
+export class Publisher {
+  readonly #options: PublisherOptions;
+  readonly #own = new PendingBroadcasts();
+  readonly #wake = new Condition();
+  readonly #copier = new MessageCopier();
+  #lastSeq: number;
+  #closed = false;
+
+  constructor(options: PublisherOptions) {
+    this.#options = options;
+    this.#lastSeq = options.lastSeq;
+  }
+
+  /** The number of the last message submitted; 0 if none was. */
+  get lastSeq(): number {
+    return this.#lastSeq;
+  }
+
+  broadcast(payload: Uint8Array | string, options: BroadcastOptions): Promise<Broadcast> {
+    try {
+      return this.#begin(payload, options);
+    } catch (error) {
+      return ignoreUnhandledClose(Promise.reject(error));
+    }
+  }
+
+  #begin(payload: Uint8Array | string, options: BroadcastOptions): Promise<Broadcast> {
+    checkBroadcast(options);
+    const { signal, idempotencyKey: key, waitFor } = options;
+    if (signal?.aborted === true) throw definite(abortError(signal, 'the broadcast'));
+    this.#check(payload, key, options);
+    const message = messageBytes(payload);
+    if (key !== undefined || signal !== undefined || (waitFor ?? 'accepted') !== 'accepted') {
+      return ignoreUnhandledClose(this.#follow(message, message === payload, options));
+    }
+    // The common case needs a single promise.
+    const bytes = this.#admit(message, message === payload);
+    const seq = this.#options.submit(bytes);
+    this.#lastSeq = seq;
+    return this.#own.add(seq, 1, this.#broadcast(seq, bytes, undefined, false));
+  }
+
+  /** Checks a new message, and returns bytes of it that stay as they are. `isLent`: the caller may reuse its buffer. */
+  #admit(message: Uint8Array, isLent: boolean): Uint8Array {
+    this.#checkNew([message]);
+    return isLent ? this.#copier.copy(message) : message;
+  }
+
+  async #follow(
+    message: Uint8Array,
+    isLent: boolean,
+    { signal, idempotencyKey: key, waitFor }: BroadcastOptions,
+  ): Promise<Broadcast> {
+    const use = key === undefined ? undefined : { key, digest: this.#options.platform.digestOf(message) };
+    const known = use && this.#known(use);
+    // Of a repeated message only the digest is needed.
+    const bytes = known === undefined ? this.#admit(message, isLent) : message;
+    const seq = known?.seq ?? this.#options.submit(bytes);
+    if (known === undefined) this.#lastSeq = seq;
+    const broadcast = this.#broadcast(seq, bytes, use?.digest, known !== undefined);
+    const accepted = known?.accepted ?? this.#own.add(seq, 1, broadcast, use && [use]);
+    await withSignal(accepted, signal, 'the broadcast');
+    const asked = signal === undefined ? {} : { signal };
+    try {
+      if (waitFor === 'delivered') await broadcast.delivered(asked);
+      if (waitFor === 'ordered') await broadcast.ordered(asked);
+      if (waitFor === 'certified') await this.#certified(seq, asked);
+    } catch (error) {
+      // A message that is no longer kept was delivered long ago: keys are remembered for longer than messages.
+      if (known === undefined || !(error instanceof QuorumcastError && error.code === 'ERR_RETENTION'))
+        throw error;
+    }
+    return broadcast;
+  }
+
+  async broadcastMany(
+    payloads: readonly (Uint8Array | string)[],
+    options: BroadcastManyOptions,
+  ): Promise<BroadcastRange> {
+    checkBroadcastMany(payloads, options);
+    const { signal, idempotencyKeys: keys } = options;
+    if (signal?.aborted === true) throw definite(abortError(signal, 'the broadcast'));
+    for (const [at, payload] of payloads.entries()) this.#check(payload, keys?.[at], options);
+    const messages = payloads.map(messageBytes);
+    const { self } = this.#options;
+    const { last, firstSeq, seqs, accepted } =
+      keys === undefined ? this.#submitAll(messages) : this.#submitKeyed(messages, keys);
+    await withSignal(accepted, signal, 'the broadcast');
+    const wait =
+      (what: Stage) =>
+      (asked?: Asked): Promise<void> =>
+        this.#until(
+          this.#waitFor(last, asked, what).then(() => undefined),
+          last,
+        );
+    const [delivered, ordered] = [wait('delivered'), wait('ordered')];
+    const certified = (asked?: Asked): Promise<void> => this.#certified(last, asked);
+    const asked = signal === undefined ? {} : { signal };
+    if (options.waitFor === 'delivered') await delivered(asked);
+    if (options.waitFor === 'ordered') await ordered(asked);
+    if (options.waitFor === 'certified') await certified(asked);
+    return {
+      sender: self,
+      firstSeq,
+      count: messages.length,
+      delivered,
+      ordered,
+      certified,
+      get seqs() {
+        return seqs();
+      },
+    };
+  }
+
+  #submitAll(messages: readonly Uint8Array[], uses?: readonly KeyUse[]): Submission {
+    this.#checkNew(messages);
+    const last = this.#options.submitMany(messages);
+    this.#lastSeq = last;
+    const firstSeq = last - messages.length + 1;
+    return {
+      last,
+      firstSeq,
+      seqs: () => messages.map((_, i) => firstSeq + i),
+      accepted: this.#own.add(last, messages.length, undefined, uses),
+    };
+  }
+
+  /** Submits those whose keys are new. */
+  #submitKeyed(messages: readonly Uint8Array[], keys: readonly string[]): Submission {
+    const fresh = new Map<string, KeyUse & { readonly message: Uint8Array }>();
+    const known = messages.map((message, i) => {
+      const key = keys[i] ?? '';
+      const use = { key, digest: this.#options.platform.digestOf(message), message };
+      const earlier = fresh.get(key);
+      if (earlier !== undefined && earlier.digest !== use.digest) throw conflict(key, 'in this list');
+      const before = this.#known(use);
+      if (before === undefined) fresh.set(key, earlier ?? use);
+      return before;
+    });
+    const uses = [...fresh.values()];
+    const added =
+      uses.length === 0
+        ? undefined
+        : this.#submitAll(
+            uses.map(({ message }) => message),
+            uses,
+          );
+    const seqOf = new Map(uses.map(({ key }, i) => [key, (added?.firstSeq ?? 0) + i]));
+    const seqs = known.map((before, i) => before?.seq ?? seqOf.get(keys[i] ?? '') ?? 0);
+    return {
+      last: seqs.reduce((most, seq) => Math.max(most, seq), 0),
+      firstSeq: seqs[0] ?? 0,
+      seqs: () => seqs,
+      accepted: Promise.all([added?.accepted, ...known.map((before) => before?.accepted)]),
+    };
+  }
+
+  /** The message that was broadcast under this key, durable or pending. */
+  used(key: string): { readonly seq: number; readonly digest: string } | undefined {
+    const pending = this.#own.pendingKey(key);
+    if (pending !== undefined) return { seq: pending.seq, digest: pending.digest };
+    const stored = this.#options.log.keyOf(key);
+    return stored && { seq: stored.seq, digest: toHex(stored.digest) };
+  }
+
+  /** The records that make the keys of own messages durable with them. */
+  keyRecords(firstSeq: number, count: number): Iterable<CallerRecord> {
+    return this.#own.keyRecords(firstSeq, count);
+  }
+
+  accepted(firstSeq: number, count: number): void {
+    this.#own.accept(firstSeq, count);
+    if (this.#own.size === 0) this.#wake.notify();
+  }
+
+  /** Resolves when every own message is delivered here. */
+  async drained(signal: Signal | undefined): Promise<void> {
+    while (this.#own.size > 0 && !this.#closed) await withSignal(this.#wake.wait(), signal, 'draining');
+    if (this.#lastSeq === 0) return;
+    const { consumers, name } = this.#options;
+    if (await consumers.delivered(name, this.#lastSeq, signal)) return;
+    if (signal?.aborted === true) throw abortError(signal, 'draining');
+    throw new QuorumcastError('ERR_CLOSED', 'the node closed before all its messages were delivered here', {
+      hint: 'it resumes with the accepted ones after the next start',
+      definite: false,
+      retryable: true,
+    });
+  }
+
+  /**
+   * Rejects all pending broadcasts and returns their number. `sure`: the store has stopped, so they will never be accepted.
+   */
+  close(sure: boolean): number {
+    this.#closed = true;
+    this.#wake.notify();
+    const hint = sure
+      ? 'it was not broadcast: repeat it once the node runs again'
+      : 'repeat it with the same idempotency key once the node runs again';
+    return this.#own.abandon(
+      new QuorumcastError('ERR_CLOSED', 'the node closed before this message was durable', {
+        hint,
+        definite: sure,
+        retryable: true,
+      }),
+    );
+  }
+
+  /** Refuses payloads that are too long before it copies them. */
+  #check(payload: Uint8Array | string, key: string | undefined, { waitFor }: BroadcastOptions): void {
+    const { limits } = this.#options;
+    const bytes = lengthOf(payload, limits.payloadBytes);
+    // A repeated message may have been accepted under the higher limit of an earlier epoch.
+    if (bytes > limits.payloadBytes && (key === undefined || this.used(key) === undefined)) {
+      throw new QuorumcastError(
+        'ERR_PAYLOAD_TOO_LARGE',
+        `${typeof payload === 'string' ? `a text of ${payload.length} characters` : `a message of ${bytes} bytes`} is over this cluster's limit of ${limits.payloadBytes} bytes`,
+        {
+          hint: 'split it, or raise limits.payloadBytes in the next epoch: `quorumcast cluster next --payload-bytes SIZE`',
+        },
+      );
+    }
+    if (waitFor === 'ordered' && this.#options.ordered === undefined) throw noOrder();
+    if (waitFor === 'certified' && this.#options.record === undefined) throw noRecord();
+  }
+
+  #checkNew(messages: readonly Uint8Array[]): void {
+    const { pending, pendingBytesMax, accepts } = this.#options;
+    if (!messages.every((payload) => accepts({ sender: this.#options.self, payload }))) {
+      throw usage(
+        "this node's own `validate` refuses the message: no member would vouch for it",
+        'nothing was broadcast; a refused message would hold up all later ones of this node',
+      );
+    }
+    let bytes = (messages.length - 1) * PENDING_OVERHEAD_BYTES;
+    for (const { length } of messages) bytes += length;
+    if (messages.length > 1 && bytes > pendingBytesMax) {
+      throw new QuorumcastError(
+        'ERR_PAYLOAD_TOO_LARGE',
+        `a list of ${messages.length} messages (${bytes} bytes) is over this node's limit of ${pendingBytesMax}`,
+        { hint: 'hand it over in shorter lists, or raise `limits.pendingBytes` of this node' },
+      );
+    }
+    const waiting = pending();
+    const waitingBytes = waiting.bytes + waiting.messages * PENDING_OVERHEAD_BYTES;
+    // A single message is always accepted: otherwise a long one could never be sent.
+    if (waiting.messages + messages.length > 1 && waitingBytes + bytes > pendingBytesMax) {
+      throw new QuorumcastError(
+        'ERR_BACKLOG_FULL',
+        `${waiting.messages} messages (${waiting.bytes} bytes) wait already for room in the window`,
+        {
+          hint: 'send more slowly; if this continues, `quorumcast status` shows which members are missing',
+          retryable: true,
+        },
+      );
+    }
+  }
+
+  /** An earlier use of the key, durable or on its way. @throws QuorumcastError if it had other bytes. */
+  #known({ key, digest }: KeyUse): { readonly seq: number; readonly accepted: Promise<unknown> } | undefined {
+    const pending = this.#own.pendingKey(key);
+    const stored = pending === undefined ? this.#options.log.keyOf(key) : undefined;
+    const earlier = pending?.digest ?? (stored && toHex(stored.digest));
+    if (earlier === undefined) return undefined;
+    if (earlier !== digest) {
+      const seq = pending?.seq ?? stored?.seq;
+      throw conflict(key, `message ${seq}, ${earlier.slice(0, 8)}`);
+    }
+    if (pending !== undefined) return pending;
+    return stored && { seq: stored.seq, accepted: Promise.resolve() };
+  }
+
+  /** `bytes`: must not change, since their digest is computed on demand. */
+  #broadcast(seq: number, bytes: Uint8Array, digest: string | undefined, duplicate: boolean): Broadcast {
+    const { digestOf } = this.#options.platform;
+    return new AcceptedBroadcast(
+      { sender: this.#options.self, seq, bytes, digest, duplicate, digestOf },
+      this.#await,
+    );
+  }
+
+  readonly #await: Awaiting = {
+    delivered: (seq, asked) => this.#until(this.#waitFor(seq, asked, 'delivered'), seq),
+    ordered: (seq, asked) => this.#until(this.#waitFor(seq, asked, 'ordered'), seq),
+    certified: (seq, asked) =>
+      this.#fromRecord(seq, asked, (record, index) => record.receipt(index, asked?.signal)),
+  };
+
+  /** Waits for the checkpoint, and makes no proof. */
+  #certified(seq: number, asked: Asked): Promise<void> {
+    return this.#fromRecord(
+      seq,
+      asked,
+      async (record, index) => void (await record.whenCertified(index, asked?.signal)),
+    );
+  }
+
+  #fromRecord<Value>(
+    seq: number,
+    asked: Asked,
+    ask: (record: Certifying, index: number) => Promise<Value>,
+  ): Promise<Value> {
+    const { record } = this.#options;
+    if (record === undefined) return Promise.reject(noRecord());
+    record.hurry();
+    const ordered = this.#waitFor(seq, asked, 'ordered') as Promise<OrderedDelivery>;
+    return this.#until(
+      ordered.then(({ index }) => ask(record, index)),
+      seq,
+    );
+  }
+
+  #until<Value>(waiting: Promise<Value>, seq: number): Promise<Value> {
+    return this.#options.wait?.(waiting, seq) ?? ignoreUnhandledClose(waiting);
+  }
+
+  async #waitFor(seq: number, asked: Asked = {}, what: Stage): Promise<Delivery> {
+    checkCall(what, asked, SIGNAL_ONLY);
+    const { signal } = asked;
+    const consumers = what === 'ordered' ? this.#options.ordered : this.#options.consumers;
+    if (consumers === undefined) throw noOrder();
+    const delivery = await consumers.awaitDelivery(this.#options.name, seq, signal);
+    if (delivery !== undefined) return delivery;
+    const noun = what === 'ordered' ? 'index in the order' : 'delivery';
+    if (signal?.aborted === true) throw abortError(signal, `waiting for the ${noun} of message ${seq}`);
+    throw new QuorumcastError('ERR_CLOSED', `the node closed before message ${seq} was ${what} here`, {
+      hint: 'it is accepted: the node resumes it after the next start',
+      definite: false,
+      retryable: true,
+    });
+  }
+}
+
+/** Messages on their way: their numbers, and when all are durable. */
+interface Submission {
+  readonly seqs: () => readonly number[];
+  readonly firstSeq: number;
+  /** The highest number. */
+  readonly last: number;
+  readonly accepted: Promise<unknown>;
+}
+
+type Asked = { readonly signal?: Signal } | undefined;
+type Stage = 'delivered' | 'ordered';
+type Awaited = (seq: number, asked: Asked) => Promise<Delivery>;
+
+/** How to wait for the delivery of an own message. */
+interface Awaiting {
+  readonly delivered: Awaited;
+  readonly ordered: Awaited;
+  readonly certified: (seq: number, asked: Asked) => Promise<Receipt>;
+}
+
+/** The error for calls that need the total order in a cluster that has none. */
+export function noOrder(): QuorumcastError {
+  return new QuorumcastError('ERR_USAGE', 'this cluster has no order of all messages', {
+    hint: 'messages are ordered by sender; `cluster init --ordered`, or `cluster next --ordered` while it runs, gives a cluster one order for all',
+  });
+}
+
+/** The result of one broadcast. */
+class AcceptedBroadcast implements Broadcast {
+  readonly sender: NodeId;
+  readonly seq: number;
+  readonly duplicate: boolean;
+  readonly #bytes: Uint8Array;
+  readonly #digestOf: Platform['digestOf'];
+  readonly #await: Awaiting;
+  #digest: string | undefined;
+
+  constructor(
+    about: {
+      readonly sender: NodeId;
+      readonly seq: number;
+      readonly bytes: Uint8Array;
+      readonly digest: string | undefined;
+      readonly duplicate: boolean;
+      readonly digestOf: Platform['digestOf'];
+    },
+    awaited: Awaiting,
+  ) {
+    this.sender = about.sender;
+    this.seq = about.seq;
+    this.duplicate = about.duplicate;
+    this.#bytes = about.bytes;
+    this.#digestOf = about.digestOf;
+    this.#digest = about.digest;
+    this.#await = awaited;
+  }
+
+  get digest(): string {
+    this.#digest ??= this.#digestOf(this.#bytes);
+    return this.#digest;
+  }
+
+  // Works when destructured, too: `const { seq, delivered } = await node.broadcast(…)`.
+  get delivered(): Broadcast['delivered'] {
+    return (asked) => this.#await.delivered(this.seq, asked);
+  }
+
+  get ordered(): Broadcast['ordered'] {
+    return (asked) => this.#await.ordered(this.seq, asked) as ReturnType<Broadcast['ordered']>;
+  }
+
+  get certified(): Broadcast['certified'] {
+    return (asked) => this.#await.certified(this.seq, asked);
+  }
+}
+
+/**
+ * The length of a message: exact if it exceeds `max`, otherwise at most `max`. Does not encode short texts, since a code unit
+ * takes at most three bytes.
+ * @throws QuorumcastError ERR_USAGE
+ */
+function lengthOf(payload: Uint8Array | string, max: number): number {
+  if (typeof payload !== 'string') return messageBytes(payload).length;
+  // A code unit takes one to three bytes, so only texts in between have to be encoded.
+  const isClear = 3 * payload.length <= max || payload.length > max;
+  return isClear ? payload.length : utf8Bytes(payload);
+}
+
+/** The message as bytes. @throws QuorumcastError ERR_USAGE */
+export function messageBytes(payload: Uint8Array | string): Uint8Array {
+  if (typeof payload === 'string') return bytesOfText(payload);
+  if (isBytes(payload)) return checkNotReserved(payload);
+  throw usage(
+    `a message is a string or a Uint8Array, not ${payload === null ? 'null' : typeof payload}`,
+    'JSON.stringify turns other values into text',
+  );
+}
+
+/** The checks of a broadcast that do not depend on the cluster. @throws QuorumcastError ERR_USAGE */
+export function checkBroadcast(options: BroadcastOptions): void {
+  checkCall('broadcast', options, ['idempotencyKey', 'waitFor', 'signal']);
+  checkWaitFor(options);
+  if (options.idempotencyKey !== undefined) checkKey(options.idempotencyKey);
+}
+
+/** As `checkBroadcast`, for a list. */
+export function checkBroadcastMany(payloads: readonly unknown[], options: BroadcastManyOptions): void {
+  checkCall('broadcastMany', options, ['idempotencyKeys', 'waitFor', 'signal']);
+  if (!Array.isArray(payloads) || payloads.length === 0)
+    throw usage('broadcastMany takes a list of messages');
+  checkWaitFor(options);
+  const { idempotencyKeys: keys } = options;
+  if (keys === undefined) return;
+  if (!Array.isArray(keys) || keys.length !== payloads.length)
+    throw usage('`idempotencyKeys` has a key for each message');
+  for (const key of keys) checkKey(key);
+}
+
+function checkWaitFor({ waitFor }: Pick<BroadcastOptions, 'waitFor'>): void {
+  if (waitFor !== undefined && !['accepted', 'delivered', 'ordered', 'certified'].includes(waitFor))
+    throw usage(`waitFor is 'accepted', 'delivered', 'ordered' or 'certified', not '${String(waitFor)}'`);
+}
+
+/** @throws QuorumcastError ERR_USAGE */
+function checkKey(key: unknown): void {
+  if (typeof key !== 'string' || key.length === 0 || key.length > KEY_LENGTH_MAX) {
+    throw usage(`an idempotency key has 1 to ${KEY_LENGTH_MAX} characters`);
+  }
+  // A key with a lone surrogate would change when it is written as UTF-8 and read back.
+  if (/\p{Surrogate}/u.test(key))
+    throw usage('an idempotency key is well-formed text, without a lone surrogate');
+}
+
+function conflict(key: string, where: string): QuorumcastError {
+  return new QuorumcastError('ERR_IDEMPOTENCY_CONFLICT', `key "${key}" was used for other bytes (${where})`, {
+    hint: 'use a new key for a new message',
+  });
+}
+
+function usage(message: string, hint = ''): QuorumcastError {
+  return new QuorumcastError('ERR_USAGE', message, { hint });
+}
+
+/** Nothing has been sent yet, so the failure is definite. */
+function definite(error: QuorumcastError): QuorumcastError {
+  const { code, message, hint, cause } = error;
+  return new QuorumcastError(code, message, { hint, cause, definite: true, retryable: true });
+}
+
+/** Own messages between `broadcast` and durability, in the order of their numbers. */
+interface Submitted {
+  readonly lastSeq: number;
+  readonly count: number;
+  /** The value with which `accepted` resolves. */
+  readonly value: unknown;
+  readonly accepted: Promise<unknown>;
+  /** Rejects if it is given a rejected promise. Keeping `reject` too, for thousands of calls, slows garbage collection. */
+  resolve(value: unknown): void;
+}
+
+interface Keyed {
+  readonly seq: number;
+  /** Of the message, hexadecimal. */
+  readonly digest: string;
+  readonly record: CallerRecord;
+  readonly accepted: Promise<unknown>;
+}
+
+/** A use of an idempotency key: the key, and the digest of the message, hexadecimal. */
+export interface KeyUse {
+  readonly key: string;
+  readonly digest: string;
+}
+
+/**
+ * Own messages that are not accepted yet, and the idempotency keys in use. A key counts from the moment of submission, so
+ * that two concurrent calls with the same key broadcast once.
+ */
+class PendingBroadcasts {
+  /** Oldest first. Those before `#head` are done. */
+  #submitted: Submitted[] = [];
+  #head = 0;
+  #size = 0;
+  readonly #keys = new Map<string, Keyed>();
+  readonly #keyOf = new Map<number, string>();
+
+  /** Messages not yet durable. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /**
+   * Adds `count` messages up to `lastSeq`, the last ones submitted. Resolves to `value` once they are accepted. If the node
+   * closes before, the rejection is not reported as unhandled. `uses`: the key of each message, if they have keys.
+   */
+  add<Value>(lastSeq: number, count: number, value: Value, uses?: readonly KeyUse[]): Promise<Value> {
+    let resolve: ((value: Value) => void) | undefined;
+    const accepted = new Promise<Value>((settle) => {
+      resolve = settle;
+    });
+    assert(resolve !== undefined, 'a promise runs its executor at once');
+    this.#submitted.push({ lastSeq, count, value, accepted, resolve });
+    this.#size += count;
+    if (uses === undefined) return accepted;
+    for (const [i, use] of uses.entries()) {
+      const seq = lastSeq - count + 1 + i;
+      const digest = asDigest(fromHex(use.digest) ?? new Uint8Array(0));
+      if (digest === undefined) continue;
+      const record: CallerRecord = { kind: 'key', seq, key: use.key, digest };
+      this.#keys.set(use.key, { seq, digest: use.digest, record, accepted });
+      this.#keyOf.set(seq, use.key);
+    }
+    return accepted;
+  }
+
+  /** The records that make keys durable together with their messages. */
+  keyRecords(firstSeq: number, count: number): Iterable<CallerRecord> {
+    // Most messages have no key.
+    if (this.#keyOf.size === 0) return NONE;
+    return Array.from(this.#keyed(firstSeq, count), ({ record }) => record);
+  }
+
+  /** The use of a key whose message is not durable yet. */
+  pendingKey(key: string): Keyed | undefined {
+    return this.#keys.get(key);
+  }
+
+  /** These messages are durable. */
+  accept(firstSeq: number, count: number): void {
+    if (this.#keyOf.size > 0) this.#forget([...this.#keyed(firstSeq, count)]);
+    const last = firstSeq + count - 1;
+    for (let next = this.#submitted[this.#head]; next !== undefined; next = this.#submitted[this.#head]) {
+      if (next.lastSeq > last) break;
+      this.#head += 1;
+      this.#size -= next.count;
+      next.resolve(next.value);
+    }
+    if (this.#head * 2 < this.#submitted.length) return;
+    this.#submitted = this.#submitted.slice(this.#head);
+    this.#head = 0;
+  }
+
+  /** The node closes: these messages were never durable. Returns their number. */
+  abandon(error: unknown): number {
+    const count = this.#size;
+    for (const { resolve, accepted } of this.#submitted.slice(this.#head)) {
+      // The caller may have stopped waiting: prevents an unhandled rejection.
+      accepted.catch(() => undefined);
+      resolve(Promise.reject(error));
+    }
+    this.#submitted = [];
+    this.#head = 0;
+    this.#size = 0;
+    this.#keys.clear();
+    this.#keyOf.clear();
+    return count;
+  }
+
+  #forget(keyed: readonly Keyed[]): void {
+    for (const { seq } of keyed) {
+      const key = this.#keyOf.get(seq);
+      this.#keyOf.delete(seq);
+      if (key !== undefined) this.#keys.delete(key);
+    }
+  }
+
+  /** Messages among these that have a key. Iterates over the smaller side. */
+  *#keyed(firstSeq: number, count: number): Iterable<Keyed> {
+    if (this.#keyOf.size <= count) {
+      for (const keyed of this.#keys.values()) {
+        if (keyed.seq >= firstSeq && keyed.seq < firstSeq + count) yield keyed;
+      }
+      return;
+    }
+    for (let seq = firstSeq; seq < firstSeq + count; seq += 1) {
+      const key = this.#keyOf.get(seq);
+      const keyed = key === undefined ? undefined : this.#keys.get(key);
+      if (keyed !== undefined) yield keyed;
+    }
+  }
+}
+
+const NONE: readonly CallerRecord[] = [];

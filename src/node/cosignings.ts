@@ -1,0 +1,97 @@
+import { assert } from '../base/assert.ts';
+import type { NodeId } from '../base/committee/committee.ts';
+import type { Sign } from '../base/crypto/digest.ts';
+import type { Channels } from './channels.ts';
+import type { EpochDefinition } from './engine/assemble.ts';
+import {
+  type Certified,
+  Cosigning,
+  type CosigningChannel,
+  type CosigningEpoch,
+  type CosigningOptions,
+} from './record/cosigning.ts';
+
+/** What all logs of a node share. */
+type Shared = Pick<CosigningOptions, 'crypto' | 'wallMs' | 'onFault' | 'onContradiction'>;
+
+/** Lets the laboratory change what a member says about the log with this origin. */
+export type CosigningHook = (channel: CosigningChannel, origin: string) => CosigningChannel;
+
+/** The cosigning of all logs of one node: its record, and the outcome logs of its machines. They follow its epochs. */
+export class Cosignings {
+  readonly #channels: Channels;
+  readonly #shared: Shared;
+  /** By topic. */
+  readonly #open = new Map<string, Cosigning>();
+  #epoch: CosigningEpoch | undefined;
+  #hook: CosigningHook | undefined;
+
+  constructor(channels: Channels, shared: Shared) {
+    this.#channels = channels;
+    this.#shared = shared;
+  }
+
+  /** Begins cosigning a log on a channel of its own, until the result is closed or the node is. Call it once an epoch has begun. */
+  open(
+    topic: string,
+    options: Pick<CosigningOptions, 'origin' | 'rootAt' | 'onDiverged'> & Partial<Shared>,
+    certified?: Certified,
+  ): Cosigning {
+    assert(this.#epoch !== undefined, 'cosigning needs the members of an epoch');
+    const connect: CosigningOptions['connect'] = (listener) => {
+      const channel = this.#channels.open(topic, listener);
+      const { send } = this.#hook?.(channel, options.origin) ?? channel;
+      const close = (): void => {
+        channel.close();
+        if (this.#open.get(topic) === cosigning) this.#open.delete(topic);
+      };
+      return { send, close };
+    };
+    const cosigning = new Cosigning({ ...this.#shared, ...options, connect }, this.#epoch, certified);
+    this.#open.set(topic, cosigning);
+    return cosigning;
+  }
+
+  /** An epoch has begun. `sign` uses this member's record key. */
+  beginEpoch(
+    cluster: EpochDefinition,
+    self: NodeId,
+    sign: Sign | undefined,
+    hook: CosigningHook | undefined,
+  ): void {
+    const { epoch, committee, record } = cluster;
+    assert(record === undefined || sign !== undefined, 'a member of a cluster with a record has its key');
+    this.#hook = hook;
+    this.#epoch = {
+      epoch,
+      self: cluster.member(self).name,
+      members: committee.ids.map((id) => cluster.member(id).name),
+      f: committee.f,
+      quorum: committee.quorums.approve,
+      keys: record && sign && { all: record.keys, sign },
+    };
+    for (const cosigning of this.#open.values()) cosigning.beginEpoch(this.#epoch);
+  }
+
+  get isAboutToSign(): boolean {
+    return [...this.#open.values()].some(({ isAboutToSign }) => isAboutToSign);
+  }
+
+  hurry(): void {
+    for (const cosigning of this.#open.values()) cosigning.hurry();
+  }
+
+  /** Call it every 50 ms. */
+  signIfDue(): void {
+    for (const cosigning of this.#open.values()) cosigning.signIfDue();
+  }
+
+  /** Call it once a second. */
+  tick(): void {
+    for (const cosigning of this.#open.values()) cosigning.tick();
+  }
+
+  close(): void {
+    for (const cosigning of this.#open.values()) cosigning.close();
+  }
+}

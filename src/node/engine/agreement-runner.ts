@@ -1,0 +1,155 @@
+import { bytesEqual } from '../../base/bytes.ts';
+import {
+  decodeAgreementFrame,
+  encodeAgreementFrames,
+  type TopicMessage,
+} from '../../base/codec/agreement-frame.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type {
+  AgreementEffect,
+  AgreementParticipant,
+  TopicValue,
+} from '../../protocol/member/agreements/agreements.ts';
+import { SYNC } from '../../protocol/member/agreements/topic.ts';
+import type { Store } from '../log/store.ts';
+
+/** Options of `AgreementRunner`. */
+export interface AgreementRunnerOptions {
+  readonly agreements: AgreementParticipant;
+  readonly store: Store;
+  readonly epoch: number;
+  readonly send: (peer: NodeId, frames: Uint8Array) => void;
+  /** The peer sent an invalid frame: its link must end. */
+  readonly malformed: (peer: NodeId, detail: string) => void;
+  readonly fault: (effect: Extract<AgreementEffect, { readonly kind: 'fault' }>) => void;
+  /** The decision is durable. */
+  readonly decided: (effect: Extract<AgreementEffect, { readonly kind: 'decided' }>) => void;
+}
+
+/**
+ * Runs the agreements of a member in the turns of its driver: their statements are written to the log and synced with
+ * everything else in the turn, and their messages are sent afterwards.
+ */
+export class AgreementRunner {
+  readonly #options: AgreementRunnerOptions;
+  /** Effects of the current turn, or of calls since the last one. */
+  #effects: AgreementEffect[] = [];
+  /** Effects of written turns that are not durable yet, oldest first. */
+  readonly #written: (readonly AgreementEffect[])[] = [];
+  #released = 0;
+  /** Each waits until so many turns are released, the lowest number first. */
+  readonly #waiting: { readonly turns: number; readonly resolve: () => void }[] = [];
+  messagesIn = 0;
+  messagesOut = 0;
+
+  constructor(options: AgreementRunnerOptions) {
+    this.#options = options;
+    this.#take(options.agreements.restore(options.store.agreements()));
+  }
+
+  /** As `Agreements.propose`, immediately. The resulting messages leave with the next turn. @throws UsageError */
+  propose(topic: string, value: TopicValue): void {
+    this.#take(this.#options.agreements.propose(topic, value));
+  }
+
+  /** Resolves when the proposals so far are durable; never, if the driver stops before. */
+  whenDurable(): Promise<void> {
+    const ahead = this.hasEffects
+      ? this.#written.length + 1
+      : this.#written.findLastIndex((turn) => turn.length > 0) + 1;
+    if (ahead === 0) return Promise.resolve();
+    return new Promise((resolve) => this.#waiting.push({ turns: this.#released + ahead, resolve }));
+  }
+
+  /**
+   * Handles a frame of a peer. Returns the number of messages, of protocol violations, and of requests that concerned this
+   * peer alone.
+   */
+  frame(
+    from: NodeId,
+    body: Uint8Array,
+  ): { readonly messages: number; readonly faults: number; readonly questions: number } {
+    const { agreements, epoch, malformed } = this.#options;
+    const decoded = decodeAgreementFrame(body, epoch);
+    if (!decoded.ok) {
+      malformed(from, decoded.error);
+      return { messages: 1, faults: 1, questions: 0 };
+    }
+    this.messagesIn += decoded.value.length;
+    let [faults, questions] = [0, 0];
+    for (const message of decoded.value) {
+      const effects = agreements.handle(from, message);
+      for (const effect of effects) {
+        if (effect.kind === 'fault' && effect.accused === from) faults += 1;
+        this.#effects.push(effect);
+      }
+      if (bytesEqual(message.body, SYNC) || isAnswer(from, effects)) questions += 1;
+    }
+    return { messages: decoded.value.length, faults, questions };
+  }
+
+  linkUp(peer: NodeId): void {
+    this.#take(this.#options.agreements.linkUp(peer));
+  }
+
+  linkDown(peer: NodeId): void {
+    this.#options.agreements.linkDown(peer);
+  }
+
+  tick(): void {
+    this.#take(this.#options.agreements.tick());
+  }
+
+  /** Whether the present turn has any. */
+  get hasEffects(): boolean {
+    return this.#effects.length > 0;
+  }
+
+  /** Ends the turn, and appends its binding statements to the log. True if there were any. */
+  append(): boolean {
+    const turn = this.#effects;
+    if (turn.length > 0) this.#effects = [];
+    this.#written.push(turn.length > 0 ? turn : NONE);
+    let binding = false;
+    for (const effect of turn) {
+      if (effect.kind !== 'stated' && effect.kind !== 'settled') continue;
+      this.#options.store.append(effect);
+      binding = true;
+    }
+    return binding;
+  }
+
+  /** The statements of the oldest turn are durable: carries out its other effects. */
+  release(): void {
+    const turn = this.#written.shift() ?? NONE;
+    this.#released += 1;
+    if (turn.length === 0) return;
+    while (this.#waiting[0]?.turns === this.#released) this.#waiting.shift()?.resolve();
+    const { send, epoch, decided, fault } = this.#options;
+    const messages = new Map<NodeId, TopicMessage[]>();
+    for (const effect of turn) {
+      if (effect.kind === 'decided') decided(effect);
+      else if (effect.kind === 'fault') fault(effect);
+      else if (effect.kind === 'send') {
+        const known = messages.get(effect.to);
+        if (known === undefined) messages.set(effect.to, [effect]);
+        else known.push(effect);
+      }
+    }
+    for (const [peer, all] of messages) {
+      this.messagesOut += all.length;
+      send(peer, encodeAgreementFrames(epoch, all));
+    }
+  }
+
+  #take(effects: readonly AgreementEffect[]): void {
+    for (const effect of effects) this.#effects.push(effect);
+  }
+}
+
+const NONE: readonly AgreementEffect[] = [];
+
+/** Whether all effects of a message are answers to its peer. */
+function isAnswer(peer: NodeId, effects: readonly AgreementEffect[]): boolean {
+  return effects.length > 0 && effects.every((effect) => effect.kind === 'send' && effect.to === peer);
+}

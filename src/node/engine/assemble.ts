@@ -1,0 +1,207 @@
+import { assert } from '../../base/assert.ts';
+import type { Bit } from '../../base/bit.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { asDigest, type Sha256 } from '../../base/crypto/digest.ts';
+import type { RecordDefinition } from '../../proof/definition.ts';
+import type { Recovery } from '../../proof/recovery.ts';
+import type { Coin } from '../../protocol/coin/coin.ts';
+import { type AgreementParticipant, Agreements } from '../../protocol/member/agreements/agreements.ts';
+import { storedOf } from '../../protocol/member/coding.ts';
+import { Member, type MemberOptions, type Participant } from '../../protocol/member/member.ts';
+import { type ProposedValue, Validator, ValueCheck } from '../calls/checks.ts';
+import type { Members } from '../calls/members.ts';
+import type { Store, StoreMemory } from '../log/store.ts';
+import { AgreementRunner, type AgreementRunnerOptions } from './agreement-runner.ts';
+import { BacklogLimiter } from './backlog/backlog-limiter.ts';
+import { loggedSinceEnd } from './backlog/logged-bytes.ts';
+import { deliversWithoutReady } from './can-wait.ts';
+import type { Clock } from './clock.ts';
+import { type Coroutine, wait } from './coroutine.ts';
+import { Driver, type DriverObserver, type DriverOptions, type Transport } from './driver.ts';
+import type { OrderedCluster } from './ordering/checkpoints.ts';
+import type { OrderLog } from './ordering/order-log.ts';
+import { Orderer, type OrdererOptions } from './ordering/orderer.ts';
+import { OwnStream } from './own-stream.ts';
+import { PeerLogs } from './peer-logs.ts';
+
+/** The part of a cluster definition that an engine needs. */
+export interface EpochDefinition extends Members, Pick<OrderedCluster, 'orderVersion'> {
+  /** 32 bytes. */
+  readonly digest: Uint8Array;
+  /** The digest of the epoch before; undefined for the first. */
+  readonly previous?: Uint8Array | undefined;
+  /** The origin and the keys of the record; undefined if the cluster has none. */
+  readonly record?: RecordDefinition | undefined;
+  /** Present if this epoch begins after the loss of the one before. */
+  readonly recovered?: Recovery | undefined;
+  /** By NodeId. Only clusters that can change their members have it. */
+  readonly members?: readonly { readonly publicKey: Uint8Array }[] | undefined;
+  /** The names of state machines that existed before this epoch. */
+  readonly machines?: readonly string[] | undefined;
+  /** Whether `machines` has all of them. */
+  readonly allMachines?: boolean | undefined;
+}
+
+/** The application's checks of messages and values, as in the options of a node. */
+export interface Checks {
+  readonly validate?: MemberOptions['validate'] | undefined;
+  readonly validateValue?: ((proposed: ProposedValue) => boolean) | undefined;
+}
+
+/** Lets the laboratory and the demos replace or watch parts of an engine. */
+export interface EngineHooks {
+  /** Replaces the member by an adversary with a valid key. */
+  readonly participant?: ((member: Member) => Participant) | undefined;
+  /** Observes all messages of a correct member without changing them. */
+  readonly recorder?: ((member: Member) => Participant) | undefined;
+  /** Replaces what sends the marks of the order. */
+  readonly marking?: ((member: OrdererOptions['member']) => OrdererOptions['member']) | undefined;
+  /** Replaces or observes the participant in agreements. */
+  readonly agreeing?: ((agreements: Agreements) => AgreementParticipant) | undefined;
+  readonly onCut?: OrdererOptions['onCut'];
+}
+
+/** Receives all that an engine reports. */
+export interface EngineObserver extends DriverObserver, Pick<AgreementRunnerOptions, 'decided'> {
+  /** Messages of this sender from `fromSeq` up to before `nextSeq` have their index in the order. */
+  ordered(sender: NodeId, fromSeq: number, nextSeq: number): void;
+  /** One of the application's checks threw, or gave no clear answer. */
+  misused(message: string, cause: unknown): void;
+}
+
+/** Options of `assemble`. */
+export interface EngineOptions
+  extends Pick<DriverOptions, 'keyRecords' | 'isBraking' | 'onFile' | 'onHistory' | 'onChannel'> {
+  readonly cluster: EpochDefinition;
+  readonly self: NodeId;
+  /** What the definition does not say about the member. */
+  readonly member: Omit<MemberOptions, 'committee' | 'self' | 'form' | 'limits' | 'validate'>;
+  /** The common coin of agreements, if the cluster has one. */
+  readonly coin: Coin | undefined;
+  /** The local coin of agreements. */
+  readonly toss: (phase: number, topic: string) => Bit;
+  readonly sha256: Sha256;
+  readonly checks: Checks;
+  readonly clock: Clock;
+  readonly links: Transport;
+  /** The log of this epoch, and what it held when it was opened. */
+  readonly store: Store;
+  readonly memory: StoreMemory;
+  /** The logs of all epochs. */
+  readonly reading: Store;
+  /** Undefined if the cluster has no total order. */
+  readonly order: OrderLog | undefined;
+  readonly keep?: OrdererOptions['keep'];
+  readonly observer: EngineObserver;
+  readonly hooks: EngineHooks;
+}
+
+/** The state machines of one member in one epoch, and the driver that runs them. */
+export interface Engine {
+  readonly driver: Driver;
+  readonly member: Member;
+  readonly orderer: Orderer | undefined;
+  readonly agreements: Agreements;
+  readonly agreementRunner: AgreementRunner;
+  readonly peerLogs: PeerLogs;
+  readonly validator: Validator;
+  readonly values: ValueCheck;
+}
+
+/** Builds the engine of an epoch from what its log holds. Every node, real or virtual, gets its engine here. */
+export function* assemble(options: EngineOptions): Coroutine<Engine> {
+  const { cluster, self, sha256, checks, clock, links, store, memory, order, observer, hooks } = options;
+  const { committee, form, limits, epoch } = cluster;
+  const send = (peer: NodeId, frames: Uint8Array): void => void links.send(peer, frames);
+  const validator = new Validator(checks.validate, observer.misused);
+  const values = new ValueCheck(checks.validateValue, observer.misused);
+  const check = checks.validate && { validate: validator.accepts };
+  const about: MemberOptions = { ...options.member, committee, self, form, limits, ...check };
+  const lacksHash = (sender: NodeId): boolean => store.runningHash?.(sender) === undefined;
+  const sinceEnd: MemberOptions['sinceEnd'] = (sender) => loggedSinceEnd(store, memory, sender);
+  const member = new Member({ ...about, lacksHash, sinceEnd }, memory);
+  const participant = hooks.participant?.(member) ?? hooks.recorder?.(member) ?? member;
+
+  // The orderer reads the log before the driver exists, whose first turn then finds its work.
+  let driver: Driver | undefined;
+  const orderer =
+    order &&
+    (yield* wait(
+      Orderer.open({
+        cluster,
+        self,
+        member: hooks.marking?.(member) ?? member,
+        memory,
+        store,
+        log: order,
+        keep: options.keep,
+        sha256,
+        soon: clock.soon,
+        send,
+        onCut: hooks.onCut,
+        onOrdered: observer.ordered,
+        onWork: () => driver?.wake(),
+        onError: observer.fatal,
+      }),
+    ));
+  const ordered = (sender: NodeId): number => orderer?.ordered(sender) ?? Number.POSITIVE_INFINITY;
+  const backlogs = new BacklogLimiter({ committee, limits, store, member, ordered });
+  store.holdBack((sender) =>
+    Math.min(backlogs.settled(sender), orderer?.settled(sender) ?? Number.POSITIVE_INFINITY),
+  );
+
+  const digest = asDigest(cluster.digest);
+  assert(digest !== undefined, 'the digest of a cluster has 32 bytes');
+  const agreements = new Agreements({
+    committee,
+    self,
+    sha256,
+    cluster: digest,
+    epoch,
+    toss: options.toss,
+    validValue: values.accepts,
+    ...(options.coin && { coin: options.coin }),
+  });
+  const agreementRunner = new AgreementRunner({
+    agreements: hooks.agreeing?.(agreements) ?? agreements,
+    store,
+    epoch,
+    send,
+    malformed: (peer, detail) => {
+      observer.fault({ kind: 'fault', accused: peer, code: 'malformed-message' });
+      links.drop(peer, `malformed agreement: ${detail}`);
+    },
+    fault: observer.fault,
+    decided: observer.decided,
+  });
+
+  const peerLogs = new PeerLogs(store, clock);
+  const { reading, keyRecords, onFile, onHistory, onChannel } = options;
+  driver = new Driver(
+    {
+      readiesCanWait: deliversWithoutReady(committee, form),
+      clock,
+      self,
+      own: hooks.participant === undefined ? new OwnStream(self, memory) : undefined,
+      member: participant,
+      hasher: about.hasher,
+      stored: storedOf(about),
+      store,
+      reading,
+      peerLogs,
+      links,
+      agreements: agreementRunner,
+      order: orderer,
+      backlogs: hooks.participant === undefined ? backlogs : undefined,
+      bounds: { committee, limits, epoch },
+      observer,
+      keyRecords,
+      isBraking: options.isBraking,
+      ...(onFile && { onFile }),
+      ...(onHistory && { onHistory }),
+      ...(onChannel && { onChannel }),
+    },
+    participant.restore(memory),
+  );
+  return { driver, member, orderer, agreements, agreementRunner, peerLogs, validator, values };
+}

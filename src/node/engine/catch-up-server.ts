@@ -1,0 +1,371 @@
+import { bytesEqual } from '../../base/bytes.ts';
+import type { CodedMessage, MemberMessage } from '../../base/codec/message.ts';
+import { encodedBytes } from '../../base/codec/message-codec.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { Digest, PayloadHasher } from '../../base/crypto/digest.ts';
+import type { Stored } from '../../protocol/member/coding.ts';
+import type { MemberEffect } from '../../protocol/member/effect.ts';
+import { NO_HASH } from '../../protocol/member/hash-poll.ts';
+import { StoredRange } from '../../protocol/member/skip-ahead.ts';
+import type { Store } from '../log/store.ts';
+import type { Clock } from './clock.ts';
+import { type Coroutine, parked, run, wait } from './coroutine.ts';
+import { READS_MAX, ReadAhead } from './read-ahead.ts';
+import type { RequestRateLimiter } from './request-rate-limiter.ts';
+
+/** Requests of slow peers about delivered instances, to be answered from the store. */
+export type RecallEffect = Extract<MemberEffect, { readonly kind: `recall${string}` }>;
+
+/** The part of the links that a catch-up server uses. */
+export interface CatchUpLinks {
+  queuedBytes(peer: NodeId): number;
+  /** Where links have a limit: queued bytes up to which one more answer fits, with room to spare for other messages. */
+  readonly busyBytes?: number | undefined;
+}
+
+/** The rate limiter that decides what a peer may receive, and how often. */
+export type CatchUpRateLimiter = Pick<
+  RequestRateLimiter,
+  'isFreeHash' | 'isFreePull' | 'isFreeRange' | 'isNew' | 'isOver' | 'told'
+>;
+
+/** While more than this is queued on a link, no further answers are read from the store. */
+const LINK_BYTES_BUSY = 4_194_304;
+
+/** Options of `CatchUpServer`. */
+export interface CatchUpServerOptions {
+  readonly peer: NodeId;
+  readonly self: NodeId;
+  readonly store: Pick<
+    Store,
+    'entry' | 'said' | 'firstInstance' | 'payload' | 'payloadBytes' | 'runningHash'
+  >;
+  /** Counts messages, also in earlier epochs. */
+  readonly reading: Pick<Store, 'messagesBefore'>;
+  /** By sender: where its stream resumed after the last skip. Requests from before that do not say `lacking`. */
+  readonly skippedTo?: ReadonlyMap<NodeId, number>;
+  readonly links: CatchUpLinks;
+  /** How delivered payloads are stored. */
+  readonly stored: Stored;
+  /** Queues one message for the peer. The caller must flush it. */
+  readonly send: (peer: NodeId, message: MemberMessage) => void;
+  readonly onError: (error: unknown) => void;
+  /** Called once per link if the peer needs deliveries that were dropped. */
+  readonly onBeyond: () => void;
+  readonly hasher: PayloadHasher;
+  /** A caller has modified a delivered payload. */
+  readonly onOverwritten: () => void;
+  /** Number of requests that a correct peer may have open at a time. */
+  readonly queueMax: number;
+  /**
+   * The peer has more open requests than that. Its link must end, because it would not repeat the dropped ones on this link.
+   */
+  readonly onOverflow: () => void;
+  readonly limiter: CatchUpRateLimiter;
+  readonly clock: Pick<Clock, 'nowMs'>;
+}
+
+/**
+ * Reads answers for one peer from the store, at the pace of its link: so memory does not depend on how much the peer has
+ * missed.
+ */
+export class CatchUpServer {
+  readonly #options: CatchUpServerOptions;
+  readonly #queue: RecallEffect[] = [];
+  readonly #reader: ReadAhead;
+  #running = false;
+  #generation = 0;
+  #beyond = false;
+  #wake: (() => void) | undefined;
+
+  constructor(options: CatchUpServerOptions) {
+    this.#options = options;
+    this.#reader = new ReadAhead(options.store);
+  }
+
+  /** Queues a request. Requests are answered in order. */
+  add(effect: RecallEffect): void {
+    if (this.#queue.length >= this.#options.queueMax) {
+      this.#options.onOverflow();
+      return;
+    }
+    this.#queue.push(effect);
+    if (this.#running) return;
+    this.#running = true;
+    run(
+      this.#run(),
+      () => {
+        this.#running = false;
+      },
+      (error: unknown) => {
+        this.#running = false;
+        this.#options.onError(error);
+      },
+    );
+  }
+
+  /** The link has room again, or a tick has passed. */
+  drained(): void {
+    this.#wake?.();
+  }
+
+  /** The link is gone, and with it all requests. */
+  reset(): void {
+    this.#queue.length = 0;
+    this.#reader.clear();
+    this.#generation += 1;
+    this.#beyond = false;
+    this.#wake?.();
+  }
+
+  *#run(): Coroutine<void> {
+    for (let effect = this.#queue.shift(); effect !== undefined; effect = this.#queue.shift()) {
+      if (effect.kind === 'recall-payload') yield* this.#answerPayload(effect);
+      else if (effect.kind === 'recall-count') yield* this.#answerCount(effect);
+      else if (effect.kind === 'recall-range') yield* this.#answerFetch(effect);
+      else if (effect.kind === 'recall-hash') yield* this.#answerHash(effect);
+      else if (effect.kind === 'recall-said') this.#answerSaid(effect);
+      else if (effect.kind === 'recall-vouched') yield* this.#answerVouched(effect);
+      else yield* this.#answerRange(effect);
+    }
+    this.#reader.clear();
+  }
+
+  *#answerRange(effect: Extract<RecallEffect, { readonly kind: 'recall' }>): Coroutine<void> {
+    const { sender, from, until, full, lacking } = effect;
+    const generation = this.#generation;
+    const first = this.#options.store.firstInstance(sender);
+    if (from < first) this.#missing(sender, from, lacking);
+    for (let instance = from; instance < until && generation === this.#generation; instance += 1) {
+      const entry = this.#options.store.entry(sender, instance);
+      if (entry === undefined) {
+        // It was dropped meanwhile.
+        if (instance >= first) this.#missing(sender, instance, lacking);
+        continue;
+      }
+      const free = this.#options.limiter.isFreeRange(this.#options.peer, sender, instance);
+      if (!free) yield* this.#allowance();
+      if (generation !== this.#generation) return;
+      const said: CodedMessage[] = [];
+      // After dropping the payload of an instance, this member no longer vouches for it.
+      const more = full && instance >= first;
+      if (more && sender === this.#options.self)
+        said.push(...(yield* this.#beginning(effect, instance, entry.digest)));
+      if (generation !== this.#generation) return;
+      if (more && entry.echo !== undefined) said.push({ kind: 'echo', digest: entry.echo });
+      said.push({ kind: 'done', digest: entry.digest });
+      for (const body of said) this.#say(sender, instance, body, free);
+    }
+  }
+
+  /** The message with which an instance of this member began; nothing if it was dropped. */
+  *#beginning(
+    { sender, until }: Extract<RecallEffect, { readonly kind: 'recall' }>,
+    instance: number,
+    digest: Digest,
+  ): Coroutine<readonly CodedMessage[]> {
+    const payload = yield* wait(this.#reader.payload(digest, this.#delivered(sender, instance + 1, until)));
+    yield* this.#room();
+    if (payload === undefined) this.#missing(sender, instance);
+    else if (this.#isUnmodified(sender, instance, payload, digest)) {
+      return this.#options.stored.beginning(instance, digest, payload, this.#options.peer);
+    }
+    return [];
+  }
+
+  *#answerPayload(effect: Extract<RecallEffect, { readonly kind: 'recall-payload' }>): Coroutine<void> {
+    const { sender, instance, digest, lacking } = effect;
+    const entry = this.#options.store.entry(sender, instance);
+    if (entry === undefined) this.#missing(sender, instance, lacking);
+    if (entry === undefined || !bytesEqual(entry.digest, digest)) return;
+    const generation = this.#generation;
+    const free = this.#options.limiter.isFreePull(this.#options.peer, sender, instance);
+    if (!free) yield* this.#allowance();
+    if (generation !== this.#generation) return;
+    const payload = yield* wait(this.#reader.payload(entry.digest, this.#requested()));
+    yield* this.#room();
+    if (payload === undefined) this.#missing(sender, instance, lacking);
+    else if (generation === this.#generation && this.#isUnmodified(sender, instance, payload, digest)) {
+      this.#say(sender, instance, { kind: 'payload', payload }, free);
+    }
+  }
+
+  /** Sends the digests of a range, then its payloads as fast as the link takes them. */
+  *#answerFetch(effect: Extract<RecallEffect, { readonly kind: 'recall-range' }>): Coroutine<void> {
+    const { sender, from, until } = effect;
+    const generation = this.#generation;
+    const range = new StoredRange(effect.bytes);
+    for (let instance = from; instance < until; instance += 1) {
+      const entry = this.#options.store.entry(sender, instance);
+      if (entry === undefined || !range.add(entry.digest, this.#options.store.payloadBytes(entry.digest)))
+        break;
+    }
+    const free = this.#options.limiter.isNew(this.#options.peer, sender, from + range.digests.length - 1);
+    if (!free) yield* this.#allowance();
+    if (generation !== this.#generation) return;
+    this.#send({ kind: 'catch-up', sender, instance: from, body: range.message }, free);
+    if (range.bytes === 0) return;
+    for (const [index, digest] of range.digests.entries()) {
+      const next = range.digests.slice(index + 1, index + 1 + READS_MAX);
+      const payload = yield* wait(this.#reader.payload(digest, next));
+      yield* this.#room();
+      if (payload === undefined || generation !== this.#generation) return;
+      if (!this.#isUnmodified(sender, from + index, payload, digest)) return;
+      this.#say(sender, from + index, { kind: 'payload', payload }, free);
+    }
+  }
+
+  /** Sends the running hash before a range and all its digests, or nothing of either. */
+  *#answerHash({
+    sender,
+    from,
+    until,
+  }: Extract<RecallEffect, { readonly kind: 'recall-hash' }>): Coroutine<void> {
+    const generation = this.#generation;
+    const free = this.#options.limiter.isFreeHash(this.#options.peer, sender, from, until);
+    if (!free) yield* this.#allowance();
+    yield* this.#room();
+    if (generation !== this.#generation) return;
+    const hash = this.#options.store.runningHash?.(sender, from);
+    const range = new StoredRange(0);
+    if (hash !== undefined)
+      for (const digest of this.#delivered(sender, from, until)) range.add(digest, undefined);
+    const isKnown = hash !== undefined && range.digests.length === until - from;
+    const body = isKnown ? ({ kind: 'hash', hash, digests: range.message.digests } as const) : NO_HASH;
+    this.#send({ kind: 'catch-up', sender, instance: from, body }, free);
+  }
+
+  /** The digests that were delivered in these instances. */
+  *#delivered(sender: NodeId, from: number, until: number): Iterable<Digest> {
+    for (let instance = from; instance < until; instance += 1) {
+      const entry = this.#options.store.entry(sender, instance);
+      if (entry !== undefined) yield entry.digest;
+    }
+  }
+
+  /** The digests of the single payloads that are requested next. */
+  *#requested(): Iterable<Digest> {
+    for (const effect of this.#queue) {
+      if (effect.kind !== 'recall-payload') return;
+      const entry = this.#options.store.entry(effect.sender, effect.instance);
+      if (entry !== undefined && bytesEqual(entry.digest, effect.digest)) yield entry.digest;
+    }
+  }
+
+  /** Readers share payloads with the store. A payload that a reader has modified must not be sent in this member's name. */
+  #isUnmodified(sender: NodeId, instance: number, payload: Uint8Array, digest: Digest): boolean {
+    if (bytesEqual(this.#options.hasher.digest(sender, instance, payload), digest)) return true;
+    if (this.#options.stored.standsFor(sender, instance, digest, payload)) return true;
+    this.#options.onOverwritten();
+    return false;
+  }
+
+  /** The number of messages before an instance, if the store still knows it. */
+  *#answerCount({
+    sender,
+    instance,
+    lacking,
+  }: Extract<RecallEffect, { readonly kind: 'recall-count' }>): Coroutine<void> {
+    const messages = this.#options.reading.messagesBefore(sender, instance);
+    const generation = this.#generation;
+    yield* this.#room();
+    if (generation !== this.#generation) return;
+    if (messages === undefined) this.#missing(sender, instance, lacking);
+    else
+      this.#options.send(this.#options.peer, {
+        kind: 'history',
+        sender,
+        instance,
+        body: { kind: 'count', messages },
+      });
+  }
+
+  /** This member's votes in instances that it skipped, which others may still need. */
+  #answerSaid(effect: Extract<RecallEffect, { readonly kind: 'recall-said' }>): void {
+    const { sender, from, until } = effect;
+    for (let instance = from; instance < until; instance += 1) {
+      const { echo, ready } = this.#options.store.said(sender, instance);
+      const free = this.#options.limiter.isFreeRange(this.#options.peer, sender, instance);
+      if (echo !== undefined) this.#say(sender, instance, { kind: 'echo', digest: echo }, free);
+      if (ready !== undefined) this.#say(sender, instance, { kind: 'ready', digest: ready }, free);
+    }
+  }
+
+  /** Sends the bytes that an ECHO of this member vouched for. */
+  *#answerVouched(effect: Extract<RecallEffect, { readonly kind: 'recall-vouched' }>): Coroutine<void> {
+    const { sender, instance, digest } = effect;
+    const { echo } = this.#options.store.said(sender, instance);
+    if (echo === undefined || !bytesEqual(echo, digest)) return;
+    const generation = this.#generation;
+    const free = this.#options.limiter.isFreePull(this.#options.peer, sender, instance);
+    if (!free) yield* this.#allowance();
+    const payload = yield* wait(this.#options.store.payload(digest));
+    yield* this.#room();
+    const body = payload && this.#options.stored.vouched(sender, instance, digest, payload);
+    if (body !== undefined && generation === this.#generation) this.#say(sender, instance, body, free);
+  }
+
+  /**
+   * Reports the first instance that the store has. Does nothing if the peer may need an instance that this member skipped,
+   * since HORIZON claims that everything before it was delivered.
+   */
+  #missing(sender: NodeId, wanted: number, lacking = false): void {
+    if (lacking || wanted < (this.#options.skippedTo?.get(sender) ?? 0)) return;
+    if (!this.#beyond) this.#options.onBeyond();
+    this.#beyond = true;
+    const instance = this.#options.store.firstInstance(sender);
+    this.#options.send(this.#options.peer, { kind: 'history', sender, instance, body: { kind: 'horizon' } });
+  }
+
+  #say(sender: NodeId, instance: number, body: CodedMessage, free: boolean): void {
+    this.#send({ kind: 'instance', sender, instance, body }, free);
+  }
+
+  #send(message: MemberMessage, free: boolean): void {
+    if (!free)
+      this.#options.limiter.told(this.#options.peer, encodedBytes(message), this.#options.clock.nowMs());
+    this.#options.send(this.#options.peer, message);
+  }
+
+  #room(): Coroutine<void> {
+    const { links, peer } = this.#options;
+    const busyBytes = Math.min(LINK_BYTES_BUSY, links.busyBytes ?? LINK_BYTES_BUSY);
+    return this.#until(() => links.queuedBytes(peer) <= busyBytes);
+  }
+
+  /** Waits until the peer is below its rate limit. */
+  #allowance(): Coroutine<void> {
+    return this.#until(() => !this.#options.limiter.isOver(this.#options.peer, this.#options.clock.nowMs()));
+  }
+
+  /** Checks the condition again whenever the link has room, and at every tick. */
+  *#until(condition: () => boolean): Coroutine<void> {
+    const generation = this.#generation;
+    while (generation === this.#generation && !condition()) {
+      yield* parked((go) => {
+        this.#wake = go;
+      });
+      this.#wake = undefined;
+    }
+  }
+}
+
+/** The warning about a peer that needs messages which this node no longer has. */
+export function behindBacklog(peer: string): {
+  readonly code: string;
+  readonly message: string;
+  readonly hint: string;
+} {
+  return {
+    code: 'peer-behind-backlog',
+    message: `${peer} needs deliveries that this node has already dropped`,
+    hint: 'other members may still have them, otherwise it skips them; raise the retention to serve members that are away for longer',
+  };
+}
+
+/** The warning about a delivered payload that a caller has modified. */
+export const OVERWRITTEN = {
+  code: 'payload-overwritten',
+  message: 'a delivered payload was written to, so a peer that asks for it gets no answer from this node',
+  hint: 'payloads are shared between readers and the node: copy one before changing it',
+};

@@ -1,0 +1,988 @@
+import { copyForBatch } from '../../base/codec/batch.ts';
+import { FRAME_KIND } from '../../base/codec/frame.ts';
+import { FrameCursor, type MessageBounds } from '../../base/codec/frame-cursor.ts';
+import type { MemberMessage } from '../../base/codec/message.ts';
+import { encodedBytes, encodeFrame, FramePacker } from '../../base/codec/message-codec.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { PayloadHasher } from '../../base/crypto/digest.ts';
+import type { Stored } from '../../protocol/member/coding.ts';
+import type { MemberEffect } from '../../protocol/member/effect.ts';
+import type { Participant } from '../../protocol/member/member.ts';
+import type { PeerLimit } from '../calls/node.ts';
+import type { Store } from '../log/store.ts';
+import type { AgreementRunner } from './agreement-runner.ts';
+import type { BacklogLimiter } from './backlog/backlog-limiter.ts';
+import { canWait } from './can-wait.ts';
+import { type CatchUpLinks, CatchUpServer } from './catch-up-server.ts';
+import type { Clock } from './clock.ts';
+import { type InboundFrame, InboundQueue } from './inbound-queue.ts';
+import { LateInitials } from './late-initials.ts';
+import { MessageRateLimiter } from './message-rate-limiter.ts';
+import type { Orderer } from './ordering/orderer.ts';
+import type { OwnStream } from './own-stream.ts';
+import type { PeerLogs } from './peer-logs.ts';
+import { RequestRateLimiter } from './request-rate-limiter.ts';
+
+/** Most votes of a member in an instance: ECHO, READY, DONE. */
+const VOTES_PER_INSTANCE = 3;
+
+/** Precision of delivery times. */
+const CLOCK_MS = 1_000;
+
+/** While so much is written and not durable, no turn begins: a slow disk makes peers and callers wait, and takes no memory. */
+export const WRITTEN_BYTES_MAX = 8_388_608;
+/** Approximate memory of an effect in addition to its payload. */
+const EFFECT_BYTES = 256;
+
+/** What a frame counts for in the rate limits of its peer. */
+interface FrameCost {
+  readonly messages: number;
+  readonly faults: number;
+  readonly questions: number;
+}
+
+const ONE_MESSAGE: FrameCost = { messages: 1, faults: 0, questions: 0 };
+const ONE_FAULT: FrameCost = { messages: 1, faults: 1, questions: 0 };
+const ONE_QUESTION: FrameCost = { messages: 1, faults: 0, questions: 1 };
+
+/** Handles a frame, and adds to the effects of the turn. Returns undefined if the frame is ignored or ends its link. */
+type FrameHandler = (from: NodeId, body: Uint8Array, effects: MemberEffect[]) => FrameCost | undefined;
+
+/** Makes the handler for a kind of frames that all cost the same. */
+function costing(cost: FrameCost, handle?: (from: NodeId, body: Uint8Array) => void): FrameHandler {
+  return (from, body) => {
+    handle?.(from, body);
+    return cost;
+  };
+}
+
+/** Turns that one sync makes durable. */
+class Group {
+  readonly turns: Turn[] = [];
+  /** Whether any of them binds this member. Otherwise no sync is needed. */
+  binds = false;
+  /** Whether somebody may wait for any of them. Otherwise they share the sync of a later turn, or of the next tick. */
+  isAwaited = false;
+  /** Their approximate memory. */
+  bytes = 0;
+}
+
+type Send = Extract<MemberEffect, { readonly kind: 'send' }>;
+
+/** What a turn has left to do once it is durable, each list in order. */
+class Turn {
+  /** Number of turns before it. */
+  readonly number: number;
+  /** READYs are apart from the other messages, so that votes of a kind leave together. */
+  readonly sends: Send[] = [];
+  readonly readies: Send[] = [];
+  /** These effects go to the observer, or are answered from the log. */
+  readonly reports: MemberEffect[] = [];
+  /** Its approximate memory. */
+  bytes: number;
+
+  constructor(number: number, effects: readonly MemberEffect[]) {
+    this.number = number;
+    this.bytes = EFFECT_BYTES * effects.length;
+    for (const effect of effects) {
+      const { kind } = effect;
+      if (kind === 'send') (isReady(effect.message) ? this.readies : this.sends).push(effect);
+      else if (kind === 'keep') this.bytes += effect.payload.length;
+      else if (kind !== 'said' || effect.statement === 'initial') this.#report(effect);
+    }
+  }
+
+  #report(effect: MemberEffect): void {
+    this.reports.push(effect);
+    if (effect.kind === 'late-initial') this.bytes += effect.payload.length;
+    else if (effect.kind === 'fault') for (const { length } of effect.payloads ?? []) this.bytes += length;
+  }
+}
+
+/**
+ * Runs a member in turns: takes its input, lets the state machine answer, and writes binding statements to the log.
+ * Everything else in a turn, such as messages and deliveries, is released only when all records up to its end are durable.
+ *
+ * Turns do not wait for the disk. While one group of them is being synced, the next ones are computed and written, and share
+ * the following sync. A turn that only delivers marks does not even begin one.
+ */
+export class Driver {
+  readonly #options: DriverOptions;
+  readonly #clock: Clock;
+  readonly #inbound: InboundQueue;
+  /** Limits the requests of peers. */
+  readonly requestLimiter: RequestRateLimiter;
+  /** Limits the messages of peers. */
+  readonly #messageLimiter: MessageRateLimiter;
+  readonly #cursor: FrameCursor;
+  readonly #handlers: ReadonlyMap<number, FrameHandler>;
+  /** Calls on the member for the next turn, in order: links, ticks. */
+  #calls: (() => readonly MemberEffect[])[] = [];
+  readonly #outgoing: FrameBatcher;
+  readonly #pulls: DeferredPulls;
+  readonly #late: LateInitials;
+  readonly #catchUpServers = new Map<NodeId, CatchUpServer>();
+  /** By sender: where its stream resumed after the last skip since the start, durable or not. */
+  readonly #skippedTo = new Map<NodeId, number>();
+  #scheduled = false;
+  /** The group that is being synced. */
+  #syncing: Group | undefined;
+  /** The turns that were written since that sync began. */
+  #written = new Group();
+  /** By peer: the number of turns when its link last went down. Messages of these turns were for the old link. */
+  readonly #downAt = new Map<NodeId, number>();
+  /** These calls of `stop` wait for the end of the sync. */
+  readonly #stopping: (() => void)[] = [];
+  #tickDue = false;
+  /** When the clock was last written to the log. */
+  #clockMs = Number.NEGATIVE_INFINITY;
+  /** Whether there is work for the next turn. */
+  #due = false;
+  #flushScheduled = false;
+  #stopped = false;
+  /** Whether it stopped because of an error, which was reported. */
+  #failed = false;
+  readonly counters = { turns: 0, syncedTurns: 0, messagesIn: 0, messagesOut: 0, malformedFrames: 0 };
+
+  constructor(options: DriverOptions, started: readonly MemberEffect[]) {
+    this.#options = options;
+    this.#clock = options.clock;
+    const { store, hasher, observer } = options;
+    this.#late = new LateInitials({
+      store,
+      hasher,
+      onFault: (fault) => observer.fault(fault),
+      onError: (error) => {
+        if (!this.#stopped) observer.fatal(error);
+      },
+    });
+    const { bounds, links } = options;
+    const { committee, limits } = bounds;
+    const { n } = committee;
+    this.#cursor = new FrameCursor(bounds);
+    this.#handlers = this.#handlersByKind();
+    this.#outgoing = new FrameBatcher(bounds.epoch, links);
+    this.requestLimiter = new RequestRateLimiter({
+      committee,
+      limits,
+      onLimited: (peer) => observer.exceeded(peer, 'questions'),
+    });
+    this.#messageLimiter = new MessageRateLimiter({
+      committee,
+      limits,
+      onOver: (peer) => observer.exceeded(peer, 'messages'),
+    });
+    this.#inbound = new InboundQueue({
+      peers: n - 1,
+      faultsPerSecond: VOTES_PER_INSTANCE * n * limits.window,
+      isOver: (peer, nowMs) =>
+        this.requestLimiter.isOver(peer, nowMs) || this.#messageLimiter.isOver(peer, nowMs),
+      pause: (peer, paused) => links.pause(peer, paused),
+    });
+    this.#pulls = new DeferredPulls(
+      (sender) => links.isReceiving(sender) || this.#inbound.isLong(sender),
+      (to, message) => this.#outgoing.add(to, message),
+    );
+    if (started.length > 0) this.#call(() => started);
+  }
+
+  /** Queues a frame for the next turn. Keeps the bytes. */
+  frame(from: NodeId, body: Uint8Array, kind: number = FRAME_KIND.messages): void {
+    this.#inbound.push(from, body, kind);
+    this.#schedule();
+  }
+
+  linkUp(peer: NodeId, wireVersion?: number): void {
+    this.#catchUpServers.get(peer)?.reset();
+    this.#call(() => {
+      this.#options.agreements?.linkUp(peer);
+      this.#options.order?.linkUp(peer);
+      return this.#options.member.linkUp(peer, wireVersion);
+    });
+  }
+
+  linkDown(peer: NodeId): void {
+    this.#catchUpServers.get(peer)?.reset();
+    this.#downAt.set(peer, this.counters.turns);
+    this.#outgoing.forget(peer);
+    this.#pulls.forget(peer);
+    this.#call(() => {
+      this.#options.member.linkDown(peer);
+      this.#options.agreements?.linkDown(peer);
+      this.#options.order?.linkDown(peer);
+      return [];
+    });
+  }
+
+  linkDrained(peer: NodeId): void {
+    this.#catchUpServers.get(peer)?.drained();
+  }
+
+  /** This member has asked a peer for so many bytes: they do not count against its rate limits. */
+  expect(peer: NodeId, bytes: number): void {
+    this.#messageLimiter.requested(peer, bytes);
+  }
+
+  /** Fifty milliseconds have passed. Skips ticks if the disk is too slow. */
+  tick(): void {
+    this.hasten();
+    if (this.#tickDue) return;
+    this.#tickDue = true;
+    // A peer that was throttled may continue now.
+    for (const catchUpServer of this.#catchUpServers.values()) catchUpServer.drained();
+    this.#call(() => {
+      this.#tickDue = false;
+      this.#pulls.tick();
+      this.#options.agreements?.tick();
+      this.#options.order?.tick(this.#clock.nowMs());
+      return this.#options.member.tick();
+    });
+    const { backlogs } = this.#options;
+    if (backlogs !== undefined) this.#call(() => backlogs.tick());
+  }
+
+  /** Accepts an own message immediately, and returns its number. @throws UsageError if it is too long. */
+  submit(payload: Uint8Array): number {
+    const seq = this.#options.member.submit(payload);
+    this.#schedule();
+    return seq;
+  }
+
+  /** As `submit` for each message. Returns the number of the last. Copies them. */
+  submitMany(payloads: readonly Uint8Array[]): number {
+    const { member } = this.#options;
+    let last = 0;
+    if (member.submitMany !== undefined) last = member.submitMany(payloads);
+    else for (const payload of payloads) last = member.submit(copyForBatch(payload));
+    this.#schedule();
+    return last;
+  }
+
+  /** Requests a turn for other work than frames. */
+  wake(): void {
+    this.#schedule();
+  }
+
+  /** Calls the member in the next turn. */
+  call(call: () => readonly MemberEffect[]): void {
+    this.#call(call);
+  }
+
+  /** Lets no turn that is written wait for a later one. */
+  hasten(): void {
+    if (!this.#written.binds || this.#failed) return;
+    this.#written.isAwaited = true;
+    try {
+      if (this.#syncing === undefined) this.#commit();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /**
+   * Prevents further turns and messages. Resolves when everything written is durable, or can no longer become so. Turns that can wait
+   * count only after `hasten`.
+   */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.#inbound.clear();
+    this.#outgoing.clear();
+    this.#pulls.clear();
+    for (const server of this.#catchUpServers.values()) server.reset();
+    if (this.#syncing === undefined) return;
+    await new Promise<void>((resolve) => this.#stopping.push(resolve));
+  }
+
+  #call(call: () => readonly MemberEffect[]): void {
+    this.#calls.push(call);
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    this.#due = true;
+    if (this.#scheduled || this.#stopped || this.#isBehind) return;
+    this.#scheduled = true;
+    this.#clock.soon(() => {
+      this.#scheduled = false;
+      if (this.#stopped) return;
+      try {
+        this.#turn();
+      } catch (error) {
+        this.#fail(error);
+      }
+    });
+  }
+
+  /** Whether turns have to wait for the disk, or for a state machine. */
+  get #isBehind(): boolean {
+    if (this.#options.isBraking?.() === true) return true;
+    return this.#written.bytes + (this.#syncing?.bytes ?? 0) >= WRITTEN_BYTES_MAX;
+  }
+
+  /** An internal error stops the member: it sends no further votes. */
+  #fail(error: unknown): void {
+    this.#stopped = true;
+    if (this.#syncing === undefined) this.#idle();
+    if (!this.#failed) this.#options.observer.fatal(error);
+    this.#failed = true;
+  }
+
+  /** Computes the next turn, and writes it to the log. */
+  #turn(): void {
+    this.#due = false;
+    this.counters.turns += 1;
+    const effects = this.#collect();
+    const group = this.#written;
+    group.isAwaited ||= !this.#canWait(effects);
+    if (this.#append(effects)) {
+      this.counters.syncedTurns += 1;
+      group.binds = true;
+    }
+    const turn = new Turn(this.counters.turns, effects);
+    group.turns.push(turn);
+    group.bytes += turn.bytes;
+    if (this.#syncing === undefined) this.#commit();
+    if (this.#due || this.#inbound.isReady(this.#clock.nowMs())) this.#schedule();
+  }
+
+  #canWait(effects: readonly MemberEffect[]): boolean {
+    const { order, agreements, readiesCanWait = false } = this.#options;
+    return order?.hasDecided === false && agreements?.hasEffects !== true && canWait(effects, readiesCanWait);
+  }
+
+  /** What was written since the last sync is made durable, and then leaves, unless it can wait. */
+  #commit(): void {
+    const group = this.#written;
+    if (group.binds && !group.isAwaited) return;
+    this.#written = new Group();
+    if (!group.binds) {
+      this.#release(group);
+      return;
+    }
+    const synced = this.#options.store.sync();
+    if (synced === undefined) {
+      this.#release(group);
+      return;
+    }
+    this.#syncing = group;
+    synced.then(
+      () => {
+        try {
+          this.#durable(group);
+        } catch (error) {
+          this.#fail(error);
+        }
+      },
+      (error: unknown) => {
+        this.#syncing = undefined;
+        this.#fail(error);
+      },
+    );
+  }
+
+  /** Called after a sync. Starts the next sync if later turns need one; otherwise releases them too. */
+  #durable(group: Group): void {
+    this.#syncing = undefined;
+    const { binds } = this.#written;
+    if (binds) this.#commit();
+    this.#release(group);
+    if (!binds && this.#written.turns.length > 0) this.#commit();
+    if (this.#due || this.#inbound.isReady(this.#clock.nowMs())) this.#schedule();
+    if (this.#syncing === undefined) this.#idle();
+  }
+
+  /** Nothing is being synced. */
+  #idle(): void {
+    for (const resolve of this.#stopping.splice(0)) resolve();
+  }
+
+  /** The node closes, and nothing leaves any more. Durable messages are accepted all the same. */
+  #tellAccepted({ turns }: Group): void {
+    for (const { reports } of turns)
+      for (const effect of reports)
+        if (effect.kind === 'said') this.#options.observer.accepted(effect.firstSeq, effect.count);
+  }
+
+  #collect(): readonly MemberEffect[] {
+    const { member } = this.#options;
+    const effects: MemberEffect[] = [];
+    const calls = this.#calls;
+    this.#calls = [];
+    for (const call of calls) append(effects, call());
+    let startedMs = this.#clock.nowMs();
+    for (const frame of this.#inbound.take(startedMs)) {
+      this.#handleFrame(frame, effects);
+      const endedMs = this.#clock.nowMs();
+      this.#inbound.spent(frame.from, endedMs - startedMs);
+      startedMs = endedMs;
+    }
+    const { order } = this.#options;
+    if (order === undefined) {
+      append(effects, member.flush());
+      return effects;
+    }
+    for (const { sender, instance, payload } of order.admitted())
+      append(
+        effects,
+        this.#handle(sender, { kind: 'instance', sender, instance, body: { kind: 'initial', payload } }),
+      );
+    this.#order(order, effects, 0);
+    order.speak(startedMs);
+    const before = effects.length;
+    append(effects, member.flush());
+    this.#order(order, effects, before);
+    if (order.isDue || order.hasAdmitted) this.#due = true;
+    order.computed();
+    return effects;
+  }
+
+  /** Passes on to the order what this turn delivers, and the marks that it sends. */
+  #order(order: Orderer, effects: readonly MemberEffect[], from: number): void {
+    const { self } = this.#options;
+    let kept: Uint8Array | undefined;
+    for (let i = from; i < effects.length; i += 1) {
+      const effect = effects[i];
+      if (effect?.kind === 'keep') kept = effect.payload;
+      else if (effect?.kind === 'deliver') order.take(effect);
+      else if (effect?.kind === 'skip') order.skip(effect.sender, effect.instance);
+      else if (effect?.kind === 'said' && effect.statement === 'initial' && kept !== undefined)
+        order.hear(self, effect.instance, kept);
+    }
+  }
+
+  /** Passes a frame to the handler of its kind, and charges its cost to the peer's rate limits. */
+  #handleFrame({ from, body, kind }: InboundFrame, effects: MemberEffect[]): void {
+    const cost = this.#handlers.get(kind)?.(from, body, effects);
+    if (cost === undefined) return;
+    const nowMs = this.#clock.nowMs();
+    this.#messageLimiter.heard(from, cost.messages, body.length, nowMs);
+    if (cost.faults > 0 && this.#inbound.blame(from, cost.faults, nowMs))
+      this.#options.observer.exceeded(from, 'faults');
+    if (cost.questions > 0) this.requestLimiter.asked(from, cost.questions, nowMs);
+  }
+
+  #handlersByKind(): ReadonlyMap<number, FrameHandler> {
+    const { agreements, order, onFile, onHistory } = this.#options;
+    return new Map<number, FrameHandler>([
+      [FRAME_KIND.messages, (from, body, effects) => this.#handleMessages(from, body, effects)],
+      [FRAME_KIND.agreement, (from, body) => agreements?.frame(from, body)],
+      [FRAME_KIND.epoch, costing(ONE_MESSAGE, onFile)],
+      [FRAME_KIND.pastEpoch, costing(ONE_QUESTION, onHistory)],
+      [FRAME_KIND.channel, (from, body, effects) => this.#handleChannel(from, body, effects)],
+      [FRAME_KIND.order, costing(ONE_MESSAGE, (from, body) => order?.frame(from, body))],
+    ]);
+  }
+
+  #handleChannel(from: NodeId, body: Uint8Array, effects: MemberEffect[]): FrameCost {
+    if (this.#options.onChannel?.(from, body) !== false) return ONE_MESSAGE;
+    this.counters.malformedFrames += 1;
+    effects.push({ kind: 'fault', accused: from, code: 'malformed-message' });
+    return ONE_FAULT;
+  }
+
+  #handleMessages(from: NodeId, body: Uint8Array, effects: MemberEffect[]): FrameCost | undefined {
+    const cursor = this.#cursor;
+    const error = cursor.open(body);
+    if (error !== undefined) {
+      this.counters.malformedFrames += 1;
+      effects.push({ kind: 'fault', accused: from, code: 'malformed-message' });
+      this.#options.links.drop(from, `malformed message: ${error}`);
+      return undefined;
+    }
+    const messages = cursor.count;
+    this.counters.messagesIn += messages;
+    const before = effects.length;
+    while (cursor.next()) {
+      const heard = this.#handleMessage(from, effects);
+      // Most votes add to the list themselves, or nothing.
+      if (heard !== effects) append(effects, heard);
+    }
+    let faults = 0;
+    for (let i = before; i < effects.length; i += 1) {
+      const effect = effects[i];
+      if (effect?.kind === 'fault' && effect.accused === from) faults += 1;
+    }
+    // Whether a request among these messages counts as a question depends on its effects: `#handle` reports those.
+    return { messages, faults, questions: 0 };
+  }
+
+  /** Handles the cursor's present message. Adds the effects to `effects` and returns it, or returns them alone. */
+  #handleMessage(from: NodeId, effects: MemberEffect[]): readonly MemberEffect[] {
+    const { member, own, observer } = this.#options;
+    const { vote } = this.#cursor;
+    if (vote !== undefined && own?.isDeniedByVote(vote) === true) observer.denied(from);
+    if (vote !== undefined && member.vote !== undefined) return member.vote(from, vote, effects);
+    const message = this.#cursor.message();
+    if (message === undefined) return NONE;
+    if (vote === undefined && own?.isDeniedBy(message) === true) observer.denied(from);
+    return this.#handle(from, message);
+  }
+
+  #handle(from: NodeId, message: MemberMessage): readonly MemberEffect[] {
+    const { member, order, backlogs } = this.#options;
+    if (message.kind === 'instance' && message.sender === from) {
+      const { instance, body } = message;
+      if (backlogs?.admits(from, instance, body) === false || order?.admits(from, instance, body) === false)
+        return NONE;
+      if (body.kind === 'initial') order?.hear(from, instance, body.payload);
+    }
+    const heard = member.handle(from, message);
+    this.requestLimiter.heard(from, message, heard, this.#clock.nowMs());
+    return heard;
+  }
+
+  /** Appends the binding effects in order. Returns whether there were any, so that the turn needs a sync. */
+  #append(effects: readonly MemberEffect[]): boolean {
+    const { store, peerLogs, keyRecords } = this.#options;
+    let binding = false;
+    for (const effect of effects) {
+      switch (effect.kind) {
+        case 'keep':
+        case 'hashed':
+          store.append(effect);
+          break;
+        case 'said':
+          store.append(effect);
+          if (effect.statement === 'initial') this.#options.own?.said(effect.instance, effect.digest);
+          if (effect.count > 0)
+            for (const record of keyRecords(effect.firstSeq, effect.count)) store.append(record);
+          break;
+        case 'deliver': {
+          const { sender, instance, digest, firstSeq, count, payload } = effect;
+          this.#appendTime();
+          store.append({ kind: 'delivered', sender, instance, digest, firstSeq, count, payload });
+          if (effect.ended) store.append({ kind: 'ended', sender, instance, successor: effect.ended });
+          if (sender === this.#options.self) this.#options.own?.delivered(instance, digest);
+          break;
+        }
+        case 'skip': {
+          const { sender, instance, nextSeq } = effect;
+          store.append({ kind: 'skipped', sender, instance, nextSeq });
+          this.#skippedTo.set(sender, instance);
+          break;
+        }
+        default:
+          continue;
+      }
+      binding = true;
+    }
+    if (this.#options.agreements?.append() === true) {
+      binding = true;
+      this.#options.order?.logGrew();
+    }
+    if ((binding || peerLogs.hasNewPeer) && peerLogs.write(false)) binding = true;
+    return binding;
+  }
+
+  /** Deliveries carry the time of their second: a record a second is next to nothing. */
+  #appendTime(): void {
+    const nowMs = this.#clock.wallMs();
+    if (Math.abs(nowMs - this.#clockMs) < CLOCK_MS) return;
+    this.#clockMs = nowMs;
+    this.#options.store.append({ kind: 'clock', atMs: nowMs });
+  }
+
+  /** All binding records are durable: messages may leave. Votes go first, those of a kind together. */
+  #release(group: Group): void {
+    const { member } = this.#options;
+    for (let left = group.turns.length; left > 0; left -= 1) member.durable?.();
+    if (this.#stopped) {
+      this.#tellAccepted(group);
+      return;
+    }
+    const outgoing = this.#outgoing;
+    for (const { sends, number } of group.turns)
+      for (const { to, message } of sends)
+        if (!this.#isForOldLink(to, number) && !this.#pulls.holds(to, message)) outgoing.add(to, message);
+    for (const { readies, number } of group.turns)
+      for (const { to, message } of readies) if (!this.#isForOldLink(to, number)) outgoing.add(to, message);
+    this.#flush();
+    for (const turn of group.turns) {
+      for (const effect of turn.reports) this.#report(effect, turn);
+      this.#releaseAgreements();
+      this.#options.order?.durable();
+    }
+  }
+
+  /** Whether the link that a turn spoke to has ended since. What is still wanted is said anew over the next one. */
+  #isForOldLink(peer: NodeId, turn: number): boolean {
+    return this.#downAt.size > 0 && (this.#downAt.get(peer) ?? -1) >= turn;
+  }
+
+  #releaseAgreements(): void {
+    const { agreements, bounds } = this.#options;
+    if (agreements === undefined) return;
+    const before = agreements.messagesOut;
+    agreements.release();
+    const said = agreements.messagesOut - before;
+    if (said > 0) this.#messageLimiter.agreed(said / (bounds.committee.n - 1));
+  }
+
+  #flush(): void {
+    this.#outgoing.flush();
+    this.counters.messagesOut = this.#outgoing.messages;
+  }
+
+  #report(effect: MemberEffect, { number }: Turn): void {
+    const { observer } = this.#options;
+    switch (effect.kind) {
+      case 'recall':
+      case 'recall-count':
+      case 'recall-hash':
+      case 'recall-payload':
+      case 'recall-range':
+      case 'recall-said':
+      case 'recall-vouched':
+        if (!this.#isForOldLink(effect.to, number)) this.#catchUpServer(effect.to).add(effect);
+        break;
+      case 'said':
+        observer.accepted(effect.firstSeq, effect.count);
+        break;
+      case 'deliver':
+        this.#pulls.delivered(effect.sender, effect.instance);
+        this.#messageLimiter.delivered(effect.payload.length);
+        observer.delivered(effect);
+        break;
+      case 'skip':
+        observer.skipped(effect);
+        break;
+      case 'fault':
+        observer.fault(effect);
+        break;
+      case 'late-initial':
+        this.#late.look(effect);
+        break;
+    }
+  }
+
+  /** Sends answers that are made outside a turn. All that one turn of the event loop reads from the store leaves together. */
+  #flushSoon(): void {
+    if (this.#flushScheduled) return;
+    this.#flushScheduled = true;
+    this.#clock.soon(() => {
+      this.#flushScheduled = false;
+      this.#flush();
+    });
+  }
+
+  #catchUpServer(peer: NodeId): CatchUpServer {
+    const known = this.#catchUpServers.get(peer);
+    if (known !== undefined) return known;
+    const { self, store, reading = store, stored, links, bounds, hasher } = this.#options;
+    const catchUpServer = new CatchUpServer({
+      peer,
+      self,
+      store,
+      reading,
+      hasher,
+      stored,
+      limiter: this.requestLimiter,
+      links: {
+        queuedBytes: (to) => this.#outgoing.packedBytes(to) + links.queuedBytes(to),
+        busyBytes: links.busyBytes,
+      },
+      clock: this.#clock,
+      skippedTo: this.#skippedTo,
+      send: (to, message) => {
+        this.#outgoing.add(to, message);
+        this.#flushSoon();
+      },
+      onError: (error) => this.#options.observer.fatal(error),
+      onBeyond: () => this.#options.observer.beyond(peer),
+      onOverwritten: () => this.#options.observer.overwritten(),
+      // One answer for each instance of each window, and as many ranges again.
+      queueMax: 1_024 + 2 * bounds.committee.n * bounds.limits.window,
+      onOverflow: () => links.drop(peer, 'it asks for more than a window of each sender'),
+    });
+    this.#catchUpServers.set(peer, catchUpServer);
+    return catchUpServer;
+  }
+}
+
+function isReady(message: MemberMessage): boolean {
+  return message.kind === 'instance' && message.body.kind === 'ready';
+}
+
+const NONE: readonly never[] = [];
+
+/** Avoids spreading: a turn may have more effects than an argument list can hold. */
+function append(effects: MemberEffect[], more: readonly MemberEffect[]): void {
+  for (const effect of more) effects.push(effect);
+}
+
+/** The links to the other members. */
+export interface Transport extends CatchUpLinks {
+  send(peer: NodeId, frames: Uint8Array): boolean;
+  /** Whether a long frame of this peer is incomplete. */
+  isReceiving(peer: NodeId): boolean;
+  /** Ends the link, because the peer violated the protocol. */
+  drop(peer: NodeId, detail: string): void;
+  /** Pauses or resumes reading from this peer. */
+  pause(peer: NodeId, paused: boolean): void;
+}
+
+/** Called by the driver once a turn is durable. */
+export interface DriverObserver {
+  /** This member's own instance is durable: messages firstSeq to firstSeq+count-1 are accepted. */
+  accepted(firstSeq: number, count: number): void;
+  delivered(effect: Extract<MemberEffect, { readonly kind: 'deliver' }>): void;
+  /** These messages will never be delivered here. Durable. */
+  skipped(effect: Extract<MemberEffect, { readonly kind: 'skip' }>): void;
+  fault(effect: Extract<MemberEffect, { readonly kind: 'fault' }>): void;
+  /** A peer needs deliveries that the store has dropped. */
+  beyond(peer: NodeId): void;
+  /** The peer has exceeded a limit, and its frames must wait. Called each time that begins. */
+  exceeded(peer: NodeId, limit: PeerLimit): void;
+  /** A peer needs a payload that a reader has modified. */
+  overwritten(): void;
+  /**
+   * A peer reports messages in this member's stream that it did not send: the peer lies, or another process uses this
+   * member's key.
+   */
+  denied(peer: NodeId): void;
+  /** Nothing can be made durable any more, or an internal invariant is violated: the member sends no further votes. */
+  fatal(error: unknown): void;
+}
+
+/** Options of `Driver`. */
+export interface DriverOptions {
+  readonly clock: Clock;
+  readonly self: NodeId;
+  /** Checks reports about this member's own stream. Undefined for an adversary: others may deliver anything in its name. */
+  readonly own: OwnStream | undefined;
+  readonly member: Participant;
+  /** How delivered payloads are stored. */
+  readonly stored: Stored;
+  readonly store: Store;
+  /** Knows the messages of earlier epochs, too. Default: `store`. */
+  readonly reading?: Pick<Store, 'messagesBefore'>;
+  readonly peerLogs: PeerLogs;
+  readonly links: Transport;
+  /** Without it the member takes no part in agreements. */
+  readonly agreements?: AgreementRunner;
+  /** Undefined if the cluster has no total order. */
+  readonly order?: Orderer | undefined;
+  /** Whether the READYs of delivered marks may wait for a later turn. Default: false. */
+  readonly readiesCanWait?: boolean;
+  /** Without it the member vouches for any payload within its window. */
+  readonly backlogs?: BacklogLimiter | undefined;
+  /** A peer sent the file of a cluster definition. */
+  readonly onFile?: (peer: NodeId, body: Uint8Array) => void;
+  /** A peer requested data of a past epoch. */
+  readonly onHistory?: (peer: NodeId, body: Uint8Array) => void;
+  /** Takes the frame of a channel. Returns false if it is malformed. */
+  readonly onChannel?: (peer: NodeId, body: Uint8Array) => boolean;
+  /** While this is true no turn begins, so peers and callers wait. Call `wake` when it ends. */
+  readonly isBraking?: (() => boolean) | undefined;
+  readonly bounds: MessageBounds;
+  readonly hasher: PayloadHasher;
+  readonly observer: DriverObserver;
+  /** The idempotency records of `count` own messages from `firstSeq` on. They become durable together with the messages. */
+  readonly keyRecords: (firstSeq: number, count: number) => Iterable<Parameters<Store['append']>[0]>;
+}
+
+/** Sends frames. */
+export interface FrameSink {
+  send(peer: NodeId, frames: Uint8Array): boolean;
+}
+
+/** Longer messages have a frame of their own, which the queues of all peers share. */
+const ALONE_BYTES_MIN = 16_384;
+
+/** Packs the messages of a turn into frames. Most go to all peers: those are packed once, and the bytes are shared. */
+export class FrameBatcher {
+  readonly #epoch: number;
+  readonly #sink: FrameSink;
+  readonly #packers = new Map<NodeId, FramePacker>();
+  /** Messages for several peers, and which peers. */
+  readonly #common: FramePacker;
+  #commonTo: readonly NodeId[] = [];
+  /** The last message, not packed yet, and its receivers. */
+  #message: MemberMessage | undefined;
+  readonly #to: NodeId[] = [];
+  /** Number of valid entries in `#to`, which is reused for every message. */
+  #toCount = 0;
+  /** Messages so far, one for each peer. */
+  messages = 0;
+
+  /** `epoch`: of the cluster definition. It is in every frame. */
+  constructor(epoch: number, sink: FrameSink) {
+    this.#epoch = epoch;
+    this.#sink = sink;
+    this.#common = new FramePacker(epoch);
+  }
+
+  /** Add a message for all its receivers consecutively, as the same object: then it is packed once. */
+  add(to: NodeId, message: MemberMessage): void {
+    this.messages += 1;
+    if (message !== this.#message) {
+      this.#pack();
+      this.#message = message;
+    }
+    this.#address(to);
+  }
+
+  /** Bytes for `peer` alone that wait for `flush`. A long message goes to the link first. */
+  packedBytes(peer: NodeId): number {
+    this.#pack();
+    return this.#packers.get(peer)?.length ?? 0;
+  }
+
+  /** Sends everything. */
+  flush(): void {
+    this.#pack();
+    for (const [peer, packer] of this.#packers) {
+      if (packer.length > 0) this.#sink.send(peer, packer.take());
+    }
+    this.#sendCommon();
+  }
+
+  /** Drops unsent messages for `peer`: its link is gone. */
+  forget(peer: NodeId): void {
+    const to = this.#addressees().filter((id) => id !== peer);
+    this.#toCount = 0;
+    for (const id of to) this.#address(id);
+    this.#pack();
+    this.#commonTo = this.#commonTo.filter((id) => id !== peer);
+    this.#packers.delete(peer);
+  }
+
+  /** Drops everything. */
+  clear(): void {
+    this.#message = undefined;
+    this.#toCount = 0;
+    this.#packers.clear();
+    this.#common.take();
+  }
+
+  #address(to: NodeId): void {
+    this.#to[this.#toCount] = to;
+    this.#toCount += 1;
+  }
+
+  /** A copy of the receivers of the last message. */
+  #addressees(): NodeId[] {
+    return this.#to.slice(0, this.#toCount);
+  }
+
+  /** Packs the last message, whose receivers are all known. */
+  #pack(): void {
+    const message = this.#message;
+    if (message === undefined) return;
+    this.#message = undefined;
+    if (encodedBytes(message) >= ALONE_BYTES_MIN) this.#sendAlone(this.#addressees(), message);
+    else if (this.#toCount === 1) for (const peer of this.#addressees()) this.#packerOf(peer).add(message);
+    else {
+      if (!this.#goesToCommon()) {
+        this.#sendCommon();
+        this.#commonTo = this.#addressees();
+      }
+      this.#common.add(message);
+    }
+    this.#toCount = 0;
+  }
+
+  /** Whether the last message goes to the same peers as those before it. */
+  #goesToCommon(): boolean {
+    const common = this.#commonTo;
+    if (this.#toCount !== common.length) return false;
+    for (let i = 0; i < common.length; i += 1) if (this.#to[i] !== common[i]) return false;
+    return true;
+  }
+
+  /** Sends a long message after all earlier ones. */
+  #sendAlone(to: readonly NodeId[], message: MemberMessage): void {
+    this.#sendCommon();
+    const frame = encodeFrame(this.#epoch, message);
+    for (const peer of to) {
+      const packer = this.#packerOf(peer);
+      if (packer.length > 0) this.#sink.send(peer, packer.take());
+      this.#sink.send(peer, frame);
+    }
+  }
+
+  #sendCommon(): void {
+    if (this.#common.length === 0) return;
+    const frames = this.#common.take();
+    for (const peer of this.#commonTo) this.#sink.send(peer, frames);
+  }
+
+  #packerOf(peer: NodeId): FramePacker {
+    const known = this.#packers.get(peer);
+    if (known !== undefined) return known;
+    const packer = new FramePacker(this.#epoch);
+    this.#packers.set(peer, packer);
+    return packer;
+  }
+}
+
+/** Longest delay of a request: half a second. */
+const PATIENCE_TICKS = 10;
+
+/** A question for the payload of an instance. */
+type AboutInstance = Extract<MemberMessage, { readonly kind: 'instance' }>;
+
+interface DeferredPull {
+  readonly to: NodeId;
+  readonly message: AboutInstance;
+  ticks: number;
+}
+
+/**
+ * Delays requests for payloads that seem to be arriving. Votes overtake a long payload, so a member often learns that it is
+ * decided while its sender is still transmitting it, and an answer would send the same bytes again. For the protocol a
+ * delayed request is one on a slow link. A sender that causes needless delays only slows down its own messages.
+ */
+export class DeferredPulls {
+  readonly #isComing: (sender: NodeId) => boolean;
+  readonly #send: (to: NodeId, message: MemberMessage) => void;
+  /** By sender and instance: the first request for each. */
+  readonly #held = new Map<string, DeferredPull>();
+
+  /** `isComing`: whether this member is transmitting a long frame. */
+  constructor(isComing: (sender: NodeId) => boolean, send: (to: NodeId, message: MemberMessage) => void) {
+    this.#isComing = isComing;
+    this.#send = send;
+  }
+
+  /**
+   * Whether the message is a request that has to wait. A request to another peer for the same payload is dropped while one
+   * waits; the next round repeats it.
+   */
+  holds(to: NodeId, message: MemberMessage): boolean {
+    if (message.kind !== 'instance' || message.body.kind !== 'pull') return false;
+    const key = keyOf(message.sender, message.instance);
+    if (this.#held.has(key)) return true;
+    if (!this.#isComing(message.sender)) return false;
+    this.#held.set(key, { to, message, ticks: 0 });
+    return true;
+  }
+
+  /** The payload is here: drops requests for it. */
+  delivered(sender: NodeId, instance: number): void {
+    if (this.#held.size > 0) this.#held.delete(keyOf(sender, instance));
+  }
+
+  /** A tick has passed: sends requests that waited long enough, and those whose payload is not arriving. */
+  tick(): void {
+    for (const [key, held] of this.#held) {
+      held.ticks += 1;
+      if (held.ticks < PATIENCE_TICKS && this.#isComing(held.message.sender)) continue;
+      this.#held.delete(key);
+      this.#send(held.to, held.message);
+    }
+  }
+
+  /** The link to `peer` is gone: drops its requests. */
+  forget(peer: NodeId): void {
+    for (const [key, { to }] of this.#held) if (to === peer) this.#held.delete(key);
+  }
+
+  clear(): void {
+    this.#held.clear();
+  }
+}
+
+function keyOf(sender: NodeId, instance: number): string {
+  return `${sender}:${instance}`;
+}

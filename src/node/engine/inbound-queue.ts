@@ -1,0 +1,188 @@
+import { FRAME_KIND } from '../../base/codec/frame.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+
+/** A frame that arrived over a link. */
+export interface InboundFrame {
+  readonly from: NodeId;
+  readonly body: Uint8Array;
+  /** Of `FRAME_KIND`. */
+  readonly kind: number;
+}
+
+/**
+ * Most memory for all frames that wait for a turn. Each peer has an equal share. When it is used up, its link is not read.
+ */
+export const INBOUND_BYTES_MAX = 16_777_216;
+/** Memory that a waiting frame takes in addition to its bytes. */
+export const FRAME_COST_BYTES = 512;
+/** Reading resumes when the waiting frames use less than this fraction of the share. */
+const RESUME_DIVISOR = 4;
+/** From this length on the waiting frames probably contain a payload. */
+const LONG_BYTES = 16_384;
+/** Upper bounds for one turn: enough to share a sync among many votes, but few enough to keep turns short. */
+const TURN_BYTES = 524_288;
+const TURN_FRAMES = 512;
+/** Processor time of a turn for the frames of all peers, and the least for those of one, milliseconds. */
+const TURN_MS = 24;
+const PEER_MS_MIN = 2;
+
+/** The waiting frames of one peer. */
+class PeerQueue {
+  readonly frames: InboundFrame[] = [];
+  bytes = 0;
+  /** Processor time that its frames have used in excess of its share. */
+  owedMs = 0;
+  paused = false;
+  /** Faults that have not expired yet, and when they were last updated. */
+  faults = 0;
+  reckonedMs = 0;
+
+  /** Memory that its frames take. */
+  get cost(): number {
+    return this.bytes + FRAME_COST_BYTES * this.frames.length;
+  }
+}
+
+/** Options of `InboundQueue`. */
+export interface InboundQueueOptions {
+  /** Number of peers. */
+  readonly peers: number;
+  /** Number of faults that expire per second. The frames of a peer with more than a second's worth wait. */
+  readonly faultsPerSecond: number;
+  /** Whether the frames of a peer must wait because it exceeds another limit. */
+  readonly isOver?: (peer: NodeId, nowMs: number) => boolean;
+  /** Pauses or resumes reading from a peer. Called inside `push`, `take` and `clear`. */
+  readonly pause: (peer: NodeId, paused: boolean) => void;
+}
+
+/**
+ * Frames that wait for a turn, by peer. Each peer has an equal share of the memory, and of the bytes and processor time of a
+ * turn. So a peer that floods this member blocks only its own link. The frames of a peer that exceeds a limit are handled
+ * less and less often.
+ */
+export class InboundQueue {
+  readonly #queues = new Map<NodeId, PeerQueue>();
+  readonly #pause: InboundQueueOptions['pause'];
+  readonly #isOver: NonNullable<InboundQueueOptions['isOver']>;
+  readonly #faultsPerSecond: number;
+  readonly #queueBytes: number;
+  readonly #turnBytes: number;
+  readonly #turnFrames: number;
+  readonly #turnMs: number;
+
+  constructor({ peers, faultsPerSecond, isOver, pause }: InboundQueueOptions) {
+    const shares = Math.max(1, peers);
+    this.#pause = pause;
+    this.#isOver = isOver ?? (() => false);
+    this.#faultsPerSecond = faultsPerSecond;
+    this.#queueBytes = Math.floor(INBOUND_BYTES_MAX / shares);
+    this.#turnBytes = Math.floor(TURN_BYTES / shares);
+    this.#turnFrames = Math.ceil(TURN_FRAMES / shares);
+    this.#turnMs = Math.max(PEER_MS_MIN, TURN_MS / shares);
+  }
+
+  /** Whether a long frame of this peer is probably waiting. */
+  isLong(peer: NodeId): boolean {
+    return (this.#queues.get(peer)?.bytes ?? 0) >= LONG_BYTES;
+  }
+
+  /** Whether the next turn can take any frames. `nowMs`: of a monotonic clock. */
+  isReady(nowMs: number): boolean {
+    for (const [peer, queue] of this.#queues) {
+      if (queue.frames.length > 0 && !this.#waits(peer, queue, nowMs)) return true;
+    }
+    return false;
+  }
+
+  /** Counts protocol violations of the peer. True if this begins to throttle it. */
+  blame(peer: NodeId, faults: number, nowMs: number): boolean {
+    const queue = this.#queue(peer);
+    const waited = this.#isIndebted(queue, nowMs);
+    queue.faults += faults;
+    return !waited && this.#isIndebted(queue, nowMs);
+  }
+
+  /** Keeps the bytes. */
+  push(from: NodeId, body: Uint8Array, kind: number = FRAME_KIND.messages): void {
+    const queue = this.#queue(from);
+    queue.frames.push({ from, body, kind });
+    queue.bytes += body.length;
+    if (!queue.paused && queue.cost > this.#queueBytes) this.#set(from, queue, true);
+  }
+
+  /**
+   * Takes the frames for the next turn: the oldest of each peer, at least one, up to its share. Peers whose frames used too
+   * much processor time wait while other peers have frames.
+   */
+  take(nowMs: number): readonly InboundFrame[] {
+    const taken: InboundFrame[] = [];
+    for (const [peer, queue] of this.#due(nowMs)) {
+      let count = 0;
+      let bytes = 0;
+      for (const { body } of queue.frames) {
+        if (count > 0 && (count >= this.#turnFrames || bytes + body.length > this.#turnBytes)) break;
+        count += 1;
+        bytes += body.length;
+      }
+      for (const frame of queue.frames.splice(0, count)) taken.push(frame);
+      queue.bytes -= bytes;
+      if (queue.paused && queue.cost < this.#queueBytes / RESUME_DIVISOR) this.#set(peer, queue, false);
+    }
+    return taken;
+  }
+
+  /** Adds the processor time that frames of this peer have used. */
+  spent(peer: NodeId, ms: number): void {
+    this.#queue(peer).owedMs += ms;
+  }
+
+  /** Drops everything. */
+  clear(): void {
+    for (const [peer, queue] of this.#queues) {
+      queue.frames.length = 0;
+      queue.bytes = 0;
+      if (queue.paused) this.#set(peer, queue, false);
+    }
+  }
+
+  /**
+   * The peers whose frames are next. A peer that has used too much processor time is included only if there are no others.
+   */
+  #due(nowMs: number): readonly (readonly [NodeId, PeerQueue])[] {
+    const due: (readonly [NodeId, PeerQueue])[] = [];
+    let least: readonly [NodeId, PeerQueue] | undefined;
+    for (const entry of this.#queues) {
+      const [peer, queue] = entry;
+      if (queue.owedMs > 0) queue.owedMs = Math.max(0, queue.owedMs - this.#turnMs);
+      if (queue.frames.length === 0 || this.#waits(peer, queue, nowMs)) continue;
+      if (queue.owedMs === 0) due.push(entry);
+      else if (least === undefined || queue.owedMs < least[1].owedMs) least = entry;
+    }
+    return due.length === 0 && least !== undefined ? [least] : due;
+  }
+
+  #queue(peer: NodeId): PeerQueue {
+    let queue = this.#queues.get(peer);
+    if (queue === undefined) {
+      queue = new PeerQueue();
+      this.#queues.set(peer, queue);
+    }
+    return queue;
+  }
+
+  #waits(peer: NodeId, queue: PeerQueue, nowMs: number): boolean {
+    return this.#isIndebted(queue, nowMs) || this.#isOver(peer, nowMs);
+  }
+
+  #isIndebted(queue: PeerQueue, nowMs: number): boolean {
+    const forgiven = ((nowMs - queue.reckonedMs) * this.#faultsPerSecond) / 1_000;
+    queue.faults = Math.max(0, queue.faults - forgiven);
+    queue.reckonedMs = nowMs;
+    return queue.faults > this.#faultsPerSecond;
+  }
+
+  #set(peer: NodeId, queue: PeerQueue, paused: boolean): void {
+    queue.paused = paused;
+    this.#pause(peer, paused);
+  }
+}

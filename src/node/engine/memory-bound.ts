@@ -1,0 +1,103 @@
+import { RETAINED_PER_SIXTEEN } from '../../base/bytes.ts';
+import { VALUE_BYTES_MAX } from '../../base/codec/agreement-frame.ts';
+import { batchBytesMax } from '../../base/codec/batch.ts';
+import { frameBytesMax } from '../../base/codec/message-codec.ts';
+import type { Committee } from '../../base/committee/committee.ts';
+import type { Limits } from '../../base/committee/limits.ts';
+import { PHASES_AHEAD } from '../../protocol/agreement/bracha87/consensus.ts';
+import {
+  OWN_TOPICS_MAX,
+  OWN_VALUES_MAX,
+  PEER_TOPICS_MAX,
+  PEER_VALUES_MAX,
+  SETTLED_TOPICS_MAX,
+} from '../../protocol/member/agreements/agreements.ts';
+import { AGREEMENT_PHASES_MAX, LOCAL_VALUE_MEMBERS_MAX } from '../../protocol/member/agreements/forms.ts';
+import { senderBytesMax } from '../../protocol/member/coding.ts';
+import { INBOUND_BYTES_MAX } from './inbound-queue.ts';
+
+/** Bytes of an open instance in addition to its payloads: its objects, and what each member may add to them. */
+const INSTANCE_BYTES = 2_048;
+const VOTE_BYTES = 2 * 420 + 10;
+/** Memory of one broadcast in a step of an agreement, with its statements; and what each member may add to it. */
+const STEP_BYTES = 2_304;
+const STEP_VOTE_BYTES = 2;
+/** Memory for settled agreements. */
+const SETTLED_BYTES = 6_291_456;
+/** Additional memory for those that were on values. */
+const SETTLED_VALUES_BYTES = 3 * SETTLED_TOPICS_MAX * VALUE_BYTES_MAX;
+/** Memory for one proposal: the echoed and the decided value with their objects, each in memory and as a statement. */
+const PROPOSAL_BYTES = 4 * (VALUE_BYTES_MAX + 1_024);
+/**
+ * Rounds of an agreement with a common coin: the probability of more is 2^-58. Each uses this much, and a byte per member.
+ */
+const COMMON_ROUNDS = 64;
+const ROUND_BYTES = 2_048;
+/** Memory for the answers given to a peer: per link, and in total for two kinds. */
+const ANSWER_BYTES = 8 + 2 * 9;
+
+/** A backlog in memory may keep its oldest and newest block of short payloads, of which few may still be needed. */
+const BACKLOG_BLOCK_BYTES = 65_536;
+
+/** The limits of a node that bound its memory. */
+export interface MemoryLimits {
+  readonly bufferedBytesPerPeer: number;
+  readonly pendingBytes: number;
+  readonly backlogBytes: number;
+}
+
+/**
+ * Upper bound for the memory that peers and callers can make a node use, bytes. Each term is enforced before memory is
+ * allocated. Does not include the store's index, which grows with the log. `durable`: whether deliveries are on disk;
+ * otherwise the backlog is in memory.
+ */
+export function memoryBoundBytes(
+  committee: Committee,
+  limits: Limits,
+  node: MemoryLimits,
+  durable = true,
+): number {
+  const { n } = committee;
+  const batch = batchBytesMax(limits);
+  // The budget of each sender, its lowest instance, a second payload if a member echoed another one than was decided, and
+  // shards that arrived before their code word was announced. A payload that fills at least 16/17 of its frame keeps the
+  // frame in memory.
+  const payloads = Math.ceil((n * senderBytesMax(committee, limits) * RETAINED_PER_SIXTEEN) / 16);
+  const instances = n * limits.window * (INSTANCE_BYTES + n * VOTE_BYTES);
+  // Records which requests of peers were answered.
+  const answers = n * (n - 1) * limits.window * ANSWER_BYTES;
+  // The send queue, and one frame each for reading and writing.
+  const links = (n - 1) * (node.bufferedBytesPerPeer + 2 * frameBytesMax(limits));
+  const agreements = agreementsBoundBytes(n);
+  const backlog = durable ? 0 : Math.ceil((node.backlogBytes * 17) / 16) + batch + BACKLOG_BLOCK_BYTES;
+  const own = node.pendingBytes + limits.bytesPerSender;
+  return payloads + instances + answers + links + INBOUND_BYTES_MAX + own + agreements + backlog;
+}
+
+/** The part for agreements, on bits and on values. */
+export function agreementsBoundBytes(n: number): number {
+  return bitAgreementsBoundBytes(n) + valueAgreementsBoundBytes(n);
+}
+
+/** Memory of one phase of an agreement with local coins. */
+function phaseBytes(n: number): number {
+  return 3 * n * (STEP_BYTES + n * STEP_VOTE_BYTES);
+}
+
+/**
+ * The part for agreements on bits: `own` ones as far as phases go, and those of peers in which this member has not proposed.
+ */
+export function bitAgreementsBoundBytes(n: number, own = OWN_TOPICS_MAX): number {
+  const phase = phaseBytes(n);
+  const mine = own * (AGREEMENT_PHASES_MAX + PHASES_AHEAD) * phase;
+  const others = (n - 1) * PEER_TOPICS_MAX * (1 + PHASES_AHEAD) * phase;
+  return mine + others + SETTLED_BYTES;
+}
+
+/** The part for agreements on values: n proposals, and an agreement on each; with local coins only in small committees. */
+export function valueAgreementsBoundBytes(n: number): number {
+  const own = n > LOCAL_VALUE_MEMBERS_MAX ? 0 : (AGREEMENT_PHASES_MAX + PHASES_AHEAD) * phaseBytes(n);
+  const agreement = Math.max(own, COMMON_ROUNDS * (ROUND_BYTES + n));
+  const one = n * (n * VOTE_BYTES + PROPOSAL_BYTES + agreement);
+  return (OWN_VALUES_MAX + (n - 1) * PEER_VALUES_MAX) * one + SETTLED_VALUES_BYTES;
+}

@@ -1,0 +1,120 @@
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import type { Limits } from '../../base/committee/limits.ts';
+import { TokenBucket } from './token-bucket.ts';
+
+/**
+ * Most messages that a correct member sends about one instance: INITIAL or DISPERSAL, two SHARDs, ECHO, READY, DONE, PULL,
+ * PAYLOAD. It repeats them on a new link, and on request at most twice a second.
+ */
+const MESSAGES_PER_INSTANCE = 8;
+/** Most payloads of one instance that a correct member sends to a peer: the INITIAL, and the answer to a PULL. */
+const PAYLOADS_PER_INSTANCE = 2;
+/** Allowance for messages without an instance: STATUS, requests for history, agreements. */
+const MESSAGES_LEAST = 4_096;
+/** Most bytes of a message in addition to its payload: a value of an agreement, or a proof. */
+const MESSAGE_BYTES = 1_024;
+/** Allowance for what may wait in the send queue of a slow peer: number of votes, and their bytes. */
+const QUEUED_MESSAGES = 524_288;
+const QUEUED_BYTES = 67_108_864;
+
+interface MessageUsage {
+  readonly messages: TokenBucket;
+  readonly bytes: TokenBucket;
+  /** How much of the common allowance was already credited to this peer. */
+  messagesEarned: number;
+  bytesEarned: number;
+  over: boolean;
+}
+
+/** Options of `MessageRateLimiter`. */
+export interface MessageRateLimiterOptions {
+  readonly committee: Committee;
+  readonly limits: Limits;
+  /** The peer has exceeded its limit. Called each time that begins. */
+  readonly onOver: (peer: NodeId) => void;
+}
+
+/**
+ * Rate limiter for all messages of a peer. Correct members send a few messages about each instance, and repeat them on
+ * request, so the limit follows the deliveries. The frames of a peer above it are throttled. See `docs/limits.md`.
+ */
+export class MessageRateLimiter {
+  readonly #options: MessageRateLimiterOptions;
+  readonly #messagesPerSecond: number;
+  readonly #bytesPerSecond: number;
+  readonly #accounts = new Map<NodeId, MessageUsage>();
+  #messagesEarned = 0;
+  #bytesEarned = 0;
+
+  constructor(options: MessageRateLimiterOptions) {
+    const { committee, limits } = options;
+    this.#options = options;
+    this.#messagesPerSecond = MESSAGES_PER_INSTANCE * committee.n * limits.window + MESSAGES_LEAST;
+    this.#bytesPerSecond = PAYLOADS_PER_INSTANCE * limits.bytesPerSender + MESSAGES_LEAST * MESSAGE_BYTES;
+  }
+
+  /** Counts messages of a peer and their bytes. `nowMs`: of a monotonic clock. */
+  heard(peer: NodeId, messages: number, bytes: number, nowMs: number): void {
+    const account = this.#account(peer);
+    account.messages.spend(messages, nowMs);
+    account.bytes.spend(bytes, nowMs);
+    if (account.over || !isOver(account, nowMs)) return;
+    account.over = true;
+    this.#options.onOver(peer);
+  }
+
+  /** An instance was delivered here: every peer may send messages about it. */
+  delivered(payloadBytes: number): void {
+    this.#messagesEarned += MESSAGES_PER_INSTANCE;
+    this.#bytesEarned += PAYLOADS_PER_INSTANCE * payloadBytes + MESSAGES_PER_INSTANCE * MESSAGE_BYTES;
+  }
+
+  /** This member sent this number of messages in agreements: every peer that takes part sends about as many. */
+  agreed(messages: number): void {
+    this.#messagesEarned += 2 * messages;
+    this.#bytesEarned += 2 * messages * MESSAGE_BYTES;
+  }
+
+  /** This member has asked a peer for an answer of this length. */
+  requested(peer: NodeId, bytes: number): void {
+    const account = this.#account(peer);
+    account.messages.earn(Math.ceil(bytes / MESSAGE_BYTES));
+    account.bytes.earn(bytes + MESSAGE_BYTES);
+  }
+
+  /** Whether the frames of this peer must wait. */
+  isOver(peer: NodeId, nowMs: number): boolean {
+    const account = this.#accounts.get(peer);
+    if (account?.over !== true) return false;
+    this.#reckon(account);
+    account.over = isOver(account, nowMs);
+    return account.over;
+  }
+
+  #account(peer: NodeId): MessageUsage {
+    let account = this.#accounts.get(peer);
+    if (account === undefined) {
+      account = {
+        messages: new TokenBucket(this.#messagesPerSecond, QUEUED_MESSAGES),
+        bytes: new TokenBucket(this.#bytesPerSecond, QUEUED_BYTES),
+        messagesEarned: 0,
+        bytesEarned: 0,
+        over: false,
+      };
+      this.#accounts.set(peer, account);
+    }
+    this.#reckon(account);
+    return account;
+  }
+
+  #reckon(account: MessageUsage): void {
+    account.messages.earn(this.#messagesEarned - account.messagesEarned);
+    account.bytes.earn(this.#bytesEarned - account.bytesEarned);
+    account.messagesEarned = this.#messagesEarned;
+    account.bytesEarned = this.#bytesEarned;
+  }
+}
+
+function isOver({ messages, bytes }: MessageUsage, nowMs: number): boolean {
+  return messages.isOver(nowMs) || bytes.isOver(nowMs);
+}

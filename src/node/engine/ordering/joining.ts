@@ -1,0 +1,74 @@
+import type { Committee, NodeId } from '../../../base/committee/committee.ts';
+import type { OrderCut } from '../../../protocol/order/total-order.ts';
+import type { OrderedCheckpoint } from './checkpoints.ts';
+import type { OrderedInstance } from './order-log.ts';
+
+/** A member says that `ordered` messages of all epochs lie in the cuts up to that of `round`. */
+export interface Claim {
+  readonly sender: NodeId;
+  readonly round: number;
+  readonly ordered: number;
+}
+
+/** How much of this epoch is in the cuts so far. */
+interface Total {
+  readonly messages: number;
+  readonly instances: number;
+}
+
+/** A cut whose messages have no indexes yet, with the arguments of `OrderLog.place`. */
+interface HeldCut {
+  readonly placed: readonly OrderedInstance[];
+  readonly floor: number;
+}
+
+/**
+ * Learns how many messages were ordered before this epoch, for a member that does not know it, and holds the cuts that are
+ * decided meanwhile. A number that f+1 members claim is right, since one of them is correct.
+ */
+export class Joining {
+  readonly #committee: Committee;
+  readonly #cuts: HeldCut[] = [];
+  #total: Total = { messages: 0, instances: 0 };
+  /** By round: the total at the end of its cut. */
+  readonly #totals = new Map<number, Total>([[0, this.#total]]);
+  /** By member: how many messages it says were ordered before this epoch. */
+  readonly #claims = new Map<NodeId, number>();
+
+  constructor(committee: Committee) {
+    this.#committee = committee;
+  }
+
+  /** The cuts that were held, oldest first. */
+  get cuts(): readonly HeldCut[] {
+    return this.#cuts;
+  }
+
+  /** Keeps a cut until its indexes are known. */
+  hold({ round, segments }: OrderCut, placed: readonly OrderedInstance[], floor: number): void {
+    this.#cuts.push({ placed, floor });
+    let { messages, instances } = this.#total;
+    for (const { count } of placed) messages += count;
+    for (const { from, until } of segments) instances += until - from;
+    this.#total = { messages, instances };
+    this.#totals.set(round, this.#total);
+  }
+
+  /** Takes the claim in a mark. Returns the number of messages before this epoch, once f+1 members agree on it. */
+  claim({ sender, round, ordered }: Claim): number | undefined {
+    const total = this.#totals.get(round);
+    if (total === undefined) return undefined;
+    const claim = ordered - total.messages;
+    this.#claims.set(sender, claim);
+    const alike = [...this.#claims.values()].filter((other) => other === claim).length;
+    return claim >= 0 && alike >= this.#committee.quorums.adopt ? claim : undefined;
+  }
+
+  /** Derives the same number from a checkpoint that f+1 members have sent. Returns undefined if its cut was not made here. */
+  before({ ordered, checkpoint: { round, cut } }: OrderedCheckpoint): number | undefined {
+    const total = this.#totals.get(round);
+    // The last cut of an epoch has the round of the one before it, but more instances.
+    const isSame = total?.instances === cut.reduce((sum, instance) => sum + instance, 0);
+    return isSame ? ordered - total.messages : undefined;
+  }
+}

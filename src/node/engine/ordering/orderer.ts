@@ -1,0 +1,798 @@
+import { type EncodedMark, markOf, markPayloadBytesMax } from '../../../base/codec/mark.ts';
+import type { CodedMessage } from '../../../base/codec/message.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { Sha256 } from '../../../base/crypto/digest.ts';
+import type { MemberEffect } from '../../../protocol/member/effect.ts';
+import type { Member } from '../../../protocol/member/member.ts';
+import {
+  type Mark,
+  type OrderCheckpoint,
+  type OrderCut,
+  TotalOrder,
+} from '../../../protocol/order/total-order.ts';
+import type { OrderView } from '../../calls/node.ts';
+import type { Store, StoreMemory } from '../../log/store.ts';
+import { UNORDERED_WINDOWS } from '../backlog/limits.ts';
+import { OwnBacklog } from '../backlog/own-backlog.ts';
+import { type Coroutine, parked, resultOf, run, wait } from '../coroutine.ts';
+import { Checkpoints, type OrderedCheckpoint, type OrderedCluster } from './checkpoints.ts';
+import { type DeferredMark, DeferredMarks } from './deferred-marks.ts';
+import { waitsOf } from './explain.ts';
+import { type Claim, Joining } from './joining.ts';
+import type { OrderedInstance, OrderLog, OrderState } from './order-log.ts';
+import { FixedPatience, type Patience, RoundDeadline } from './patience.ts';
+import { PeerReports } from './peer-reports.ts';
+import { Resuming } from './resuming.ts';
+import { Suspensions } from './suspensions.ts';
+
+type Delivered = Extract<MemberEffect, { readonly kind: 'deliver' }>;
+
+/** At most this many instances of a blocked stream wait in memory. Later ones are read again from the log. */
+const WAITING_MAX = 4_096;
+/** One read from the log takes at most this many instances of a stream. */
+const READ_MAX = 512;
+/** A store in memory holds its index for the order: this many windows a member, far more than may be unordered. */
+const HELD_WINDOWS = 16 * UNORDERED_WINDOWS;
+/** A member votes for no mark that is more rounds ahead than this, so no mark blocks its stream for longer. */
+const AHEAD_ROUNDS = 8;
+/** A member reports its round again after this many rounds. It must be fewer than a mark may be ahead. */
+const REPORT_ROUNDS = 4;
+/** Start a round at this many unordered instances of a stream, even without messages, so that the log can be trimmed. */
+const IDLE_INSTANCES_MAX = 32;
+/** Start a round after this many turns in which agreements wrote to the log, for the same reason. */
+const IDLE_WRITES_MAX = 256;
+
+/** An instance as the order takes it. */
+interface OrderInput {
+  readonly instance: number;
+  readonly mark: EncodedMark | undefined;
+  readonly messages: boolean;
+}
+
+/** A cut as the store has it. `placed`: its instances with messages. `nextSeqs`: by sender, the number after its last message. */
+interface StoredCut {
+  readonly cut: OrderCut;
+  readonly placed: readonly OrderedInstance[];
+  readonly nextSeqs: ReadonlyMap<NodeId, number>;
+}
+
+/** A step gives messages their indexes. It is carried out once its turn is durable. */
+interface Step {
+  /** The turn that computed it. */
+  readonly turn: number;
+  readonly cuts: readonly OrderCut[];
+  /** Where the order continues behind these cuts. */
+  readonly checkpoint?: OrderCheckpoint;
+  readonly claim?: Claim;
+}
+
+export interface OrdererOptions {
+  readonly cluster: OrderedCluster;
+  readonly self: NodeId;
+  readonly member: Pick<Member, 'mark' | 'pending' | 'closeFrom' | 'allow' | 'isClosing' | 'isEnding'>;
+  /** The store of this epoch. */
+  readonly store: Pick<
+    Store,
+    | 'entry'
+    | 'payload'
+    | 'payloadBytes'
+    | 'find'
+    | 'messagesBefore'
+    | 'messageCount'
+    | 'deliveredCount'
+    | 'firstInstance'
+    | 'holdIndex'
+  >;
+  /** What the store held at the start. */
+  readonly memory: Pick<StoreMemory, 'streams' | 'open'>;
+  readonly log: OrderLog;
+  /** Makes durable what is derived from the messages up to a saved state. Retention drops none of them before it resolves to true. */
+  readonly keep?: ((state: OrderState) => Promise<boolean>) | undefined;
+  readonly sha256: Sha256;
+  /** Runs it after the present turn of the member. Default: when the microtask queue comes to it. */
+  readonly soon?: (run: () => void) => void;
+  /** Reports each cut, and the round `after` which it comes. A restart reports the cuts since the last checkpoint again. */
+  readonly onCut?: ((after: number, cut: OrderCut) => void) | undefined;
+  /** Sends a frame about checkpoints to a peer. */
+  readonly send: (peer: NodeId, frame: Uint8Array) => void;
+  /** The messages of `sender` from `fromSeq` up to before `nextSeq` are ordered. `open` calls it for those that it orders again. */
+  readonly onOrdered: (sender: NodeId, fromSeq: number, nextSeq: number) => void;
+  /** The orderer has found work outside a turn, and needs one: call `Driver.wake`. `open` never calls it. */
+  readonly onWork: () => void;
+  /** Reading the log or saving the order has failed. */
+  readonly onError: (error: unknown) => void;
+}
+
+/**
+ * Orders the deliveries of one epoch: feeds them to `TotalOrder` stream by stream, sends this member's marks, and records
+ * the index of each message.
+ *
+ * It is part of the node's turns: what a turn delivers can be in the mark that leaves with the same sync. Messages get their
+ * indexes once the turn is durable.
+ */
+export class Orderer {
+  readonly #options: OrdererOptions;
+  readonly #checkpoints: Checkpoints;
+  readonly #deferred: DeferredMarks;
+  #order: TotalOrder;
+  readonly #streams: { waiting: OrderInput[]; fed: number; last: number; nextSeq: number }[];
+  /** By sender: the round of the last mark that was handed to the order. */
+  readonly #marked = new Map<NodeId, number>();
+  readonly #up = new Set<NodeId>();
+  #ticks = 0;
+  /** The tick since which something is not ordered. */
+  #pendingSince: number | undefined;
+  readonly #patience: Patience;
+  /** Undefined before version 3: earlier releases do not know the reports. */
+  readonly #peerRounds: PeerReports | undefined;
+  /** Both are undefined before version 4: members of earlier releases do not limit what they leave unordered. */
+  readonly #peerCuts: PeerReports | undefined;
+  readonly #ownBacklog: OwnBacklog | undefined;
+  /** The tick of this member's last mark. */
+  #markedTick = 0;
+  readonly #suspensions: Suspensions;
+  #isReading = false;
+  readonly #afterReading: (() => void)[] = [];
+  /** Defined until this member knows how many messages were ordered before this epoch. */
+  #joining: Joining | undefined;
+  readonly #resuming = new Resuming(() => ({
+    decided: this.#order.decided.round,
+    delivered: this.#streams.map(({ last }) => last),
+  }));
+  #over = false;
+  /** The last own instance with messages. */
+  #sent = 0;
+  /** The last round that this member is known to have marked. */
+  #said = 0;
+  /** The last own instance that was delivered before the start: until it is taken in, `#said` may be too low. */
+  readonly #restoredUntil: number;
+  /** Turns since the last cut in which agreements wrote to the log. */
+  #idleWrites = 0;
+  /** Turns so far, and those of them that are durable. */
+  #turns = 0;
+  #durableTurns = 0;
+  /** These steps wait for their turns to become durable. */
+  #steps: Step[] = [];
+  /** The checkpoint of the last cut whose messages have their indexes. */
+  #placed: OrderCheckpoint;
+  /** The last saved state of this epoch that `keep` is done with. */
+  #kept: OrderState | undefined;
+
+  private constructor(options: OrdererOptions) {
+    const { cluster, self, store, log, memory, sha256, send } = options;
+    this.#options = options;
+    this.#checkpoints = new Checkpoints(cluster, sha256, send);
+    this.#deferred = new DeferredMarks(cluster.limits.window);
+    const { committee, limits } = cluster;
+    const { n, f } = committee;
+    this.#patience = cluster.orderVersion < 3 ? new FixedPatience(f) : new RoundDeadline(f);
+    if (cluster.orderVersion >= 3)
+      this.#peerRounds = new PeerReports({
+        cluster,
+        sha256,
+        send,
+        subject: 'round',
+        length: 1,
+        step: REPORT_ROUNDS,
+      });
+    if (cluster.orderVersion >= 4) {
+      this.#peerCuts = new PeerReports({ cluster, sha256, send, subject: 'cut', length: n, step: 1 });
+      this.#ownBacklog = new OwnBacklog(committee, limits);
+    }
+    this.#suspensions = new Suspensions(cluster);
+    const state = log.state?.epoch === cluster.epoch ? log.state : undefined;
+    this.#over = state?.over === true;
+    this.#kept = options.keep === undefined ? state : undefined;
+    if (!log.begun) this.#joining = new Joining(cluster.committee);
+    const from = state?.checkpoint;
+    this.#order = orderOf(cluster, self, from);
+    this.#placed = from ?? this.#order.checkpoint();
+    this.#streams = memory.streams.map(({ base }, sender) => {
+      const fed = from?.cut[sender] ?? 0;
+      const before = store.messagesBefore(cluster.committee.member(sender), fed + 1) ?? 0;
+      return { waiting: [], fed, last: base - 1, nextSeq: before + 1 };
+    });
+    this.#restoredUntil = this.#streams[self]?.last ?? 0;
+    const heldMax = HELD_WINDOWS * cluster.limits.window * cluster.committee.n;
+    store.holdIndex?.((sender) => (this.#placed.cut[sender] ?? 0) + 1, heldMax);
+  }
+
+  /** Continues at the last saved checkpoint, and orders again what was delivered after it. */
+  static open(options: OrdererOptions): Orderer | Promise<Orderer> {
+    return resultOf(Orderer.#open(options));
+  }
+
+  static *#open(options: OrdererOptions): Coroutine<Orderer> {
+    const orderer = new Orderer(options);
+    const { self, cluster, memory } = options;
+    orderer.#ownBacklog?.bytes.addLogged(options.store, self, orderer.ordered(self));
+    for (const { sender, instance, said } of memory.open)
+      for (const message of sender === self ? said : []) {
+        if (message.kind !== 'initial') continue;
+        orderer.#remember(markFor(cluster, message.payload));
+        orderer.#ownBacklog?.bytes.add(instance, message.payload.length);
+      }
+    yield* orderer.#catchUp();
+    orderer.#hearAgain();
+    yield* orderer.#catchUp();
+    orderer.#placeAll();
+    if (orderer.#resuming.isPaused || orderer.#over) yield* orderer.#recallLastMark();
+    orderer.#bound();
+    return orderer;
+  }
+
+  /**
+   * A round can be decided by marks that are not delivered yet. The log has those that this member has echoed, and without them a
+   * restart would take back indexes that it has given out.
+   */
+  #hearAgain(): void {
+    if (this.#over || this.#resuming.isPaused) return;
+    const { cluster, memory } = this.#options;
+    for (const { sender, instance, said } of memory.open)
+      for (const message of said) {
+        const mark = 'payload' in message ? markFor(cluster, message.payload) : undefined;
+        if (mark !== undefined) this.#decided(this.#order.hear(sender, instance, mark, false));
+      }
+    this.#feed();
+  }
+
+  /** Reads this member's last mark from the log. An order that stands still does not come to it, and must report its round. */
+  *#recallLastMark(): Coroutine<void> {
+    const { store, cluster, self } = this.#options;
+    for (let instance = this.#restoredUntil; instance > (this.#streams[self]?.fed ?? 0); instance -= 1) {
+      const entry = store.entry(self, instance);
+      if (entry === undefined) return;
+      const payload = entry.count === 0 ? yield* wait(store.payload(entry.digest)) : undefined;
+      const mark = payload && markFor(cluster, payload);
+      this.#remember(mark);
+      if (mark !== undefined) return;
+    }
+  }
+
+  /** The next instance of a stream is delivered in this turn. */
+  take({ sender, instance, payload, count }: Delivered): void {
+    const stream = this.#streams[sender];
+    if (stream === undefined || this.#over) return;
+    const isNext = instance === stream.fed + stream.waiting.length + 1;
+    stream.last = instance;
+    // Other instances are read from the log when the order needs them.
+    if (isNext && stream.waiting.length < WAITING_MAX) {
+      const mark = count === 0 ? markFor(this.#options.cluster, payload) : undefined;
+      stream.waiting.push({ instance, mark, messages: count > 0 });
+    }
+    this.#feed();
+  }
+
+  /**
+   * Whether the member may handle what a sender says in its own instance. A mark of a far round would block that stream, and keep
+   * all logs from dropping anything: it is held back, and `admitted` returns it in time.
+   */
+  admits(sender: NodeId, instance: number, body: CodedMessage): boolean {
+    const { cluster } = this.#options;
+    // Shards would hide a mark until it is decided. No correct member makes them of so short a payload.
+    if (body.kind === 'shard') return body.length > markPayloadBytesMax(cluster.committee.n);
+    if (body.kind !== 'initial') return true;
+    const round = markFor(cluster, body.payload)?.round;
+    if (round === undefined || round <= this.#roundMax) return true;
+    this.#peerRounds?.claim(sender, [round]);
+    this.#deferred.add({ sender, instance, round, payload: body.payload });
+    return false;
+  }
+
+  /**
+   * The last instance of this sender that a correct member is known to have ordered. Infinite before version 4, in which correct
+   * senders leave too much unordered for a limit.
+   */
+  ordered(sender: NodeId): number {
+    if (this.#peerCuts === undefined) return Number.POSITIVE_INFINITY;
+    return Math.max(this.#order.decided.cut[sender] ?? 0, this.#peerCuts.reached(sender));
+  }
+
+  /** The marks that were held back, and which the member has to handle now. */
+  admitted(): readonly DeferredMark[] {
+    return this.#deferred.take(this.#roundMax);
+  }
+
+  /** Whether to call `admitted`. */
+  get hasAdmitted(): boolean {
+    return this.#deferred.isDue(this.#roundMax);
+  }
+
+  /**
+   * The last round whose marks get this member's votes. After a skip, or with streams given up, this member may never reach
+   * the round of the others, who still need its votes. Before version 3 it does not know their round, and votes for any.
+   */
+  get #roundMax(): number {
+    if (this.#peerRounds !== undefined)
+      return Math.max(this.#order.round, this.#said, this.#peerRounds.reached()) + AHEAD_ROUNDS;
+    const mayStall = this.#over || this.#resuming.isPaused || this.#options.member.isEnding;
+    return mayStall ? Number.POSITIVE_INFINITY : this.#order.round + AHEAD_ROUNDS;
+  }
+
+  /** The INITIAL of an instance came from its sender, or is this member's own. */
+  hear(sender: NodeId, instance: number, payload: Uint8Array): void {
+    if (this.#over) return;
+    const mark = markFor(this.#options.cluster, payload);
+    if (sender === this.#options.self) {
+      if (mark === undefined) this.#sent = instance;
+      this.#ownBacklog?.bytes.add(instance, payload.length);
+    }
+    const cuts = this.#order.hear(sender, instance, mark, mark === undefined);
+    this.#decided(cuts);
+    // Streams may have waited for this.
+    if (cuts.length > 0) this.#feed();
+  }
+
+  /** Agreements wrote to the log in this turn. */
+  logGrew(): void {
+    this.#idleWrites += 1;
+  }
+
+  /** A turn is computed, and will be written to the log. */
+  computed(): void {
+    this.#turns += 1;
+  }
+
+  /** Whether the last turn, which is not durable yet, has decided a cut. */
+  get hasDecided(): boolean {
+    return this.#steps.at(-1)?.turn === this.#turns;
+  }
+
+  /** One more turn is durable: messages get the indexes that follow from it. */
+  durable(): void {
+    this.#durableTurns += 1;
+    while (this.#steps[0] !== undefined && this.#steps[0].turn <= this.#durableTurns) this.#step();
+    this.#resumeIfDurable();
+  }
+
+  /** Records a skip up to before `instance`. Ordering pauses until f+1 peers send the same checkpoint. */
+  skip(sender: NodeId, instance: number): void {
+    this.#resuming.skip(sender, instance);
+  }
+
+  /** A peer sent a frame about checkpoints, or about its round or cut. */
+  frame(from: NodeId, body: Uint8Array): void {
+    if (this.#peerRounds?.take(from, body) === true || this.#peerCuts?.take(from, body) === true) return;
+    const agreed = this.#checkpoints.take(from, body, this.#ticks, () => this.#now());
+    if (!this.#over && !this.#resuming.isPaused)
+      for (const checkpoint of agreed) this.#join(this.#joining?.before(checkpoint));
+    this.#resuming.offer(agreed, this.#turns);
+    this.#resumeIfDurable();
+  }
+
+  #resumeIfDurable(): void {
+    const at = this.#resuming.resume(this.#durableTurns);
+    if (at !== undefined) this.#continueAt(at);
+  }
+
+  /** Continues at a checkpoint of the others. Messages before it cannot be read here. */
+  #continueAt({ ordered, checkpoint }: OrderedCheckpoint): void {
+    const { cluster, self, log, store } = this.#options;
+    this.#order = orderOf(cluster, self, checkpoint);
+    // This member must not mark a round twice.
+    this.#order.marked(this.#said);
+    for (const [sender, stream] of this.#streams.entries()) {
+      const fed = checkpoint.cut[sender] ?? 0;
+      const before = store.messagesBefore(cluster.committee.member(sender), fed + 1);
+      const nextSeq = before === undefined ? stream.nextSeq : before + 1;
+      this.#streams[sender] = { waiting: [], fed, last: stream.last, nextSeq };
+    }
+    this.#steps = [];
+    this.#placed = checkpoint;
+    this.#joining = undefined;
+    log.begin(ordered);
+    this.#reportAllOrdered();
+    this.#feed();
+    void this.save();
+  }
+
+  /** Returns the present checkpoint, or undefined while this member is joining. */
+  #now(): OrderedCheckpoint | undefined {
+    const { log } = this.#options;
+    return log.begun ? { ordered: log.length, checkpoint: this.#placed } : undefined;
+  }
+
+  linkUp(peer: NodeId): void {
+    this.#up.add(peer);
+    this.#peerRounds?.linkUp(peer);
+    this.#peerCuts?.linkUp(peer);
+    if (this.isJoining) this.#checkpoints.askOne(peer);
+  }
+
+  linkDown(peer: NodeId): void {
+    this.#up.delete(peer);
+    this.#peerRounds?.linkDown(peer);
+    this.#peerCuts?.linkDown(peer);
+  }
+
+  /** Whether this member has yet to learn how many messages were ordered before this epoch. */
+  get isJoining(): boolean {
+    return this.#joining !== undefined && !this.#over;
+  }
+
+  /** Fifty milliseconds have passed. `nowMs`: of a monotonic clock. */
+  tick(nowMs: number): void {
+    this.#ticks += 1;
+    this.#patience.tick(nowMs);
+    this.#peerRounds?.tick(this.#ticks, [Math.max(this.#order.round, this.#said)]);
+    this.#peerCuts?.tick(
+      this.#ticks,
+      this.#options.cluster.committee.ids.map((id) => this.ordered(id)),
+    );
+    // A quiet cluster sends no marks from which a joining member could learn.
+    if (this.#resuming.isPaused || this.isJoining) this.#checkpoints.ask(this.#up, this.#ticks);
+  }
+
+  /** Whether `speak` has something to say. */
+  get isDue(): boolean {
+    // After a skip the mark would misstate what this member has seen.
+    if (this.#over || this.#resuming.isPaused) return false;
+    const { member, self } = this.#options;
+    if ((this.#streams[self]?.fed ?? 0) < this.#restoredUntil) return false;
+    if (this.#ticks - this.#markedTick < (this.#ownBacklog?.markPauseTicks(this.ordered(self)) ?? 0))
+      return false;
+    // A mark covers all that this member has sent, whether it is delivered yet or not.
+    const isSpeaking = member.pending.messages > 0 || this.#sent >= this.#order.next(self);
+    const awaited = this.#order.awaits(isSpeaking || this.#hasBacklog);
+    if (awaited === undefined || awaited === self || !this.#up.has(awaited)) return awaited !== undefined;
+    return this.#patience.isOver(this.#order, awaited);
+  }
+
+  /** Whether unordered instances hold back much of the log, and a few rounds would order them. */
+  get #hasBacklog(): boolean {
+    const { round, decided } = this.#order;
+    const enough = this.#idleWrites < IDLE_WRITES_MAX ? IDLE_INSTANCES_MAX : 1;
+    return this.#options.cluster.committee.ids.some((sender) => {
+      if ((this.#streams[sender]?.last ?? 0) - (decided.cut[sender] ?? 0) < enough) return false;
+      return !this.#order.isBlocked(sender) || (this.#marked.get(sender) ?? 0) <= round + AHEAD_ROUNDS;
+    });
+  }
+
+  /** Says how many messages may leave with the turn that ends now, and this member's mark, if one is due. */
+  speak(nowMs: number): void {
+    const { member, log, self } = this.#options;
+    const room = this.#ownBacklog?.room(this.ordered(self), member.isClosing);
+    if (room !== undefined) member.allow(room.until, room.bytes);
+    this.#patience.observe(this.#order, nowMs);
+    if (!this.isDue) return;
+    this.#markedTick = this.#ticks;
+    const ordered = log.begun ? log.length : undefined;
+    const mark = this.#order.mark();
+    this.#patience.said(mark.round);
+    this.#remember(mark);
+    const { round, seen, expected = [] } = mark;
+    member.mark({ round, seen, expected, decided: this.#placed.round, ordered });
+  }
+
+  /** Retention may drop only instances below this one: a restart orders the later ones again. */
+  settled(sender: NodeId): number {
+    if (this.#kept?.over === true) return Number.POSITIVE_INFINITY;
+    return (this.#kept?.checkpoint.cut[sender] ?? 0) + 1;
+  }
+
+  /** Makes durable how far the order is. Never rejects. */
+  async save(): Promise<void> {
+    const { cluster, log } = this.#options;
+    if (!this.#over && !log.begun) return;
+    const saved = log.state?.epoch === cluster.epoch ? log.state : undefined;
+    const isSaved =
+      log.state?.ordered === log.length && (saved?.checkpoint.round ?? 0) === this.#placed.round;
+    await (this.#over || isSaved ? this.#keep(saved) : this.#write(false)).catch(this.#options.onError);
+  }
+
+  /** The epoch is over: all that its streams delivered is ordered, and the next one continues from there. */
+  async finish(): Promise<void> {
+    if (this.#over) return;
+    await resultOf(this.#catchUp());
+    this.#placeAll();
+    const { log } = this.#options;
+    // After a skip this member learns the number of ordered messages in the next epoch, like one that joins.
+    if (this.#resuming.isPaused) log.begin(undefined);
+    else {
+      const total = log.begun ? log.length + this.#waiting() : undefined;
+      this.#decided(this.#order.finish(this.#streams.map(({ last }) => last)));
+      this.#placeAll();
+      // The others may have forgotten the same. The last cut takes all that waits, so its end is known without them.
+      if (this.#resuming.isPaused) log.begin(total);
+    }
+    await this.#write(true);
+    this.#over = true;
+  }
+
+  view(): OrderView {
+    const { cluster, log, self } = this.#options;
+    const { round, decided } = this.#order;
+    const waiting = this.#over ? 0 : this.#waiting();
+    const waitsFor = waitsOf(this.#order, {
+      cluster,
+      self,
+      skipped: cluster.committee.ids.filter((sender) => this.#resuming.hasSkipped(sender)),
+      isJoining: this.#joining !== undefined,
+      hasWaiting: waiting > 0,
+    });
+    const sinceMs = this.#pendingSince === undefined ? 0 : (this.#ticks - this.#pendingSince) * 50;
+    return {
+      round,
+      decided: decided.round,
+      ordered: log.length,
+      waiting,
+      reasons: waitsFor.map(({ text }) => text),
+      waitsFor,
+      leader: cluster.member(this.#order.leader(round)).name,
+      leaders: this.#suspensions.view(this.#order.resting),
+      waitingMs: waiting === 0 ? 0 : sinceMs,
+      first: log.begun ? log.first : undefined,
+    };
+  }
+
+  /** Whether messages that have no index now may have had one before a crash. */
+  get mayHaveLostRound(): boolean {
+    return this.#steps.some(({ cuts }) => cuts.length > 0) || (!this.#over && this.#order.isNearlyDecided);
+  }
+
+  /** Whether sender#seq has an index. */
+  isOrdered(sender: NodeId, seq: number): boolean {
+    return this.#joining === undefined && seq < (this.#streams[sender]?.nextSeq ?? 0);
+  }
+
+  #waiting(): number {
+    const { store, cluster } = this.#options;
+    let waiting = 0;
+    for (const sender of cluster.committee.ids) {
+      waiting += Math.max(0, store.messageCount(sender) + 1 - (this.#streams[sender]?.nextSeq ?? 1));
+    }
+    return waiting;
+  }
+
+  /** Hands over what waits, as far as no stream is blocked: each that moves may unblock others. */
+  #feed(): void {
+    if (this.#resuming.isPaused) return;
+    for (let moved = true; moved; ) {
+      moved = false;
+      for (const sender of this.#options.cluster.committee.ids) {
+        const stream = this.#streams[sender];
+        if (stream === undefined) continue;
+        while (stream.waiting.length > 0 && !this.#order.isBlocked(sender)) {
+          const next = stream.waiting.shift();
+          if (next === undefined) break;
+          stream.fed = next.instance;
+          if (next.mark !== undefined) this.#note(sender, next.mark);
+          this.#decided(this.#order.deliver(sender, next.instance, next.mark, next.messages));
+          moved = true;
+        }
+        if (this.#lacks(sender)) this.#readSoon();
+      }
+    }
+    this.#pendingSince = this.#order.pending ? (this.#pendingSince ?? this.#ticks) : undefined;
+  }
+
+  /** A mark is about to be handed to the order. */
+  #note(sender: NodeId, mark: EncodedMark): void {
+    this.#marked.set(sender, mark.round);
+    if (sender === this.#options.self) {
+      this.#remember(mark);
+      this.#patience.delivered(mark.round);
+    }
+    const { decided: round, ordered } = mark;
+    if (this.#joining !== undefined && ordered !== undefined)
+      this.#steps.push({ turn: this.#turns + 1, cuts: [], claim: { sender, round, ordered } });
+  }
+
+  /** Whether something of this stream has to be read again from the log now. */
+  #lacks(sender: NodeId): boolean {
+    const stream = this.#streams[sender];
+    if (stream === undefined || stream.waiting.length > 0) return false;
+    return stream.fed < stream.last && !this.#order.isBlocked(sender);
+  }
+
+  /** Takes in all that is delivered and not taken in, as far as that can be. */
+  *#catchUp(): Coroutine<void> {
+    while (this.#isReading) yield* parked((go) => void this.#afterReading.push(go));
+    this.#isReading = true;
+    try {
+      for (let before = -1, fed = this.#fed; fed !== before; before = fed, fed = this.#fed) {
+        yield* this.#readSome();
+        this.#feed();
+      }
+    } finally {
+      this.#isReading = false;
+    }
+  }
+
+  /** Reads from the log after this turn, when its deliveries are in the store. */
+  #readSoon(): void {
+    if (this.#isReading) return;
+    this.#isReading = true;
+    const { soon = inMicrotask } = this.#options;
+    const ended = (): void => {
+      this.#isReading = false;
+      for (const go of this.#afterReading.splice(0)) go();
+    };
+    soon(() =>
+      run(
+        this.#readSome(),
+        () => {
+          ended();
+          this.#feed();
+          if (this.#steps.length > 0 || this.isDue || this.hasAdmitted) this.#options.onWork();
+        },
+        (error) => {
+          ended();
+          this.#options.onError(error);
+        },
+      ),
+    );
+  }
+
+  get #fed(): number {
+    return this.#streams.reduce((sum, { fed }) => sum + fed, 0);
+  }
+
+  *#readSome(): Coroutine<void> {
+    const { store, cluster } = this.#options;
+    for (const sender of cluster.committee.ids) {
+      const stream = this.#streams[sender];
+      if (stream === undefined || !this.#lacks(sender)) continue;
+      const until = Math.min(stream.last, stream.fed + READ_MAX);
+      for (let instance = stream.fed + 1; instance <= until; instance += 1) {
+        const entry = store.entry(sender, instance);
+        if (entry === undefined) {
+          this.skip(sender, this.#nextKept(sender, instance, stream.last));
+          break;
+        }
+        const payload = entry.count === 0 ? yield* wait(store.payload(entry.digest)) : undefined;
+        // Meanwhile the order may have continued at another place.
+        if (this.#streams[sender] !== stream) break;
+        if (entry.count === 0 && payload === undefined) {
+          // It may have been a mark, which the others count.
+          this.skip(sender, Math.max(instance + 1, store.firstInstance(sender)));
+          break;
+        }
+        const mark = payload && markFor(cluster, payload);
+        stream.waiting.push({ instance, mark, messages: entry.count > 0 });
+      }
+    }
+  }
+
+  /** After a restart the log alone knows what was skipped. */
+  #nextKept(sender: NodeId, from: number, last: number): number {
+    let instance = from;
+    while (instance <= last && this.#options.store.entry(sender, instance) === undefined) instance += 1;
+    return instance;
+  }
+
+  #remember(mark: Mark | undefined): void {
+    this.#said = Math.max(this.#said, mark?.round ?? 0);
+    this.#order.marked(this.#said);
+  }
+
+  /** Ends the joining, if `before`, the number of messages that were ordered before this epoch, is known. */
+  #join(before: number | undefined): void {
+    const joining = this.#joining;
+    if (joining === undefined || before === undefined) return;
+    const { log } = this.#options;
+    log.begin(before);
+    this.#joining = undefined;
+    for (const { placed, floor } of joining.cuts) log.place(placed, floor);
+    this.#reportAllOrdered();
+  }
+
+  #reportAllOrdered(): void {
+    const { cluster, onOrdered } = this.#options;
+    for (const sender of cluster.committee.ids) onOrdered(sender, 0, this.#streams[sender]?.nextSeq ?? 1);
+  }
+
+  #decided(cuts: readonly OrderCut[]): void {
+    if (cuts.length === 0) return;
+    this.#idleWrites = 0;
+    this.#suspensions.note(this.#order.resting);
+    this.#steps.push({ turn: this.#turns + 1, cuts, checkpoint: this.#order.checkpoint() });
+  }
+
+  /** Carries out all steps. Call it only when all deliveries are durable. */
+  #placeAll(): void {
+    while (this.#steps.length > 0) this.#step();
+  }
+
+  #step(): void {
+    const step = this.#steps.shift();
+    if (step?.claim !== undefined) this.#join(this.#joining?.claim(step.claim));
+    // With a skip the store forgets the earlier instances of that stream: without them, all later indexes would be too low.
+    if (step?.checkpoint === undefined || this.#resuming.isPaused) return;
+    // All cuts are recorded or none, since the number of indexes has to fit the checkpoint.
+    const cuts = step.cuts.map((cut) => this.#lookUp(cut));
+    if (!cuts.every((cut) => cut !== undefined)) return;
+    this.#place(cuts);
+    this.#placed = step.checkpoint;
+  }
+
+  /** Returns undefined if the store has forgotten an instance of the cut, which counts as a skip. */
+  #lookUp(cut: OrderCut): StoredCut | undefined {
+    const { store } = this.#options;
+    const placed: OrderedInstance[] = [];
+    const nextSeqs = new Map<NodeId, number>();
+    for (const { sender, from, until } of cut.segments) {
+      for (let instance = from; instance < until; instance += 1) {
+        const entry = store.entry(sender, instance);
+        if (entry === undefined) {
+          this.skip(sender, until);
+          return undefined;
+        }
+        const { firstSeq, count } = entry;
+        if (count === 0) continue;
+        placed.push({ number: store.find(sender, firstSeq)?.number ?? 0, count });
+        nextSeqs.set(sender, firstSeq + count);
+      }
+    }
+    return { cut, placed, nextSeqs };
+  }
+
+  #place(cuts: readonly StoredCut[]): void {
+    const { log, onCut } = this.#options;
+    let after = this.#placed.round;
+    for (const { cut, placed, nextSeqs } of cuts) {
+      const { segments, round, checkpoint } = cut;
+      onCut?.(after, cut);
+      after = round;
+      for (const [sender, nextSeq] of nextSeqs) {
+        const stream = this.#streams[sender];
+        if (stream !== undefined) stream.nextSeq = nextSeq;
+      }
+      this.#bound();
+      if (this.#joining !== undefined) {
+        this.#joining.hold(cut, placed, this.#floor());
+        continue;
+      }
+      log.place(placed, this.#floor());
+      if (checkpoint !== undefined) this.#checkpoints.remember({ ordered: log.length, checkpoint });
+      for (const { sender } of segments)
+        this.#options.onOrdered(sender, 0, this.#streams[sender]?.nextSeq ?? 1);
+    }
+  }
+
+  /** Limits how many own instances may be unordered, before version 4. */
+  #bound(): void {
+    if (this.#ownBacklog !== undefined) return;
+    const { cluster, self, member } = this.#options;
+    const ordered = this.#order.decided.cut[self] ?? 0;
+    member.closeFrom(ordered + UNORDERED_WINDOWS * cluster.limits.window);
+  }
+
+  /** The lowest local delivery number that is not ordered. */
+  #floor(): number {
+    const { store, cluster } = this.#options;
+    let floor = store.deliveredCount + 1;
+    for (const sender of cluster.committee.ids) {
+      const next = store.find(sender, this.#streams[sender]?.nextSeq ?? 1)?.number;
+      if (next !== undefined && next > 0 && next < floor) floor = next;
+    }
+    return floor;
+  }
+
+  async #write(over: boolean): Promise<void> {
+    const { cluster, log } = this.#options;
+    const state = { epoch: cluster.epoch, over, ordered: log.length, checkpoint: this.#placed };
+    await log.save(state);
+    await this.#keep(state);
+  }
+
+  async #keep(state: OrderState | undefined): Promise<void> {
+    if (state === undefined || (await this.#options.keep?.(state)) === false) return;
+    if (this.#kept?.over !== true) this.#kept = state;
+  }
+}
+
+function inMicrotask(run: () => void): void {
+  void Promise.resolve().then(run);
+}
+
+function orderOf(cluster: OrderedCluster, self: NodeId, from: OrderCheckpoint | undefined): TotalOrder {
+  const { committee, orderVersion: version } = cluster;
+  return new TotalOrder({ committee, self, version, ...(from === undefined ? {} : { from }) });
+}
+
+/** In version 1 a mark that expects anything is no mark: all members must count the same ones. */
+function markFor({ committee, orderVersion }: OrderedCluster, payload: Uint8Array): EncodedMark | undefined {
+  const mark = markOf(payload, committee.n);
+  return mark?.expected === undefined || orderVersion >= 2 ? mark : undefined;
+}

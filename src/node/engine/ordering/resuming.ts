@@ -1,0 +1,71 @@
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { OrderedCheckpoint } from './checkpoints.ts';
+
+/** How far this member is. */
+export interface Position {
+  /** The last decided round. */
+  readonly decided: number;
+  /** By sender: the last instance that was delivered. */
+  readonly delivered: readonly number[];
+}
+
+/**
+ * Chooses the checkpoint at which ordering resumes after a skip. A member that lacks instances for good cannot compute the
+ * order, so it pauses until f+1 peers send the same checkpoint beyond them.
+ */
+export class Resuming {
+  readonly #position: () => Position;
+  /** By sender: the first instance after the skipped ones. */
+  readonly #skipped = new Map<number, number>();
+  /** The chosen checkpoint, and the turn that has to be durable before it is used. */
+  #chosen: { readonly turn: number; readonly at: OrderedCheckpoint } | undefined;
+
+  constructor(position: () => Position) {
+    this.#position = position;
+  }
+
+  /** Whether ordering waits for a checkpoint. */
+  get isPaused(): boolean {
+    return this.#skipped.size > 0;
+  }
+
+  hasSkipped(sender: NodeId): boolean {
+    return this.#skipped.has(sender);
+  }
+
+  /** Records that instances of `sender` below `instance` are missing for good. */
+  skip(sender: NodeId, instance: number): void {
+    this.#skipped.set(sender, Math.max(instance, this.#skipped.get(sender) ?? 0));
+  }
+
+  /** Chooses the earliest usable one of the checkpoints that f+1 peers have sent. `turn`: the last turn that was computed. */
+  offer(agreed: readonly OrderedCheckpoint[], turn: number): void {
+    if (!this.isPaused) return;
+    const [first] = agreed.filter((one) => this.#isUsable(one)).sort((a, b) => a.ordered - b.ordered);
+    if (first !== undefined) this.#chosen ??= { turn, at: first };
+  }
+
+  /**
+   * Ends the pause and returns the chosen checkpoint, once its turn is durable. The order has a file of its own, which after
+   * a crash must not be ahead of the skips and deliveries in the log.
+   */
+  resume(durableTurns: number): OrderedCheckpoint | undefined {
+    if (this.#chosen === undefined || this.#chosen.turn > durableTurns) return undefined;
+    const { at } = this.#chosen;
+    this.#chosen = undefined;
+    // More may have been skipped meanwhile.
+    if (!this.#isUsable(at)) return undefined;
+    this.#skipped.clear();
+    return at;
+  }
+
+  #isUsable({ checkpoint: { round, cut } }: OrderedCheckpoint): boolean {
+    const { decided, delivered } = this.#position();
+    const isBeyond = [...this.#skipped].every(([sender, instance]) => (cut[sender] ?? 0) >= instance - 1);
+    // A cut beyond the deliveries would let messages arrive later that are ordered already.
+    const isHere = delivered.every(
+      (last, sender) => (cut[sender] ?? 0) <= Math.max(last, (this.#skipped.get(sender) ?? 1) - 1),
+    );
+    return isBeyond && isHere && round >= decided;
+  }
+}

@@ -1,0 +1,31 @@
+import type { OrderCheckpoint } from '../../../protocol/order/total-order.ts';
+import type { OrderView } from '../../calls/node.ts';
+import type { OrderedCluster } from './checkpoints.ts';
+
+/** Counts how often each member was suspended as a leader since this member began the epoch or restarted. */
+export class Suspensions {
+  readonly #cluster: OrderedCluster;
+  /** By member: the round in which its last suspension ends, and the number of its suspensions. */
+  readonly #known = new Map<number, { readonly until: number; readonly times: number }>();
+
+  constructor(cluster: OrderedCluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Takes the suspensions that hold after a cut. */
+  note(resting: OrderCheckpoint['resting']): void {
+    for (const { member, until } of resting) {
+      const known = this.#known.get(member);
+      if (known?.until !== until) this.#known.set(member, { until, times: (known?.times ?? 0) + 1 });
+    }
+  }
+
+  /** `resting`: the suspensions that hold now. */
+  view(resting: OrderCheckpoint['resting']): OrderView['leaders'] {
+    return this.#cluster.committee.ids.map((id) => ({
+      name: this.#cluster.member(id).name,
+      suspendedUntil: resting.find(({ member }) => member === id)?.until,
+      suspensions: this.#known.get(id)?.times ?? 0,
+    }));
+  }
+}

@@ -1,0 +1,82 @@
+import { bytesEqual } from '../../base/bytes.ts';
+import type { VoteAt } from '../../base/codec/frame-cursor.ts';
+import type { MemberMessage } from '../../base/codec/message.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { DIGEST_BYTES, type Digest } from '../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { MemberMemory } from '../../protocol/member/member.ts';
+import { STALE_LOG_HINT } from '../calls/health.ts';
+
+/**
+ * Checks whether peers report messages in this member's own stream that it did not send.
+ *
+ * Links are authenticated, so no peer can send in its name. A correct member votes for a digest in this stream only after it
+ * received the payload from this member, or after f+1 votes, so the first correct vote goes back to this member. It reports
+ * a delivery only after f+1 votes. So a peer that reports anything else is faulty, or a second process uses this member's
+ * key. If f+1 peers report it, one of them is correct, and there is a second process.
+ */
+export class OwnStream {
+  readonly #self: NodeId;
+  #next: number;
+  /** By undelivered instance: the digest that this member proposed. */
+  readonly #open = new Map<number, Digest>();
+
+  /** `memory`: of the state before the restart. */
+  constructor(self: NodeId, { own, open }: Pick<MemberMemory, 'own' | 'open'>) {
+    this.#self = self;
+    this.#next = own.nextInstance;
+    for (const { sender, instance, said } of open) {
+      // A member echoes its own payload in the same turn.
+      const echo = said.find(({ kind }) => kind === 'echo');
+      if (sender === self && echo?.kind === 'echo') this.#open.set(instance, echo.digest);
+    }
+  }
+
+  /** The next instance of this member. */
+  get next(): number {
+    return this.#next;
+  }
+
+  /** This member has proposed this digest. */
+  said(instance: number, digest: Digest): void {
+    this.#next = instance + 1;
+    this.#open.set(instance, digest);
+  }
+
+  /**
+   * The others deliver this digest in this member's name.
+   * @throws QuorumcastError ERR_STATE_ROLLED_BACK if it never proposed it.
+   */
+  delivered(instance: number, digest: Digest): void {
+    const said = this.#open.get(instance);
+    this.#open.delete(instance);
+    if (instance >= this.#next || (said !== undefined && !bytesEqual(said, digest)))
+      throw rolledBackBy(instance);
+  }
+
+  /** Whether a correct peer sends this vote only if another process uses this member's key. Allocates nothing. */
+  isDeniedByVote({ sender, instance, bytes, at }: VoteAt): boolean {
+    if (sender !== this.#self) return false;
+    const said = this.#open.get(instance);
+    if (said === undefined) return instance >= this.#next;
+    for (let i = 0; i < DIGEST_BYTES; i += 1) if (said[i] !== bytes[at + i]) return true;
+    return false;
+  }
+
+  /** The same for any other message. */
+  isDeniedBy(message: MemberMessage): boolean {
+    if (message.kind === 'status') return (message.bases[this.#self] ?? 0) > this.#next;
+    if (message.kind !== 'instance' || message.body.kind !== 'shard') return false;
+    const { sender, instance, body } = message;
+    return this.isDeniedByVote({ kind: 'echo', sender, instance, bytes: body.digest, at: 0 });
+  }
+}
+
+/** The error for a member whose peers delivered an instance that its log does not contain. */
+function rolledBackBy(instance: number): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_STATE_ROLLED_BACK',
+    `the other members delivered instance ${instance} of this member, which is not in its log`,
+    { hint: STALE_LOG_HINT },
+  );
+}

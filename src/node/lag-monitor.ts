@@ -1,0 +1,45 @@
+import { durationText } from '../protocol/member/explain.ts';
+import type { StreamStatus } from '../protocol/member/member.ts';
+
+/** A member that lacks what its peers delivered this long ago is behind: everything younger may be in transit. */
+const LATE_MS = 2_000;
+/** The period over which the trend is computed. */
+const TREND_MS = 5_000;
+
+interface Sample {
+  readonly atMs: number;
+  /** Delivered instances of all senders: here, and at f+1 members. */
+  readonly here: number;
+  readonly there: number;
+}
+
+/** Measures how far a member is behind the others, and whether it catches up. */
+export class LagMonitor {
+  #samples: readonly Sample[] = [];
+
+  /** Call it once a second. */
+  sample(streams: readonly Pick<StreamStatus, 'base' | 'behind'>[], nowMs: number): void {
+    const here = streams.reduce((sum, { base }) => sum + base - 1, 0);
+    const there = streams.reduce((sum, { behind }) => sum + behind, here);
+    const recent = this.#samples.filter(({ atMs }) => atMs >= nowMs - TREND_MS);
+    this.#samples = [...recent, { atMs: nowMs, here, there }];
+  }
+
+  /** A sentence about the delay; empty for a member that is not behind. */
+  get reasons(): readonly string[] {
+    const last = this.#samples.at(-1);
+    const before = this.#samples.findLast(({ atMs }) => last !== undefined && atMs <= last.atMs - LATE_MS);
+    const first = this.#samples[0];
+    if (last === undefined || before === undefined || first === undefined || last.here >= before.there)
+      return [];
+    const gap = last.there - last.here;
+    const closed = first.there - first.here - gap;
+    const perSecond = Math.round((Math.abs(closed) * 1_000) / (last.atMs - first.atMs));
+    const behind = `${gap} instances behind the others`;
+    if (perSecond === 0) return [`${behind}, and not catching up`];
+    if (closed < 0) return [`${behind}, and ${perSecond} more every second`];
+    return [
+      `${behind}, and ${perSecond} fewer every second: ${durationText((gap * 1_000) / perSecond)} to go`,
+    ];
+  }
+}

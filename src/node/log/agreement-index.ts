@@ -1,0 +1,71 @@
+import { assert } from '../../base/assert.ts';
+import { bytesEqual, toHex } from '../../base/bytes.ts';
+import {
+  type AgreementMemory,
+  keyOf,
+  SETTLED_TOPICS_MAX,
+  type Subject,
+  sameValue,
+  type TopicDecision,
+} from '../../protocol/member/agreements/agreements.ts';
+import { aboutBytes } from '../../protocol/member/agreements/forms.ts';
+import type { StoreRecord } from './store.ts';
+
+type Stated = Extract<StoreRecord, { kind: 'stated' }>;
+type Settled = Extract<StoreRecord, { kind: 'settled' }>;
+
+/** This member's statements in open agreements, and the decisions of the last settled ones. */
+export class AgreementIndex {
+  /** By agreement, then by what a statement is about. */
+  readonly #open = new Map<string, Subject & { readonly stated: Map<string, Uint8Array> }>();
+  readonly #settled = new Map<string, Subject & { readonly decision: TopicDecision }>();
+
+  /** False if it is known already. @throws AssertionError, unchanged, if it contradicts what was stated before. */
+  state({ topic, form, statement }: Stated): boolean {
+    const key = keyOf({ topic, form });
+    assert(!this.#settled.has(key), `store: a statement about "${topic}", which is settled`);
+    const entry = this.#open.get(key) ?? { topic, form, stated: new Map<string, Uint8Array>() };
+    const about = toHex(statement.subarray(0, aboutBytes(form, statement)));
+    const earlier = entry.stated.get(about);
+    assert(earlier === undefined || bytesEqual(earlier, statement), `store: two statements about "${topic}"`);
+    if (earlier !== undefined) return false;
+    entry.stated.set(about, new Uint8Array(statement));
+    this.#open.set(key, entry);
+    return true;
+  }
+
+  /** False if it is known already. @throws AssertionError if it was settled otherwise. */
+  settle({ topic, form, decision }: Settled): boolean {
+    const key = keyOf({ topic, form });
+    const earlier = this.#settled.get(key)?.decision;
+    assert(
+      earlier === undefined || sameValue(earlier.value, decision.value),
+      `store: "${topic}" is settled otherwise`,
+    );
+    if (earlier !== undefined) return false;
+    this.#open.delete(key);
+    this.#settled.set(key, { topic, form, decision });
+    const [oldest] = this.#settled.keys();
+    if (this.#settled.size > SETTLED_TOPICS_MAX && oldest !== undefined) this.#settled.delete(oldest);
+    return true;
+  }
+
+  /** Copies of the lists; the statements themselves are not to be written to. */
+  memory(): AgreementMemory {
+    return {
+      open: [...this.#open.values()].map(({ topic, form, stated }) => ({
+        topic,
+        form,
+        stated: [...stated.values()],
+      })),
+      settled: [...this.#settled.values()],
+    };
+  }
+
+  /** Restores the state from the summary of a trimmed log. */
+  begin({ open, settled }: AgreementMemory): void {
+    for (const { topic, form, stated } of open)
+      for (const statement of stated) this.state({ kind: 'stated', topic, form, statement });
+    for (const each of settled) this.settle({ ...each, kind: 'settled' });
+  }
+}

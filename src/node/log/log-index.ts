@@ -1,0 +1,885 @@
+import { assert } from '../../base/assert.ts';
+import { bytesEqual } from '../../base/bytes.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { asDigest, type Digest } from '../../base/crypto/digest.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import { utf8Bytes } from '../../base/utf8.ts';
+import type { Statement } from '../../protocol/member/effect.ts';
+import { type Gap, NAME_BYTES_MAX } from '../calls/log.ts';
+import { AgreementIndex } from './agreement-index.ts';
+import { InstanceStatements, repeated } from './instance-statements.ts';
+import { hasSkips, type LogSummary } from './log-summary.ts';
+import { Column, DELIVERED, OPEN, PayloadTable } from './payload-table.ts';
+import type { StoreMemory, StoreRecord, StreamMemory } from './store.ts';
+import { StreamHashes } from './stream-hashes.ts';
+
+type Said = Extract<StoreRecord, { kind: 'said' }>;
+type Delivered = Extract<StoreRecord, { kind: 'delivered' }>;
+type Skipped = Extract<StoreRecord, { kind: 'skipped' }>;
+
+/** A position in a log, below which everything can be dropped together. */
+export interface Watermark {
+  /** Deliveries up to this number. */
+  readonly deliveredCount: number;
+  /** The place in the local order behind them: instances without messages count here too. */
+  readonly order: number;
+  /** Rows of the payload table below this one. */
+  readonly firstRow: number;
+}
+
+/** This holds some fifty thousand keys of forty characters. */
+const KEYS_BYTES_MAX = 4_194_304;
+
+/** The in-memory index of a log: everything but the payloads. About 100 bytes per delivered instance that is kept. */
+export class LogIndex {
+  readonly payloads: PayloadTable;
+  readonly topics = new AgreementIndex();
+  readonly peers = new Map<NodeId, { readonly logId: Uint8Array; readonly position: number }>();
+  readonly consumers = new Map<string, number>();
+  readonly gaps = new SkippedRanges();
+  readonly times = new DeliveryTimes();
+  readonly #keys: IdempotencyKeys;
+  readonly #committee: Committee;
+  readonly #self: NodeId;
+  readonly #streams: readonly SenderIndex[];
+  readonly order: DeliveryIndex;
+  readonly #own = new OwnNumbers();
+  #deliveredCount = 0;
+  #firstNumber = 1;
+  /** Payloads are kept from this place of the local order and this row on; what lies below is known without them. */
+  #keptFrom = 0;
+  #firstRow = 0;
+
+  /** `salt`: of `PayloadTable`. `keysBytesMax`: how much is remembered of the keys of messages that are kept no more. */
+  constructor(committee: Committee, self: NodeId, salt: number, keysBytesMax = KEYS_BYTES_MAX) {
+    this.payloads = new PayloadTable(salt);
+    this.#keys = new IdempotencyKeys(keysBytesMax);
+    this.#committee = committee;
+    this.#self = self;
+    this.order = new DeliveryIndex(committee);
+    this.#streams = committee.ids.map(
+      (sender) => new SenderIndex(new StreamHashes((instance) => this.entry(sender, instance)?.digest)),
+    );
+  }
+
+  /** Application messages in all `delivered` records taken in, durable or not. */
+  get deliveredCount(): number {
+    return this.#deliveredCount;
+  }
+
+  /** The lowest delivery number that is kept. */
+  get firstNumber(): number {
+    return this.#firstNumber;
+  }
+
+  /** Payloads of lower rows are kept no more. */
+  get firstRow(): number {
+    return this.#firstRow;
+  }
+
+  /** Where the log is now. */
+  get watermark(): Watermark {
+    return { deliveredCount: this.#deliveredCount, order: this.order.length, firstRow: this.payloads.rows };
+  }
+
+  /**
+   * Takes a record in. False if it says nothing new and need not be written.
+   * @throws AssertionError, unchanged, if it contradicts what is known; UsageError for an unfit name.
+   */
+  apply(record: StoreRecord): boolean {
+    switch (record.kind) {
+      case 'keep':
+        return this.#keep(record.digest, record.replaces === true);
+      case 'said':
+        return this.#said(record);
+      case 'delivered':
+        this.#delivered(record);
+        return true;
+      case 'skipped':
+        this.#skipped(record);
+        return true;
+      case 'hashed':
+        return this.#stream(record.sender).hashes.learn(record.instance, record.hash);
+      case 'ended':
+        return this.#stream(record.sender).end(record.instance, record.successor);
+      case 'key':
+        checkName(record.key);
+        this.#keys.add(record.key, { seq: record.seq, digest: copied(record.digest) });
+        return true;
+      case 'peer':
+        this.peers.set(record.member, { logId: new Uint8Array(record.logId), position: record.position });
+        return true;
+      case 'clock':
+        this.times.add(this.#deliveredCount, record.atMs);
+        return true;
+      case 'cursor':
+        checkName(record.consumer);
+        // Deliveries count from 1: position 0 deletes the consumer.
+        if (record.number === 0) this.consumers.delete(record.consumer);
+        else this.consumers.set(record.consumer, record.number);
+        return true;
+      case 'stated':
+        return this.topics.state(record);
+      case 'settled':
+        return this.topics.settle(record);
+    }
+  }
+
+  #keep(digest: Digest, replaces: boolean): boolean {
+    const known = this.payloads.row(digest);
+    const isNew = replaces || known < this.#firstRow;
+    if (known < 0) this.payloads.add(digest);
+    else this.payloads.want(isNew ? this.rewritten(digest) : known, OPEN);
+    return known < 0 || isNew;
+  }
+
+  /** After a restart only what this member said is open: other payloads are kept again when they come again. */
+  forgetLoose(): void {
+    const { firstRow, rows } = this.payloads;
+    for (let row = firstRow; row < rows; row += 1) this.payloads.unwant(row, OPEN);
+    for (const digest of this.openPayloads()) this.payloads.want(this.payloads.row(digest), OPEN);
+  }
+
+  #said(record: Said): boolean {
+    const { sender, instance, statement, digest } = record;
+    const stream = this.#stream(sender);
+    const earlier = this.#earlier(stream, instance, statement);
+    if (earlier !== undefined) {
+      const same = bytesEqual(earlier, digest);
+      assert(same, `store: two ${statement}s of ${sender}, instance ${instance}`);
+      return false;
+    }
+    // Every message passes here, so the text of an assertion is built only when it fails.
+    const row = statement === 'ready' ? 0 : this.payloads.row(digest);
+    if (row < 0) assert(false, `store: ${statement} without its payload`);
+    if (statement === 'initial') {
+      assert(sender === this.#self, 'store: an initial of another member');
+      this.#own.initiated(record);
+    }
+    if (instance >= stream.base) {
+      const open = stream.openOf(instance);
+      open.add(statement, digest);
+      if (statement !== 'ready') open.found(row, this.payloads.moves);
+    } else if (statement === 'echo') {
+      this.#echoed(stream, instance, digest, row);
+      this.payloads.unwant(row, OPEN);
+    }
+    return true;
+  }
+
+  #earlier(stream: SenderIndex, instance: number, statement: Statement): Digest | undefined {
+    if (instance >= stream.base) return stream.open.get(instance)?.get(statement);
+    if (statement === 'echo') return this.#echo(stream, instance);
+    // An own instance delivers the payload of its INITIAL. READYs of delivered instances are not recalled.
+    if (statement === 'ready') return undefined;
+    const row = this.order.row(stream.order.at(instance - 1));
+    return this.#digest(row);
+  }
+
+  /** Returns undefined if the row was trimmed. */
+  #digest(row: number): Digest | undefined {
+    return row < this.payloads.firstRow ? undefined : this.payloads.digest(row);
+  }
+
+  #delivered(record: Delivered): void {
+    const { sender, instance, digest, firstSeq, count } = record;
+    const stream = this.#stream(sender);
+    const said = stream.open.get(instance);
+    const row = this.#rowOf(said, digest);
+    stream.checkNext(record);
+    if (row < 0) assert(false, `store: delivery of ${sender}, instance ${instance} without its payload`);
+    stream.order.push(this.order.length);
+    stream.echo.push(0);
+    stream.hashes.add(digest);
+    this.order.add(sender, instance, row, this.#deliveredCount + 1, firstSeq, count);
+    this.#deliveredCount += count;
+    stream.nextSeq += count;
+    this.payloads.unwant(row, OPEN);
+    this.payloads.want(row, DELIVERED);
+    if (said === undefined) return;
+    const echo = said.get('echo');
+    const echoRow = echo === undefined ? -1 : this.#rowOf(said, echo);
+    if (echo !== undefined) this.#echoed(stream, instance, echo, echoRow);
+    // Mostly all statements share the array of the ECHO, and then no bytes need to be compared.
+    for (const other of said.others(echo !== undefined && echoRow === row ? echo : digest))
+      this.payloads.unwant(this.payloads.row(other), OPEN);
+    stream.open.delete(instance);
+  }
+
+  /** The row of a digest, which is mostly what this member vouched for in the instance: that need not be looked for. */
+  #rowOf(said: InstanceStatements | undefined, digest: Digest): number {
+    const row = said?.row(this.payloads.moves) ?? -1;
+    if (row >= 0 && said?.vouched !== undefined && bytesEqual(said.vouched, digest)) return row;
+    return this.payloads.row(digest);
+  }
+
+  #skipped({ sender, instance, nextSeq }: Skipped): void {
+    const stream = this.#stream(sender);
+    const { base, nextSeq: fromSeq } = stream;
+    assert(instance > base && nextSeq >= fromSeq, `store: ${sender} skips from ${base} back to ${instance}`);
+    for (const [open, said] of stream.open) {
+      if (open >= instance) continue;
+      for (const [, digest] of said) this.payloads.unwant(this.payloads.row(digest), OPEN);
+    }
+    stream.skipTo(instance, nextSeq, this.payloads.rows);
+    if (nextSeq === fromSeq) return;
+    this.gaps.add({ sender, fromSeq, toSeq: nextSeq - 1, before: this.#deliveredCount + 1 });
+  }
+
+  /** Records an ECHO in a delivered instance. `row` holds the echoed payload. */
+  #echoed(stream: SenderIndex, instance: number, digest: Digest, row: number): void {
+    const same = row === this.order.row(stream.order.at(instance - 1));
+    stream.echo.set(instance - 1, same ? 1 : 2);
+    if (!same) stream.strayEcho.set(instance, copied(digest));
+  }
+
+  #echo(stream: SenderIndex, instance: number): Digest | undefined {
+    const echo = stream.echo.at(instance - 1);
+    if (echo === 1) return this.#digest(this.order.row(stream.order.at(instance - 1)));
+    return echo === 2 ? stream.strayEcho.get(instance) : undefined;
+  }
+
+  /** See `Store.entry`. */
+  entry(sender: NodeId, instance: number) {
+    const stream = this.#stream(sender);
+    const place = this.order.place(Number.isInteger(instance) ? stream.order.at(instance - 1) : -1);
+    if (place === undefined) return undefined;
+    const { row, firstSeq, count } = place;
+    const digest = this.#digest(row);
+    if (digest === undefined) return undefined;
+    // Mostly it echoed what was delivered.
+    const echo = stream.echo.at(instance - 1) === 1 ? digest : this.#echo(stream, instance);
+    return { digest, echo, firstSeq, count };
+  }
+
+  /** The row of the payload that this member vouched for in an open instance; -1 if there is none. */
+  vouchedRow(sender: NodeId, instance: number): number {
+    const said = this.#stream(sender).open.get(instance);
+    return said?.vouched === undefined ? -1 : this.#rowOf(said, said.vouched);
+  }
+
+  /** See `Store.said`. */
+  said(sender: NodeId, instance: number): { readonly echo?: Digest; readonly ready?: Digest } {
+    const said = this.#stream(sender).passed(instance);
+    const [echo, ready] = [said?.get('echo'), said?.get('ready')];
+    return { ...(echo && { echo }), ...(ready && { ready }) };
+  }
+
+  /** See `Store.firstInstance`. */
+  firstInstance(sender: NodeId, keptFrom = this.#keptFrom): number {
+    return this.#stream(sender).order.lastAtMost(keptFrom - 1) + 2;
+  }
+
+  /** See `Store.firstHeld`. */
+  firstHeld(settled: (sender: NodeId) => number): readonly number[] {
+    const until = this.settledUntil(settled);
+    return this.#committee.ids.map((sender) => this.firstInstance(sender, until));
+  }
+
+  /** See `Store.messagesBefore`. Without `instance` it counts all delivered messages. */
+  messagesBefore(sender: NodeId, instance?: number): number | undefined {
+    const stream = this.#stream(sender);
+    if (instance === undefined || instance === stream.base) return stream.nextSeq - 1;
+    const place = this.order.place(stream.order.at(instance - 1));
+    return place && place.firstSeq - 1;
+  }
+
+  /** See `Store.runningHash`. */
+  runningHash(sender: NodeId, instance?: number): Uint8Array | undefined {
+    const stream = this.#stream(sender);
+    return stream.hashes.before(instance ?? stream.base);
+  }
+
+  /** See `Store.find`; not only what is durable. */
+  find(sender: NodeId, seq: number): { readonly instance: number; readonly number: number } | undefined {
+    const stream = this.#stream(sender);
+    if (!Number.isInteger(seq) || seq < 1 || seq >= stream.nextSeq) return undefined;
+    const instance = this.order.countUpTo(stream.order, seq);
+    const place = this.order.place(stream.order.at(instance - 1));
+    // It was delivered, and is kept no more.
+    if (place === undefined || seq >= place.firstSeq + place.count || place.firstNumber < this.#firstNumber)
+      return { instance: 0, number: 0 };
+    return { instance, number: place.firstNumber + seq - place.firstSeq };
+  }
+
+  /** See `Store.keyOf`. */
+  keyOf(key: string): { readonly seq: number; readonly digest: Digest } | undefined {
+    return this.#keys.get(key);
+  }
+
+  /** See `Store.keys`. */
+  get keys(): ReadonlyMap<string, KeyedMessage> {
+    return this.#keys.all;
+  }
+
+  /**
+   * Rows below `watermark.firstRow` that are still needed above the watermark, and so must be written again. Drops everything below
+   * the watermark. The work is proportional to what is dropped.
+   */
+  stragglers(watermark: Watermark): number[] {
+    for (let index = Math.max(this.#keptFrom, this.order.first); index < watermark.order; index += 1)
+      this.payloads.unwant(this.order.row(index), DELIVERED);
+    const rows: number[] = [];
+    for (let row = Math.max(this.#firstRow, this.payloads.firstRow); row < watermark.firstRow; row += 1)
+      if (this.payloads.isWanted(row)) rows.push(row);
+    return rows;
+  }
+
+  /** Moves the payload of this digest to a new row, because it is written again. Returns that row. */
+  rewritten(digest: Digest): number {
+    const before = this.payloads.row(digest);
+    const isDelivered = this.payloads.isWanted(before, DELIVERED);
+    const row = this.payloads.readd(digest);
+    if (isDelivered) this.order.moved(before, row);
+    return row;
+  }
+
+  /** A delivered or open instance whose payload is missing; undefined if there is none. */
+  missingPayload(): string | undefined {
+    for (let index = this.order.first; index < this.order.length; index += 1) {
+      if (this.payloads.location(this.order.row(index)).length > 0) continue;
+      const place = this.order.place(index);
+      return `instance ${place?.instance} of member ${place?.sender}`;
+    }
+    const open = this.openPayloads().some(
+      (digest) => this.payloads.location(this.payloads.row(digest)).length <= 0,
+    );
+    return open ? 'an open instance' : undefined;
+  }
+
+  /** Returns the first position in the local order whose instance is not below `settled(sender)`. */
+  settledUntil(settled: (sender: NodeId) => number): number {
+    let first = this.order.length;
+    for (const sender of this.#committee.ids) {
+      const { order } = this.#stream(sender);
+      const unsettled = Math.max(order.first, settled(sender) - 1);
+      if (unsettled < order.length) first = Math.min(first, order.at(unsettled));
+    }
+    return first;
+  }
+
+  /**
+   * Drops what lies below `watermark`. From `known` on digests and numbers of deliveries are remembered without their payloads:
+   * members trim at different times, and so one can confirm a payload that another still has.
+   */
+  dropBelow(watermark: Watermark, known = watermark): void {
+    for (const sender of this.#committee.ids)
+      this.#stream(sender).hashes.dropBelow(this.firstInstance(sender, watermark.order));
+    this.#keptFrom = watermark.order;
+    this.#firstRow = watermark.firstRow;
+    for (const stream of this.#streams) stream.dropBelow(known.order, watermark.firstRow);
+    this.order.dropBelow(known.order);
+    this.payloads.dropBelow(known.firstRow);
+    this.dropKeysBelow(watermark.order);
+    this.#firstNumber = Math.max(this.#firstNumber, watermark.deliveredCount + 1);
+    this.gaps.dropBefore(this.#firstNumber);
+    this.times.dropBelow(this.#firstNumber);
+  }
+
+  /** Messages before this place of the local order are kept no more: their keys may go. */
+  dropKeysBelow(order: number): void {
+    const own = this.#stream(this.#self);
+    const first = this.firstInstance(this.#self, order);
+    const keptSeq = first < own.base ? this.order.firstSeq(own.order.at(first - 1)) : own.nextSeq;
+    this.#keys.dropBelow(keptSeq);
+  }
+
+  /** The digests whose payloads `memory` needs. */
+  openPayloads(): Digest[] {
+    const digests: Digest[] = [];
+    const collect = (digest: Digest): Uint8Array => {
+      digests.push(digest);
+      return digest;
+    };
+    for (const { open } of this.#streams) for (const said of open.values()) repeated(said, collect);
+    return digests;
+  }
+
+  /** See `Store.restored`. `payload` gives the payload of each of `openPayloads`. */
+  memory(payload: (digest: Digest) => Uint8Array): StoreMemory {
+    return {
+      streams: this.#streams.map((stream) => stream.memory()),
+      own: this.#own.memory,
+      open: this.#open().map(({ sender, instance, said }) => ({
+        sender,
+        instance,
+        said: repeated(said, payload),
+      })),
+    };
+  }
+
+  /** The summary with which a log begins after everything before this point was dropped. */
+  summary(): Omit<LogSummary, 'atMs'> {
+    return {
+      deliveredCount: this.#deliveredCount,
+      own: this.#own.memory,
+      streams: this.#streams.map((stream) => stream.memory()),
+      hashes: this.#committee.ids.map((sender) => this.runningHash(sender)),
+      peers: [...this.peers].map(([member, claim]) => ({ member, ...claim })),
+      cursors: [...this.consumers].map(([consumer, number]) => ({ consumer, number })),
+      keys: this.#keys.summary(this.#stream(this.#self).nextSeq),
+      gaps: this.gaps.list.map(({ id: _, ...gap }) => gap),
+      open: this.#open().map(({ said, ...about }) => ({ ...about, said: [...said] })),
+      agreements: this.topics.memory(),
+    };
+  }
+
+  /** Restores the index from the summary of a trimmed log. Only on an empty index. */
+  begin(summary: LogSummary): void {
+    this.#deliveredCount = summary.deliveredCount;
+    this.#firstNumber = summary.deliveredCount + 1;
+    this.times.add(summary.deliveredCount, summary.atMs);
+    this.#own.begin(summary.own);
+    for (const [sender, stream] of this.#streams.entries()) stream.begin(summary.streams[sender] ?? FRESH);
+    this.learnHashes(summary);
+    // Earlier versions did not store where a stream resumed: it was here at the latest.
+    if (!hasSkips(summary))
+      for (const { sender } of summary.gaps) this.#stream(sender).skippedTo = this.#stream(sender).base;
+    this.topics.begin(summary.agreements);
+    for (const { member, ...claim } of summary.peers) this.peers.set(member, claim);
+    for (const { consumer, number } of summary.cursors) this.consumers.set(consumer, number);
+    for (const gap of summary.gaps) this.gaps.add(gap);
+    this.gaps.dropBefore(this.#firstNumber);
+    for (const { key, seq, digest } of summary.keys) this.#keys.add(key, { seq, digest });
+    for (const { sender, instance, said } of summary.open) {
+      this.#stream(sender).open.set(instance, InstanceStatements.of(said));
+      for (const [statement, digest] of said) if (statement !== 'ready') this.expect(digest);
+    }
+  }
+
+  /** Lets records name a payload of a dropped part of the log. It comes again later, unless it is not needed any more. */
+  expect(digest: Digest): void {
+    if (this.payloads.row(digest) < 0) this.payloads.add(digest);
+  }
+
+  /** Takes the resume points from a later summary, which may be more exact. */
+  learnSkips(summary: LogSummary): void {
+    for (const [sender, { skippedTo }] of summary.streams.entries())
+      if (skippedTo !== undefined) this.#stream(this.#committee.member(sender)).skippedTo = skippedTo;
+  }
+
+  /** Takes the running hashes that it lacks from the summary of its present state. */
+  learnHashes({ hashes = [] }: LogSummary): void {
+    for (const [sender, stream] of this.#streams.entries()) {
+      const hash = hashes[sender];
+      if (hash !== undefined) stream.hashes.learn(stream.base, hash);
+    }
+  }
+
+  /** By sender and instance. */
+  #open(): { readonly sender: NodeId; readonly instance: number; readonly said: InstanceStatements }[] {
+    return this.#committee.ids.flatMap((sender) =>
+      [...this.#stream(sender).open]
+        .sort(([a], [b]) => a - b)
+        .map(([instance, said]) => ({ sender, instance, said })),
+    );
+  }
+
+  #stream(sender: NodeId): SenderIndex {
+    const stream = this.#streams[sender];
+    assert(stream !== undefined, `store: no member ${sender}`);
+    return stream;
+  }
+}
+
+const FRESH = { base: 1, nextSeq: 1 };
+
+/** @throws UsageError for a key or consumer name that cannot be stored. */
+export function checkName(name: string): void {
+  const bytes = utf8Bytes(name);
+  if (bytes < 1 || bytes > NAME_BYTES_MAX) {
+    throw new UsageError(`a key or consumer name has 1 to ${NAME_BYTES_MAX} bytes, not ${bytes}`);
+  }
+  // A lone surrogate has no UTF-8: what is read back would be another name.
+  if (/\p{Surrogate}/u.test(name)) throw new UsageError('a key or consumer name is well-formed text');
+}
+
+/** Digests in records may be views of network buffers, whose `slice` makes no copy. */
+export function copied(digest: Digest): Digest {
+  return asDigest(new Uint8Array(digest)) ?? digest;
+}
+
+/** The numbers of this member's next instance and of its first message. */
+export class OwnNumbers {
+  #nextInstance = 1;
+  #nextSeq = 1;
+
+  /** The state to restore after a restart. */
+  get memory(): StoreMemory['own'] {
+    return { nextInstance: this.#nextInstance, nextSeq: this.#nextSeq };
+  }
+
+  /** Restores the numbers from the summary of a trimmed log. */
+  begin({ nextInstance, nextSeq }: StoreMemory['own']): void {
+    this.#nextInstance = nextInstance;
+    this.#nextSeq = nextSeq;
+  }
+
+  /** An INITIAL of this member. @throws AssertionError, unchanged, if it is not the next. */
+  initiated({ instance, firstSeq, count }: Extract<StoreRecord, { readonly kind: 'said' }>): void {
+    const isNext = instance === this.#nextInstance;
+    if (!isNext) assert(false, `store: own instance ${instance} is not the next`);
+    const follows = firstSeq === this.#nextSeq && count >= 0;
+    if (!follows) assert(false, `store: own ${instance} misnumbers messages`);
+    this.#nextInstance += 1;
+    this.#nextSeq += count;
+  }
+}
+
+/** Skipped ranges, in order. */
+export class SkippedRanges {
+  #list: Gap[] = [];
+  #nextId = 1;
+
+  get list(): readonly Gap[] {
+    return this.#list;
+  }
+
+  add(gap: Omit<Gap, 'id'>): void {
+    this.#list.push({ ...gap, id: this.#nextId });
+    this.#nextId += 1;
+  }
+
+  /** Whether this message was skipped. */
+  has(sender: NodeId, seq: number): boolean {
+    return this.#list.some((gap) => gap.sender === sender && gap.fromSeq <= seq && seq <= gap.toSeq);
+  }
+
+  /** Drops the gaps before this delivery number. */
+  dropBefore(number: number): void {
+    if (this.#list.length > 0) this.#list = this.#list.filter(({ before }) => before >= number);
+  }
+}
+
+/** One sender's delivered instances, instance 1 at index 0: about 9 bytes each; and what is open of it. */
+export class SenderIndex {
+  /** Index in the local order. */
+  readonly order = Column.wide();
+  /** This member's own echo: 0 none, 1 of what was delivered, 2 of another digest, which is in `strayEcho`. */
+  readonly echo = Column.byte();
+  readonly strayEcho = new Map<number, Digest>();
+  readonly open = new Map<number, InstanceStatements>();
+  /** Statements in skipped instances, with the number of payload rows at that time: they are dropped with the last of those. */
+  readonly #passed = new Map<number, { readonly said: InstanceStatements; readonly rows: number }>();
+  /** Where it resumed after the last skip; 0 if there was none. */
+  skippedTo = 0;
+  nextSeq = 1;
+  /** The successors that its ENDs named, and the instance of the last one. */
+  #ends: Uint8Array[] = [];
+  #lastEnd = 0;
+  readonly hashes: StreamHashes;
+
+  constructor(hashes: StreamHashes) {
+    this.hashes = hashes;
+  }
+
+  /** The lowest instance not delivered. */
+  get base(): number {
+    return this.order.length + 1;
+  }
+
+  /** The statements in an undelivered instance. */
+  openOf(instance: number): InstanceStatements {
+    const known = this.open.get(instance);
+    if (known !== undefined) return known;
+    const open = new InstanceStatements();
+    this.open.set(instance, open);
+    return open;
+  }
+
+  /** @throws AssertionError if this is not the next delivery of this sender. */
+  checkNext(record: Extract<StoreRecord, { readonly kind: 'delivered' }>): void {
+    const { sender, instance, firstSeq, count } = record;
+    if (instance !== this.base)
+      assert(false, `store: delivery of ${sender}, instance ${instance} is not the next`);
+    if (firstSeq !== this.nextSeq || count < 0)
+      assert(false, `store: delivery of ${sender}, ${instance} misnumbers`);
+  }
+
+  /** Instances before `base` will never be delivered; `rows` is the present length of the payload table. */
+  skipTo(base: number, nextSeq: number, rows: number): void {
+    for (const [instance, said] of this.open) {
+      if (instance >= base) continue;
+      this.#passed.set(instance, { said, rows });
+      this.open.delete(instance);
+    }
+    this.skippedTo = base;
+    this.restartAt(base, nextSeq);
+  }
+
+  /** The statements in a skipped instance, while they are kept. */
+  passed(instance: number): InstanceStatements | undefined {
+    return this.#passed.get(instance)?.said;
+  }
+
+  /** Drops everything below `base`. */
+  restartAt(base: number, nextSeq: number): void {
+    this.order.restartAt(base - 1);
+    this.echo.restartAt(base - 1);
+    this.strayEcho.clear();
+    this.hashes.restartAt(base);
+    this.nextSeq = nextSeq;
+  }
+
+  /** Restores the index from the summary of a trimmed log. */
+  begin({ base, nextSeq, ends = [], skippedTo = 0 }: StreamMemory): void {
+    this.restartAt(base, nextSeq);
+    this.skippedTo = skippedTo;
+    this.#ends = [...ends];
+    this.#lastEnd = ends.length === 0 ? 0 : base - 1;
+  }
+
+  /** The delivery of this instance was an END. False if that is known. */
+  end(instance: number, successor: Uint8Array): boolean {
+    assert(instance === this.base - 1, `store: instance ${instance} is not the last one delivered`);
+    if (this.#lastEnd === instance) return false;
+    this.#ends.push(new Uint8Array(successor));
+    this.#lastEnd = instance;
+    return true;
+  }
+
+  /** Where it continues. */
+  memory(): StreamMemory {
+    const { base, nextSeq, skippedTo } = this;
+    return {
+      base,
+      nextSeq,
+      ...(this.#ends.length === 0 ? undefined : { ends: [...this.#ends] }),
+      ...(skippedTo === 0 ? undefined : { skippedTo }),
+    };
+  }
+
+  /** Drops everything below this index of the local order, and skipped instances of that time. */
+  dropBelow(order: number, firstRow: number): void {
+    for (const [instance, { rows }] of this.#passed) if (rows <= firstRow) this.#passed.delete(instance);
+    const until = this.order.lastAtMost(order - 1) + 1;
+    for (const instance of this.strayEcho.keys()) if (instance <= until) this.strayEcho.delete(instance);
+    this.order.dropBelow(until);
+    this.echo.dropBelow(until);
+  }
+}
+
+/** A delivered instance, by its place in the local order. */
+export interface Place {
+  readonly sender: NodeId;
+  readonly instance: number;
+  /** Row of its payload. */
+  readonly row: number;
+  readonly firstNumber: number;
+  readonly firstSeq: number;
+  readonly count: number;
+}
+
+/** Delivered instances in the order in which they were delivered here: about 44 bytes each. */
+export class DeliveryIndex {
+  readonly #committee: Committee;
+  readonly #sender = Column.narrow();
+  readonly #instance = Column.wide();
+  readonly #row = Column.wide();
+  readonly #number = Column.wide();
+  readonly #firstSeq = Column.wide();
+  readonly #count = Column.narrow();
+  /** Payloads that were written again since rows were last settled: the new row by the old. */
+  readonly #moved = new Map<number, number>();
+
+  constructor(committee: Committee) {
+    this.#committee = committee;
+  }
+
+  /** The lowest index that is held. */
+  get first(): number {
+    return this.#number.first;
+  }
+
+  /** One more than the highest index. */
+  get length(): number {
+    return this.#number.length;
+  }
+
+  /** The next delivered instance. */
+  add(
+    sender: NodeId,
+    instance: number,
+    row: number,
+    firstNumber: number,
+    firstSeq: number,
+    count: number,
+  ): void {
+    this.#sender.push(sender);
+    this.#instance.push(instance);
+    this.#row.push(row);
+    this.#number.push(firstNumber);
+    this.#firstSeq.push(firstSeq);
+    this.#count.push(count);
+  }
+
+  /** The index of the instance that holds delivery `number`; one below `first` if it is kept no more. */
+  orderOf(number: number): number {
+    return this.#number.lastAtMost(number);
+  }
+
+  /** The instance at `index`; undefined if there is none. */
+  place(index: number): Place | undefined {
+    if (index < this.first || index >= this.length) return undefined;
+    return {
+      sender: this.#committee.member(this.#sender.at(index)),
+      instance: this.#instance.at(index),
+      row: this.row(index),
+      firstNumber: this.#number.at(index),
+      firstSeq: this.#firstSeq.at(index),
+      count: this.#count.at(index),
+    };
+  }
+
+  /** The row of the payload at `index`; -1 if there is none. */
+  row(index: number): number {
+    let row = this.#row.at(index);
+    // A payload may have been written again several times.
+    for (let next = this.#moved.get(row); next !== undefined; next = this.#moved.get(row)) row = next;
+    return row;
+  }
+
+  firstSeq(index: number): number {
+    return this.#firstSeq.at(index);
+  }
+
+  /** Counts the instances in `indices`, all of one sender, that begin at or before message `seq`. */
+  countUpTo(indices: Column, seq: number): number {
+    let low = indices.first;
+    let high = indices.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#firstSeq.at(indices.at(middle)) <= seq) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** The payload moved to another row. */
+  moved(from: number, to: number): void {
+    assert(from !== to, 'local order: a row moves');
+    this.#moved.set(from, to);
+  }
+
+  dropBelow(index: number): void {
+    const { first, length } = this;
+    // They are near the end of the dropped part: at most a window of later instances passed them.
+    for (let i = first, left = this.#moved.size; left > 0 && i < length; i += 1) {
+      const row = this.row(i);
+      if (row !== this.#row.at(i)) left -= 1;
+      this.#row.set(i, row);
+    }
+    this.#moved.clear();
+    const columns = [this.#sender, this.#instance, this.#row, this.#number, this.#firstSeq, this.#count];
+    for (const column of columns) column.dropBelow(index);
+  }
+}
+
+/** When messages were delivered here, by this node's own clock, to the second: one entry for each second with deliveries. */
+export class DeliveryTimes {
+  /** How many messages had been delivered before each time, ascending. */
+  #counts: number[] = [];
+  #times: number[] = [];
+
+  add(deliveredCount: number, atMs: number): void {
+    if (this.#counts.at(-1) === deliveredCount) {
+      this.#counts.pop();
+      this.#times.pop();
+    }
+    this.#counts.push(deliveredCount);
+    this.#times.push(atMs);
+  }
+
+  /** When the delivery of this number was made; undefined if the log does not say. */
+  at(number: number): number | undefined {
+    return this.#times[this.#before(number)];
+  }
+
+  /** Deliveries below this number are kept no more. */
+  dropBelow(number: number): void {
+    const first = this.#before(number);
+    if (first <= 0) return;
+    this.#counts = this.#counts.slice(first);
+    this.#times = this.#times.slice(first);
+  }
+
+  /** The last entry that was made before the delivery of this number; -1 if there is none. */
+  #before(number: number): number {
+    let [low, high] = [0, this.#counts.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#counts[middle] ?? 0) < number) low = middle + 1;
+      else high = middle;
+    }
+    return low - 1;
+  }
+}
+
+/** This member's own message that was broadcast under an idempotency key. */
+export interface KeyedMessage {
+  readonly seq: number;
+  /** SHA-256 of the message. */
+  readonly digest: Digest;
+}
+
+/** Bytes of a key in the summary of a segment, in addition to its text. */
+const KEY_BYTES = 42;
+
+/**
+ * The idempotency keys of own messages. A key is kept as long as its message, and beyond that until newer keys fill `bytesMax`: a
+ * caller that repeats a broadcast after an hour must not broadcast twice because much else was said meanwhile.
+ */
+export class IdempotencyKeys {
+  /** In the order of their messages. */
+  readonly #keys = new Map<string, KeyedMessage>();
+  readonly #bytesMax: number;
+  #bytes = 0;
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  get all(): ReadonlyMap<string, KeyedMessage> {
+    return this.#keys;
+  }
+
+  add(key: string, message: KeyedMessage): void {
+    this.#delete(key);
+    this.#keys.set(key, message);
+    this.#bytes += bytesOf(key);
+  }
+
+  get(key: string): KeyedMessage | undefined {
+    return this.#keys.get(key);
+  }
+
+  /** Messages below `seq` are kept no more: the oldest of their keys go until the rest fits. */
+  dropBelow(seq: number): void {
+    for (const [key, message] of this.#keys) {
+      if (message.seq >= seq || this.#bytes <= this.#bytesMax) return;
+      this.#delete(key);
+    }
+  }
+
+  /**
+   * The keys for the summary of a log that begins here: the newest ones that fit, and all from `seq` on, whose messages are
+   * not delivered yet.
+   */
+  summary(seq: number): readonly (KeyedMessage & { readonly key: string })[] {
+    let bytes = this.#bytes;
+    const kept: (KeyedMessage & { readonly key: string })[] = [];
+    for (const [key, message] of this.#keys) {
+      if (bytes <= this.#bytesMax || message.seq >= seq) kept.push({ key, ...message });
+      else bytes -= bytesOf(key);
+    }
+    return kept;
+  }
+
+  #delete(key: string): void {
+    if (this.#keys.delete(key)) this.#bytes -= bytesOf(key);
+  }
+}
+
+function bytesOf(key: string): number {
+  return KEY_BYTES + utf8Bytes(key);
+}

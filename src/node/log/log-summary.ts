@@ -1,0 +1,39 @@
+import type { NodeId } from '../../base/committee/committee.ts';
+import type { Digest } from '../../base/crypto/digest.ts';
+import type { AgreementMemory } from '../../protocol/member/agreements/agreements.ts';
+import type { Statement } from '../../protocol/member/effect.ts';
+import type { Gap } from '../calls/log.ts';
+import type { StreamMemory } from './store.ts';
+
+/** The state that all earlier segments add up to, without payloads. A segment begins with it, and so can become the first. */
+export interface LogSummary {
+  /** When it was written, by the wall clock: for retention by age. */
+  readonly atMs: number;
+  readonly deliveredCount: number;
+  readonly own: { readonly nextInstance: number; readonly nextSeq: number };
+  /** By sender. */
+  readonly streams: readonly StreamMemory[];
+  /** By sender: the running hash before its base, where that is known. Logs store it from version 6 on. */
+  readonly hashes?: readonly (Uint8Array | undefined)[];
+  readonly peers: readonly {
+    readonly member: NodeId;
+    readonly logId: Uint8Array;
+    readonly position: number;
+  }[];
+  readonly cursors: readonly { readonly consumer: string; readonly number: number }[];
+  readonly gaps: readonly Omit<Gap, 'id'>[];
+  /** The idempotency keys of all undelivered own messages, and the newest other keys. */
+  readonly keys: readonly { readonly key: string; readonly seq: number; readonly digest: Digest }[];
+  /** This member's statements in undelivered instances, in order. */
+  readonly open: readonly {
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly said: readonly (readonly [Statement, Digest])[];
+  }[];
+  readonly agreements: AgreementMemory;
+}
+
+/** Whether the summary records skips. The header says so too, since earlier releases cannot read it then. */
+export function hasSkips({ streams }: Pick<LogSummary, 'streams'>): boolean {
+  return streams.some(({ skippedTo }) => skippedTo !== undefined);
+}

@@ -1,0 +1,54 @@
+import { copyBytes } from '../../base/bytes.ts';
+import { copyDigest } from '../../base/crypto/digest.ts';
+import type { StoreRecord } from './store.ts';
+
+/** Holds the records that stores in memory made durable. It outlives them, as a disk outlives a process that is killed. */
+export class MemoryLog {
+  readonly #records: StoreRecord[] = [];
+  #durable = 0;
+
+  /** Records so far. */
+  get length(): number {
+    return this.#records.length;
+  }
+
+  /** Copies all but the payload. */
+  append(record: StoreRecord): void {
+    this.#records.push(copyOf(record));
+  }
+
+  /** All records are durable now. */
+  sync(): void {
+    this.#durable = this.#records.length;
+  }
+
+  /** The process has ended: only what is durable is left. */
+  recover(): readonly StoreRecord[] {
+    this.#records.length = this.#durable;
+    return this.#records;
+  }
+}
+
+function copyOf(record: StoreRecord): StoreRecord {
+  switch (record.kind) {
+    case 'keep':
+    case 'said':
+    case 'key':
+      return { ...record, digest: copyDigest(record.digest) };
+    case 'delivered': {
+      // The payload was kept before.
+      const { payload: _, ...rest } = record;
+      return { ...rest, digest: copyDigest(record.digest) };
+    }
+    case 'peer':
+      return { ...record, logId: copyBytes(record.logId) };
+    case 'stated':
+      return { ...record, statement: copyBytes(record.statement) };
+    case 'hashed':
+      return { ...record, hash: copyBytes(record.hash) };
+    case 'ended':
+      return { ...record, successor: copyBytes(record.successor) };
+    default:
+      return record;
+  }
+}

@@ -1,0 +1,416 @@
+import { assert } from '../../base/assert.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import type { Digest } from '../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { StoredDelivery } from '../calls/log.ts';
+import { closedError, IndexedStore } from './indexed-store.ts';
+import { LogIndex } from './log-index.ts';
+import type { MemoryLog } from './memory-log.ts';
+import { Column, type PayloadTable } from './payload-table.ts';
+import type { Store, StoreMemory, StoreRecord, StoreStats } from './store.ts';
+
+/** Messages or instances that are dropped from the index at once: limits the work per call. */
+const INDEX_STEP = 4_096;
+
+const NO_HORIZON: Backlog = { messages: Number.POSITIVE_INFINITY, bytes: Number.POSITIVE_INFINITY };
+
+export interface MemoryStoreOptions {
+  readonly committee: Committee;
+  readonly self: NodeId;
+  /** 16 bytes that no other log has. */
+  readonly logId: Uint8Array;
+  /** See `PayloadTable`. */
+  readonly salt: number;
+  /** How much is kept of what was delivered; everything if it is not given. */
+  readonly backlog?: Backlog;
+  /**
+   * Remembers what is durable: a store that gets the log of an earlier one goes on as after `kill -9`. Without it everything is
+   * forgotten.
+   */
+  readonly log?: MemoryLog;
+}
+
+/**
+ * A `Store` that forgets everything when its process ends, for tests and measurements. Each is a new log, unless it is given
+ * one: in a running epoch, peers refuse a restarted member as one that lost its state.
+ *
+ * Delivered instances go when they are behind the backlog, in the end from the index too.
+ */
+export class MemoryStore extends IndexedStore implements Store {
+  readonly logId: Uint8Array;
+  readonly failed: QuorumcastError | undefined = undefined;
+  readonly bytesOnDisk = 0;
+  readonly #logIndex: LogIndex;
+  readonly #payloads: MemoryPayloads;
+  readonly #horizon: MemoryRetention;
+  readonly #stats = { records: 0, syncs: 0, syncSecondsLast: 0, syncSecondsTotal: 0 };
+  readonly #log: MemoryLog | undefined;
+  /** The sequence number of the last record, and of the last durable one. */
+  #appended: number;
+  #position: number;
+  #deliveredCount: number;
+  #memory: StoreMemory | undefined;
+  #held: { readonly needed: (sender: NodeId) => number; readonly instancesMax: number } | undefined;
+  /** Where the backlog began when the index was last shortened: delivery number, and place in the local order. */
+  #shortened = { number: 1, order: 0 };
+  #closed = false;
+
+  constructor(options: MemoryStoreOptions) {
+    const { committee, self, salt, log } = options;
+    const logIndex = new LogIndex(committee, self, salt);
+    super(logIndex);
+    this.logId = options.logId;
+    this.#horizon = new MemoryRetention(options.backlog ?? NO_HORIZON);
+    this.#logIndex = logIndex;
+    this.#payloads = new MemoryPayloads(logIndex.payloads);
+    for (const record of log?.recover() ?? []) this.#take(record);
+    logIndex.forgetLoose();
+    this.#log = log;
+    this.#appended = log?.length ?? 0;
+    this.#position = this.#appended;
+    this.#deliveredCount = logIndex.deliveredCount;
+    this.#memory = logIndex.memory((digest) => {
+      const payload = this.payload(digest);
+      assert(payload !== undefined, 'store: an open payload is kept');
+      return payload;
+    });
+  }
+
+  get position(): number {
+    return this.#position;
+  }
+
+  get deliveredCount(): number {
+    return this.#deliveredCount;
+  }
+
+  get firstNumber(): number {
+    return this.#horizon.firstNumber;
+  }
+
+  get stats(): StoreStats {
+    return this.#stats;
+  }
+
+  append(record: StoreRecord): void {
+    if (this.#closed) throw closedError();
+    this.#memory = undefined;
+    if (!this.#take(record)) return;
+    this.#log?.append(record);
+    this.#appended += 1;
+    this.#stats.records += 1;
+  }
+
+  /** False if it says nothing new. */
+  #take(record: StoreRecord): boolean {
+    if (record.kind === 'keep') return this.#keep(record);
+    if (record.kind !== 'delivered') return this.#logIndex.apply(record);
+    this.#deliver(record);
+    return true;
+  }
+
+  #keep(record: Extract<StoreRecord, { readonly kind: 'keep' }>): boolean {
+    const { payloads } = this.#logIndex;
+    const before = record.replaces === true ? payloads.row(record.digest) : -1;
+    if (!this.#logIndex.apply(record)) return false;
+    this.#payloads.delete(before);
+    this.#payloads.set(payloads.row(record.digest), record.payload);
+    return true;
+  }
+
+  #deliver(record: Extract<StoreRecord, { readonly kind: 'delivered' }>): void {
+    const vouched = this.#logIndex.vouchedRow(record.sender, record.instance);
+    this.#logIndex.apply(record);
+    const row = this.#logIndex.order.row(this.#logIndex.order.length - 1);
+    // This member vouched for another payload than the delivered one, which nobody needs now.
+    if (vouched !== row) this.#payloads.delete(vouched);
+    const { first, next } = this.#horizon;
+    this.#horizon.delivered(this.#payloads.lengthOf(row), this.#logIndex.deliveredCount);
+    this.#payloads.delivered(row, next);
+    for (let gone = first; gone < this.#horizon.first; gone += 1) {
+      this.#payloads.delete(this.#logIndex.order.row(gone));
+    }
+    this.#payloads.dropBelow(this.#horizon.first);
+    const messages = this.firstNumber - this.#shortened.number;
+    const instances = this.#horizon.first - this.#shortened.order;
+    if (Math.max(messages, instances) >= INDEX_STEP) this.#shortenIndex();
+  }
+
+  /** Completes at once. */
+  sync(): Promise<never> | undefined {
+    if (this.#closed) return Promise.reject(closedError());
+    if (this.#position === this.#appended) return undefined;
+    this.#log?.sync();
+    this.#position = this.#appended;
+    this.#deliveredCount = this.#logIndex.deliveredCount;
+    this.#stats.syncs += 1;
+    return undefined;
+  }
+
+  restored(): StoreMemory {
+    assert(this.#memory !== undefined, 'store: what was restored is forgotten at the first append');
+    return this.#memory;
+  }
+
+  payload(digest: Digest): Uint8Array | undefined {
+    return this.load(this.#logIndex.payloads.row(digest));
+  }
+
+  protected load(row: number): Uint8Array | undefined {
+    return this.#payloads.get(row);
+  }
+
+  protected lengthOf(row: number): number {
+    return this.#payloads.lengthOf(row);
+  }
+
+  override async deliveries(
+    fromNumber: number,
+    limitMessages: number,
+    limitBytes?: number,
+  ): Promise<StoredDelivery[]> {
+    if (fromNumber < this.firstNumber && fromNumber >= 1) throw beyondHorizonError();
+    return super.deliveries(fromNumber, limitMessages, limitBytes);
+  }
+
+  /** All deliveries that are kept. */
+  delivered(): readonly StoredDelivery[] {
+    const { order } = this.#logIndex;
+    const deliveries: StoredDelivery[] = [];
+    for (let index = this.#horizon.first; index < order.length; index += 1) {
+      const place = order.place(index);
+      if (place === undefined || place.firstNumber > this.#deliveredCount || place.count === 0) continue;
+      const { row, ...delivery } = place;
+      const payload = this.load(row);
+      if (payload !== undefined) deliveries.push({ ...delivery, payload });
+    }
+    return deliveries;
+  }
+
+  override firstInstance(sender: NodeId) {
+    return this.#logIndex.firstInstance(sender, this.#horizon.first);
+  }
+
+  /** Does nothing: only the backlog limits decide what a store in memory drops. */
+  holdBack(): void {}
+
+  pin(needed: () => number): void {
+    this.#horizon.pin(needed);
+  }
+
+  holdIndex(needed: (sender: NodeId) => number, instancesMax: number): void {
+    this.#held = { needed, instancesMax };
+  }
+
+  async trim(): Promise<void> {}
+
+  async close(): Promise<void> {
+    this.#closed = true;
+  }
+
+  /** Drops the index entries that are behind the backlog, unless `holdIndex` keeps them. */
+  #shortenIndex(): void {
+    const logIndex = this.#logIndex;
+    const { first, firstNumber } = this.#horizon;
+    this.#shortened = { number: firstNumber, order: first };
+    logIndex.dropKeysBelow(first);
+    const held = this.#held;
+    const heldFrom = held && Math.max(logIndex.settledUntil(held.needed), first - held.instancesMax);
+    const order = Math.min(first, heldFrom ?? first);
+    const oldest = logIndex.order.place(order);
+    if (oldest === undefined || order === logIndex.order.first) return;
+    const watermark = { deliveredCount: oldest.firstNumber - 1, order, firstRow: oldest.row };
+    for (const row of logIndex.stragglers(watermark)) {
+      this.#payloads.moved(row, logIndex.rewritten(logIndex.payloads.digest(row)));
+    }
+    logIndex.dropBelow(watermark);
+    this.#payloads.forgetBelow(watermark.firstRow);
+  }
+}
+
+/** The error for a payload that a node without a data directory has dropped. */
+function beyondHorizonError(): QuorumcastError {
+  return new QuorumcastError('ERR_BACKLOG_FULL', 'this was delivered here, and is no longer kept in memory', {
+    hint: 'read faster, raise limits.backlogMessages and limits.backlogBytes, or give the node a data directory',
+  });
+}
+
+/** Longer payloads stay as they came: copying them costs more than an object of their own. */
+const SHORT_BYTES_MAX = 1_024;
+/** Size of a block, in which short payloads of delivered instances are stored together: at most a thirty-second stays empty. */
+export const BLOCK_BYTES = 32_768;
+
+/** Short payloads, one after another. */
+interface Block {
+  readonly bytes: Uint8Array;
+  /** Place in the local order of the last instance with a payload in it. */
+  last: number;
+}
+
+/**
+ * The payloads of a store in memory. Short ones are copied into blocks when they are delivered: hundreds of thousands of
+ * separate objects would outlive the collector's young generation. Blocks are dropped in the order of delivery, so only the
+ * oldest and the newest hold unused bytes.
+ */
+export class MemoryPayloads {
+  readonly #table: PayloadTable;
+  /** By row: what is not delivered, or long. */
+  readonly #whole = new Map<number, Uint8Array>();
+  /** Oldest first; the number of the first one is `#firstBlock`. Locations in the table count them from 1. */
+  #blocks: (Block | undefined)[] = [];
+  #firstBlock = 1;
+  /** How many at the front are gone. */
+  #gone = 0;
+  /** How much of the last block is taken. */
+  #taken = BLOCK_BYTES;
+
+  constructor(table: PayloadTable) {
+    this.#table = table;
+  }
+
+  /** How many blocks are held. */
+  get blocks(): number {
+    return this.#blocks.length - this.#gone;
+  }
+
+  /** The payload of this row. Not to be written to: it may be a view of what is held. */
+  get(row: number): Uint8Array | undefined {
+    const { segment, offset, length } = this.#table.location(row);
+    if (length <= 0) return this.#whole.get(row);
+    return this.#blocks[segment - this.#firstBlock]?.bytes.subarray(offset, offset + length);
+  }
+
+  /** Bytes of the payload of this row; 0 if it is not held. */
+  lengthOf(row: number): number {
+    const { length } = this.#table.location(row);
+    return length > 0 ? length : (this.#whole.get(row)?.length ?? 0);
+  }
+
+  /** Keeps the reference. */
+  set(row: number, payload: Uint8Array): void {
+    this.#whole.set(row, payload);
+  }
+
+  /** The instance at this place of the local order, which never falls, delivered the payload of this row. */
+  delivered(row: number, order: number): void {
+    const payload = this.#whole.get(row);
+    if (payload === undefined || payload.length === 0 || payload.length > SHORT_BYTES_MAX) return;
+    this.#whole.delete(row);
+    let block = this.#blocks.at(-1);
+    if (block === undefined || this.#taken + payload.length > BLOCK_BYTES) {
+      block = { bytes: new Uint8Array(BLOCK_BYTES), last: order };
+      this.#blocks.push(block);
+      this.#taken = 0;
+    }
+    block.bytes.set(payload, this.#taken);
+    block.last = order;
+    this.#table.place(row, this.#firstBlock + this.#blocks.length - 1, this.#taken, payload.length);
+    this.#taken += payload.length;
+  }
+
+  /** The payload of one row has another from now on. */
+  moved(from: number, to: number): void {
+    const payload = this.#whole.get(from);
+    if (payload !== undefined) {
+      this.#whole.delete(from);
+      this.#whole.set(to, payload);
+    }
+    const { segment, offset, length } = this.#table.location(from);
+    if (length > 0) this.#table.place(to, segment, offset, length);
+  }
+
+  delete(row: number): void {
+    this.#whole.delete(row);
+    this.#table.place(row, 0, 0, 0);
+  }
+
+  /** Drops these rows: some were never delivered. */
+  forgetBelow(row: number): void {
+    for (const held of this.#whole.keys()) if (held < row) this.#whole.delete(held);
+  }
+
+  /** Drops everything before this place of the local order. */
+  dropBelow(order: number): void {
+    for (; this.#gone < this.#blocks.length - 1; this.#gone += 1) {
+      if ((this.#blocks[this.#gone]?.last ?? order) >= order) break;
+      this.#blocks[this.#gone] = undefined;
+    }
+    // Moving up what is left costs as much as there is of it: done once half is gone, it costs one step a block.
+    if (this.#gone * 2 < this.#blocks.length) return;
+    this.#blocks = this.#blocks.slice(this.#gone);
+    this.#firstBlock += this.#gone;
+    this.#gone = 0;
+  }
+}
+
+/** How far a pin can take a store in memory beyond its backlog. A stream that the order cannot pass would pin it for ever. */
+const PINNED_BYTES_MAX = 268_435_456;
+/** Approximate memory of an instance in addition to its payload. */
+const INSTANCE_BYTES = 256;
+
+/** How much a store in memory keeps of what was delivered. */
+export interface Backlog {
+  readonly messages: number;
+  readonly bytes: number;
+}
+
+/**
+ * How far back a store in memory keeps payloads: those of delivered instances beyond the backlog go, the oldest first.
+ * The newest instance always stays.
+ */
+class MemoryRetention {
+  readonly #backlog: Backlog;
+  /** By place in the local order: the delivery number of its last message, and the bytes of its payload. */
+  readonly #lastNumbers = Column.wide();
+  readonly #lengths = Column.narrow();
+  #bytes = 0;
+  #firstNumber = 1;
+  #needed = (): number => Number.POSITIVE_INFINITY;
+
+  constructor(backlog: Backlog) {
+    this.#backlog = backlog;
+  }
+
+  /** The lowest delivery number that is kept. */
+  get firstNumber(): number {
+    return this.#firstNumber;
+  }
+
+  /** The lowest place in the local order that is kept. */
+  get first(): number {
+    return this.#lengths.first;
+  }
+
+  /** The place in the local order of the next instance to be delivered. */
+  get next(): number {
+    return this.#lengths.length;
+  }
+
+  pin(needed: () => number): void {
+    this.#needed = needed;
+  }
+
+  /** The next instance in the local order is delivered: its payload's length, and the number of its last message. */
+  delivered(bytes: number, lastNumber: number): void {
+    this.#lastNumbers.push(lastNumber);
+    this.#lengths.push(bytes);
+    this.#bytes += bytes;
+    while (this.#isOver(lastNumber)) {
+      const oldest = this.first;
+      this.#bytes -= this.#lengths.at(oldest);
+      this.#firstNumber = this.#lastNumbers.at(oldest) + 1;
+      this.#lastNumbers.dropBelow(oldest + 1);
+      this.#lengths.dropBelow(oldest + 1);
+    }
+  }
+
+  #isOver(lastNumber: number): boolean {
+    const { first, length } = this.#lengths;
+    if (first >= length - 1) return false;
+    const { messages, bytes } = this.#backlog;
+    const oldest = this.#lastNumbers.at(first);
+    if (this.#bytes <= bytes && lastNumber - oldest < messages) return false;
+    const held = this.#bytes + INSTANCE_BYTES * (length - first);
+    return oldest < this.#needed() || held > bytes + PINNED_BYTES_MAX;
+  }
+}

@@ -1,0 +1,340 @@
+import { assert } from '../../base/assert.ts';
+import { copyDigest, DIGEST_BYTES, type Digest } from '../../base/crypto/digest.ts';
+
+/** Where a record is in the log. */
+export interface Location {
+  /** Number of the segment, in the order of the log, from 0 at opening. */
+  readonly segment: number;
+  /** Byte offset of the record's head in the segment, and the record's whole length; 0 if it is nowhere yet. */
+  readonly offset: number;
+  readonly length: number;
+}
+
+/** The row is wanted by an undelivered instance, with or without a statement of this member. */
+export const OPEN = 1;
+/** The row is wanted by a delivered instance that is kept. */
+export const DELIVERED = 2;
+type Want = typeof OPEN | typeof DELIVERED;
+
+/** The first allocation has room for this many rows. */
+const ROWS_MIN = 16;
+/** Empty tables share these arrays, and never write to them. */
+const NO_BYTES = new Uint8Array(0);
+const NO_SLOTS = new Uint32Array(1);
+
+/**
+ * Which payloads are held, and where: rows counted from 0, found by digest. About 53 bytes a row: 32 of digest,
+ * 12 of location, 8 of hash table, 1 that says why it is held. The oldest rows can be dropped; the others keep their numbers.
+ */
+export class PayloadTable {
+  #digests = NO_BYTES;
+  /** The row whose digest is first in `#digests`. */
+  #digestsFrom = 0;
+  /** Row + 1 - `#slotBase` by the digest's first bytes, open addressing, at most half full; 0 is free. */
+  #slots = NO_SLOTS;
+  #slotBase = 0;
+  readonly #salt: number;
+  /** The row that was asked for last, which finds its digest: records about one payload come one after another. */
+  #last = -1;
+  /** How often a digest got another row: a row that was found before may be another since. */
+  #moves = 0;
+  readonly #segment = Column.narrow();
+  readonly #offset = Column.narrow();
+  readonly #length = Column.narrow();
+  /** Why the row is wanted: `OPEN`, `DELIVERED`, both or neither. */
+  readonly #wants = Column.byte();
+
+  /** `salt`: an odd number below 2^32, secret, so that no sender can choose payloads whose digests collide in the table. */
+  constructor(salt: number) {
+    this.#salt = salt;
+  }
+
+  /** One more than the highest row so far. */
+  get rows(): number {
+    return this.#segment.length;
+  }
+
+  /** The lowest row that is held. */
+  get firstRow(): number {
+    return this.#segment.first;
+  }
+
+  /** Changes when any digest gets another row: until then a row that was found stays the right one. */
+  get moves(): number {
+    return this.#moves;
+  }
+
+  /** The row of this digest; -1 if it is not held. */
+  row(digest: Uint8Array): number {
+    const last = this.#last;
+    if (last >= this.firstRow && this.#equals(last, digest, 0)) return last;
+    const slot = this.#slots[this.#slotOf(digest)] ?? 0;
+    if (slot === 0) return -1;
+    this.#last = slot - 1 + this.#slotBase;
+    return this.#last;
+  }
+
+  /** Adds a digest that is not held yet, of an instance that is not delivered; its row. Its location is to be set by `place`. */
+  add(digest: Digest): number {
+    const row = this.#push(digest);
+    this.want(row, OPEN);
+    this.#slots[this.#slotOf(digest)] = row + 1 - this.#slotBase;
+    this.#last = row;
+    return row;
+  }
+
+  /** Gives a digest a new row, because its payload is written again. Its old row is no longer found. */
+  readd(digest: Digest): number {
+    const row = this.#push(digest);
+    this.#moves += 1;
+    const slot = this.#slotOf(digest);
+    const held = this.#slots[slot] ?? 0;
+    assert(held !== 0, 'payload table: nothing to write again');
+    const before = held - 1 + this.#slotBase;
+    this.#wants.set(row, Math.max(0, this.#wants.at(before)));
+    this.#wants.set(before, 0);
+    this.#slots[slot] = row + 1 - this.#slotBase;
+    this.#last = row;
+    return row;
+  }
+
+  /** Sets the location of the payload's record. Offsets and lengths are below 2^32. */
+  place(row: number, segment: number, offset: number, length: number): void {
+    this.#segment.set(row, segment);
+    this.#offset.set(row, offset);
+    this.#length.set(row, length);
+  }
+
+  /** Whether the payload of this row may still be needed, or needed for this reason. */
+  isWanted(row: number, why: Want | undefined = undefined): boolean {
+    return (Math.max(0, this.#wants.at(row)) & (why ?? OPEN | DELIVERED)) !== 0;
+  }
+
+  want(row: number, why: Want): void {
+    this.#wants.set(row, Math.max(0, this.#wants.at(row)) | why);
+  }
+
+  unwant(row: number, why: Want): void {
+    this.#wants.set(row, Math.max(0, this.#wants.at(row)) & ~why);
+  }
+
+  /** The location of the payload's record; a negative segment if the row was dropped. */
+  location(row: number): Location {
+    return { segment: this.#segment.at(row), offset: this.#offset.at(row), length: this.#length.at(row) };
+  }
+
+  /** A copy of the row's digest. */
+  digest(row: number): Digest {
+    assert(row >= this.firstRow && row < this.rows, 'payload table: a row that is not there');
+    return copyDigest(this.#digests, this.#at(row));
+  }
+
+  /** Drops the rows below this one. */
+  dropBelow(row: number): void {
+    const until = Math.min(row, this.rows);
+    for (let gone = this.firstRow; gone < until; gone += 1) this.#remove(gone);
+    for (const column of [this.#segment, this.#offset, this.#length, this.#wants]) column.dropBelow(until);
+    const held = this.rows - this.firstRow;
+    if (this.firstRow - this.#digestsFrom > held && this.firstRow - this.#digestsFrom > 1_024) {
+      this.#rebuild(Math.max(ROWS_MIN, held + (held >>> 1)));
+    }
+  }
+
+  #push(digest: Digest): number {
+    const row = this.rows;
+    const held = row - this.firstRow;
+    // Rows that were given again keep no slot, so this is an upper bound.
+    if ((held + 1) * 2 > this.#slots.length || row + 1 - this.#slotBase >= 0xffff_ffff) {
+      this.#rebuild(Math.max(ROWS_MIN, held * 2));
+    } else if ((row - this.#digestsFrom + 1) * DIGEST_BYTES > this.#digests.length) {
+      const digests = new Uint8Array(Math.max(ROWS_MIN, held * 2) * DIGEST_BYTES);
+      digests.set(this.#rowBytes(this.firstRow, row));
+      this.#digests = digests;
+      this.#digestsFrom = this.firstRow;
+    }
+    this.#digests.set(digest, (row - this.#digestsFrom) * DIGEST_BYTES);
+    this.#segment.push(0);
+    this.#offset.push(0);
+    this.#length.push(0);
+    this.#wants.push(0);
+    return row;
+  }
+
+  /** Where the digest of a row is in `#digests`. */
+  #at(row: number): number {
+    return (row - this.#digestsFrom) * DIGEST_BYTES;
+  }
+
+  /** The digests of rows `from <= row < until`. */
+  #rowBytes(from: number, until: number): Uint8Array {
+    const base = this.#digestsFrom;
+    return this.#digests.subarray((from - base) * DIGEST_BYTES, (until - base) * DIGEST_BYTES);
+  }
+
+  #home(bytes: Uint8Array, at: number): number {
+    const a = bytes[at] as number;
+    const b = bytes[at + 1] as number;
+    const c = bytes[at + 2] as number;
+    const d = bytes[at + 3] as number;
+    const mixed = Math.imul(a | (b << 8) | (c << 16) | (d << 24), this.#salt);
+    return (mixed ^ (mixed >>> 15)) & (this.#slots.length - 1);
+  }
+
+  /** The slot that holds the digest in `bytes` at `at`, or the free one where it belongs. */
+  #slotOf(bytes: Uint8Array, at = 0): number {
+    const mask = this.#slots.length - 1;
+    for (let slot = this.#home(bytes, at); ; slot = (slot + 1) & mask) {
+      const held = this.#slots[slot] ?? 0;
+      if (held === 0 || this.#equals(held - 1 + this.#slotBase, bytes, at)) return slot;
+    }
+  }
+
+  #equals(row: number, bytes: Uint8Array, at: number): boolean {
+    const digests = this.#digests;
+    const from = this.#at(row);
+    for (let i = 0; i < DIGEST_BYTES; i += 1) if (digests[from + i] !== bytes[at + i]) return false;
+    return true;
+  }
+
+  /** Frees the row's slot and moves up colliding rows behind it. */
+  #remove(row: number): void {
+    const mask = this.#slots.length - 1;
+    let free = this.#slotOf(this.#digests, this.#at(row));
+    if (this.#slots[free] !== row + 1 - this.#slotBase) return;
+    for (let slot = (free + 1) & mask; this.#slots[slot] !== 0; slot = (slot + 1) & mask) {
+      const held = this.#slots[slot] ?? 0;
+      const home = this.#home(this.#digests, this.#at(held - 1 + this.#slotBase));
+      // It may move only if its home does not lie behind the free slot.
+      if (((slot - home) & mask) < ((slot - free) & mask)) continue;
+      this.#slots[free] = held;
+      free = slot;
+    }
+    this.#slots[free] = 0;
+  }
+
+  /** Room for `capacity` rows, and slots for as many, from the lowest row that is held. */
+  #rebuild(capacity: number): void {
+    const { firstRow, rows } = this;
+    const digests = new Uint8Array(capacity * DIGEST_BYTES);
+    digests.set(this.#rowBytes(firstRow, rows));
+    this.#digests = digests;
+    this.#digestsFrom = firstRow;
+    this.#slotBase = firstRow;
+    let slots = 2 * ROWS_MIN;
+    while (slots < capacity * 2) slots *= 2;
+    this.#slots = new Uint32Array(slots);
+    // In order, so that of two rows with one digest the later takes the slot.
+    for (let row = firstRow; row < rows; row += 1)
+      this.#slots[this.#slotOf(digests, this.#at(row))] = row + 1 - firstRow;
+  }
+}
+
+type Numbers = Float64Array | Uint32Array | Uint8Array;
+
+/** Empty lists share this array. */
+const NO_WIDE = new Float64Array(0);
+const NO_NARROW = new Uint32Array(0);
+/** The first allocation has room for this many values, few enough to stay on the JavaScript heap. */
+const VALUES_MIN = 8;
+
+/**
+ * A growing list of numbers in a typed array: 1, 4 or 8 bytes each, without objects. Values keep their index when the front
+ * is dropped: the list then begins at `first`.
+ */
+export class Column {
+  #values: Numbers;
+  /** The index of the value at `#values[#from]`. */
+  #first = 0;
+  #from = 0;
+  #length = 0;
+
+  private constructor(values: Numbers) {
+    this.#values = values;
+  }
+
+  /** Integers to 2^53 - 1. */
+  static wide(): Column {
+    return new Column(NO_WIDE);
+  }
+
+  /** Integers below 2^32. */
+  static narrow(): Column {
+    return new Column(NO_NARROW);
+  }
+
+  /** Integers below 2^8. */
+  static byte(): Column {
+    return new Column(NO_BYTES);
+  }
+
+  /** The lowest index that is held. */
+  get first(): number {
+    return this.#first;
+  }
+
+  /** One more than the highest index. */
+  get length(): number {
+    return this.#length;
+  }
+
+  push(value: number): void {
+    const at = this.#from + this.#length - this.#first;
+    if (at === this.#values.length) {
+      this.#resize(Math.max(VALUES_MIN, (this.#length - this.#first) * 2));
+      this.push(value);
+      return;
+    }
+    this.#values[at] = value;
+    this.#length += 1;
+  }
+
+  /** The value at `index`; -1 outside the list. */
+  at(index: number): number {
+    if (index < this.#first || index >= this.#length) return -1;
+    return this.#values[this.#from + index - this.#first] ?? -1;
+  }
+
+  /** Overwrites a value that is there. */
+  set(index: number, value: number): void {
+    if (index >= this.#first && index < this.#length) this.#values[this.#from + index - this.#first] = value;
+  }
+
+  /** Returns the last index whose value is at most `value`, or `first` - 1. The list must be ascending. */
+  lastAtMost(value: number): number {
+    let low = this.#from;
+    let high = this.#from + this.#length - this.#first;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#values[middle] ?? 0) <= value) low = middle + 1;
+      else high = middle;
+    }
+    return this.#first + low - this.#from - 1;
+  }
+
+  /** Drops the values below `index`. Moves the rest at most as often as it halves: constant work per value. */
+  dropBelow(index: number): void {
+    const dropped = Math.min(index, this.#length) - this.#first;
+    if (dropped > 0) {
+      this.#first += dropped;
+      this.#from += dropped;
+    }
+    const held = this.#length - this.#first;
+    if (this.#from > held && this.#from > 1_024) this.#resize(Math.max(VALUES_MIN, held + (held >>> 1)));
+  }
+
+  /** Empties the list: the next value is at `index`. */
+  restartAt(index: number): void {
+    this.#first = index;
+    this.#length = index;
+    this.#from = 0;
+  }
+
+  #resize(length: number): void {
+    const Kind = this.#values.constructor as new (length: number) => Numbers;
+    const held = this.#length - this.#first;
+    const values = new Kind(Math.max(length, held));
+    values.set(this.#values.subarray(this.#from, this.#from + held));
+    this.#values = values;
+    this.#from = 0;
+  }
+}

@@ -1,0 +1,92 @@
+import { HASH_BLOCK_INSTANCES, RunningHash } from '../../base/crypto/running-hash.ts';
+
+/** The running hash before an instance. */
+interface Known {
+  readonly instance: number;
+  readonly hash: Uint8Array;
+}
+
+/**
+ * The running hashes of one stream before each of its kept instances. It stores the first one and those at the ends of blocks,
+ * and computes the others from the delivered digests. After a skip it knows none, until it learns one from peers.
+ */
+export class StreamHashes {
+  readonly #digestOf: (instance: number) => Uint8Array | undefined;
+  /** Ascending; all but the first are at the beginning of a block. Empty while the hash is unknown. */
+  #known: Known[] = [];
+  /** The hash before the lowest undelivered instance. */
+  #running: RunningHash | undefined;
+  #base = 1;
+
+  /** `digestOf` returns the digest of a delivered instance, or undefined if it was dropped. */
+  constructor(digestOf: (instance: number) => Uint8Array | undefined) {
+    this.#digestOf = digestOf;
+    this.restartAt(1);
+  }
+
+  /** False after a skip, until `learn`. */
+  get isKnown(): boolean {
+    return this.#running !== undefined;
+  }
+
+  /** The next instance was delivered. */
+  add(digest: Uint8Array): void {
+    this.#base += 1;
+    if (this.#running?.add(digest) === true)
+      this.#known.push({ instance: this.#base, hash: this.#running.value });
+  }
+
+  /** Forgets everything before `base`. Only the beginning of a stream needs no `hash`. */
+  restartAt(base: number, hash = base === 1 ? new RunningHash().value : undefined): void {
+    this.#base = base;
+    this.#known = hash === undefined ? [] : [{ instance: base, hash }];
+    this.#running = hash && new RunningHash(hash);
+  }
+
+  /** Takes the hash before `instance` from elsewhere. False if one is known already, or a digest since is missing. */
+  learn(instance: number, hash: Uint8Array): boolean {
+    const base = this.#base;
+    if (this.#running !== undefined || instance > base) return false;
+    this.restartAt(instance, new Uint8Array(hash));
+    while (this.#base < base) {
+      const digest = this.#digestOf(this.#base);
+      if (digest === undefined) {
+        this.restartAt(base);
+        return false;
+      }
+      this.add(digest);
+    }
+    return true;
+  }
+
+  /** The running hash before `instance`; undefined if it is unknown or dropped. */
+  before(instance: number): Uint8Array | undefined {
+    if (instance === this.#base) return this.#running?.value;
+    const start = instance < this.#base ? this.#known[this.#indexOf(instance)] : undefined;
+    if (start === undefined) return undefined;
+    const running = new RunningHash(start.hash);
+    for (let at = start.instance; at < instance; at += 1) {
+      const digest = this.#digestOf(at);
+      if (digest === undefined) return undefined;
+      running.add(digest);
+    }
+    return running.value;
+  }
+
+  /** Drops the hashes below `instance`. Call it while the digests of its block are still known. */
+  dropBelow(instance: number): void {
+    const hash = this.before(instance);
+    if (hash !== undefined)
+      this.#known = [{ instance, hash }, ...this.#known.slice(this.#indexOf(instance) + 1)];
+  }
+
+  /** The index of the last stored hash at or before `instance`; -1 if there is none. */
+  #indexOf(instance: number): number {
+    const first = this.#known[0]?.instance;
+    return first === undefined || instance < first ? -1 : blockOf(instance) - blockOf(first);
+  }
+}
+
+function blockOf(instance: number): number {
+  return Math.floor((instance - 1) / HASH_BLOCK_INSTANCES);
+}

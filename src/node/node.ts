@@ -1,0 +1,724 @@
+import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
+import type { NodeId } from '../base/committee/committee.ts';
+import { internalError, QuorumcastError, UsageError } from '../base/quorumcast-error.ts';
+import { onAbort, type Signal } from '../base/signal.ts';
+import { BroadcastPause } from './broadcast-pause.ts';
+import type { RecoveryMark } from './calls/cursors.ts';
+import type {
+  EpochLink,
+  EpochsView,
+  ProposalsView,
+  ProposalView,
+  RecordedMessage,
+  RecordedOptions,
+  SignedRecordKey,
+  VoteOptions,
+} from './calls/epochs.ts';
+import type { Logger } from './calls/logger.ts';
+import type { Members } from './calls/members.ts';
+import {
+  type Broadcast,
+  type BroadcastManyOptions,
+  type BroadcastOptions,
+  type BroadcastRange,
+  type CloseReport,
+  type ClusterInfo,
+  type ConsumerView,
+  type DeliveriesOptions,
+  type Delivery,
+  type DeliveryGap,
+  type Evidence,
+  type InstanceRef,
+  type InstanceView,
+  type NodeEvents,
+  type NodeState,
+  type NodeStatus,
+  type PeerView,
+  type QuorumcastNode,
+  skipAfterClose,
+} from './calls/node.ts';
+import { noRecord, type Receipt } from './calls/record.ts';
+import { abortError, ignoreUnhandledClose, withSignal } from './calls/wait.ts';
+import { Channels } from './channels.ts';
+import { within } from './clock.ts';
+import { Cosignings } from './cosignings.ts';
+import type { Checks, EpochDefinition } from './engine/assemble.ts';
+import { type Coroutine, resultOf, wait } from './engine/coroutine.ts';
+import type { MemoryLimits } from './engine/memory-bound.ts';
+import type { OrderLog } from './engine/ordering/order-log.ts';
+import type { Epochs, StatusSource, Votes } from './epochs.ts';
+import { EventReporter } from './event-reporter.ts';
+import { Inventory } from './inventory.ts';
+import type { Store } from './log/store.ts';
+import { Machines } from './machines.ts';
+import type { Ports, StorageNotices } from './ports.ts';
+import { Readers } from './readers.ts';
+import { Recorder } from './record/recorder.ts';
+import { type EpochStart, RunningEpoch } from './running-epoch.ts';
+
+/** How long `close` may take by default. */
+const CLOSE_MS = 5_000;
+/** A member that closes waits so long for a quorum to sign its last cuts. */
+const LAST_CHECKPOINT_MS = 250;
+
+/** What a node has in all its epochs. */
+export interface NodeSetup<Definition extends EpochDefinition> extends Checks {
+  readonly ports: Ports<Definition>;
+  readonly limits: MemoryLimits & { readonly backlogMessages: number };
+  readonly logger?: Logger | undefined;
+  /** Default: a new one, without listeners. */
+  readonly reporter?: EventReporter;
+  /** Makes the part that changes epochs. */
+  readonly epochs?: (node: Node<Definition>) => Epochs<Definition>;
+  /** Called when the node stops by itself. */
+  readonly onFatal?: (cause: unknown) => void;
+}
+
+/** By the `cluster` of a status: the node that reported it. */
+const REPORTED_BY = new WeakMap<ClusterInfo, Node>();
+
+/** Finds the node behind the handle of a test cluster or a program's own wrapper, which pass on its status. */
+export function nodeBehind(node: Pick<QuorumcastNode, 'status'>): Node | undefined {
+  return node instanceof Node ? node : REPORTED_BY.get(node.status().cluster);
+}
+
+type WithSignal = { readonly signal?: Signal };
+
+/**
+ * A member of a cluster, as programs see it. Readers, listeners and callers stay with it through all epochs, while a
+ * `RunningEpoch` does the work of each. It reaches time, peers and storage through its ports alone.
+ */
+export class Node<Definition extends EpochDefinition = EpochDefinition> implements QuorumcastNode {
+  readonly ports: Ports<Definition>;
+  readonly closed: Promise<CloseReport>;
+  /** Carries messages between members outside the order. It is not part of the public interface. */
+  readonly channels: Channels;
+  readonly machines = new Machines(() => this.#current?.driver.wake());
+  /** Which members have which machines. It is not part of the public interface. */
+  readonly inventory: Inventory;
+  /** Has the roots of this member's logs cosigned. It is not part of the public interface. */
+  readonly cosignings: Cosignings;
+  readonly #setup: NodeSetup<Definition>;
+  readonly #reporter: EventReporter;
+  readonly #epochs: Epochs<Definition> | undefined;
+  readonly #pause: BroadcastPause;
+  readonly #startedMs: number;
+  #readers: Readers | undefined;
+  #record: Recorder | undefined;
+  #current: RunningEpoch<Definition> | undefined;
+  #isClosing = false;
+  #forgetSignal: (() => void) | undefined;
+  readonly #resolveClosed: (report: CloseReport) => void;
+
+  /** The node does nothing before `begin`. */
+  constructor(setup: NodeSetup<Definition>) {
+    const { ports, limits, logger } = setup;
+    this.#setup = setup;
+    this.ports = ports;
+    this.#startedMs = ports.clock.nowMs();
+    this.#reporter = setup.reporter ?? new EventReporter(logger, ports.platform);
+    this.channels = new Channels(ports.platform.sha256, (topic, cause) => {
+      if (logger === undefined) ports.platform.listenerThrew(`the channel "${topic}" failed`, cause);
+      else logger.error('channel.failed', { topic, cause });
+    });
+    this.inventory = new Inventory(this.channels, () => {
+      const consumers = this.#readers?.order?.store.consumers();
+      return consumers && this.machines.holdings(consumers.keys());
+    });
+    this.cosignings = new Cosignings(this.channels, {
+      crypto: ports.platform.crypto,
+      wallMs: () => ports.clock.wallMs(),
+      onFault: (peer, code) => this.current.accuse(peer, code),
+      onContradiction: (peer, first, second) => this.current.convict(peer, first, second),
+    });
+    const { promise, resolve } = deferred<CloseReport>();
+    this.closed = promise;
+    this.#resolveClosed = resolve;
+    this.#pause = new BroadcastPause({
+      node: {
+        broadcast: (payload, options) => this.#broadcast(payload, options),
+        broadcastMany: (payloads, options) => this.#broadcastMany(payloads, options),
+        agree: this.agree,
+      },
+      barred: () => this.#epochs?.barred ?? false,
+      pendingBytesMax: limits.pendingBytes,
+    });
+    this.#epochs = setup.epochs?.(this);
+  }
+
+  /**
+   * Begins an epoch: the first one that this node runs, or the one after a retired one. It returns a promise only if a port
+   * does. If it fails, the node stays as it was. @throws QuorumcastError
+   */
+  begin(start: EpochStart<Definition>): void | Promise<void> {
+    return resultOf(this.#begin(start));
+  }
+
+  *#begin(start: EpochStart<Definition>): Coroutine<void> {
+    const { cluster, self, member, log } = start;
+    const { ports, limits, logger } = this.#setup;
+    const store = yield* wait(
+      ports.storage.openLog(cluster, { self, hasher: member.hasher, start: log, notices: this.#notices() }),
+    );
+    // A store forgets this at the first append, and readers may append cursors when they open.
+    const memory = store.restored();
+    store.pin?.(() => this.#pinned());
+    const before = this.#current;
+    let readers = this.#readers;
+    let record = this.#record;
+    let epoch: RunningEpoch<Definition>;
+    try {
+      if (readers === undefined || (cluster.ordered && readers.order === undefined))
+        readers = yield* this.#openReaders(start, store);
+      record ??= yield* this.#openRecord(start, readers);
+      epoch = yield* RunningEpoch.open(
+        start,
+        {
+          ports,
+          limits,
+          checks: this.#setup,
+          logger,
+          reporter: this.#reporter,
+          readers,
+          channels: this.channels,
+          cosignings: this.cosignings,
+          record,
+          epochs: this.#epochs,
+          machines: this.machines,
+          onFatal: (cause) => this.#onFatal(cause),
+        },
+        store,
+        memory,
+      );
+    } catch (error) {
+      if (record !== this.#record) yield* wait(record?.halt());
+      if (readers !== this.#readers) yield* wait(readers?.order?.store.log.close());
+      yield* wait(store.close());
+      before?.review();
+      throw error;
+    }
+    // Members get other numbers: for callers all of that happens in one step, and only once nothing can fail.
+    this.#readers = readers;
+    this.#current = epoch;
+    this.#record = record;
+    if (before !== undefined) this.#epochs?.beginEpoch(store, cluster);
+    this.cosignings.beginEpoch(cluster, self, start.cosign, start.hooks?.cosigning);
+    record?.begin(start);
+    if (before === undefined) {
+      for (const consumer of readers.order?.store.recoverConsumers() ?? [])
+        this.#reporter.positionLost(consumer);
+      return;
+    }
+    for (const consumers of readers.all) consumers.advance(cluster);
+    before.health.handOver(epoch.health);
+    if (before.state === 'draining') epoch.health.set('draining', 'asked to drain');
+  }
+
+  *#openReaders(
+    { cluster, self, joined = false, handover }: EpochStart<Definition>,
+    log: Store,
+  ): Coroutine<Readers> {
+    const { ports, limits } = this.#setup;
+    const isDurable = ports.storage.files !== undefined;
+    const store = this.#readers?.store ?? this.#epochs?.reading(log, cluster, this.#notices()) ?? log;
+    store.pin?.(() => this.#pinned());
+    const order = cluster.ordered
+      ? yield* wait(ports.storage.openOrder(cluster, joined, { self, log }))
+      : undefined;
+    if (isDurable && order?.begun === true && !leadsTo(order.state, cluster)) order.begin(undefined);
+    // The handover tells what a member would otherwise learn from its peers, after it has begun.
+    if (order?.begun === false && order.state?.epoch !== cluster.epoch && handover !== undefined)
+      order.begin(handover.ordered);
+    // The order may still name messages that were dropped before the last stop, or deleted with their epoch since.
+    order?.dropBelow(store.firstNumber);
+    return new Readers(
+      {
+        cluster,
+        member: cluster.member(self).name,
+        store,
+        order,
+        isOrdered: (sender, seq) => this.#current?.orderer?.isOrdered(sender, seq) ?? false,
+        backlogMessages: isDurable ? undefined : limits.backlogMessages,
+        recoveries: () => this.recoveries,
+        ports,
+        reporter: this.#reporter,
+      },
+      this.#readers,
+    );
+  }
+
+  /** The lowest delivery number that a state machine still needs. */
+  #pinned(): number {
+    const { pinned } = this.machines;
+    const order = this.#readers?.order?.store.log;
+    return pinned === undefined || order === undefined ? Number.POSITIVE_INFINITY : order.floorAt(pinned);
+  }
+
+  /** The epoch in which the message at this index of the order was sent. */
+  epochAt(index: number): Members {
+    const { order, store } = this.readers;
+    const place = order?.store.log.at(index);
+    return (place && store.clusterOf?.(place.number)) ?? this.current.definition;
+  }
+
+  get reporter(): EventReporter {
+    return this.#reporter;
+  }
+
+  *#openRecord(start: EpochStart<Definition>, { order }: Readers): Coroutine<Recorder | undefined> {
+    if (start.cluster.record === undefined || order === undefined) return undefined;
+    const { ports, limits } = this.#setup;
+    return yield* Recorder.open(
+      {
+        folder: ports.storage.openFolder('record'),
+        sha256: ports.platform.sha256,
+        textHash: ports.platform.textHash,
+        clock: ports.clock,
+        order: order.store,
+        unordered: () => this.#current?.orderer?.view().waiting ?? 0,
+        keptEntries: ports.storage.files === undefined ? limits.backlogMessages : undefined,
+        cosign: (options, certified) => this.cosignings.open('record', options, certified),
+        warn: (warning) => this.#reporter.warn(warning),
+        onFatal: (cause) => this.#onFatal(cause),
+      },
+      start,
+    );
+  }
+
+  #notices(): StorageNotices {
+    return {
+      slow: (slow) => this.#reporter.slow(slow),
+      warn: (warning) => this.#reporter.warn(warning),
+      lost: (lost) => {
+        this.#readers?.deliveries.countLost(lost.lost);
+        this.#reporter.lost(lost);
+      },
+      dropped: (upTo) => this.#readers?.onDropped(upTo),
+    };
+  }
+
+  /** Whether an epoch has begun here. */
+  get hasBegun(): boolean {
+    return this.#current !== undefined;
+  }
+
+  /** The present epoch. @throws QuorumcastError ERR_CLOSED while there is none */
+  get current(): RunningEpoch<Definition> {
+    if (this.#current === undefined) throw this.#notBegun();
+    return this.#current;
+  }
+
+  /** @throws QuorumcastError ERR_CLOSED before the first epoch */
+  get readers(): Readers {
+    if (this.#readers === undefined) throw this.#notBegun();
+    return this.#readers;
+  }
+
+  /** Undefined while the cluster has no record. It is not part of the public interface. */
+  get record(): Recorder | undefined {
+    return this.#record;
+  }
+
+  // The laboratory and the benchmarks look at these three.
+  get driver(): RunningEpoch['driver'] {
+    return this.current.driver;
+  }
+
+  get member(): RunningEpoch['member'] {
+    return this.current.member;
+  }
+
+  get store(): Store {
+    return this.current.store;
+  }
+
+  #notBegun(): QuorumcastError {
+    const refusal = this.#epochs?.joining?.refusal();
+    return refusal ?? new QuorumcastError('ERR_CLOSED', 'this node has not started yet');
+  }
+
+  /** The part that reports the status at present. */
+  get #source(): StatusSource {
+    return this.#current ?? this.#epochs?.joining ?? this.current;
+  }
+
+  get id(): NodeId {
+    return this.#source.id;
+  }
+
+  get name(): string {
+    return this.#source.name;
+  }
+
+  get cluster(): ClusterInfo {
+    return this.#source.cluster;
+  }
+
+  get state(): NodeState {
+    return this.#source.state;
+  }
+
+  get address(): string {
+    return this.#source.address;
+  }
+
+  get dataDir(): string | undefined {
+    return this.ports.storage.dataDir;
+  }
+
+  whenReady(options: WithSignal = {}): Promise<void> {
+    const why = (): string => `${this.status().reasons.join('; ')}.`;
+    return this.#await(this.current.health.whenReady(options), 'waiting for a quorum', why);
+  }
+
+  broadcast(payload: Uint8Array | string, options: BroadcastOptions = {}): Promise<Broadcast> {
+    if (this.#pause.isOn) return ignoreUnhandledClose(this.#pause.broadcast(payload, options));
+    return this.#broadcast(payload, options);
+  }
+
+  #broadcast(payload: Uint8Array | string, options: BroadcastOptions = {}): Promise<Broadcast> {
+    const { health, publisher } = this.current;
+    const refusal = health.refusal();
+    if (refusal !== undefined) return ignoreUnhandledClose(Promise.reject(refusal));
+    const accepted = publisher.broadcast(payload, options);
+    // This is the way of every message: a real clock adds no promise to it.
+    return this.ports.clock.driven === undefined ? accepted : this.#awaitOwn(accepted, 'the broadcast');
+  }
+
+  broadcastMany(
+    payloads: readonly (Uint8Array | string)[],
+    options: BroadcastManyOptions = {},
+  ): Promise<BroadcastRange> {
+    if (this.#pause.isOn) return ignoreUnhandledClose(this.#pause.broadcastMany(payloads, options));
+    return this.#broadcastMany(payloads, options);
+  }
+
+  #broadcastMany(
+    payloads: readonly (Uint8Array | string)[],
+    options: BroadcastManyOptions = {},
+  ): Promise<BroadcastRange> {
+    const { health, publisher } = this.current;
+    const refusal = health.refusal();
+    const accepted = refusal ? Promise.reject(refusal) : publisher.broadcastMany(payloads, options);
+    return this.#awaitOwn(accepted, 'the broadcast');
+  }
+
+  // These three work when destructured, too, in every epoch.
+  readonly agree = ((...call: Parameters<QuorumcastNode['agree']>) => {
+    const { isRetired, agreements } = this.current;
+    if (isRetired) return ignoreUnhandledClose(this.#pause.agree(...call));
+    const [topic] = call;
+    const why = (): string | undefined => agreements.agreement(topic)?.explain;
+    return this.#await(agreements.agree(...call), `agreeing on "${String(topic)}"`, why);
+  }) as QuorumcastNode['agree'];
+
+  readonly agreement: QuorumcastNode['agreement'] = (topic) => this.current.agreements.agreement(topic);
+
+  readonly agreements: QuorumcastNode['agreements'] = (limit) => this.current.agreements.list(limit);
+
+  deliveries(options: DeliveriesOptions = {}): ReturnType<QuorumcastNode['deliveries']> {
+    return this.readers.deliveries.open(options);
+  }
+
+  deliveryBatches(options: DeliveriesOptions = {}): ReturnType<QuorumcastNode['deliveryBatches']> {
+    return this.readers.deliveries.openBatches(options);
+  }
+
+  ordered(options: DeliveriesOptions = {}): ReturnType<QuorumcastNode['ordered']> {
+    return this.readers.ordered.open(options);
+  }
+
+  orderedBatches(options: DeliveriesOptions = {}): ReturnType<QuorumcastNode['orderedBatches']> {
+    return this.readers.ordered.openBatches(options);
+  }
+
+  receipt(index: number, options: WithSignal = {}): Promise<Receipt> {
+    const why = (): string | undefined => this.#record?.unsigned;
+    return this.#await(this.#receipt(index, options), `the receipt of index ${index}`, why);
+  }
+
+  async #receipt(index: number, options: WithSignal): Promise<Receipt> {
+    checkCall('receipt', options, SIGNAL_ONLY);
+    if (!this.hasBegun) throw this.#notBegun();
+    if (this.#record === undefined) throw noRecord();
+    return this.#record.receipt(index, options.signal);
+  }
+
+  consumers(): readonly ConsumerView[] {
+    return this.readers.all.flatMap((consumers) => consumers.list());
+  }
+
+  async deleteConsumer(name: string): Promise<boolean> {
+    let isDeleted = false;
+    for (const consumers of this.readers.all) isDeleted = (await consumers.delete(name)) || isDeleted;
+    this.inventory.update();
+    return isDeleted;
+  }
+
+  usedKey(idempotencyKey: string): ReturnType<QuorumcastNode['usedKey']> {
+    const used = this.current.publisher.used(idempotencyKey);
+    return used && { sender: this.id, ...used };
+  }
+
+  delivery(ref: InstanceRef): Promise<Delivery | undefined> {
+    return this.readers.deliveries.find(ref);
+  }
+
+  peers(): readonly PeerView[] {
+    return this.#source.peers();
+  }
+
+  evidence(): readonly Evidence[] {
+    return [...(this.#epochs?.pastEvidence.list ?? []), ...this.#source.evidence()];
+  }
+
+  inspect(ref: InstanceRef): InstanceView | undefined {
+    return this.#source.inspect(ref);
+  }
+
+  status(): NodeStatus {
+    const status = this.#source.status();
+    const machines = this.machines.all.map((machine) => machine.status());
+    REPORTED_BY.set(status.cluster, this as unknown as Node);
+    return {
+      ...status,
+      uptimeMs: this.ports.clock.nowMs() - this.#startedMs,
+      evidence: status.evidence + (this.#epochs?.pastEvidence.total ?? 0),
+      reasons: [
+        ...(this.#epochs?.explain(status.reasons) ?? status.reasons),
+        ...machines.flatMap(({ name, ready, reasons }) =>
+          ready ? [] : reasons.map((reason) => `state machine "${name}": ${reason}`),
+        ),
+      ],
+      ...(machines.length > 0 && { machines }),
+      ...(this.recoveries.length > 0 && { recoveries: this.recoveries }),
+    };
+  }
+
+  /** As in the status. It is not part of the public interface. */
+  get recoveries(): readonly RecoveryMark[] {
+    return this.#epochs?.recoveries() ?? [];
+  }
+
+  epochs(): EpochsView {
+    const { epoch, digest } = this.cluster;
+    return this.#epochs?.view() ?? { epoch, digest, next: undefined };
+  }
+
+  recordKeys(): readonly SignedRecordKey[] {
+    return this.#epochs?.recordKeys() ?? [];
+  }
+
+  chain(): readonly EpochLink<Definition>[] {
+    return this.#epochs?.chain() ?? [{ definition: this.current.definition, handover: undefined }];
+  }
+
+  recorded(index: number, options: RecordedOptions = {}): Promise<readonly RecordedMessage[]> {
+    return ignoreUnhandledClose(this.#recorded(index, options));
+  }
+
+  async #recorded(index: number, options: RecordedOptions): Promise<readonly RecordedMessage[]> {
+    checkCall('recorded', options, ['limit', 'signal']);
+    const { limit = Number.MAX_SAFE_INTEGER, signal } = options;
+    if (![index, limit].every((number) => Number.isSafeInteger(number) && number >= 1))
+      throw new QuorumcastError('ERR_USAGE', 'the index and the limit of recorded are whole numbers from 1');
+    if (!this.hasBegun) throw this.#notBegun();
+    if (this.#epochs === undefined) throw noRecord();
+    return withSignal(this.#epochs.recorded(index, limit), signal, 'fetching messages');
+  }
+
+  changeEpoch(next: Definition): Promise<void> {
+    if (this.#epochs === undefined) return Promise.reject(new UsageError('this cluster has only one epoch'));
+    return ignoreUnhandledClose(this.#epochs.accept(next));
+  }
+
+  /** Undefined if the cluster has only one epoch. It is not part of the public interface. */
+  get votes(): Votes | undefined {
+    return this.#epochs?.votes;
+  }
+
+  #requireVotes(): Votes {
+    if (this.#epochs === undefined) throw new UsageError('this cluster has only one epoch');
+    return this.#epochs.votes;
+  }
+
+  proposals(): ProposalsView {
+    return this.#requireVotes().view();
+  }
+
+  async propose(changes: object = {}): Promise<ProposalView> {
+    return this.#requireVotes().propose(changes);
+  }
+
+  async vote(digest: string, options: VoteOptions = {}): Promise<void> {
+    return this.#requireVotes().vote(digest, options);
+  }
+
+  /** Makes or rejects the calls that were held during a change of epoch, unless they still have to wait. */
+  releaseHeld(): void {
+    this.#pause.release();
+  }
+
+  addEventListener<Kind extends keyof NodeEvents>(
+    kind: Kind,
+    listener: (event: CustomEvent<NodeEvents[Kind]>) => void,
+    options?: WithSignal & { readonly once?: boolean },
+  ): void {
+    this.#reporter.listen(kind, listener, options);
+  }
+
+  removeEventListener<Kind extends keyof NodeEvents>(
+    kind: Kind,
+    listener: (event: CustomEvent<NodeEvents[Kind]>) => void,
+  ): void {
+    this.#reporter.events.remove(kind, listener);
+  }
+
+  skip(ref: InstanceRef): Promise<DeliveryGap> {
+    return this.#await(this.#skip(this.current, ref), 'the skip', () => undefined);
+  }
+
+  async #skip(epoch: RunningEpoch<Definition>, ref: InstanceRef): Promise<DeliveryGap> {
+    if (epoch.state === 'closed') throw skipAfterClose();
+    return Promise.race([epoch.skip(ref), this.closed.then(() => Promise.reject(skipAfterClose()))]);
+  }
+
+  drain(options: WithSignal = {}): Promise<void> {
+    const drained = this.#drain(this.current, options);
+    this.#pause.release();
+    return this.#awaitOwn(drained, 'draining');
+  }
+
+  async #drain({ health, publisher }: RunningEpoch<Definition>, options: WithSignal): Promise<void> {
+    checkCall('drain', options, SIGNAL_ONLY);
+    if (options.signal?.aborted === true) throw abortError(options.signal, 'draining');
+    health.set('draining', 'asked to drain');
+    await publisher.drained(options.signal);
+  }
+
+  resume(): void {
+    this.current.health.resume();
+    this.current.review();
+  }
+
+  /** Hands a promise to a caller. A driven clock moves time until it is settled; `explain` says what it waits for. */
+  #await<Value>(work: Promise<Value>, what: string, explain: () => string | undefined): Promise<Value> {
+    return this.ports.clock.driven?.call(work, what, explain) ?? ignoreUnhandledClose(work);
+  }
+
+  /** The same for a call that waits for this member's last message. */
+  #awaitOwn<Value>(work: Promise<Value>, what: string): Promise<Value> {
+    const epoch = this.current;
+    const { lastSeq } = epoch.publisher;
+    return this.#await(work, what, () => epoch.explainOwn(lastSeq));
+  }
+
+  /** Closes the node when the signal fires. */
+  closeOn(signal: Signal): void {
+    this.#forgetSignal = onAbort(signal, () => void this.close());
+  }
+
+  async close(options: { readonly timeoutMs?: number } = {}): Promise<CloseReport> {
+    // Newer versions of Node warn about timers with an invalid time.
+    const timeoutMs = Number(options.timeoutMs ?? CLOSE_MS) || 0;
+    const switching = this.#epochs?.stop()?.then(() => true);
+    void this.#shutDown(undefined, timeoutMs, switching);
+    if (switching === undefined || (await within(this.ports.clock, switching, timeoutMs, false)))
+      return this.closed;
+    // A switch waits for the disk. Closing continues when it ends.
+    this.#endCalls('asked to close');
+    this.cosignings.close();
+    return { error: undefined, abandoned: 0, clean: false };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  /** Ends the node as `kill -9` would: it writes nothing more, and its readers lose what they have at hand. */
+  crash(): void {
+    if (this.#isClosing) return;
+    this.#isClosing = true;
+    void this.#epochs?.stop();
+    this.#pause.release();
+    this.#endCalls('crashed');
+    this.cosignings.close();
+    for (const machine of this.machines.all) machine.crash();
+    for (const consumers of this.#readers?.all ?? []) consumers.dropReaders();
+    void this.#current?.halt();
+    void this.#record?.halt();
+    const abandoned = this.#current?.publisher.close(false) ?? 0;
+    this.#resolveClosed({ error: undefined, abandoned, clean: true });
+  }
+
+  #onFatal(cause: unknown): void {
+    const error = cause instanceof QuorumcastError ? cause : internalError(cause);
+    this.#setup.onFatal?.(cause);
+    this.#reporter.failed(error, cause);
+    void this.#shutDown(error, CLOSE_MS, this.#epochs?.stop());
+  }
+
+  /** Never rejects. `switching` is a step towards the next epoch that is under way, and may still begin that epoch. */
+  async #shutDown(
+    error: QuorumcastError | undefined,
+    timeoutMs: number,
+    switching: Promise<unknown> | undefined,
+  ): Promise<void> {
+    if (this.#isClosing) return;
+    this.#isClosing = true;
+    const { ports, logger } = this.#setup;
+    const release = ports.platform.tolerateClosed?.();
+    this.#forgetSignal?.();
+    this.#pause.release();
+    const failed = error && this.#current;
+    if (error !== undefined && failed !== undefined) {
+      this.#endCalls(error.message);
+      this.cosignings.close();
+      void failed.halt();
+      await ports.storage.disown?.(failed.definition, error);
+    }
+    if (switching !== undefined) await switching;
+    this.#endCalls(error?.message ?? 'asked to close');
+    // A backup of a stopped member ends at its checkpoint. A driven clock would not end this wait.
+    const signing =
+      error === undefined && ports.clock.driven === undefined ? this.#record?.whenCurrent() : undefined;
+    if (signing === undefined) this.cosignings.close();
+    // Machines acknowledge what they save, so they close before the logs.
+    const saving = this.machines.close()?.then(() => true);
+    const isSaved = saving === undefined || (await within(ports.clock, saving, timeoutMs / 2, false));
+    if (signing !== undefined)
+      await within(ports.clock, signing, Math.min(LAST_CHECKPOINT_MS, timeoutMs / 4), undefined);
+    this.cosignings.close();
+    const closed = await this.#current?.close(isSaved ? timeoutMs : timeoutMs / 2);
+    const abandoned = closed?.abandoned ?? 0;
+    const clean = error === undefined && isSaved && closed?.clean !== false;
+    if (this.hasBegun) logger?.info('node.closed', { abandoned, clean, error: error?.code });
+    await this.#epochs?.close().catch((cause: unknown) => logger?.warn('node.close-failed', { cause }));
+    release?.();
+    this.#resolveClosed({ error, abandoned, clean });
+  }
+
+  /** The first step of closing: refuses new calls, and ends readers and waits. */
+  #endCalls(reason: string): void {
+    this.#current?.health.set('closed', reason);
+    for (const consumers of this.#readers?.all ?? []) consumers.close();
+    this.#current?.agreements.close();
+  }
+}
+
+/**
+ * Whether the last saved state of the order leads to this epoch. If its file was lost or damaged it does not, and members have
+ * to tell how many messages were ordered before.
+ */
+function leadsTo(state: OrderLog['state'], { epoch, previous }: EpochDefinition): boolean {
+  if (previous === undefined || state?.epoch === epoch) return true;
+  return state?.over === true && state.epoch === epoch - 1;
+}
+
+function deferred<Value>(): { readonly promise: Promise<Value>; readonly resolve: (value: Value) => void } {
+  let resolve: (value: Value) => void = () => undefined;
+  const promise = new Promise<Value>((settle) => {
+    resolve = settle;
+  });
+  return { promise, resolve };
+}

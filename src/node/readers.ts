@@ -1,0 +1,75 @@
+import type { NodeId } from '../base/committee/committee.ts';
+import { Consumers } from './calls/consumers.ts';
+import type { RecoveryMark } from './calls/cursors.ts';
+import type { DeliveryLog } from './calls/log.ts';
+import { noOrder } from './calls/publisher.ts';
+import type { EpochDefinition } from './engine/assemble.ts';
+import type { OrderLog } from './engine/ordering/order-log.ts';
+import { OrderedStore } from './engine/ordering/ordered-store.ts';
+import type { EventReporter } from './event-reporter.ts';
+import type { Store } from './log/store.ts';
+import type { Ports } from './ports.ts';
+
+/** Options of `Readers`. */
+export interface ReadersOptions {
+  readonly cluster: EpochDefinition;
+  /** The name of this member. */
+  readonly member: string;
+  /** The logs of all epochs. */
+  readonly store: Store;
+  /** Undefined if the cluster has no total order. */
+  readonly order: OrderLog | undefined;
+  /** Asks the orderer of the present epoch. */
+  readonly isOrdered: (sender: NodeId, seq: number) => boolean;
+  /** The number of deliveries that are kept; undefined if retention decides. */
+  readonly backlogMessages: number | undefined;
+  readonly recoveries: () => readonly RecoveryMark[];
+  readonly ports: Pick<Ports, 'clock' | 'platform'>;
+  readonly reporter: EventReporter;
+}
+
+/** The readers of a node and the logs that they read. They outlive epochs. */
+export class Readers {
+  readonly store: Store;
+  readonly deliveries: Consumers;
+  /** The total order and its readers; undefined if the cluster has none. */
+  readonly order: { readonly store: OrderedStore; readonly consumers: Consumers } | undefined;
+
+  /** `earlier`: the readers that a cluster had before it took up the order. Those of deliveries go on. */
+  constructor(options: ReadersOptions, earlier?: Readers) {
+    const { cluster, member, store, order, isOrdered, backlogMessages, ports, reporter } = options;
+    const { clock, platform } = ports;
+    const consumersOf = (log: DeliveryLog, backlog?: number): Consumers =>
+      new Consumers({
+        log,
+        cluster,
+        member,
+        platform,
+        recoveries: options.recoveries,
+        backlogMessages: backlog,
+        onSlow: (slow) => reporter.slow(slow),
+        onForgotten: (consumer, index) => reporter.positionForgotten(consumer, index),
+        wait: clock.driven?.read,
+      });
+    this.store = store;
+    this.deliveries = earlier?.deliveries ?? consumersOf(store, backlogMessages);
+    const ordered = order && new OrderedStore(order, store, isOrdered);
+    this.order = ordered && { store: ordered, consumers: consumersOf(ordered) };
+  }
+
+  /** @throws QuorumcastError ERR_USAGE if the cluster has no total order */
+  get ordered(): Consumers {
+    if (this.order === undefined) throw noOrder();
+    return this.order.consumers;
+  }
+
+  get all(): readonly Consumers[] {
+    return this.order === undefined ? [this.deliveries] : [this.deliveries, this.order.consumers];
+  }
+
+  /** The log has dropped the deliveries up to this number. */
+  onDropped(upTo: number): void {
+    this.deliveries.onDropped(upTo);
+    this.order?.store.log.dropBelow(upTo + 1);
+  }
+}

@@ -1,0 +1,655 @@
+import { WIRE_VERSION_CHANNELS } from '../base/codec/frame.ts';
+import type { NodeId } from '../base/committee/committee.ts';
+import { UsageError } from '../base/quorumcast-error.ts';
+import type { SignedCheckpoint } from '../proof/checkpoint.ts';
+import type { MemberEffect } from '../protocol/member/effect.ts';
+import type { Member } from '../protocol/member/member.ts';
+import { AgreementClient } from './calls/agreement-client.ts';
+import { misuseWarning } from './calls/checks.ts';
+import { Health, LimitViolations, StallWatch, violationWarning } from './calls/health.ts';
+import type { Logger } from './calls/logger.ts';
+import {
+  type CloseReport,
+  type ClusterInfo,
+  cannotSkip,
+  type DeliveryGap,
+  type Evidence,
+  type InstanceRef,
+  type InstanceView,
+  type NodeState,
+  type NodeStatus,
+  type PeerLimit,
+  type PeerView,
+  VERSION,
+} from './calls/node.ts';
+import { Publisher } from './calls/publisher.ts';
+import {
+  clusterInfo,
+  deliveryProblems,
+  type Inspectable,
+  inspectMessage,
+  marginOf,
+  peerViews,
+  streamViews,
+  TICK_MS,
+  workStatus,
+} from './calls/status.ts';
+import type { Channels } from './channels.ts';
+import { type Cancel, within } from './clock.ts';
+import type { CosigningHook, Cosignings } from './cosignings.ts';
+import {
+  assemble,
+  type Checks,
+  type Engine,
+  type EngineHooks,
+  type EngineObserver,
+  type EngineOptions,
+  type EpochDefinition,
+} from './engine/assemble.ts';
+import { behindBacklog, OVERWRITTEN } from './engine/catch-up-server.ts';
+import { type Coroutine, wait } from './engine/coroutine.ts';
+import type { Driver, Transport } from './engine/driver.ts';
+import { type Fault, FaultLog } from './engine/fault-log.ts';
+import { type MemoryLimits, memoryBoundBytes } from './engine/memory-bound.ts';
+import { orderProblems, withPlace } from './engine/ordering/explain.ts';
+import type { Orderer } from './engine/ordering/orderer.ts';
+import type { AnswerLinks, Epochs, StatusSource } from './epochs.ts';
+import type { EventReporter } from './event-reporter.ts';
+import { LagMonitor } from './lag-monitor.ts';
+import type { LogSummary } from './log/log-summary.ts';
+import type { Store, StoreMemory } from './log/store.ts';
+import type { Machines } from './machines.ts';
+import type { LinkEvents, LinkRefusal, NodeLinks, Ports } from './ports.ts';
+import type { Readers } from './readers.ts';
+import type { CosigningFault } from './record/cosigning.ts';
+import type { Recorder, RecordStart } from './record/recorder.ts';
+
+/** Ticks between two checks for old messages to drop. */
+const TRIM_TICKS = 200;
+/** Ticks between two looks at the streams: one second. */
+const LOOK_TICKS = 20;
+/** When a node first logs the members that it waits for, and how often after that. */
+const FIRST_WORD_TICKS = 40;
+const WAITING_TICKS = 600;
+
+/** What a member needs to begin an epoch, or to continue it after a restart. */
+export interface EpochStart<Definition extends EpochDefinition>
+  extends Pick<EngineOptions, 'self' | 'member'>,
+    Pick<RecordStart, 'handover'> {
+  readonly cluster: Definition;
+  readonly coin?: EngineOptions['coin'];
+  /** Signs with this member's record key; undefined if the cluster has no record. */
+  readonly cosign?: ((message: Uint8Array) => Uint8Array) | undefined;
+  /** Where a new log begins, if this is not the first epoch. */
+  readonly log?: LogSummary | undefined;
+  /** Whether this member has just joined, and knows nothing of earlier epochs. */
+  readonly joined?: boolean;
+  /** Collects misbehaviour of peers. Default: one that keeps no proofs. */
+  readonly evidence?: FaultLog;
+  readonly hooks?: EpochHooks;
+}
+
+/** Lets the laboratory and the demos replace or watch parts of a node. */
+export interface EpochHooks extends EngineHooks {
+  /** Replaces the random coins of agreements. */
+  readonly toss?: EngineOptions['toss'] | undefined;
+  /** Changes what the member says about its roots. */
+  readonly cosigning?: CosigningHook | undefined;
+  /** Hears what the engine reports, before the node does. */
+  readonly observer?: Partial<EngineObserver> | undefined;
+}
+
+/** What an epoch gets from its node. */
+export interface EpochContext<Definition extends EpochDefinition> {
+  readonly ports: Ports<Definition>;
+  readonly limits: MemoryLimits;
+  readonly checks: Checks;
+  readonly logger: Logger | undefined;
+  readonly reporter: EventReporter;
+  readonly readers: Readers;
+  readonly channels: Channels;
+  readonly cosignings: Cosignings;
+  /** Undefined if the cluster has no record in this epoch. */
+  readonly record: Recorder | undefined;
+  readonly epochs: Epochs<Definition> | undefined;
+  readonly machines: Machines;
+  /** The node must stop. */
+  readonly onFatal: (cause: unknown) => void;
+}
+
+/** A member at work in one epoch: connects its engine with links, timers and callers. */
+export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> implements StatusSource {
+  readonly id: NodeId;
+  readonly name: string;
+  readonly definition: Definition;
+  readonly cluster: ClusterInfo;
+  /** The log of this epoch. */
+  readonly store: Store;
+  readonly engine: Engine;
+  readonly driver: Driver;
+  readonly member: Member;
+  readonly orderer: Orderer | undefined;
+  readonly health: Health;
+  readonly publisher: Publisher;
+  readonly agreements: AgreementClient;
+  readonly #context: EpochContext<Definition>;
+  readonly #evidence: FaultLog;
+  readonly #stalls = new StallWatch();
+  readonly #lag = new LagMonitor();
+  readonly #violations = new LimitViolations();
+  /** By sender: resolves once the messages that an operator gave up are skipped. */
+  readonly #skips = new Map<NodeId, (gap: DeliveryGap) => void>();
+  #links: NodeLinks | undefined;
+  #stopTicks: Cancel | undefined;
+  #ticks = 0;
+  #isRetired = false;
+
+  private constructor(
+    start: EpochStart<Definition>,
+    context: EpochContext<Definition>,
+    store: Store,
+    engine: Engine,
+  ) {
+    const { cluster, self } = start;
+    const { ports, limits, reporter, readers } = context;
+    const { driver, member, agreementRunner } = engine;
+    this.#context = context;
+    this.id = self;
+    this.name = cluster.member(self).name;
+    this.definition = cluster;
+    this.cluster = clusterInfo(cluster);
+    this.store = store;
+    this.engine = engine;
+    this.driver = driver;
+    this.member = member;
+    this.orderer = engine.orderer;
+    this.#evidence = start.evidence ?? new FaultLog(cluster, ports.clock.wallMs);
+    this.health = new Health(cluster.committee.f, reporter);
+    const { driven } = ports.clock;
+    this.publisher = new Publisher({
+      self,
+      name: this.name,
+      lastSeq: member.lastSeq,
+      limits: cluster.limits,
+      pendingBytesMax: limits.pendingBytes,
+      accepts: engine.validator.accepts,
+      log: readers.store,
+      platform: ports.platform,
+      consumers: readers.deliveries,
+      ordered: readers.order?.consumers,
+      record: context.record,
+      pending: () => member.pending,
+      submit: (payload) => driver.submit(payload),
+      submitMany: (payloads) => driver.submitMany(payloads),
+      wait:
+        driven &&
+        ((delivered, seq) =>
+          driven.call(delivered, `waiting for ${this.name}#${seq}`, () => this.explainOwn(seq))),
+    });
+    this.agreements = new AgreementClient({
+      agreements: engine.agreements,
+      settled: store.agreements().settled,
+      propose: (topic, value) => {
+        agreementRunner.propose(topic, value);
+        driver.wake();
+      },
+      validValue: engine.values.accepts,
+      refusal: () => this.health.refusal(),
+      onDecided: (agreement) => reporter.decided(agreement),
+      self,
+      name: (id) => this.#nameOf(id),
+      isUp: (id) => this.#links?.peers().some((link) => link.member.id === id && link.connected) === true,
+      tickMs: TICK_MS,
+    });
+  }
+
+  /** Builds the engine on an opened log, opens the links and starts the timers. @throws QuorumcastError */
+  static *open<Definition extends EpochDefinition>(
+    start: EpochStart<Definition>,
+    context: EpochContext<Definition>,
+    store: Store,
+    memory: StoreMemory,
+  ): Coroutine<RunningEpoch<Definition>> {
+    const { cluster, self, member, coin, hooks = {} } = start;
+    const { ports, checks, reporter, readers, epochs, record } = context;
+    const { observer: watcher } = hooks;
+    const nameOf = (peer: NodeId): string => cluster.member(peer).name;
+    // The epoch exists before the engine's first turn. Until then only `ordered` is called, for what the log held.
+    let epoch: RunningEpoch<Definition>;
+    const links: Transport & AnswerLinks = {
+      nameOf,
+      send: (peer, frames) => epoch.#links?.send(peer, frames) ?? false,
+      queuedBytes: (peer) => epoch.#links?.queuedBytes(peer) ?? 0,
+      isReceiving: (peer) => epoch.#links?.isReceiving(peer) ?? false,
+      drop: (peer, detail) => epoch.#links?.drop(peer, detail),
+      pause: (peer, isPaused) => epoch.#links?.pause(peer, isPaused),
+      ...(ports.links.busyBytes !== undefined && { busyBytes: ports.links.busyBytes }),
+    };
+    const observer: EngineObserver = {
+      accepted: (firstSeq, count) => epoch.publisher.accepted(firstSeq, count),
+      delivered: (effect) => {
+        const { sender, firstSeq, count } = effect;
+        if (count > 0) record?.delivered(store.find(sender, firstSeq)?.number ?? 0, nameOf(sender), effect);
+        if (count > 0) context.machines.delivered(effect.payload.length, count);
+        readers.deliveries.onDelivered(effect);
+      },
+      ordered: (sender, fromSeq, nextSeq) => {
+        if (epoch?.health.awaitsOrder) epoch.review();
+        readers.order?.consumers.onKnown(sender, fromSeq, nextSeq);
+        record?.advance();
+      },
+      decided: (effect) => epoch.agreements.decided(effect),
+      skipped: (effect) => epoch.#onSkipped(effect),
+      fault: (fault) => epoch.#onFault(fault),
+      exceeded: (peer, limit) => epoch.#onExceeded(peer, limit),
+      denied: (peer) => epoch.#onDenied(peer),
+      beyond: (peer) => reporter.warn(behindBacklog(nameOf(peer))),
+      overwritten: () => reporter.warn(OVERWRITTEN),
+      misused: (message, cause) => reporter.warn(misuseWarning(message), cause),
+      fatal: context.onFatal,
+    };
+    const engine = yield* assemble({
+      cluster,
+      self,
+      member,
+      coin,
+      toss: hooks.toss ?? (() => (((ports.platform.random(1)[0] ?? 0) & 1) === 0 ? 0 : 1)),
+      sha256: ports.platform.sha256,
+      checks,
+      clock: { ...ports.clock, nowMs: ports.clock.rateMs ?? ports.clock.nowMs },
+      links,
+      store,
+      memory,
+      reading: readers.store,
+      order: readers.order?.store.log,
+      keep: record && ((state) => record.keep(state)),
+      isBraking: () => context.machines.isBraking,
+      keyRecords: (firstSeq, count) => epoch.publisher.keyRecords(firstSeq, count),
+      onFile: (peer, body) => epochs?.onFile(peer, body),
+      onHistory: (peer, body) => epochs?.onHistory(peer, body, links),
+      onChannel: (peer, body) => context.channels.take(nameOf(peer), body),
+      observer: watcher === undefined ? observer : watched(observer, watcher),
+      hooks,
+    });
+    epoch = new RunningEpoch(start, context, store, engine);
+    try {
+      epoch.#links = yield* wait(ports.links.open(cluster, epoch.#linkEvents()));
+    } catch (error) {
+      yield* wait(engine.driver.stop());
+      throw error;
+    }
+    epoch.#stopTicks = ports.clock.every(TICK_MS, () => epoch.#tick());
+    epoch.review();
+    return epoch;
+  }
+
+  #linkEvents(): LinkEvents {
+    const { reporter, epochs, channels } = this.#context;
+    const { driver, store, engine } = this;
+    const named = (peer: NodeId) => ({ peer, name: this.#nameOf(peer) });
+    return {
+      claim: () => ({ logId: store.logId, position: store.position }),
+      admit: (peer, logId, position) => engine.peerLogs.admit(peer, logId, position),
+      onUp: (peer, wireVersion) => {
+        driver.linkUp(peer, wireVersion);
+        reporter.connected(named(peer));
+        epochs?.onUp(peer, this.#nameOf(peer), wireVersion);
+        this.#context.machines.wireVersions.set(this.#nameOf(peer), wireVersion);
+        if (wireVersion >= WIRE_VERSION_CHANNELS)
+          channels.linkUp(this.#nameOf(peer), {
+            send: (frame) => this.#links?.send(peer, frame) ?? false,
+            expect: (bytes) => driver.expect(peer, bytes),
+            queuedBytes: () => this.#links?.queuedBytes(peer) ?? 0,
+          });
+        this.review();
+      },
+      onDown: (peer, reason, detail) => {
+        driver.linkDown(peer);
+        channels.linkDown(this.#nameOf(peer));
+        reporter.disconnected(named(peer), reason, detail);
+        this.review();
+      },
+      receiver: driver,
+      onPings: (peer) => this.#onExceeded(peer, 'pings'),
+      onDrain: (peer) => driver.linkDrained(peer),
+      onRefused: (refusal) => this.#onRefused(refusal),
+    };
+  }
+
+  #tick(): void {
+    const { ports, readers, onFatal } = this.#context;
+    const order = readers.order?.store.log;
+    // The write of a consumer may have failed: the driver learns of that only with its next one.
+    const failed = this.store.failed ?? order?.failed;
+    if (failed !== undefined) {
+      onFatal(failed);
+      return;
+    }
+    this.driver.tick();
+    this.#context.channels.tick();
+    this.#context.record?.tick();
+    // Members that leave can sign only until the epoch is over.
+    if (this.member.isEnding) this.#context.cosignings.hurry();
+    this.#context.cosignings.signIfDue();
+    this.#ticks += 1;
+    if (this.#ticks % TRIM_TICKS === 0) void this.trim();
+    if (this.#ticks % LOOK_TICKS === 0) {
+      this.#watchStalls();
+      this.#context.cosignings.tick();
+      this.#lag.sample(this.member.streams(), ports.clock.nowMs());
+      // A store in memory gives no notice of what it drops.
+      if (ports.storage.files === undefined) order?.dropBelow(readers.store.firstNumber);
+    }
+    if (this.#ticks === FIRST_WORD_TICKS || this.#ticks % WAITING_TICKS === 0) this.#logWaiting();
+  }
+
+  /** Drops what retention no longer asks for. Never rejects. */
+  async trim(): Promise<void> {
+    // The log keeps all that was ordered after the order's last saved state.
+    await this.orderer?.save();
+    await this.#context.readers.store.trim();
+  }
+
+  /** Logs the members that this node waits for: two seconds after the start, then every half minute. */
+  #logWaiting(): void {
+    if (this.state !== 'joining') return;
+    const away = this.peers().flatMap(({ connected, name, reason }) =>
+      connected ? [] : [`${name}: ${reason}`],
+    );
+    const { n, f } = this.cluster;
+    this.#context.logger?.info('node.waiting', {
+      away,
+      hint: `this member is up; messages are delivered once ${n - f} of the ${n} members are connected`,
+    });
+  }
+
+  get state(): NodeState {
+    return this.health.state;
+  }
+
+  get address(): string {
+    return this.#links?.listening ?? '';
+  }
+
+  get isRetired(): boolean {
+    return this.#isRetired;
+  }
+
+  peers(): readonly PeerView[] {
+    const node = this.#inspectable();
+    return node === undefined ? [] : peerViews(node);
+  }
+
+  evidence(): readonly Evidence[] {
+    return this.#evidence.list();
+  }
+
+  inspect(ref: InstanceRef): InstanceView | undefined {
+    const node = this.#inspectable();
+    const { orderer } = this;
+    const ordered = this.#context.readers.order?.store;
+    return withPlace(node && inspectMessage(node, ref), ref, orderer && ordered && { orderer, ordered });
+  }
+
+  /** Says what an own message waits for. */
+  explainOwn(seq: number): string | undefined {
+    return this.inspect({ sender: this.id, seq })?.explain;
+  }
+
+  /** The node adds its own uptime. */
+  status(): NodeStatus {
+    const { ports, limits, readers, record } = this.#context;
+    const { definition, store } = this;
+    const peers = this.peers();
+    const node = this.#inspectable();
+    const order = this.orderer?.view();
+    const dropsEarlier = this.#context.epochs?.dropsPast;
+    const durable = ports.storage.files !== undefined;
+    return {
+      id: this.id,
+      name: this.name,
+      version: VERSION,
+      cluster: clusterInfo(definition),
+      ...workStatus(node, peers),
+      delivered: store.deliveredCount,
+      pending: this.member.pending,
+      evidence: this.#evidence.total,
+      storage: {
+        durable,
+        bytes: store.bytesOnDisk,
+        position: store.position,
+        syncMs: store.stats.syncSecondsLast * 1_000,
+        first: readers.store.firstNumber,
+        boundBytes: ports.storage.boundBytes(definition),
+        earlierBytes: readers.store.bytesOnDisk - store.bytesOnDisk,
+        ...(dropsEarlier !== undefined && { dropsEarlier }),
+      },
+      memoryBoundBytes: memoryBoundBytes(definition.committee, definition.limits, limits, durable),
+      state: this.state,
+      reasons: [
+        ...this.health.reasons(peers, ports.clock.nowMs()),
+        ...this.#lag.reasons,
+        ...deliveryProblems(node),
+        ...orderProblems(order),
+        ...(record?.problems ?? []),
+      ],
+      address: this.address,
+      uptimeMs: 0,
+      refusals: Object.fromEntries(this.#links?.refusals ?? []),
+      agreements: this.agreements.counts(),
+      consumers: readers.deliveries.view(),
+      order,
+      ...(record && { record: record.view() }),
+    };
+  }
+
+  /** Gives up the messages of a sender before `seq`. Resolves once that is durable. @throws QuorumcastError ERR_USAGE */
+  skip({ sender, seq }: InstanceRef): Promise<DeliveryGap> {
+    let effects: readonly MemberEffect[];
+    try {
+      effects = this.member.skip(sender, seq);
+    } catch (cause) {
+      throw cause instanceof UsageError ? cannotSkip(cause.message, cause) : cause;
+    }
+    this.driver.call(() => effects);
+    return new Promise((resolve) => void this.#skips.set(sender, resolve));
+  }
+
+  /** Ends our stream after everything submitted, and gives up members. Call between turns, after all effects are durable. */
+  end(successor: Uint8Array, givenUp: readonly NodeId[] = []): void {
+    const { member, store } = this;
+    const effects = member.end(successor, givenUp, (sender, at) => store.entry(sender, at)?.digest);
+    this.driver.call(() => effects);
+  }
+
+  send(peer: NodeId, frame: Uint8Array): void {
+    this.#links?.send(peer, frame);
+  }
+
+  /** Closes its links. `relink` opens new ones. */
+  async unlink(): Promise<void> {
+    this.#context.channels.unlink();
+    await this.#links?.close();
+    for (const id of this.definition.committee.ids) if (id !== this.id) this.driver.linkDown(id);
+  }
+
+  /** @throws QuorumcastError ERR_ADDRESS_IN_USE, ERR_LISTEN */
+  async relink(): Promise<void> {
+    this.#links = await this.#context.ports.links.open(this.definition, this.#linkEvents());
+    if (this.state === 'closed') await this.#links.close();
+  }
+
+  /** Ends its work after its epoch; stored messages can still be read. */
+  async retire(): Promise<void> {
+    this.#isRetired = true;
+    await this.#reportProgress();
+    // The last cut takes all deliveries, which must be durable.
+    this.driver.hasten();
+    await this.halt();
+    await this.orderer?.finish().catch((error: unknown) => {
+      // No tick is left to notice it, and a file that has failed once takes nothing more.
+      this.#context.onFatal(error);
+      throw error;
+    });
+    this.agreements.retire();
+    this.#context.channels.unlink();
+    await this.#links?.close();
+  }
+
+  /**
+   * Sends the peers this member's last STATUS, which waits for the disk like every message. A member that leaves has no other way
+   * to learn that this one is done.
+   */
+  async #reportProgress(): Promise<void> {
+    const { clock } = this.#context.ports;
+    const turn = (): Promise<void> => new Promise((resolve) => clock.soon(resolve));
+    this.driver.tick();
+    await turn();
+    // The driver stops the node if the sync fails.
+    await this.store.sync()?.catch(() => undefined);
+    // The driver hears of the same sync, and then needs a turn of its own to send.
+    await turn();
+    await turn();
+  }
+
+  /** Stops timers and turns. Resolves when the sync of the last turns has ended. */
+  halt(): Promise<void> {
+    this.#stopTicks?.();
+    return this.driver.stop();
+  }
+
+  /** Closes links and logs. Never rejects: it abandons what does not close in time. */
+  async close(timeoutMs: number): Promise<Omit<CloseReport, 'error'>> {
+    const { ports, logger } = this.#context;
+    this.driver.hasten();
+    const halted = this.halt();
+    const closed = this.#closeParts(halted, timeoutMs).catch((cause: unknown) => {
+      logger?.warn('node.close-failed', { cause });
+      return false;
+    });
+    // What is being written is accepted if it becomes durable in time.
+    const isSure = halted.then(() => this.store.failed === undefined);
+    const abandoned = this.publisher.close(await within(ports.clock, isSure, timeoutMs, false));
+    return { abandoned, clean: await within(ports.clock, closed, timeoutMs, false) };
+  }
+
+  async #closeParts(halted: Promise<void>, timeoutMs: number): Promise<true> {
+    await halted;
+    this.#context.channels.unlink();
+    await this.#links?.close(Math.min(1_000, timeoutMs / 2));
+    if (this.store.failed === undefined) this.engine.peerLogs.write(true);
+    await this.orderer?.save();
+    try {
+      await this.#context.record?.close();
+    } finally {
+      await this.#context.readers.order?.store.log.close();
+      await this.store.close();
+    }
+    return true;
+  }
+
+  /** Updates its state from its links. */
+  review(): void {
+    const node = this.#inspectable();
+    if (node !== undefined) this.health.review(marginOf(node), peerViews(node), this.orderer?.isJoining);
+  }
+
+  #nameOf(id: NodeId): string {
+    return this.definition.member(id).name;
+  }
+
+  #inspectable(): Inspectable | undefined {
+    const { ports, readers } = this.#context;
+    return (
+      this.#links && {
+        cluster: this.definition,
+        self: this.id,
+        member: this.member,
+        log: readers.store,
+        links: this.#links,
+        lastSeq: this.publisher.lastSeq,
+        violations: this.#violations,
+        nowMs: ports.clock.nowMs(),
+      }
+    );
+  }
+
+  #watchStalls(): void {
+    const { reporter } = this.#context;
+    const node = this.#inspectable();
+    const streams = node === undefined ? [] : streamViews(node);
+    for (const sender of this.#stalls.lookBeyond(streams)) {
+      const without = this.member.withoutNext(sender).map((id) => this.#nameOf(id));
+      reporter.beyond(this.#nameOf(sender), without);
+    }
+    for (const ref of this.#stalls.look(streams)) {
+      const view = this.inspect(ref);
+      if (view !== undefined) reporter.stalled(view);
+    }
+  }
+
+  #onSkipped({ sender, fromSeq, nextSeq }: Extract<MemberEffect, { readonly kind: 'skip' }>): void {
+    const { readers, reporter } = this.#context;
+    readers.deliveries.onKnown(sender, fromSeq, nextSeq);
+    const gap = { sender, senderName: this.#nameOf(sender), from: fromSeq, to: nextSeq - 1 };
+    if (nextSeq > fromSeq) reporter.skipped(gap);
+    this.#skips.get(sender)?.(gap);
+    this.#skips.delete(sender);
+  }
+
+  /** Notes what a peer has done wrong in cosigning. */
+  accuse(name: string, code: CosigningFault): void {
+    const accused = this.definition.memberNamed(name)?.id;
+    if (accused !== undefined) this.#onFault({ kind: 'fault', accused, code });
+  }
+
+  /** Keeps two checkpoints that contradict each other as evidence against the peer that signed the second. */
+  convict(name: string, first: SignedCheckpoint, second: SignedCheckpoint): void {
+    const peer = this.definition.memberNamed(name)?.id;
+    if (peer !== undefined) this.#evidence.noteContradiction(peer, first, second);
+  }
+
+  #onFault(fault: Fault): void {
+    const evidence = this.#evidence.note(fault);
+    if (evidence !== undefined) this.#context.reporter.evidence(evidence);
+  }
+
+  /** The peer is throttled: logs and reports it. */
+  #onExceeded(peer: NodeId, limit: PeerLimit): void {
+    const { ports, reporter } = this.#context;
+    const isFirst = this.#violations.note(peer, limit, ports.clock.nowMs());
+    if (isFirst) reporter.warn(violationWarning(this.#nameOf(peer), limit));
+    this.#onFault({ kind: 'fault', accused: peer, code: 'flood' });
+  }
+
+  #onDenied(peer: NodeId): void {
+    if (this.state === 'closed') return;
+    const error = this.health.denied(peer, this.#nameOf(peer));
+    if (error !== undefined) this.#context.onFatal(error);
+  }
+
+  #onRefused(refusal: LinkRefusal): void {
+    const { ports, reporter, onFatal } = this.#context;
+    const { peer, reason, byPeer } = refusal;
+    reporter.refused(refusal, peer === undefined ? undefined : this.#nameOf(peer));
+    if (!byPeer || peer === undefined || this.state === 'closed') return;
+    if (reason === 'replaced') this.health.replaced(peer, this.#nameOf(peer), ports.clock.nowMs());
+    const error = this.health.logRefused(peer, reason, this.#nameOf(peer));
+    if (error !== undefined) onFatal(error);
+  }
+}
+
+/** Returns an observer that calls `watcher` first. */
+function watched(observer: EngineObserver, watcher: Partial<EngineObserver>): EngineObserver {
+  const both = Object.entries(watcher).map(([name, watch]: [string, (...about: never[]) => void]) => {
+    const observe: (...about: never[]) => void = observer[name as keyof EngineObserver];
+    return [
+      name,
+      (...about: never[]): void => {
+        watch(...about);
+        observe(...about);
+      },
+    ];
+  });
+  return { ...observer, ...Object.fromEntries(both) };
+}

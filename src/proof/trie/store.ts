@@ -1,0 +1,238 @@
+import { assert } from '../../base/assert.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { type ByteString, fromByteString, type HashBytes, textOf } from './byte-string.ts';
+import { pathOf } from './nodes.ts';
+import { proveKey } from './proof.ts';
+import type { Table } from './records.ts';
+import { type DamageListener, Trie } from './trie.ts';
+
+/** New values by encoded key; undefined deletes. A value is well-formed text, usually of `encodeValue`. */
+export type Writes = ReadonlyMap<ByteString, string | undefined>;
+
+/** Selects encoded keys. */
+export interface KeyRange {
+  /** Only keys that begin with these bytes. */
+  readonly prefix?: ByteString | undefined;
+  /** Only keys that are greater. */
+  readonly after?: ByteString | undefined;
+  readonly limit: number;
+}
+
+/**
+ * Reads the state of one commit. Every call may throw a `QuorumcastError` (ERR_STORAGE_CORRUPT, ERR_CLOSED), which is this
+ * member's failure and never the outcome of a command.
+ */
+export interface StateReader {
+  /** 32 bytes that depend on the keys and values alone. */
+  readonly root: Uint8Array;
+  /** The number of keys. */
+  readonly size: number;
+  /** What the commit noted; it is not under the root. Empty in a new store. */
+  readonly meta: string;
+  /** True while a fetch is unfinished: the contents are then a mixture that no seal ever had. */
+  readonly partial: boolean;
+  /** The nodes, for transfers and checks. */
+  readonly trie: Trie;
+  get(key: ByteString): string | undefined;
+  /** Returns keys and values in the order of the keys. */
+  range(range: KeyRange): [key: ByteString, value: string][];
+  /** Proves what `get` returns, for `checkKeyProof`. */
+  prove(key: ByteString): Uint8Array;
+}
+
+/** A commit that stays readable while others follow. Until it is released the store cannot reuse the room of what they replace. */
+export interface StateView extends StateReader {
+  /** Idempotent. */
+  release(): void;
+}
+
+/** The state of one machine. It reads the last commit that has resolved, also while the next one runs. */
+export interface StateStore extends StateReader {
+  /** The size of its files; 0 if it has none. */
+  readonly diskBytes: number;
+  /**
+   * Applies the writes and replaces `meta` and `partial`, atomically and durably, and resolves to the new root. Only one commit
+   * runs at a time, and `writes` must not change meanwhile.
+   * @throws QuorumcastError ERR_STORAGE_FAILED if the disk is full or fails: the store reads as before, and the same commit may
+   * be tried again. ERR_STORAGE_CORRUPT, ERR_CLOSED
+   */
+  commit(writes: Writes, meta: string, options?: { readonly partial?: boolean }): Promise<Uint8Array>;
+  view(): StateView;
+  /** Sets the listener that hears of each ERR_STORAGE_CORRUPT that a read throws, also in a view. */
+  onDamage(listener: DamageListener): void;
+  /** Waits for a commit that runs, and releases all views. Idempotent. */
+  close(): Promise<void>;
+}
+
+/** Options of `StoragePort.openState`. */
+export interface OpenStateOptions {
+  /** Names the cluster and the order. A state that was made for another owner or machine is refused with ERR_DATA_DIR. */
+  readonly owner: string;
+  /** Deletes what is stored, even if it is damaged or foreign, and begins with the empty state. */
+  readonly discard?: boolean;
+}
+
+/** The records of one commit. */
+export interface Snapshot extends Table {
+  release(): void;
+}
+
+/** Keeps the records of a trie: in memory, in lmdb, or on a simulated disk. */
+export interface Backend {
+  readonly diskBytes: number;
+  /** Returns the records of the last commit. It is not called while one runs. */
+  snapshot(): Snapshot;
+  /** Runs a `TrieWriter` in one transaction. */
+  commit(writes: Writes, meta: string, partial: boolean): Promise<void>;
+  close(): Promise<void>;
+}
+
+/** One commit, and the number of its readers. */
+interface Version {
+  readonly snapshot: Snapshot;
+  readonly trie: Trie;
+  readers: number;
+}
+
+abstract class Reader implements StateReader {
+  abstract get trie(): Trie;
+
+  get root(): Uint8Array {
+    return fromByteString(this.trie.head.hash);
+  }
+
+  get size(): number {
+    return this.trie.head.count;
+  }
+
+  get meta(): string {
+    return textOf(this.trie.head.meta);
+  }
+
+  get partial(): boolean {
+    return this.trie.head.partial;
+  }
+
+  get(key: ByteString): string | undefined {
+    return this.trie.get(key);
+  }
+
+  range({ prefix = '', after, limit }: KeyRange): [ByteString, string][] {
+    const { trie } = this;
+    const found: [ByteString, string][] = [];
+    if (limit < 1) return found;
+    for (const leaf of trie.leaves(pathOf(prefix, 2 * prefix.length), after)) {
+      if (found.push([leaf.key, textOf(trie.value(leaf))]) >= limit) break;
+    }
+    return found;
+  }
+
+  prove(key: ByteString): Uint8Array {
+    return proveKey(this.trie, key);
+  }
+}
+
+class View extends Reader implements StateView {
+  #version: Version | undefined;
+  readonly #open: Set<View>;
+
+  constructor(version: Version, open: Set<View>) {
+    super();
+    version.readers += 1;
+    this.#version = version;
+    this.#open = open.add(this);
+  }
+
+  get version(): Version {
+    if (this.#version === undefined) throw new QuorumcastError('ERR_CLOSED', 'the state is closed');
+    return this.#version;
+  }
+
+  get trie(): Trie {
+    return this.version.trie;
+  }
+
+  release(): void {
+    const version = this.#version;
+    if (version === undefined) return;
+    this.#version = undefined;
+    this.#open.delete(this);
+    version.readers -= 1;
+    if (version.readers === 0) version.snapshot.release();
+  }
+}
+
+/** The one implementation of `StateStore`: a trie in the records of a backend. */
+export class TrieStore extends Reader implements StateStore {
+  readonly #backend: Backend;
+  readonly #hash: HashBytes;
+  readonly #views = new Set<View>();
+  #current: View;
+  #committing: Promise<void> | undefined;
+  #closing: Promise<void> | undefined;
+  #onDamage: DamageListener | undefined;
+
+  /** @throws QuorumcastError ERR_STORAGE_CORRUPT; the caller then closes the backend */
+  constructor(backend: Backend, hash: HashBytes) {
+    super();
+    this.#backend = backend;
+    this.#hash = hash;
+    this.#current = this.#latest();
+  }
+
+  get trie(): Trie {
+    return this.#current.trie;
+  }
+
+  get diskBytes(): number {
+    return this.#backend.diskBytes;
+  }
+
+  async commit(writes: Writes, meta: string, { partial = false } = {}): Promise<Uint8Array> {
+    if (this.#closing !== undefined) throw new QuorumcastError('ERR_CLOSED', 'the state is closed');
+    assert(this.#committing === undefined, 'a state commits one set of writes at a time');
+    this.#committing = this.#backend.commit(writes, meta, partial);
+    try {
+      await this.#committing;
+    } finally {
+      this.#committing = undefined;
+    }
+    const before = this.#current;
+    this.#current = this.#latest();
+    // Views of it may stay for long, and are seldom read by key.
+    before.trie.forget();
+    before.release();
+    return this.root;
+  }
+
+  view(): StateView {
+    return new View(this.#current.version, this.#views);
+  }
+
+  onDamage(listener: DamageListener): void {
+    this.#onDamage = listener;
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  async #close(): Promise<void> {
+    // The caller of `commit` hears of its failure.
+    if (this.#committing !== undefined) await this.#committing.catch(() => undefined);
+    for (const view of this.#views) view.release();
+    await this.#backend.close();
+  }
+
+  #latest(): View {
+    const snapshot = this.#backend.snapshot();
+    try {
+      const trie = new Trie(snapshot, this.#hash, (error) => this.#onDamage?.(error));
+      return new View({ snapshot, trie, readers: 0 }, this.#views);
+    } catch (error) {
+      snapshot.release();
+      throw error;
+    }
+  }
+}

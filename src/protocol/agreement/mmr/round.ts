@@ -1,0 +1,163 @@
+import type { Bit } from '../../../base/bit.ts';
+import type { AgreementMessage, Bits } from '../../../base/codec/agreement-message.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import type { CoinInstance } from '../../coin/coin.ts';
+
+/** The result of a vote: counted, a repetition, or in conflict with an earlier vote of its sender. */
+export type VoteResult = 'counted' | 'repeated' | 'conflicting';
+
+/** No value, one, or both, as a mask. */
+export type BitSet = 0 | Bits;
+
+const BVAL_SHIFT = 0;
+const AUX_SHIFT = 2;
+const CONF_SHIFT = 4;
+const SHARED = 64;
+const ANSWERED = 128;
+
+/** The mask of one value. */
+export function only(value: Bit): Bits {
+  return value === 0 ? 1 : 2;
+}
+
+/**
+ * The votes of one round: one byte per member, a count per value, and this member's own statements. Memory is fixed by the
+ * constructor, except for the coin.
+ */
+export class Round {
+  readonly number: number;
+  /** By member: BVAL in bits 0 and 1, AUX in 2 and 3, CONF in 4 and 5, whether its share came in 6, whether it was answered in 7. */
+  readonly #votes: Uint8Array;
+  /** Distinct members, by value. */
+  readonly bvals: [number, number] = [0, 0];
+  readonly #auxes: [number, number] = [0, 0];
+  /** Distinct members, by mask. */
+  readonly #confs: [number, number, number, number] = [0, 0, 0, 0];
+  coin: CoinInstance | undefined;
+  /** This member's statements. Each is set before its message is sent, and never cleared. */
+  saidBvals: BitSet = 0;
+  /** The first BVAL that it sent: its estimate. */
+  estimate: Bit | undefined;
+  saidAux: Bit | undefined;
+  saidConf: Bits | undefined;
+  released = false;
+  /** The result of the n-f CONFs at which this member released its share: their common value, or both. */
+  outcome: BitSet = 0;
+
+  constructor(number: number, n: number) {
+    this.number = number;
+    this.#votes = new Uint8Array(n);
+  }
+
+  /** Takes a BVAL: one member may say both. */
+  castBval(from: NodeId, value: Bit): VoteResult {
+    const bit = only(value) << BVAL_SHIFT;
+    if ((this.#of(from) & bit) !== 0) return 'repeated';
+    this.#votes[from] = this.#of(from) | bit;
+    this.bvals[value] += 1;
+    return 'counted';
+  }
+
+  /** Takes an AUX: the first of each member counts. */
+  castAux(from: NodeId, value: Bit): VoteResult {
+    const earlier = (this.#of(from) >> AUX_SHIFT) & 3;
+    if (earlier !== 0) return earlier === only(value) ? 'repeated' : 'conflicting';
+    this.#votes[from] = this.#of(from) | (only(value) << AUX_SHIFT);
+    this.#auxes[value] += 1;
+    return 'counted';
+  }
+
+  /** Takes a CONF: the first of each member counts. */
+  castConf(from: NodeId, values: Bits): VoteResult {
+    const earlier = (this.#of(from) >> CONF_SHIFT) & 3;
+    if (earlier !== 0) return earlier === values ? 'repeated' : 'conflicting';
+    this.#votes[from] = this.#of(from) | (values << CONF_SHIFT);
+    this.#confs[values] += 1;
+    return 'counted';
+  }
+
+  /** Notes the share of this member. False if it had one already. */
+  castShare(from: NodeId): boolean {
+    if ((this.#of(from) & SHARED) !== 0) return false;
+    this.#votes[from] = this.#of(from) | SHARED;
+    return true;
+  }
+
+  /** Whether to send the messages of this round to `peer` again: once per link. Requests may arrive out of order. */
+  answer(peer: NodeId): boolean {
+    if ((this.#of(peer) & ANSWERED) !== 0) return false;
+    this.#votes[peer] = this.#of(peer) | ANSWERED;
+    return true;
+  }
+
+  /** The link to `peer` is new. */
+  forgetAnswer(peer: NodeId): void {
+    this.#votes[peer] = this.#of(peer) & ~ANSWERED;
+  }
+
+  /** Counts a member that decided earlier as if it had sent every vote for its value. */
+  castDecided(from: NodeId, value: Bit): void {
+    this.castBval(from, value);
+    this.castAux(from, value);
+    this.castConf(from, only(value));
+  }
+
+  /** The values that at least `accept` members sent in BVAL. */
+  bin(accept: number): BitSet {
+    const zero = this.bvals[0] >= accept ? 1 : 0;
+    const one = this.bvals[1] >= accept ? 2 : 0;
+    return (zero | one) as BitSet;
+  }
+
+  /** Number of members with an AUX in `bin`. */
+  auxesIn(bin: BitSet): number {
+    return ((bin & 1) !== 0 ? this.#auxes[0] : 0) + ((bin & 2) !== 0 ? this.#auxes[1] : 0);
+  }
+
+  /** The values in `bin` that occur in AUXs. */
+  auxValues(bin: BitSet): BitSet {
+    const seen = (this.#auxes[0] > 0 ? 1 : 0) | (this.#auxes[1] > 0 ? 2 : 0);
+    return (bin & seen) as BitSet;
+  }
+
+  /** Number of members whose CONF is a subset of `bin`. */
+  confsIn(bin: BitSet): number {
+    if (bin === 3) return this.#confs[1] + this.#confs[2] + this.#confs[3];
+    return bin === 0 ? 0 : this.#confs[bin];
+  }
+
+  /** Number of members whose CONF is exactly this set. */
+  confsOf(values: Bits): number {
+    return this.#confs[values];
+  }
+
+  /** Whether this member has sent a vote of this kind. */
+  heard(from: NodeId, kind: 'bval' | 'aux' | 'conf' | 'share'): boolean {
+    const mask = { bval: 3, aux: 3 << AUX_SHIFT, conf: 3 << CONF_SHIFT, share: SHARED }[kind];
+    return (this.#of(from) & mask) !== 0;
+  }
+
+  /** This member's statements without its share, in the order in which they must be sent. */
+  said(): AgreementMessage[] {
+    const round = this.number;
+    const said: AgreementMessage[] = [];
+    const { estimate, saidAux, saidConf } = this;
+    if (estimate !== undefined) {
+      said.push({ kind: 'bval', round, value: estimate });
+      if (this.saidBvals === 3) said.push({ kind: 'bval', round, value: estimate === 0 ? 1 : 0 });
+    }
+    if (saidAux !== undefined) said.push({ kind: 'aux', round, value: saidAux });
+    if (saidConf !== undefined) said.push({ kind: 'conf', round, values: saidConf });
+    return said;
+  }
+
+  /** Everything that determines this member's future messages in the round, as text. */
+  fingerprint(): string {
+    const own = [this.saidBvals, this.estimate, this.saidAux, this.saidConf, this.released, this.outcome];
+    return `${this.#votes.join()};${own.join()};${this.coin?.value()}`;
+  }
+
+  #of(from: NodeId): number {
+    return this.#votes[from] ?? 0;
+  }
+}

@@ -1,0 +1,569 @@
+import { assert } from '../../base/assert.ts';
+import { bytesEqual, retained } from '../../base/bytes.ts';
+import type { InstanceMessage, VoteKind } from '../../base/codec/message.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import type { Digest } from '../../base/crypto/digest.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import { type Effect, type Effects, type FaultCode, NOTHING, type Protocol } from '../protocol.ts';
+import {
+  DigestTallies,
+  type DigestTally,
+  DONE,
+  ECHO,
+  NO_VOTE,
+  READY,
+  VoteTable,
+  type VoteType,
+} from './digest-tally.ts';
+import { PullRotation } from './pull.ts';
+import type { Rules } from './rules.ts';
+
+/** Options of `Bracha`. */
+export interface BrachaOptions {
+  readonly committee: Committee;
+  readonly self: NodeId;
+  /** The member that broadcasts. */
+  readonly sender: NodeId;
+  readonly rules: Rules;
+  /** The digest of a payload in this instance, different from that in any other. */
+  readonly digestOf: (payload: Uint8Array) => Digest;
+  /** Whether to vouch for a payload. Deterministic, and the same at every member. Must not keep its argument. */
+  readonly valid: (payload: Uint8Array) => boolean;
+  /** Longest payload, bytes. */
+  readonly payloadBytesMax: number;
+}
+
+/** The delivered payload: at most once, the same at every correct member. */
+export interface BrachaOutput {
+  readonly digest: Digest;
+  readonly payload: Uint8Array;
+  /**
+   * Only in the coded form, if the payload is empty because the shards do not decode: the proof for members that request the
+   * payload.
+   */
+  readonly evidence?: Uint8Array;
+}
+
+type Out = Effect<InstanceMessage, BrachaOutput>;
+type Outs = Effects<InstanceMessage, BrachaOutput>;
+
+/**
+ * One instance of reliable broadcast. [Bracha 1987, Figure 1, with digests in the votes; `docs/protocols/bracha.md`]
+ *
+ * The sender's payload crosses each link once, in INITIAL; ECHO and READY carry its digest. A member that lacks
+ * the decided payload pulls it from those that vouched for it. The vote that crosses no threshold allocates
+ * nothing and returns `NOTHING`: `#due` decides, `#act` acts.
+ *
+ * Holds at most 2n + 2 digests, one of them certified, and two payloads, whatever peers send.
+ */
+export class Bracha implements Protocol<Uint8Array, InstanceMessage, BrachaOutput> {
+  readonly #options: BrachaOptions;
+  readonly #rules: Rules;
+  readonly #votes: VoteTable;
+  readonly #candidates = new DigestTallies();
+  /** By member: 1 if it got the payload over the present link. Allocated on the first request. */
+  #answered: Uint8Array | undefined;
+  /** The tally of the sender's first INITIAL. */
+  #first: DigestTally | undefined;
+  /** The sender's INITIAL was refused or contradicted: further ones are ignored. */
+  #initialClosed = false;
+  #proposed = false;
+  /** Invariant: each of these fields is set before its message is emitted, and never cleared. */
+  #echoed: DigestTally | undefined;
+  #readied: DigestTally | undefined;
+  #decided: DigestTally | undefined;
+  #kept: DigestTally | undefined;
+  #wanted: DigestTally | undefined;
+  #pull: PullRotation | undefined;
+  #delivered = false;
+
+  constructor(options: BrachaOptions) {
+    this.#options = options;
+    this.#rules = options.rules;
+    this.#votes = new VoteTable(options.committee.n);
+  }
+
+  /** Set with delivery: in both forms READY was sent before, and only repetitions are left to send. */
+  get terminated(): boolean {
+    return this.#delivered;
+  }
+
+  /** Payload bytes held in memory. */
+  get bytesHeld(): number {
+    return this.#candidates.bytes;
+  }
+
+  /** Whether the sender's INITIAL has arrived. A second one uses no memory. */
+  get hasInitial(): boolean {
+    return this.#first !== undefined || this.#initialClosed;
+  }
+
+  /**
+   * Whether the instance has certainly begun: its sender has sent a message in it, or f+1 members support one digest.
+   * Otherwise faulty members may have made it up, and this member waits for no peer.
+   */
+  get begun(): boolean {
+    if (this.hasInitial || this.#proposed) return true;
+    const { committee, sender } = this.#options;
+    const votes = [ECHO, READY, DONE] as const;
+    if (votes.some((type) => this.#votes.of(type, sender) !== NO_VOTE)) return true;
+    return this.#candidates.anyHas(committee.f + 1);
+  }
+
+  /** Whether this member still needs a payload from another. */
+  get pulling(): boolean {
+    return this.#wanted !== undefined && this.#wanted.body === undefined;
+  }
+
+  /** The digest that will be delivered here, once it is certain. */
+  get decided(): Digest | undefined {
+    return this.#decided?.digest;
+  }
+
+  /** The payload that this member vouched for, or the decided one; undefined if it has neither. */
+  get likelyPayload(): Uint8Array | undefined {
+    return (this.#decided ?? this.#first)?.body;
+  }
+
+  /** Broadcasts `payload`, which the caller no longer writes to. @throws UsageError if not the sender's, twice, or too long. */
+  propose(payload: Uint8Array): Outs {
+    requireProposal(this.#options, payload, this.#proposed);
+    this.#proposed = true;
+    const candidate = this.#candidates.named(this.#options.digestOf(payload));
+    candidate.body = payload;
+    this.#kept = candidate;
+    return [
+      { kind: 'keep', digest: candidate.digest, payload },
+      { kind: 'broadcast', message: { kind: 'initial', payload } },
+    ];
+  }
+
+  handle(from: NodeId, message: InstanceMessage): Outs {
+    if (this.#delivered) return NOTHING;
+    switch (message.kind) {
+      case 'echo':
+      case 'ready':
+      case 'done':
+        return this.vote(message.kind, from, message.digest, 0);
+      case 'initial':
+        return this.#onInitial(from, message.payload);
+      case 'pull':
+        return this.#onPull(from, message.digest);
+      case 'payload':
+        return this.#onPayload(from, message.payload);
+    }
+  }
+
+  /** As `handle` of a vote whose digest is in `bytes` at `at`. Keeps no reference. */
+  vote(kind: VoteKind, from: NodeId, bytes: Uint8Array, at: number): Outs {
+    if (this.#delivered) return NOTHING;
+    if (kind === 'done') return this.#onDone(from, bytes, at);
+    return this.#onVote(kind === 'echo' ? ECHO : READY, from, bytes, at);
+  }
+
+  /**
+   * `said`: this member's INITIAL, ECHO and READY in order, and each payload that it vouched for as a `payload` message. Sets
+   * the latches, so that it cannot contradict them.
+   */
+  restore(said: readonly InstanceMessage[]): Outs {
+    assert(this.#candidates.size === 0, 'restore comes before any other call');
+    const { self } = this.#options;
+    for (const message of said) {
+      if (message.kind === 'initial' || message.kind === 'payload') {
+        const candidate = this.#candidates.named(this.#options.digestOf(message.payload));
+        candidate.body = message.payload;
+        this.#kept = candidate;
+        if (message.kind === 'initial') this.#proposed = true;
+      } else if (message.kind === 'echo') {
+        this.#echoed = this.#first = this.#candidates.of(message.digest);
+        this.#count(ECHO, self, this.#echoed);
+      } else if (message.kind === 'ready') {
+        this.#readied = this.#candidates.of(message.digest);
+        this.#count(READY, self, this.#readied);
+      }
+    }
+    const effects: Out[] = [];
+    if (this.#proposed && this.#echoed === undefined && this.#kept !== undefined) {
+      this.#first = this.#kept;
+      this.#sayEcho(this.#kept, effects);
+    }
+    for (const candidate of this.#candidates) effects.push(...this.#advance(candidate));
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  /** Adopts a digest like f+1 READYs do: other evidence shows that no other digest can be delivered. */
+  adoptCertified(digest: Digest): Outs {
+    const candidate = this.#candidates.of(digest).certify();
+    return this.#delivered ? NOTHING : this.#advance(candidate);
+  }
+
+  /** @deprecated Use `adoptCertified`. */
+  assure(digest: Digest): Outs {
+    return this.adoptCertified(digest);
+  }
+
+  /** Sends an ECHO, unless there was one: the decided payload is durable here, though not in this machine. */
+  vouch(): Outs {
+    const decided = this.#decided;
+    if (decided === undefined || this.#echoed !== undefined) return NOTHING;
+    this.#echoed = decided;
+    return [{ kind: 'broadcast', message: { kind: 'echo', digest: decided.digest } }];
+  }
+
+  /** A tick has passed: requests a missing payload from the next holder. */
+  retry(): Outs {
+    if (this.#delivered || !this.pulling) return NOTHING;
+    const effects: Out[] = [];
+    this.#askNext(effects);
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  /** The link to `peer` is new: requests and answers on the old one may be lost. */
+  linkReset(peer: NodeId): void {
+    if (this.#answered !== undefined) this.#answered[peer] = 0;
+    this.#pull?.forget(peer);
+  }
+
+  /** The request to `peer` was not sent after all. */
+  withdraw(peer: NodeId): void {
+    this.#pull?.forget(peer);
+  }
+
+  /**
+   * This member's messages that `peer` may still need: INITIAL until the peer echoed, ECHO and READY until it sent DONE.
+   * ECHO is needed even after the peer's READY, which may be amplified: it names a holder of the payload. Never dropped
+   * because *this* member is satisfied. Idempotent to repeat.
+   */
+  owedTo(peer: NodeId): readonly InstanceMessage[] {
+    const owed: InstanceMessage[] = [];
+    if (this.#votes.of(DONE, peer) !== NO_VOTE) return owed;
+    const own = this.#proposed ? this.#kept : undefined;
+    if (own?.body !== undefined && this.#votes.of(ECHO, peer) === NO_VOTE) {
+      owed.push({ kind: 'initial', payload: own.body });
+    }
+    if (this.#echoed !== undefined) owed.push({ kind: 'echo', digest: this.#echoed.digest });
+    if (this.#readied !== undefined) owed.push({ kind: 'ready', digest: this.#readied.digest });
+    return owed;
+  }
+
+  #onInitial(from: NodeId, payload: Uint8Array): Outs {
+    const options = this.#options;
+    const { sender, payloadBytesMax } = options;
+    if (from !== sender) return accuse(from, 'not-the-sender');
+    if (this.#initialClosed) return NOTHING;
+    if (this.#first !== undefined) return this.#onInitialAgain(this.#first, payload);
+    if (payload.length > payloadBytesMax || !options.valid(payload)) {
+      this.#initialClosed = true;
+      return accuse(from, payload.length > payloadBytesMax ? 'oversized-payload' : 'invalid-payload');
+    }
+    const own = this.#proposed ? this.#kept : undefined;
+    const candidate = own?.body === payload ? own : this.#candidates.named(options.digestOf(payload));
+    this.#first = candidate;
+    candidate.body ??= retained(payload);
+    const effects: Out[] = [];
+    if (this.#echoed === undefined) this.#sayEcho(candidate, effects);
+    if (this.#due(candidate)) this.#act(candidate, effects);
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  #onInitialAgain(first: DigestTally, payload: Uint8Array): Outs {
+    const same =
+      first.body === undefined
+        ? bytesEqual(this.#options.digestOf(payload), first.digest)
+        : bytesEqual(first.body, payload);
+    if (same) return NOTHING;
+    this.#initialClosed = true;
+    return equivocated(this.#options.sender, first.body, payload);
+  }
+
+  #onVote(type: typeof ECHO | typeof READY, from: NodeId, bytes: Uint8Array, at: number): Outs {
+    const earlier = this.#votes.of(type, from);
+    if (earlier !== NO_VOTE) {
+      if (this.#candidates.same(earlier, bytes, at)) return NOTHING;
+      return accuse(from, type === ECHO ? 'conflicting-echo' : 'conflicting-ready');
+    }
+    const candidate = this.#candidates.of(bytes, at);
+    this.#count(type, from, candidate);
+    return this.#advance(candidate);
+  }
+
+  /** DONE implies READY: a member delivers no digest without having sent READY for it. */
+  #onDone(from: NodeId, bytes: Uint8Array, at: number): Outs {
+    const said = this.#votes.of(DONE, from);
+    const ready = this.#votes.of(READY, from);
+    const earlier = said === NO_VOTE ? ready : said;
+    if (earlier !== NO_VOTE && !this.#candidates.same(earlier, bytes, at))
+      return accuse(from, 'conflicting-done');
+    if (said !== NO_VOTE) return NOTHING;
+    const candidate = this.#candidates.of(bytes, at);
+    if (ready === NO_VOTE) this.#count(READY, from, candidate);
+    this.#count(DONE, from, candidate);
+    return this.#advance(candidate);
+  }
+
+  #onPull(from: NodeId, digest: Digest): Outs {
+    const candidate = this.#candidates.find(digest);
+    if (candidate?.body === undefined || this.#answered?.[from] === 1) return NOTHING;
+    this.#answered ??= new Uint8Array(this.#options.committee.n);
+    this.#answered[from] = 1;
+    return [{ kind: 'send', to: from, message: { kind: 'payload', payload: candidate.body } }];
+  }
+
+  #onPayload(from: NodeId, payload: Uint8Array): Outs {
+    const wanted = this.#wanted;
+    // Unrequested, late or repeated. Correct members may send that, so it is neither hashed nor a fault.
+    if (wanted === undefined || wanted.body !== undefined || this.#pull?.expects(from) !== true)
+      return NOTHING;
+    const options = this.#options;
+    const effects: Out[] = [];
+    if (payload.length > options.payloadBytesMax || !bytesEqual(options.digestOf(payload), wanted.digest)) {
+      this.#pull.distrust(from);
+      effects.push({ kind: 'fault', accused: from, code: 'wrong-payload' });
+      this.#askNext(effects);
+      return effects;
+    }
+    wanted.body = retained(payload);
+    this.#act(wanted, effects);
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  #advance(candidate: DigestTally): Outs {
+    if (!this.#due(candidate)) return NOTHING;
+    const effects: Out[] = [];
+    this.#act(candidate, effects);
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  /** Whether the votes for this candidate call for an action that was not taken yet. */
+  #due(candidate: DigestTally): boolean {
+    if (this.#readied === undefined && this.#readyDue(candidate)) return true;
+    if (this.#decided === undefined && this.#decisionDue(candidate)) return true;
+    if (this.#echoed === undefined && this.#rules.echoesOnVotes && this.#readyDue(candidate)) return true;
+    // The decided payload has arrived unrequested, or there is a new member to ask for it.
+    if (candidate.body !== undefined) return this.#decided === candidate;
+    return this.#wanted === candidate && this.#pull?.outstanding !== true;
+  }
+
+  #act(candidate: DigestTally, effects: Out[]): void {
+    if (this.#echoed === undefined && this.#rules.echoesOnVotes && this.#readyDue(candidate)) {
+      if (candidate.body !== undefined) this.#sayEcho(candidate, effects);
+      else this.#wanted ??= candidate;
+    }
+    if (this.#readied === undefined && this.#readyDue(candidate)) {
+      this.#readied = candidate;
+      effects.push({ kind: 'broadcast', message: { kind: 'ready', digest: candidate.digest } });
+    }
+    if (this.#decided === undefined && this.#decisionDue(candidate)) this.#decided = candidate;
+    if (this.#decided === candidate) {
+      if (candidate.body !== undefined) this.#deliver(candidate, candidate.body, effects);
+      else this.#wanted = candidate;
+    }
+    if (this.pulling && this.#pull?.outstanding !== true) this.#askNext(effects);
+  }
+
+  #readyDue(candidate: DigestTally): boolean {
+    if (candidate.certified) return true;
+    const echoes = this.#rules.countsSenderEcho ? candidate.echoes : candidate.echoesOfOthers;
+    return echoes >= this.#rules.echo || candidate.readies >= this.#rules.amplify;
+  }
+
+  #decisionDue(candidate: DigestTally): boolean {
+    const { deliver, adopt, deliverEarly } = this.#rules;
+    if (candidate.readies >= deliver || candidate.dones >= adopt) return true;
+    return (
+      deliverEarly !== undefined && candidate.body !== undefined && candidate.echoesOfOthers >= deliverEarly
+    );
+  }
+
+  #sayEcho(candidate: DigestTally, effects: Out[]): void {
+    this.#echoed = candidate;
+    this.#keep(candidate, effects);
+    effects.push({ kind: 'broadcast', message: { kind: 'echo', digest: candidate.digest } });
+  }
+
+  #keep(candidate: DigestTally, effects: Out[]): void {
+    if (this.#kept === candidate || candidate.body === undefined) return;
+    this.#kept = candidate;
+    effects.push({ kind: 'keep', digest: candidate.digest, payload: candidate.body });
+  }
+
+  #deliver(candidate: DigestTally, payload: Uint8Array, effects: Out[]): void {
+    assert(this.#readied !== undefined, 'nothing is delivered before READY');
+    this.#delivered = true;
+    // A member ignores INITIALs after delivery, and others may need the ECHO that one would have caused.
+    if (this.#echoed === undefined) this.#sayEcho(candidate, effects);
+    else this.#keep(candidate, effects);
+    effects.push({ kind: 'output', output: { digest: candidate.digest, payload } });
+    const { self, sender } = this.#options;
+    // A correct member received this payload from the sender, which sent another one to this member.
+    if (this.#first !== undefined && this.#first !== candidate && !this.#initialClosed && sender !== self)
+      effects.push(...equivocated(sender, this.#first.body, payload));
+  }
+
+  #askNext(effects: Out[]): void {
+    const { committee, self } = this.#options;
+    const wanted = this.#wanted;
+    if (wanted === undefined) return;
+    this.#pull ??= new PullRotation(committee.n, self + 1);
+    const holds = (id: NodeId): boolean =>
+      id !== self && (this.#votes.of(ECHO, id) === wanted.index || this.#votes.of(DONE, id) === wanted.index);
+    const to = this.#pull.next(committee.ids.filter(holds));
+    if (to !== undefined)
+      effects.push({ kind: 'send', to, message: { kind: 'pull', digest: wanted.digest } });
+  }
+
+  #count(type: VoteType, from: NodeId, candidate: DigestTally): void {
+    this.#votes.cast(type, from, candidate.index);
+    candidate.count(type, from === this.#options.sender);
+  }
+
+  /** The state of this instance, for people. A copy. */
+  inspect(): BroadcastView {
+    const { committee, sender } = this.#options;
+    const rules = this.#rules;
+    const voters = (type: VoteType, { index }: DigestTally): NodeId[] =>
+      committee.ids.filter((id) => this.#votes.of(type, id) === index);
+    const counts = (id: NodeId): boolean => rules.countsSenderEcho || id !== sender;
+    return {
+      phase: this.#phase(),
+      begun: this.begun,
+      refused: this.#refused,
+      decided: this.#decided?.digest,
+      pulling: this.pulling,
+      values: Array.from(this.#candidates, (candidate) => ({
+        digest: candidate.digest,
+        held: candidate.body !== undefined,
+        echo: { have: voters(ECHO, candidate).filter(counts), need: rules.echo },
+        ready: { have: voters(READY, candidate), amplify: rules.amplify, need: rules.deliver },
+      })),
+      waitingFor: this.#awaited(),
+    };
+  }
+
+  get #refused(): boolean {
+    return this.#initialClosed && this.#first === undefined;
+  }
+
+  #phase(): Phase {
+    if (this.#delivered) return 'delivered';
+    if (this.#readied !== undefined) return 'readied';
+    return this.#echoed === undefined ? 'init' : 'echoed';
+  }
+
+  #awaited(): NodeId[] {
+    const { committee, sender } = this.#options;
+    if (this.#delivered) return [];
+    if (this.#first === undefined && this.#readied === undefined && !this.#refused) return [sender];
+    const type = this.#readied === undefined ? ECHO : READY;
+    return committee.ids.filter((id) => this.#votes.of(type, id) === NO_VOTE);
+  }
+
+  /**
+   * The complete state that determines future messages and deliveries. A copy, except for the digests: do not modify them.
+   */
+  snapshot(): BrachaSnapshot {
+    const { ids } = this.#options.committee;
+    const votes = (type: VoteType): number[] => ids.map((id) => this.#votes.of(type, id));
+    const at = (candidate: DigestTally | undefined): number => candidate?.index ?? NO_VOTE;
+    return {
+      candidates: Array.from(this.#candidates, ({ digest, body }) => ({ digest, held: body !== undefined })),
+      echoes: votes(ECHO),
+      readies: votes(READY),
+      dones: votes(DONE),
+      first: at(this.#first),
+      initialClosed: this.#initialClosed,
+      proposed: this.#proposed,
+      echoed: at(this.#echoed),
+      readied: at(this.#readied),
+      decided: at(this.#decided),
+      kept: at(this.#kept),
+      wanted: at(this.#wanted),
+      delivered: this.#delivered,
+    };
+  }
+}
+
+/** @throws UsageError if `payload` is not the sender's to broadcast, is the second one, or too long. */
+export function requireProposal(
+  { self, sender, payloadBytesMax }: BrachaOptions,
+  payload: Uint8Array,
+  proposed: boolean,
+): void {
+  if (self !== sender)
+    throw new UsageError(`member ${self} cannot propose in an instance of member ${sender}`);
+  if (proposed) throw new UsageError('this instance has its payload already');
+  if (payload.length > payloadBytesMax) {
+    throw new UsageError(`payload of ${payload.length} bytes is over the limit of ${payloadBytesMax}`);
+  }
+}
+
+type Fault = Extract<Out, { readonly kind: 'fault' }>;
+
+/** Reports a protocol violation. */
+export function accuse(accused: NodeId, code: FaultCode): readonly Fault[] {
+  return [{ kind: 'fault', accused, code }];
+}
+
+/** The sender equivocated. Both payloads together can be turned into a proof. */
+function equivocated(accused: NodeId, first: Uint8Array | undefined, second: Uint8Array): readonly Fault[] {
+  if (first === undefined) return accuse(accused, 'equivocation');
+  return [{ kind: 'fault', accused, code: 'equivocation', payloads: [first, second] }];
+}
+
+/** The progress of an instance at this member. */
+export type Phase = 'init' | 'echoed' | 'readied' | 'delivered';
+
+/** The state of one instance at one member, for `trace`, dashboards and explanations. */
+export interface BroadcastView {
+  readonly phase: Phase;
+  /** Whether the sender has certainly begun it: it sent a message, or f+1 others did. */
+  readonly begun: boolean;
+  /** Whether the sender's INITIAL has arrived and this member does not vouch for it. */
+  readonly refused: boolean;
+  /** The digest this member will deliver, once it is certain. */
+  readonly decided: Digest | undefined;
+  /** Whether the decided payload is still missing here. */
+  readonly pulling: boolean;
+  /** All digests that have votes, in order of appearance. */
+  readonly values: readonly ValueView[];
+  /** Members whose messages this instance waits for. */
+  readonly waitingFor: readonly NodeId[];
+}
+
+/** The votes for one digest. */
+export interface ValueView {
+  readonly digest: Digest;
+  /** Whether its payload is here. */
+  readonly held: boolean;
+  /** The members whose ECHOs count, and the number that causes a READY. */
+  readonly echo: { readonly have: readonly NodeId[]; readonly need: number };
+  readonly ready: { readonly have: readonly NodeId[]; readonly amplify: number; readonly need: number };
+}
+
+/**
+ * The votes and own statements of an instance, as plain data. Two machines with the same options and equal snapshots, in
+ * whatever order of the candidates, behave the same from here on. Requests and answers for payloads are left out: they only
+ * decide which member is asked next.
+ *
+ * Every number outside `candidates` is a position in `candidates`, or -1 for none.
+ */
+export interface BrachaSnapshot {
+  /** All named digests in order of appearance, and whether the payload is here. */
+  readonly candidates: readonly { readonly digest: Digest; readonly held: boolean }[];
+  /** By member: the candidate of its first vote of this type. */
+  readonly echoes: readonly number[];
+  readonly readies: readonly number[];
+  readonly dones: readonly number[];
+  /** The sender's first INITIAL. */
+  readonly first: number;
+  readonly initialClosed: boolean;
+  readonly proposed: boolean;
+  readonly echoed: number;
+  readonly readied: number;
+  readonly decided: number;
+  /** The last payload that was stored durably. */
+  readonly kept: number;
+  /** The payload that is needed from another member. */
+  readonly wanted: number;
+  readonly delivered: boolean;
+}

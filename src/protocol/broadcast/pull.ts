@@ -1,0 +1,84 @@
+import type { NodeId } from '../../base/committee/committee.ts';
+
+/**
+ * Chooses the member to ask for a payload: one holder at a time, each once per round. One of f+1 holders is correct and still
+ * has the payload. A silent holder costs one retry; asking f+1 at once would avoid that, but cost f+1 times the payload.
+ */
+export class PullRotation {
+  readonly #n: number;
+  /** Asked in this round. */
+  readonly #asked: Uint8Array;
+  /** Asked over the present link without an answer so far. Each request allows one answer, however late. */
+  readonly #awaited: Uint8Array;
+  readonly #lied: Uint8Array;
+  #cursor: number;
+
+  /** `first`: where the rotation begins; different members begin at different holders. */
+  constructor(n: number, first: number) {
+    this.#n = n;
+    this.#asked = new Uint8Array(n);
+    this.#awaited = new Uint8Array(n);
+    this.#lied = new Uint8Array(n);
+    this.#cursor = first % n;
+  }
+
+  /** Whether a request of this round is still open. */
+  get outstanding(): boolean {
+    return this.#asked.includes(1);
+  }
+
+  /** Whether an answer of this member is expected. Others are ignored. */
+  expects(member: NodeId): boolean {
+    return this.#awaited[member] === 1;
+  }
+
+  /**
+   * Returns the next holder to ask, and marks it as asked. Begins a new round if all were asked. Undefined if there is no
+   * holder.
+   */
+  next(holders: readonly NodeId[]): NodeId | undefined {
+    const chosen = this.#nearest(holders);
+    if (chosen !== undefined) return this.#ask(chosen);
+    this.#asked.fill(0);
+    const again = this.#nearest(holders);
+    return again === undefined ? undefined : this.#ask(again);
+  }
+
+  /** This member was asked by another part of the code. */
+  note(member: NodeId): void {
+    this.#asked[member] = 1;
+    this.#awaited[member] = 1;
+  }
+
+  /** Its link is gone, and with it the request or the answer. */
+  forget(member: NodeId): void {
+    this.#asked[member] = 0;
+    this.#awaited[member] = 0;
+  }
+
+  /** It sent other bytes than it vouched for, and is not asked again. */
+  distrust(member: NodeId): void {
+    this.forget(member);
+    this.#lied[member] = 1;
+  }
+
+  #ask(member: NodeId): NodeId {
+    this.#asked[member] = 1;
+    this.#awaited[member] = 1;
+    this.#cursor = (member + 1) % this.#n;
+    return member;
+  }
+
+  #nearest(holders: readonly NodeId[]): NodeId | undefined {
+    let nearest: NodeId | undefined;
+    let distance = this.#n;
+    for (const holder of holders) {
+      const away = (holder - this.#cursor + this.#n) % this.#n;
+      if (away < distance && this.#asked[holder] === 0 && this.#lied[holder] === 0) {
+        nearest = holder;
+        distance = away;
+      }
+    }
+    return nearest;
+  }
+}

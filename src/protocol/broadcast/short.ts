@@ -1,0 +1,209 @@
+import { assert } from '../../base/assert.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import { type Effect, type Effects, type FaultCode, NOTHING, type Protocol } from '../protocol.ts';
+import type { Rules } from './rules.ts';
+
+/** Messages of one instance of `ShortBroadcast`. All of them are binding. */
+export interface ShortMessage {
+  readonly kind: 'initial' | 'echo' | 'ready';
+  /** An integer, 0 <= value < `values`. */
+  readonly value: number;
+}
+
+/** Options of `ShortBroadcast`. */
+export interface ShortBroadcastOptions {
+  readonly committee: Committee;
+  readonly self: NodeId;
+  /** The member that broadcasts. */
+  readonly sender: NodeId;
+  readonly rules: Rules;
+  /** Number of possible values: an integer, 1 <= values <= 127. */
+  readonly values: number;
+}
+
+type Out = Effect<ShortMessage, number>;
+type Outs = Effects<ShortMessage, number>;
+
+/**
+ * Reliable broadcast of one small number, which is in the votes themselves: Figure 1 of Bracha 1987 as printed, without
+ * digests. So no payload has to be stored or requested. Thresholds are those of `Bracha`.
+ *
+ * Holds 2n bytes and a few counters, whatever peers send. The vote that crosses no threshold allocates nothing.
+ */
+export class ShortBroadcast implements Protocol<number, ShortMessage, number> {
+  readonly #options: ShortBroadcastOptions;
+  /** By member: the value of its first vote, or `NONE`. */
+  readonly #echoes: Int8Array;
+  readonly #readies: Int8Array;
+  /** By value: ECHOs that count, and READYs. */
+  readonly #echoCounts: Uint16Array;
+  readonly #readyCounts: Uint16Array;
+  /** This member's proposal, and the value of the sender's first INITIAL. */
+  #proposed = NONE;
+  #first = NONE;
+  /** The sender contradicted itself: it was reported, and further INITIALs are ignored. */
+  #initialClosed = false;
+  /** Invariant: each of these fields is set before its message is emitted, and never cleared. */
+  #echoed = NONE;
+  #readied = NONE;
+  #delivered = NONE;
+
+  constructor(options: ShortBroadcastOptions) {
+    const { committee, values } = options;
+    assert(Number.isInteger(values) && values >= 1 && values <= 127, 'short broadcast: values out of range');
+    this.#options = options;
+    this.#echoes = new Int8Array(committee.n).fill(NONE);
+    this.#readies = new Int8Array(committee.n).fill(NONE);
+    this.#echoCounts = new Uint16Array(values);
+    this.#readyCounts = new Uint16Array(values);
+  }
+
+  /** Set with delivery: READY was sent before, and only repetitions are left to send. */
+  get terminated(): boolean {
+    return this.#delivered !== NONE;
+  }
+
+  /** This member's proposal; undefined if there is none. */
+  get proposed(): number | undefined {
+    return this.#proposed === NONE ? undefined : this.#proposed;
+  }
+
+  /**
+   * Broadcasts `value`.
+   * @throws UsageError if this member is not the sender, has proposed before, or `value` is out of range.
+   */
+  propose(value: number): Outs {
+    const { self, sender, values } = this.#options;
+    if (self !== sender)
+      throw new UsageError(`member ${self} cannot propose in an instance of member ${sender}`);
+    if (this.#proposed !== NONE) throw new UsageError('this instance has its value already');
+    if (!isValue(value, values)) throw new UsageError(`${value} is no value: 0 <= value < ${values}`);
+    this.#proposed = value;
+    return [{ kind: 'broadcast', message: { kind: 'initial', value } }];
+  }
+
+  handle(from: NodeId, { kind, value }: ShortMessage): Outs {
+    if (this.#delivered !== NONE) return NOTHING;
+    if (!isValue(value, this.#options.values)) return accuse(from, 'invalid-payload');
+    switch (kind) {
+      case 'initial':
+        return this.#onInitial(from, value);
+      case 'echo':
+        return this.#onVote(this.#echoes, from, value, 'conflicting-echo');
+      case 'ready':
+        return this.#onVote(this.#readies, from, value, 'conflicting-ready');
+    }
+  }
+
+  /** `said`: this member's INITIAL, ECHO and READY in order. */
+  restore(said: readonly ShortMessage[]): Outs {
+    assert(this.#first === NONE && this.#echoed === NONE, 'restore comes before any other call');
+    const { self } = this.#options;
+    for (const { kind, value } of said) {
+      if (kind === 'initial') {
+        this.#proposed = value;
+        this.#first = value;
+      } else if (kind === 'echo' && this.#echoed === NONE) {
+        this.#echoed = value;
+        this.#first = value;
+        this.#count(this.#echoes, self, value);
+      } else if (kind === 'ready' && this.#readied === NONE) {
+        this.#readied = value;
+        this.#count(this.#readies, self, value);
+      }
+    }
+    const effects: Out[] = [];
+    if (this.#proposed !== NONE && this.#echoed === NONE) this.#sayEcho(this.#proposed, effects);
+    for (let value = 0; value < this.#options.values; value += 1) {
+      if (this.#due(value)) this.#act(value, effects);
+    }
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  /** All messages of this member, to be repeated for a peer that may have lost them. Idempotent. */
+  said(): readonly ShortMessage[] {
+    const said: ShortMessage[] = [];
+    if (this.#proposed !== NONE) said.push({ kind: 'initial', value: this.#proposed });
+    if (this.#echoed !== NONE) said.push({ kind: 'echo', value: this.#echoed });
+    if (this.#readied !== NONE) said.push({ kind: 'ready', value: this.#readied });
+    return said;
+  }
+
+  #onInitial(from: NodeId, value: number): Outs {
+    if (from !== this.#options.sender) return accuse(from, 'not-the-sender');
+    if (this.#initialClosed || this.#first === value) return NOTHING;
+    if (this.#first !== NONE) {
+      this.#initialClosed = true;
+      return accuse(from, 'equivocation');
+    }
+    this.#first = value;
+    if (this.#echoed !== NONE) return NOTHING;
+    const effects: Out[] = [];
+    this.#sayEcho(value, effects);
+    return effects;
+  }
+
+  #onVote(votes: Int8Array, from: NodeId, value: number, conflict: FaultCode): Outs {
+    const earlier = votes[from] ?? NONE;
+    if (earlier !== NONE) return earlier === value ? NOTHING : accuse(from, conflict);
+    this.#count(votes, from, value);
+    if (!this.#due(value)) return NOTHING;
+    const effects: Out[] = [];
+    this.#act(value, effects);
+    return effects;
+  }
+
+  #count(votes: Int8Array, from: NodeId, value: number): void {
+    votes[from] = value;
+    const counts = votes === this.#echoes ? this.#echoCounts : this.#readyCounts;
+    const { rules, sender } = this.#options;
+    if (votes === this.#echoes && from === sender && !rules.countsSenderEcho) return;
+    counts[value] = (counts[value] ?? 0) + 1;
+  }
+
+  /** Whether the votes for this value call for an action that was not taken yet. */
+  #due(value: number): boolean {
+    return (this.#readied === NONE && this.#readyDue(value)) || this.#deliveryDue(value);
+  }
+
+  #act(value: number, effects: Out[]): void {
+    // Figure 1, wait 1, in the early form too: a member that delivers without an ECHO leaves others one short. The value is
+    // in the votes, so no payload is needed to vouch for it.
+    if (this.#echoed === NONE && this.#readyDue(value)) this.#sayEcho(value, effects);
+    if (this.#readied === NONE && this.#readyDue(value)) {
+      this.#readied = value;
+      effects.push({ kind: 'broadcast', message: { kind: 'ready', value } });
+    }
+    if (!this.#deliveryDue(value)) return;
+    this.#delivered = value;
+    effects.push({ kind: 'output', output: value });
+  }
+
+  #readyDue(value: number): boolean {
+    const { echo, amplify } = this.#options.rules;
+    return (this.#echoCounts[value] ?? 0) >= echo || (this.#readyCounts[value] ?? 0) >= amplify;
+  }
+
+  #deliveryDue(value: number): boolean {
+    const { deliver, deliverEarly } = this.#options.rules;
+    if ((this.#readyCounts[value] ?? 0) >= deliver) return true;
+    return deliverEarly !== undefined && (this.#echoCounts[value] ?? 0) >= deliverEarly;
+  }
+
+  #sayEcho(value: number, effects: Out[]): void {
+    this.#echoed = value;
+    effects.push({ kind: 'broadcast', message: { kind: 'echo', value } });
+  }
+}
+
+function accuse(accused: NodeId, code: FaultCode): Outs {
+  return [{ kind: 'fault', accused, code }];
+}
+
+function isValue(value: number, values: number): boolean {
+  return Number.isInteger(value) && value >= 0 && value < values;
+}
+
+/** No vote, or no statement. */
+const NONE = -1;

@@ -1,0 +1,31 @@
+import type { Bit } from '../../base/bit.ts';
+import type { Coin, CoinInstance } from './coin.ts';
+
+/**
+ * Every member tosses for itself. [Ben-Or 1983] It needs no trust and no messages, but members see different values. Use it
+ * only for protocols that are safe with any values; with many members it takes long until enough of them agree by chance.
+ *
+ * `chance` returns a fair and unpredictable bit; the core has no randomness of its own.
+ */
+export class LocalCoin implements Coin {
+  readonly common = false;
+  readonly shareBytesMax = 0;
+  readonly #chance: () => Bit;
+
+  constructor(chance: () => Bit) {
+    this.#chance = chance;
+  }
+
+  /** Tossed on first use. After a restart the value may differ; earlier messages remain valid. */
+  toss(): CoinInstance {
+    let tossed: Bit | undefined;
+    return {
+      share: () => undefined,
+      add: () => 'invalid',
+      value: () => {
+        tossed ??= this.#chance();
+        return tossed;
+      },
+    };
+  }
+}

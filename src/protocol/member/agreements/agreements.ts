@@ -1,0 +1,366 @@
+import type { Bit } from '../../../base/bit.ts';
+import { bytesEqual } from '../../../base/bytes.ts';
+import {
+  AGREEMENT_FORMS,
+  type AgreementForm,
+  TOPIC_BYTES_MAX,
+  type TopicMessage,
+} from '../../../base/codec/agreement-frame.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { UsageError } from '../../../base/quorumcast-error.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import { type FaultCode, NOTHING } from '../../protocol.ts';
+import { canRun, decideMessage, type FormOptions } from './forms.ts';
+import type { TopicState } from './machine.ts';
+import { SYNC, Topic } from './topic.ts';
+
+/** Options of `Agreements`. */
+export interface AgreementsOptions extends FormOptions {
+  /** Most open topics with a bit proposed by this member. Default `OWN_TOPICS_MAX`. */
+  readonly ownMax?: number;
+  /** The same for values. Default `OWN_VALUES_MAX`. */
+  readonly ownValuesMax?: number;
+  /** Most open topics that one peer mentioned first, and in which this member has not proposed. Default `PEER_TOPICS_MAX`. */
+  readonly peerMax?: number;
+  /** The same for values. Default `PEER_VALUES_MAX`. */
+  readonly peerValuesMax?: number;
+  /** Number of topics whose decision is remembered. Default `SETTLED_TOPICS_MAX`. */
+  readonly settledMax?: number;
+}
+
+export const OWN_TOPICS_MAX = 32;
+export const OWN_VALUES_MAX = 4;
+export const PEER_TOPICS_MAX = 4;
+export const PEER_VALUES_MAX = 1;
+export const SETTLED_TOPICS_MAX = 4_096;
+
+/** Ticks between two answers to a peer that requests all messages about a topic. */
+const TELL_TICKS = 10;
+/** Ticks without a change after which all messages are requested from the others. Doubles each time. */
+const STALL_TICKS = 40;
+const STALL_TICKS_MAX = 1_200;
+
+/** The calls that a driver makes. An adversary can implement them in place of a member. */
+export type AgreementParticipant = Pick<
+  Agreements,
+  'restore' | 'propose' | 'handle' | 'linkUp' | 'linkDown' | 'tick'
+>;
+
+/** One topic, as this member sees it. */
+export interface TopicView extends Subject {
+  /** The proposal of this member; undefined if there is none, or if it was settled long ago. */
+  readonly proposal: TopicValue | undefined;
+  readonly decision: TopicDecision | undefined;
+  /** The state of an open agreement; undefined once no peer needs this member's messages. */
+  readonly state: TopicState | undefined;
+  /** Ticks since something last changed. */
+  readonly quietTicks: number;
+}
+
+/**
+ * All agreements of a member, by topic, as one deterministic state machine. Driven like `Member`: in turns, with binding
+ * statements durable before any message is sent, and a `tick` every 50 ms.
+ *
+ * A member takes part in every topic that it hears of, so that others can rely on it, but proposes only when its application
+ * does. Links may lose messages: a member that misses some requests all of them again.
+ */
+export class Agreements {
+  readonly #options: AgreementsOptions;
+  readonly #topics = new Map<string, Topic>();
+  readonly #settled = new Map<string, Subject & { readonly decision: TopicDecision }>();
+  readonly #up = new Set<NodeId>();
+  #tick = 0;
+  /** Messages about topics for which there was no room, or in a form that this member cannot take part in. */
+  dropped = 0;
+
+  constructor(options: AgreementsOptions) {
+    this.#options = options;
+  }
+
+  /** Call it after the constructor and before any other method. Ignores agreements whose coin is missing. */
+  restore({ open, settled }: AgreementMemory): readonly AgreementEffect[] {
+    const effects: AgreementEffect[] = [];
+    for (const each of settled) this.#settle(each, each.decision);
+    for (const { topic, form, stated } of open) {
+      if (!canRun(this.#options, form)) continue;
+      const entry = this.#open({ topic, form }, this.#options.self);
+      entry.restore(stated, effects);
+      this.#review(entry, effects);
+    }
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  /** The form of a new proposal in this topic: that of a known agreement, otherwise with the common coin if there is one. */
+  formOf(topic: string, isBit: boolean): AgreementForm {
+    const [common, own]: AgreementForm[] = isBit ? ['common-bit', 'bit'] : ['common-value', 'value'];
+    const isKnown = (form: AgreementForm | undefined): form is AgreementForm =>
+      form !== undefined &&
+      (this.#settled.has(keyOf({ topic, form })) ||
+        this.#topics.get(keyOf({ topic, form }))?.proposal !== undefined);
+    if (isKnown(common)) return common;
+    if (isKnown(own) || this.#options.coin === undefined) return own ?? 'bit';
+    return common ?? 'common-bit';
+  }
+
+  /**
+   * Proposes a bit or a value in a topic. Has no effect for an equal proposal, or if the topic is decided. Keeps the
+   * reference to a value.
+   * @throws UsageError for an invalid topic, a different proposal than before, or too many topics
+   */
+  propose(topic: string, value: TopicValue): readonly AgreementEffect[] {
+    checkTopic(topic);
+    const subject = { topic, form: this.formOf(topic, typeof value === 'number') };
+    if (this.#settled.has(keyOf(subject))) return NOTHING;
+    const entry = this.#topics.get(keyOf(subject));
+    if (entry?.proposal !== undefined) {
+      if (entry.decision !== undefined || sameValue(entry.proposal, value)) return NOTHING;
+      throw new UsageError(`this member proposed something else in "${topic}", and cannot propose this too`);
+    }
+    if (!canRun(this.#options, subject.form)) throw new UsageError('a value needs a common coin here');
+    if (!this.hasRoom(subject)) throw new UsageError('too many agreements are under way');
+    const effects: AgreementEffect[] = [];
+    const opened = entry ?? this.#open(subject, this.#options.self);
+    opened.propose(value, effects);
+    // Requests the messages that others sent before this member knew the topic or had room for it.
+    this.#ask(opened, effects);
+    this.#review(opened, effects);
+    return effects;
+  }
+
+  /** Whether this member can take part in agreements of this form. */
+  canRun(form: AgreementForm): boolean {
+    return canRun(this.#options, form);
+  }
+
+  /** Whether there is room to propose in this topic. */
+  hasRoom(subject: Subject): boolean {
+    const key = keyOf(subject);
+    if (this.#settled.has(key) || this.#topics.get(key)?.proposal !== undefined) return true;
+    const { ownMax = OWN_TOPICS_MAX, ownValuesMax = OWN_VALUES_MAX } = this.#options;
+    const isOne = isValue(subject.form);
+    const count = this.#count(({ form, proposal }) => proposal !== undefined && isValue(form) === isOne);
+    return count < (isOne ? ownValuesMax : ownMax);
+  }
+
+  /**
+   * Handles a message of `from`, which is the peer at the other end of the link. Never throws on what a peer can send. Keeps
+   * no reference.
+   */
+  handle(from: NodeId, { topic, form, body }: TopicMessage): readonly AgreementEffect[] {
+    const effects: AgreementEffect[] = [];
+    const subject = { topic, form };
+    if (bytesEqual(body, SYNC)) this.#tell(from, subject, effects);
+    else {
+      const entry = this.#topics.get(keyOf(subject)) ?? this.#admit(from, subject);
+      if (entry === undefined) return NOTHING;
+      if (!entry.handle(from, body, effects))
+        return [{ kind: 'fault', accused: from, code: 'malformed-message' }];
+      if (effects.length > 0) entry.movedTick = this.#tick;
+      this.#review(entry, effects);
+    }
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  /** The link to `peer` is up in both directions: requests all its messages about open topics. */
+  linkUp(peer: NodeId): readonly AgreementEffect[] {
+    this.#up.add(peer);
+    const effects: AgreementEffect[] = [];
+    for (const entry of this.#topics.values()) {
+      entry.linkReset(peer);
+      effects.push({ kind: 'send', to: peer, topic: entry.name, form: entry.form, body: SYNC });
+    }
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  linkDown(peer: NodeId): void {
+    this.#up.delete(peer);
+  }
+
+  /** About fifty milliseconds have passed. Safety never depends on it. */
+  tick(): readonly AgreementEffect[] {
+    this.#tick += 1;
+    const effects: AgreementEffect[] = [];
+    for (const entry of this.#topics.values()) {
+      const quiet = this.#tick - entry.movedTick;
+      const pause = Math.min(Math.max(STALL_TICKS, quiet >> 1), STALL_TICKS_MAX);
+      if (quiet < STALL_TICKS || this.#tick - entry.askedTick < pause) continue;
+      entry.retry(effects);
+      this.#ask(entry, effects);
+    }
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  /** The decision in a topic; undefined while there is none, or if it was dropped. */
+  decision(subject: Subject): TopicDecision | undefined {
+    const key = keyOf(subject);
+    return this.#settled.get(key)?.decision ?? this.#topics.get(key)?.decision;
+  }
+
+  /** Number of open topics. */
+  get size(): number {
+    return this.#topics.size;
+  }
+
+  /** Number of undecided topics in which this member has proposed. */
+  get undecided(): number {
+    return this.#count(({ proposal, decision }) => proposal !== undefined && decision === undefined);
+  }
+
+  /** The state of an agreement; undefined if it is unknown or was dropped. */
+  inspect(subject: Subject): TopicView | undefined {
+    const entry = this.#topics.get(keyOf(subject));
+    const decision = this.decision(subject);
+    if (entry === undefined && decision === undefined) return undefined;
+    const { topic, form } = subject;
+    return {
+      topic,
+      form,
+      decision,
+      proposal: entry?.proposal,
+      state: entry?.inspect(),
+      quietTicks: entry === undefined ? 0 : this.#tick - Math.max(0, entry.movedTick),
+    };
+  }
+
+  /** The known agreements on this topic: first those in which this member has proposed, or whose decision it knows. */
+  named(topic: string): readonly Subject[] {
+    const all = AGREEMENT_FORMS.map((form) => ({ topic, form }));
+    const heard = all.filter((subject) => this.#topics.has(keyOf(subject)));
+    const own = all.filter((subject) => this.#isOwn(subject));
+    return [...own, ...heard.filter((subject) => !own.includes(subject))];
+  }
+
+  /** Open agreements, then settled ones, newest first. */
+  list(): readonly Subject[] {
+    const open = [...this.#topics.values()].map(({ name, form }) => ({ topic: name, form }));
+    return [...open, ...[...this.#settled.values()].reverse().map(({ topic, form }) => ({ topic, form }))];
+  }
+
+  #isOwn(subject: Subject): boolean {
+    return this.decision(subject) !== undefined || this.#topics.get(keyOf(subject))?.proposal !== undefined;
+  }
+
+  /** Opens a topic that a peer mentions first; undefined if it is settled, or if that peer has too many open ones. */
+  #admit(from: NodeId, subject: Subject): Topic | undefined {
+    if (this.#settled.has(keyOf(subject))) return undefined;
+    const { peerMax = PEER_TOPICS_MAX, peerValuesMax = PEER_VALUES_MAX } = this.#options;
+    const isOne = isValue(subject.form);
+    const isOf = ({ openedBy, proposal, form }: Topic): boolean =>
+      openedBy === from && proposal === undefined && isValue(form) === isOne;
+    if (this.canRun(subject.form) && this.#count(isOf) < (isOne ? peerValuesMax : peerMax))
+      return this.#open(subject, from);
+    this.dropped += 1;
+    return undefined;
+  }
+
+  #open(subject: Subject, openedBy: NodeId): Topic {
+    const isUp = (peer: NodeId): boolean => this.#up.has(peer);
+    const { topic: name, form } = subject;
+    const entry = new Topic({ ...this.#options, name, form, openedBy, isUp });
+    entry.movedTick = this.#tick;
+    this.#topics.set(keyOf(subject), entry);
+    return entry;
+  }
+
+  #tell(from: NodeId, subject: Subject, effects: AgreementEffect[]): void {
+    const { topic, form } = subject;
+    const entry = this.#topics.get(keyOf(subject));
+    const decision = this.#settled.get(keyOf(subject))?.decision;
+    if (entry !== undefined) entry.tell(from, this.#tick, TELL_TICKS, effects);
+    else if (decision !== undefined && this.#up.has(from))
+      effects.push({ kind: 'send', to: from, topic, form, body: decideMessage(form, decision) });
+  }
+
+  #ask(entry: Topic, effects: AgreementEffect[]): void {
+    const { name: topic, form } = entry;
+    entry.askedTick = this.#tick;
+    for (const to of this.#up) effects.push({ kind: 'send', to, topic, form, body: SYNC });
+  }
+
+  /** Drops an agreement that has ended, except for its decision. */
+  #review(entry: Topic, effects: AgreementEffect[]): void {
+    const { decision, name: topic, form } = entry;
+    if (!entry.ended || decision === undefined) return;
+    this.#topics.delete(keyOf({ topic, form }));
+    this.#settle({ topic, form }, decision);
+    effects.push({ kind: 'settled', topic, form, decision });
+  }
+
+  #settle({ topic, form }: Subject, decision: TopicDecision): void {
+    const { settledMax = SETTLED_TOPICS_MAX } = this.#options;
+    this.#settled.set(keyOf({ topic, form }), { topic, form, decision });
+    const [oldest] = this.#settled.keys();
+    if (this.#settled.size > settledMax && oldest !== undefined) this.#settled.delete(oldest);
+  }
+
+  #count(is: (entry: Topic) => boolean): number {
+    let count = 0;
+    for (const entry of this.#topics.values()) if (is(entry)) count += 1;
+    return count;
+  }
+}
+
+/** The key of an agreement in a map. Names of forms contain no spaces. */
+export function keyOf({ topic, form }: Subject): string {
+  return `${form} ${topic}`;
+}
+
+/** Whether two proposals are the same. */
+export function sameValue(one: TopicValue, other: TopicValue): boolean {
+  if (typeof one === 'number' || typeof other === 'number') return one === other;
+  return bytesEqual(one, other);
+}
+
+function isValue(form: AgreementForm): boolean {
+  return form === 'value' || form === 'common-value';
+}
+
+/** @throws UsageError that explains why a topic is invalid. */
+export function checkTopic(topic: string): void {
+  // Each character takes a byte or more: a long text is refused without reading it.
+  const isLong = topic.length > TOPIC_BYTES_MAX;
+  // A lone surrogate has no UTF-8 form, so the topic would change when it is read back.
+  if (!isLong && /\p{Surrogate}/u.test(topic))
+    throw new UsageError('a topic is well-formed text, without a lone surrogate');
+  const { length } = isLong ? topic : encodeUtf8(topic);
+  if (length < 1 || length > TOPIC_BYTES_MAX)
+    throw new UsageError(`a topic has 1 to ${TOPIC_BYTES_MAX} bytes of UTF-8, not ${length}`);
+}
+
+/** A proposal or decision: a bit, or bytes. */
+export type TopicValue = Bit | Uint8Array;
+
+/** The result of an agreement. */
+export interface TopicDecision {
+  readonly value: TopicValue;
+  /** The round or phase in which this member decided, from 1 on; 0 if it adopted the decision of others. */
+  readonly round: number;
+}
+
+/** Identifies an agreement in its cluster and epoch. */
+export interface Subject {
+  readonly topic: string;
+  readonly form: AgreementForm;
+}
+
+/**
+ * Effects of the agreements of a member, to be carried out in order. `stated` and `settled` are durable before any `send` of
+ * the same turn leaves and before the decision is reported.
+ */
+export type AgreementEffect =
+  /** This member's binding statement about a topic, or a payload that the next one vouches for. */
+  | (Subject & { readonly kind: 'stated'; readonly statement: Uint8Array })
+  /** The decision is known here. Repeated after a restart. */
+  | (Subject & { readonly kind: 'decided'; readonly decision: TopicDecision; readonly again: boolean })
+  /** No peer needs the statements about the topic any more: only the decision must be kept. */
+  | (Subject & { readonly kind: 'settled'; readonly decision: TopicDecision })
+  | (Subject & { readonly kind: 'send'; readonly to: NodeId; readonly body: Uint8Array })
+  | { readonly kind: 'fault'; readonly accused: NodeId; readonly code: FaultCode };
+
+/** State that a member restores after a restart. */
+export interface AgreementMemory {
+  /** Topics that are not settled: what this member stated about each, in order. */
+  readonly open: readonly (Subject & { readonly stated: readonly Uint8Array[] })[];
+  /** Decisions, oldest first. */
+  readonly settled: readonly (Subject & { readonly decision: TopicDecision })[];
+}

@@ -1,0 +1,124 @@
+import type { AgreementForm } from '../../../base/codec/agreement-frame.ts';
+import type { NodeId } from '../../../base/committee/committee.ts';
+import { type Effects, NOTHING } from '../../protocol.ts';
+import type { AgreementEffect, TopicDecision, TopicValue } from './agreements.ts';
+import { createTopicMachine, type FormOptions } from './forms.ts';
+import type { TopicMachine, TopicState } from './machine.ts';
+
+/** Requests all messages about a topic. The only message that is not part of the agreement itself. */
+export const SYNC: Uint8Array = Uint8Array.of(0);
+
+/** Options of `Topic`. */
+export interface TopicOptions extends FormOptions {
+  readonly name: string;
+  readonly form: AgreementForm;
+  /** The member that mentioned it first: this one, if it proposed first. */
+  readonly openedBy: NodeId;
+  /** Whether the link to a peer is up. */
+  readonly isUp: (peer: NodeId) => boolean;
+}
+
+/** An open agreement, with this member's own statements and what each peer has received. */
+export class Topic {
+  readonly name: string;
+  readonly form: AgreementForm;
+  readonly openedBy: NodeId;
+  /** The tick of the last change, and that of the last request for all messages. */
+  movedTick = 0;
+  askedTick = Number.NEGATIVE_INFINITY;
+  readonly #options: TopicOptions;
+  readonly #machine: TopicMachine;
+  /** By peer: the tick at which all messages were last sent to it. */
+  readonly #toldTick: number[];
+
+  constructor(options: TopicOptions) {
+    this.name = options.name;
+    this.form = options.form;
+    this.openedBy = options.openedBy;
+    this.#options = options;
+    this.#machine = createTopicMachine(options, options.form, options.name);
+    this.#toldTick = options.committee.ids.map(() => Number.NEGATIVE_INFINITY);
+  }
+
+  get ended(): boolean {
+    return this.#machine.terminated;
+  }
+
+  get decision(): TopicDecision | undefined {
+    return this.#machine.decision;
+  }
+
+  /** The proposal of this member. */
+  get proposal(): TopicValue | undefined {
+    return this.#machine.proposal;
+  }
+
+  propose(value: TopicValue, effects: AgreementEffect[]): void {
+    this.#carry(this.#machine.propose(value), effects, false);
+  }
+
+  /** Handles a message of another member. False if it is invalid. */
+  handle(from: NodeId, body: Uint8Array, effects: AgreementEffect[]): boolean {
+    const outs = this.#machine.handle(from, body);
+    if (outs === undefined) return false;
+    this.#carry(outs, effects, false);
+    return true;
+  }
+
+  restore(stated: readonly Uint8Array[], effects: AgreementEffect[]): void {
+    this.#carry(this.#machine.restore(stated), effects, true);
+  }
+
+  /** Called after some time without a change. */
+  retry(effects: AgreementEffect[]): void {
+    this.#carry(this.#machine.retry(), effects, false);
+  }
+
+  /** Sends `peer` all messages of this member, at most once in `pauseTicks`. */
+  tell(peer: NodeId, tick: number, pauseTicks: number, effects: AgreementEffect[]): void {
+    if (tick - (this.#toldTick[peer] ?? 0) < pauseTicks) return;
+    this.#toldTick[peer] = tick;
+    for (const message of this.#machine.owedTo(peer)) this.#send(peer, message, effects);
+  }
+
+  /** The link to `peer` is new: it may receive all messages again. */
+  linkReset(peer: NodeId): void {
+    this.#toldTick[peer] = Number.NEGATIVE_INFINITY;
+    this.#machine.linkReset(peer);
+  }
+
+  inspect(): TopicState {
+    return this.#machine.inspect();
+  }
+
+  #carry(outs: Effects<Uint8Array, TopicDecision>, effects: AgreementEffect[], again: boolean): void {
+    const { name: topic, form, self, committee } = this.#options;
+    for (const out of outs) {
+      switch (out.kind) {
+        case 'broadcast': {
+          effects.push({ kind: 'stated', topic, form, statement: out.message });
+          for (const peer of committee.ids) if (peer !== self) this.#send(peer, out.message, effects);
+          this.#carry(this.#machine.handle(self, out.message) ?? NOTHING, effects, false);
+          break;
+        }
+        case 'keep':
+          effects.push({ kind: 'stated', topic, form, statement: this.#machine.kept(out.payload) });
+          break;
+        case 'send':
+          this.#send(out.to, out.message, effects);
+          break;
+        case 'output':
+          effects.push({ kind: 'decided', topic, form, decision: out.output, again });
+          break;
+        case 'fault':
+          effects.push({ kind: 'fault', accused: out.accused, code: out.code });
+          break;
+      }
+    }
+  }
+
+  #send(to: NodeId, body: Uint8Array, effects: AgreementEffect[]): void {
+    const { name: topic, form } = this.#options;
+    if (this.#options.isUp(to)) effects.push({ kind: 'send', to, topic, form, body });
+  }
+}

@@ -1,0 +1,477 @@
+import { bytesEqual, copyBytes, retained } from '../../base/bytes.ts';
+import { RANGE_INSTANCES_MAX } from '../../base/codec/frame.ts';
+import type { CatchUpMessage } from '../../base/codec/message.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import type { Limits } from '../../base/committee/limits.ts';
+import { copyDigest, DIGEST_BYTES, type Digest, type PayloadHasher } from '../../base/crypto/digest.ts';
+import type { Stream, StreamSink } from '../stream/stream.ts';
+import type { Stored } from './coding.ts';
+import type { MemberEffect } from './effect.ts';
+import type { PeerState } from './member.ts';
+import { ProvenDigests } from './proven-digests.ts';
+
+/** Up to this many missing payloads, or a window of them, are requested individually. */
+const FEW_MAX = 8;
+/**
+ * The largest part of the sender's budget for one range. There are two at a time: one being received, and one being
+ * confirmed.
+ */
+const RANGE_SHARE = 3 / 8;
+/** Memory per instance in addition to its payload: the digest, and the objects. */
+const AROUND_BYTES = 128;
+/** Ticks without a complete range after which another peer is asked. Doubles with each failure, while the range is halved. */
+const PATIENCE_TICKS = 40;
+const DOUBLINGS_MAX = 5;
+/** The throughput of a peer that has not been asked yet, so that it is tried before all others. */
+const UNKNOWN = Number.MAX_SAFE_INTEGER;
+
+/** Consecutive instances that one peer sends. */
+interface Range {
+  readonly from: number;
+  readonly holder: NodeId;
+  readonly askedTick: number;
+  /** Number of requested instances, then of reported ones. */
+  count: number;
+  /** The digests of the delivered payloads, as the holder reports them; undefined until it does. */
+  digests: Uint8Array | undefined;
+  /** Members that confirm the digests, including the holder, and members that contradict. */
+  readonly witnesses: Set<NodeId>;
+  readonly deniers: Set<NodeId>;
+  /** Members that were asked, including the holder. */
+  readonly asked: Set<NodeId>;
+  /** Received payloads by instance; undefined if one was passed on, or delivered before. */
+  readonly payloads: Map<number, Uint8Array | undefined>;
+  /** Number of payload bytes that may still arrive. */
+  left: number;
+  /** Whether any have. */
+  isBegun: boolean;
+  /** Bytes reserved for it. */
+  booked: number;
+}
+
+/** A stream that catches up. */
+interface Work {
+  /** In order. Instances in the gaps between them are here already. */
+  readonly ranges: Range[];
+  /** The tick at which the last range was completed, or at which catching up began. */
+  sinceTick: number;
+}
+
+export interface CatchUpOptions {
+  readonly committee: Committee;
+  readonly self: NodeId;
+  readonly limits: Limits;
+  readonly hasher: PayloadHasher;
+  readonly streams: readonly Stream[];
+  readonly peers: readonly PeerState[];
+  readonly standsFor: Stored['standsFor'];
+  /** Creates the sink for the effects of this sender's stream. */
+  readonly sink: (sender: NodeId, effects: MemberEffect[]) => StreamSink;
+}
+
+/**
+ * Brings a member that is far behind up to date at the pace of its links. One peer names the digests of a range of instances
+ * and sends the payloads; others confirm the digests; meanwhile the next range is requested. The confirmation of f+1 members
+ * counts as a DONE of each, so nothing is decided here: the stream gets the messages that it would have received, in order.
+ * Where too few peers can confirm, `ProvenDigests` does. See "Catching up" in `docs/protocols/streams.md`.
+ */
+export class CatchUp {
+  readonly #options: CatchUpOptions;
+  readonly #works: (Work | undefined)[];
+  /** By sender: number of consecutive failures, and the tick until which there is no further attempt. */
+  readonly #failures: { times: number; until: number }[];
+  /** By peer: bytes per tick in the last range that it sent; 0 if it failed. */
+  readonly #paces: number[];
+  readonly #few: number;
+  /** By sender; undefined for this member. */
+  readonly #proofs: readonly (ProvenDigests | undefined)[];
+  #tick = 0;
+
+  constructor(options: CatchUpOptions) {
+    this.#options = options;
+    this.#few = Math.min(FEW_MAX, options.limits.window);
+    const { ids } = options.committee;
+    this.#works = ids.map(() => undefined);
+    this.#failures = ids.map(() => ({ times: 0, until: 0 }));
+    this.#paces = ids.map(() => UNKNOWN);
+    const { committee, peers, self } = options;
+    this.#proofs = ids.map((sender) =>
+      sender === self
+        ? undefined
+        : new ProvenDigests({ committee, peers, sender, stream: this.#stream(sender) }),
+    );
+  }
+
+  /** A tick has passed. */
+  tick(tick: number, effects: MemberEffect[]): void {
+    this.#tick = tick;
+    for (const sender of this.#options.committee.ids) {
+      this.#proofs[sender]?.tick(tick, effects);
+      this.#confirmProven(sender, effects);
+      const work = this.#works[sender] ?? this.#begin(sender, effects);
+      if (work === undefined) continue;
+      for (const range of work.ranges) this.#confirm(sender, range, effects);
+      this.#supply(sender, work, effects);
+      if (tick - work.sinceTick > this.#patience(sender)) this.#fail(sender, work, this.#late(work), effects);
+      this.#continue(sender, work, effects);
+    }
+  }
+
+  /** The first STATUS has come over a new link. */
+  peerSynced(): void {
+    for (const proofs of this.#proofs) proofs?.peerSynced();
+  }
+
+  /** Whether messages of this sender that too few peers can confirm are being fetched from one that has them. */
+  triesHolder(sender: NodeId): boolean {
+    const proofs = this.#proofs[sender];
+    return (
+      proofs !== undefined && (proofs.isWaiting || (proofs.until > 0 && this.#works[sender] !== undefined))
+    );
+  }
+
+  /** A peer states a running hash. */
+  hash(
+    from: NodeId,
+    sender: NodeId,
+    instance: number,
+    body: Extract<CatchUpMessage, { readonly kind: 'hash' }>,
+    effects: MemberEffect[],
+  ): void {
+    if (this.#proofs[sender]?.heard(from, instance, body, effects) === true) {
+      // Earlier ranges failed for want of a confirmation, which was not their holders' fault.
+      this.#failures[sender] = { times: 0, until: 0 };
+      for (const [id, pace] of this.#paces.entries()) if (pace === 0) this.#paces[id] = UNKNOWN;
+    }
+    const work = this.#works[sender];
+    if (work === undefined) return;
+    this.#supply(sender, work, effects);
+    this.#continue(sender, work, effects);
+  }
+
+  /** Decides the next instances by their proven digests, as far as the stream has their payloads from its sender. */
+  #confirmProven(sender: NodeId, effects: MemberEffect[]): void {
+    const [stream, proofs] = [this.#stream(sender), this.#proofs[sender]];
+    for (let base = 0; proofs !== undefined && stream.isOpen && stream.base !== base; ) {
+      base = stream.base;
+      const digest = proofs.digestOf(base);
+      if (digest === undefined) return;
+      stream.confirm(proofs.vouchers, digest, this.#options.sink(sender, effects));
+    }
+  }
+
+  /**
+   * The link to `peer` is gone, and with it all requests to that peer. If one was open, others are preferred from now on:
+   * otherwise a faulty peer that connects again and again would be asked each time.
+   */
+  linkDown(peer: NodeId): void {
+    for (const sender of this.#options.committee.ids) {
+      const work = this.#works[sender];
+      for (const range of work?.ranges ?? []) range.asked.delete(peer);
+      const lost = work?.ranges.findIndex((range) => range.holder === peer && !isWhole(range)) ?? -1;
+      if (work === undefined || lost < 0) continue;
+      this.#paces[peer] = 0;
+      this.#drop(sender, work, lost);
+    }
+  }
+
+  /** A peer reports what it delivered. */
+  named(
+    from: NodeId,
+    sender: NodeId,
+    instance: number,
+    body: Extract<CatchUpMessage, { readonly kind: 'digests' }>,
+    effects: MemberEffect[],
+  ): void {
+    const work = this.#works[sender];
+    const range = work?.ranges.find((each) => each.from === instance);
+    if (work === undefined || range === undefined) return;
+    if (range.digests === undefined) {
+      // Without payloads this answers an earlier request, unless the peer has nothing.
+      const isAnswer = from === range.holder && (body.bytes > 0 || body.digests.length === 0);
+      if (isAnswer) this.#onHolder(sender, work, range, body, effects);
+    } else if (body.digests.length === range.digests.length) {
+      if (bytesEqual(body.digests, range.digests)) range.witnesses.add(from);
+      else range.deniers.add(from);
+      // One of them is correct, and correct members deliver the same.
+      if (range.deniers.size > this.#options.committee.f) this.#rejectRange(sender, work, range, effects);
+      this.#supply(sender, work, effects);
+    }
+    this.#continue(sender, work, effects);
+  }
+
+  /** Handles a payload of `from`: part of a range, the answer to a PULL from before, or both. */
+  payload(
+    from: NodeId,
+    sender: NodeId,
+    instance: number,
+    payload: Uint8Array,
+    effects: MemberEffect[],
+  ): void {
+    const stream = this.#stream(sender);
+    // Peers answer a PULL once per link, and the room for that answer is not the range's.
+    const isPulled = stream.takeAnswer(from, instance, payload, this.#options.sink(sender, effects));
+    const work = this.#works[sender];
+    const range = work && rangeOf(work, instance);
+    if (work === undefined || range?.holder !== from || range.payloads.has(instance)) return;
+    if (!isPulled) {
+      // The first payload may exceed the requested bytes. No correct member sends more than that.
+      if (payload.length > range.left && range.isBegun) return;
+      range.left -= payload.length;
+      range.isBegun = true;
+    }
+    range.payloads.set(instance, instance < stream.base ? undefined : retained(payload));
+    if (isWhole(range)) this.#onWhole(sender, work, range);
+    this.#supply(sender, work, effects);
+    if (isWhole(range)) this.#continue(sender, work, effects);
+  }
+
+  /** Starts to catch up on a stream if more is missing than single requests cover. */
+  #begin(sender: NodeId, effects: MemberEffect[]): Work | undefined {
+    const { limits, self, peers } = this.#options;
+    const stream = this.#stream(sender);
+    const end = stream.base + limits.window;
+    const isProven = (this.#proofs[sender]?.until ?? 0) > 0;
+    const isMuch =
+      isProven || stream.waiting > this.#few || peers.some(({ bases }) => (bases[sender] ?? 0) >= end);
+    if (!isMuch || sender === self || !stream.isOpen || this.#tick < (this.#failures[sender]?.until ?? 0))
+      return undefined;
+    const work = { ranges: [], sinceTick: this.#tick };
+    if (this.#missing(sender, work) === undefined) return undefined;
+    this.#works[sender] = work;
+    stream.catchUp(true, this.#options.sink(sender, effects));
+    return work;
+  }
+
+  /** Drops delivered ranges, and requests what is still missing. */
+  #continue(sender: NodeId, work: Work, effects: MemberEffect[]): void {
+    if (this.#works[sender] !== work) return;
+    const stream = this.#stream(sender);
+    const done = work.ranges.findIndex((range) => range.from + range.count > stream.base);
+    for (const range of work.ranges.splice(0, done < 0 ? work.ranges.length : done))
+      stream.book(-range.booked);
+    const goesOn = stream.isOpen && this.#ask(sender, work, effects);
+    if (!goesOn) this.#end(sender, work, effects);
+  }
+
+  /** Requests the next range, if its start is known and there is room. False if nothing more is missing. */
+  #ask(sender: NodeId, work: Work, effects: MemberEffect[]): boolean {
+    const last = work.ranges.at(-1);
+    if (last !== undefined && last.digests === undefined) return true;
+    const missing = this.#missing(sender, work);
+    if (missing === undefined) return last !== undefined;
+    const { from, until } = missing;
+    const holder = this.#holderOf(sender, from);
+    const stream = this.#stream(sender);
+    const share = this.#options.limits.bytesPerSender * RANGE_SHARE;
+    const most = Math.floor(share / 2 ** (this.#failures[sender]?.times ?? 0));
+    // There is always room for the lowest undelivered instance.
+    const bytes = Math.max(from === stream.base ? 1 : 0, Math.min(most, stream.room));
+    if (holder === undefined || bytes === 0) return true;
+    stream.book(bytes);
+    const count = until - from;
+    work.ranges.push({
+      from,
+      holder,
+      count,
+      askedTick: this.#tick,
+      digests: undefined,
+      payloads: new Map(),
+      witnesses: new Set([holder]),
+      deniers: new Set(),
+      asked: new Set([holder]),
+      left: bytes,
+      isBegun: false,
+      booked: bytes,
+    });
+    effects.push(fetchOf(holder, sender, from, count, bytes));
+    return true;
+  }
+
+  /** The next instances to request as a range; undefined if they are few. */
+  #missing(sender: NodeId, { ranges }: Work): { readonly from: number; readonly until: number } | undefined {
+    const last = ranges.at(-1);
+    const next = last === undefined ? 0 : last.from + last.count;
+    const target = this.#target(sender);
+    const { from, until } = this.#stream(sender).lacking(next, target);
+    const most = Math.min(until, from + RANGE_INSTANCES_MAX);
+    const proven = this.#proofs[sender]?.until ?? 0;
+    // Peers confirm a range only as a whole, so one ends where the proof does.
+    if (from < proven) return { from, until: Math.min(most, proven) };
+    return target - from <= this.#few ? undefined : { from, until: most };
+  }
+
+  #onHolder(
+    sender: NodeId,
+    work: Work,
+    range: Range,
+    { digests, bytes }: Extract<CatchUpMessage, { readonly kind: 'digests' }>,
+    effects: MemberEffect[],
+  ): void {
+    const count = digests.length / DIGEST_BYTES;
+    if (count === 0 || count > range.count || (bytes > range.booked && count > 1)) {
+      this.#fail(sender, work, range, effects);
+      return;
+    }
+    const booked = bytes + count * AROUND_BYTES;
+    this.#stream(sender).book(booked - range.booked);
+    range.booked = booked;
+    range.digests = copyBytes(digests);
+    range.count = count;
+    for (const instance of range.payloads.keys())
+      if (instance >= range.from + count) range.payloads.delete(instance);
+    if (isWhole(range)) this.#onWhole(sender, work, range);
+    this.#confirm(sender, range, effects);
+  }
+
+  /**
+   * Requests the digests of a range from members that have delivered all of it: with the holder 2f+1, of which f+1 are
+   * correct.
+   */
+  #confirm(sender: NodeId, { from, count, digests, asked }: Range, effects: MemberEffect[]): void {
+    const most = 2 * this.#options.committee.f + 1;
+    if (digests === undefined || asked.size >= most) return;
+    for (const { id } of this.#holders(sender, from + count - 1)) {
+      if (asked.has(id) || asked.size >= most) continue;
+      asked.add(id);
+      effects.push(fetchOf(id, sender, from, count, 0));
+    }
+  }
+
+  #onWhole(sender: NodeId, work: Work, { holder, askedTick, booked }: Range): void {
+    const ticks = this.#tick - askedTick;
+    this.#paces[holder] = booked / (ticks + 1);
+    work.sinceTick = this.#tick;
+    const failures = this.#failures[sender];
+    if (failures !== undefined && failures.times > 0 && ticks < this.#patience(sender) / 4)
+      failures.times -= 1;
+  }
+
+  /** Passes on, in order, the payloads that are here and confirmed. */
+  #supply(sender: NodeId, work: Work, effects: MemberEffect[]): void {
+    const stream = this.#stream(sender);
+    const { adopt } = this.#options.committee.quorums;
+    const proofs = this.#proofs[sender];
+    const vouchers = proofs?.vouchers ?? [];
+    while (stream.isOpen) {
+      const { base } = stream;
+      const range = rangeOf(work, base);
+      const payload = range?.payloads.get(base);
+      if (range?.digests === undefined || payload === undefined) return;
+      const proven = proofs?.digestOf(base);
+      if (proven === undefined && range.witnesses.size < adopt) return;
+      const digest = proven ?? copyDigest(range.digests, (base - range.from) * DIGEST_BYTES);
+      const witnesses = proven === undefined ? range.witnesses : vouchers;
+      if (!this.#isOf(sender, base, digest, payload)) {
+        this.#rejectRange(sender, work, range, effects);
+        return;
+      }
+      stream.supply(witnesses, digest, payload, this.#options.sink(sender, effects));
+      // One of the witnesses contradicted itself before, and does not count: wait for others.
+      if (stream.base === base) return;
+      range.payloads.set(base, undefined);
+    }
+  }
+
+  /** A peer sent something else than it had announced, or than was delivered. */
+  #rejectRange(sender: NodeId, work: Work, range: Range, effects: MemberEffect[]): void {
+    const about = { sender, instance: range.from };
+    effects.push({ kind: 'fault', accused: range.holder, code: 'wrong-payload', about });
+    this.#fail(sender, work, range, effects);
+  }
+
+  /** The first range that did not arrive in time, or was not confirmed. */
+  #late({ ranges }: Work): Range | undefined {
+    const { adopt } = this.#options.committee.quorums;
+    return ranges.find((range) => !isWhole(range) || range.witnesses.size < adopt) ?? ranges[0];
+  }
+
+  /** Requests this range and the following ones again, from other members. */
+  #fail(sender: NodeId, work: Work, range: Range | undefined, effects: MemberEffect[]): void {
+    if (range !== undefined) {
+      this.#paces[range.holder] = 0;
+      this.#drop(sender, work, work.ranges.indexOf(range));
+    }
+    work.sinceTick = this.#tick;
+    const failures = this.#failures[sender];
+    if (failures !== undefined) failures.times = Math.min(failures.times + 1, DOUBLINGS_MAX);
+    const able = this.#holders(sender, Math.max(this.#stream(sender).base, range?.from ?? 0));
+    if (able.some(({ id }) => this.#paces[id] !== 0)) return;
+    // All were tried without success: resets them, and uses single requests for a while.
+    for (const { id } of able) this.#paces[id] = UNKNOWN;
+    if (failures !== undefined) failures.until = this.#tick + this.#patience(sender);
+    this.#end(sender, work, effects);
+  }
+
+  #drop(sender: NodeId, work: Work, first: number): void {
+    for (const range of work.ranges.splice(first)) this.#stream(sender).book(-range.booked);
+  }
+
+  #end(sender: NodeId, work: Work, effects: MemberEffect[]): void {
+    this.#drop(sender, work, 0);
+    this.#works[sender] = undefined;
+    this.#stream(sender).catchUp(false, this.#options.sink(sender, effects));
+  }
+
+  #patience(sender: NodeId): number {
+    return PATIENCE_TICKS << (this.#failures[sender]?.times ?? 0);
+  }
+
+  /**
+   * The member with the best throughput, considering its present load. A member that answers slowly on purpose is asked
+   * once.
+   */
+  #holderOf(sender: NodeId, instance: number): NodeId | undefined {
+    let best: NodeId | undefined;
+    let most = -1;
+    for (const { id } of this.#holders(sender, instance)) {
+      const owed = this.#works.flatMap((work) => work?.ranges ?? []).filter((each) => each.holder === id);
+      const pace = (this.#paces[id] ?? 0) / (1 + owed.filter((range) => !isWhole(range)).length);
+      if (pace <= most) continue;
+      best = id;
+      most = pace;
+    }
+    return best;
+  }
+
+  /** The position that f+1 of the available peers have reached: one of them is correct. */
+  #target(sender: NodeId): number {
+    const bases = this.#holders(sender, 0).map((peer) => peer.bases[sender] ?? 1);
+    return bases.sort((a, b) => b - a)[this.#options.committee.f] ?? 1;
+  }
+
+  /** Peers that can be asked for this instance. */
+  #holders(sender: NodeId, instance: number): readonly PeerState[] {
+    return this.#options.peers.filter(
+      ({ up, answersRanges, bases }) => up && answersRanges && (bases[sender] ?? 1) > instance,
+    );
+  }
+
+  /** Whether a member stores these bytes for an instance delivered with this digest. */
+  #isOf(sender: NodeId, instance: number, digest: Digest, payload: Uint8Array): boolean {
+    const { hasher, standsFor } = this.#options;
+    return (
+      bytesEqual(hasher.digest(sender, instance, payload), digest) ||
+      standsFor(sender, instance, digest, payload)
+    );
+  }
+
+  #stream(sender: NodeId): Stream {
+    return this.#options.streams[sender] as Stream;
+  }
+}
+
+/** Whether all of it has arrived. */
+function isWhole({ digests, payloads, count }: Range): boolean {
+  return digests !== undefined && payloads.size === count;
+}
+
+function rangeOf({ ranges }: Work, instance: number): Range | undefined {
+  return ranges.find(({ from, count }) => instance >= from && instance < from + count);
+}
+
+/** `bytes`: 0 to request only the digests. */
+function fetchOf(to: NodeId, sender: NodeId, instance: number, count: number, bytes: number): MemberEffect {
+  const body = { kind: 'fetch', count, bytes } as const;
+  return { kind: 'send', to, message: { kind: 'catch-up', sender, instance, body } };
+}

@@ -1,0 +1,58 @@
+import type { ClosingMessage } from '../../base/codec/message.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+
+/**
+ * Decides when a member sends its END. An END stops its marks and the trimming of its log, so it waits until no correct member
+ * has messages left. ALL-CLOSED spreads like Bracha's READY: if one correct member ends, all do. See "Bounded logs" in
+ * `docs/protocols/epochs.md`.
+ */
+export class Closing {
+  readonly #committee: Committee;
+  readonly #self: NodeId;
+  readonly #hasEnded: (member: NodeId) => boolean;
+  /** The members that said CLOSED, and those that said ALL-CLOSED. This member is among them once it has. */
+  readonly #closed = new Set<NodeId>();
+  readonly #allClosed = new Set<NodeId>();
+
+  /** `hasEnded` tells whether a member's END is decided here. Earlier releases send nothing else. */
+  constructor(committee: Committee, self: NodeId, hasEnded: (member: NodeId) => boolean) {
+    this.#committee = committee;
+    this.#self = self;
+    this.#hasEnded = hasEnded;
+  }
+
+  /** Counts a statement of a peer. */
+  heard(from: NodeId, kind: 'closed' | 'all-closed'): void {
+    (kind === 'closed' ? this.#closed : this.#allClosed).add(from);
+  }
+
+  /** Whether this member has no more messages in the epoch, by its own word. */
+  isClosed(member: NodeId): boolean {
+    return this.#closed.has(member) || this.#hasEnded(member);
+  }
+
+  /** This member's statements so far, to be repeated on a new link. */
+  get said(): readonly ClosingMessage[] {
+    const said: ClosingMessage[] = [];
+    if (this.#closed.has(this.#self)) said.push({ kind: 'closed' });
+    if (this.#allClosed.has(this.#self)) said.push({ kind: 'all-closed' });
+    return said;
+  }
+
+  /** Returns this member's new statements. Call it only once all its own messages are delivered here. */
+  advance(givenUp: readonly NodeId[]): readonly ClosingMessage[] {
+    const { ids, quorums } = this.#committee;
+    const before = this.said.length;
+    this.#closed.add(this.#self);
+    const isComplete = ids.every((id) => givenUp.includes(id) || this.isClosed(id));
+    if (isComplete || this.#allClosed.size >= quorums.amplify) this.#allClosed.add(this.#self);
+    return this.said.slice(before);
+  }
+
+  /** Whether this member may send its END. */
+  get mayEnd(): boolean {
+    const { ids, quorums } = this.#committee;
+    const ready = ids.filter((id) => this.#allClosed.has(id) || this.#hasEnded(id));
+    return this.#allClosed.has(this.#self) && ready.length >= quorums.deliver;
+  }
+}

@@ -1,0 +1,73 @@
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import type { Stream } from '../stream/stream.ts';
+import type { MemberEffect } from './effect.ts';
+import { HashPoll, vouchableBase } from './hash-poll.ts';
+import type { PeerState } from './member.ts';
+
+/** Ticks until the second request. The wait doubles up to a minute, since no peer may know the hash in this epoch. */
+const RETRY_TICKS = 10;
+const DOUBLINGS_MAX = 7;
+/** Ticks that a poll lasts at least, if a new link shortens the wait. */
+const RELINK_TICKS = 40;
+
+/** Options of `HashLearner`. */
+export interface HashLearnerOptions {
+  readonly committee: Committee;
+  readonly peers: readonly PeerState[];
+  readonly sender: NodeId;
+  readonly stream: Stream;
+  /** Whether the store lacks the running hash of this stream. */
+  readonly isLacking: () => boolean;
+}
+
+/**
+ * Learns the running hash of one stream from f+1 peers, so that this member can vouch for it again: after a skip, or with a
+ * trimmed log of an earlier release.
+ */
+export class HashLearner {
+  readonly #options: HashLearnerOptions;
+  #poll: HashPoll | undefined;
+  #dueTick = 0;
+  #askedTick = 0;
+  #tries = 0;
+
+  constructor(options: HashLearnerOptions) {
+    this.#options = options;
+  }
+
+  /** Asks the peers if that is due. */
+  tick(tick: number, effects: MemberEffect[]): void {
+    this.#poll?.ask(this.#options.peers, effects);
+    if (tick < this.#dueTick) return;
+    const { committee, peers, sender, stream, isLacking } = this.#options;
+    this.#poll = undefined;
+    if (!isLacking()) {
+      this.#tries = 0;
+      this.#dueTick = tick + RETRY_TICKS;
+      return;
+    }
+    // The store continues the hash up to its base with its own digests, which begin after the last skip.
+    const instance = Math.min(stream.base, vouchableBase(committee, peers, sender));
+    if (instance < Math.max(2, stream.skippedTo)) return;
+    this.#poll = new HashPoll(committee, sender, instance);
+    this.#poll.ask(peers, effects);
+    this.#askedTick = tick;
+    this.#dueTick = tick + (RETRY_TICKS << Math.min(this.#tries, DOUBLINGS_MAX));
+    this.#tries += 1;
+  }
+
+  /** A new link may bring the missing answer. A peer that connects again and again must not break off each poll. */
+  linkUp(): void {
+    this.#dueTick = Math.min(this.#dueTick, this.#askedTick + RELINK_TICKS);
+  }
+
+  /** Handles the HASH of a peer. */
+  heard(from: NodeId, instance: number, hash: Uint8Array, effects: MemberEffect[]): void {
+    const poll = this.#poll;
+    if (poll?.instance !== instance) return;
+    poll.heard(from, hash, effects);
+    if (poll.agreed === undefined) return;
+    effects.push({ kind: 'hashed', sender: this.#options.sender, instance, hash: poll.agreed });
+    this.#poll = undefined;
+  }
+}

@@ -1,0 +1,84 @@
+import { bytesEqual, copyBytes } from '../../base/bytes.ts';
+import { WIRE_VERSION_HASHES } from '../../base/codec/frame.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import type { MemberEffect } from './effect.ts';
+import type { PeerState } from './member.ts';
+
+/** The answer of a member that does not know the requested hash or digests. */
+export const NO_HASH = { kind: 'hash', hash: new Uint8Array(0), digests: new Uint8Array(0) } as const;
+
+/** Collects what peers say the running hash of a stream is before one instance. Of f+1 equal answers one is correct. */
+export class HashPoll {
+  readonly instance: number;
+  readonly #committee: Committee;
+  readonly #sender: NodeId;
+  readonly #asked = new Set<NodeId>();
+  /** Only the first answer of each peer counts. */
+  readonly #answers = new Map<NodeId, Uint8Array>();
+  #agreed: Uint8Array | undefined;
+
+  constructor(committee: Committee, sender: NodeId, instance: number) {
+    this.#committee = committee;
+    this.#sender = sender;
+    this.instance = instance;
+  }
+
+  /** Asks each peer once, when it has reached the instance. A liar can make that later than all correct peers but one. */
+  ask(peers: readonly PeerState[], effects: MemberEffect[]): void {
+    for (const { id } of peersAt(peers, this.#sender, this.instance)) {
+      if (!this.#asked.has(id)) effects.push(fetchHashOf(id, this.#sender, this.instance, 0));
+      this.#asked.add(id);
+    }
+  }
+
+  /** The hash that f+1 peers have stated. */
+  get agreed(): Uint8Array | undefined {
+    return this.#agreed;
+  }
+
+  /** The peers that have stated it. */
+  get vouchers(): readonly NodeId[] {
+    return this.#agreed === undefined ? [] : this.#saying(this.#agreed);
+  }
+
+  /** Counts an answer, and accuses each peer once whose answer turns out wrong. An empty `hash` is no answer. */
+  heard(from: NodeId, hash: Uint8Array, effects: MemberEffect[]): void {
+    if (hash.length === 0 || this.#answers.has(from)) return;
+    this.#answers.set(from, copyBytes(hash));
+    const unjudged = this.#agreed === undefined ? [...this.#answers.keys()] : [from];
+    if (this.#saying(hash).length >= this.#committee.quorums.adopt) this.#agreed ??= this.#answers.get(from);
+    if (this.#agreed === undefined) return;
+    const { vouchers } = this;
+    for (const id of unjudged)
+      if (!vouchers.includes(id)) effects.push(wrongHash(id, this.#sender, this.instance));
+  }
+
+  #saying(hash: Uint8Array): NodeId[] {
+    return [...this.#answers].flatMap(([id, said]) => (bytesEqual(said, hash) ? [id] : []));
+  }
+}
+
+/** The connected peers that answer FETCH-HASH, and have delivered everything before this instance. */
+export function peersAt(peers: readonly PeerState[], sender: NodeId, instance: number): readonly PeerState[] {
+  return peers.filter(
+    ({ synced, wireVersion, bases }) =>
+      synced && wireVersion >= WIRE_VERSION_HASHES && (bases[sender] ?? 1) >= instance,
+  );
+}
+
+/** The highest base that f+1 such peers have reached; 0 if there are fewer. */
+export function vouchableBase({ f }: Committee, peers: readonly PeerState[], sender: NodeId): number {
+  const bases = peersAt(peers, sender, 1).map((peer) => peer.bases[sender] ?? 1);
+  return bases.sort((a, b) => b - a)[f] ?? 0;
+}
+
+/** Requests the running hash before `instance`, and the digests of `count` instances from there on. */
+export function fetchHashOf(to: NodeId, sender: NodeId, instance: number, count: number): MemberEffect {
+  const body = { kind: 'fetch-hash', count } as const;
+  return { kind: 'send', to, message: { kind: 'catch-up', sender, instance, body } };
+}
+
+/** The fault of a peer whose HASH contradicts what f+1 members vouch for. */
+export function wrongHash(accused: NodeId, sender: NodeId, instance: number): MemberEffect {
+  return { kind: 'fault', accused, code: 'wrong-hash', about: { sender, instance } };
+}

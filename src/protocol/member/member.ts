@@ -1,0 +1,1112 @@
+import { assert } from '../../base/assert.ts';
+import type { StreamClaim } from '../../base/codec/end.ts';
+import { WIRE_VERSION, WIRE_VERSION_CLOSING, WIRE_VERSION_RANGES } from '../../base/codec/frame.ts';
+import type { VoteAt } from '../../base/codec/frame-cursor.ts';
+import type { EncodedMark } from '../../base/codec/mark.ts';
+import type {
+  ClosingMessage,
+  CodedMessage,
+  InstanceMessage,
+  MemberMessage,
+} from '../../base/codec/message.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import type { Limits } from '../../base/committee/limits.ts';
+import type { Digest, PayloadHasher, Sign } from '../../base/crypto/digest.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import { type BroadcastForm, rulesOf } from '../broadcast/rules.ts';
+import { NOTHING } from '../protocol.ts';
+import type { Boundary } from '../stream/boundary.ts';
+import type { SinceEnd } from '../stream/final-allowance.ts';
+import {
+  type Fault,
+  type Keep,
+  type OpenInstance,
+  Stream,
+  type StreamOutput,
+  type StreamSink,
+} from '../stream/stream.ts';
+import { Batcher, endsSaid, lengthsInFlight } from './batcher.ts';
+import { CatchUp } from './catch-up.ts';
+import { Closing } from './closing.ts';
+import { type MemberCoding, storedOf, streamCodingOf } from './coding.ts';
+import type { MemberEffect } from './effect.ts';
+import { HashLearner } from './hash-learner.ts';
+import { NO_HASH } from './hash-poll.ts';
+import { batchSigner } from './proof.ts';
+import { type ResumePoint, SkipAhead } from './skip-ahead.ts';
+
+/** Ticks between two rounds of requests for missing payloads. */
+const RETRY_TICKS = 4;
+/** Ticks between two complete repetitions for one peer. */
+const RESYNC_TICKS = 10;
+
+/**
+ * A whole member as one deterministic state machine: every stream, the messages that each peer still needs, and its own
+ * messages.
+ *
+ * Drive it in turns: any calls of `handle`, `submit`, `linkUp`, `linkDown` and `tick`, then one `flush`; then make `keep`,
+ * `said` and `deliver` of the turn durable with one sync, and only then carry out the rest. Call `tick` about every 50 ms.
+ */
+export class Member {
+  readonly #options: MemberOptions;
+  readonly #streams: readonly Stream[];
+  readonly #peers: readonly PeerState[];
+  readonly #batcher: Batcher;
+  readonly #progress: UnreportedProgress;
+  readonly #collector: EffectCollector;
+  readonly #stalls: readonly StallClock[];
+  readonly #skipAhead: SkipAhead;
+  readonly #catchUp: CatchUp;
+  readonly #hashLearners: readonly HashLearner[];
+  readonly #closing: Closing;
+  /** The END that waits until the other members have closed. `isFrozen`: the given-up streams have stopped. */
+  #awaitedEnd: (EndRequest & { isFrozen: boolean }) | undefined;
+  /** With `endsTogether`: the instance of this member's first END, once that is pending or sent. */
+  #endAt: number | undefined;
+  #tick = 0;
+
+  /** `memory` is what the store restored; undefined on the first start. */
+  constructor(options: MemberOptions, memory?: MemberMemory) {
+    this.#options = options;
+    const { committee, self, limits } = options;
+    this.#streams = streamsOf(options, memory);
+    this.#skipAhead = new SkipAhead(committee);
+    this.#peers = committee.ids.map((id) => new PeerState(id, committee));
+    const [inFlight, ends] = [lengthsInFlight(self, memory), endsSaid(self, memory)];
+    this.#batcher = new Batcher(limits, batchSigner(options), memory?.own, inFlight, ends);
+    this.#progress = new UnreportedProgress(this.#streams, limits);
+    this.#collector = new EffectCollector(this.#peers, this.#progress, self);
+    this.#stalls = this.#streams.map((stream) => new StallClock(stream.base));
+    this.#catchUp = new CatchUp({
+      committee,
+      self,
+      limits,
+      hasher: options.hasher,
+      streams: this.#streams,
+      peers: this.#peers,
+      standsFor: storedOf(options).standsFor,
+      sink: (sender, effects) => this.#collector.begin(sender, effects),
+    });
+    const { lacksHash } = options;
+    this.#hashLearners =
+      lacksHash === undefined
+        ? []
+        : committee.ids.map((sender) => {
+            const stream = this.#stream(sender);
+            return new HashLearner({
+              committee,
+              peers: this.#peers,
+              sender,
+              stream,
+              isLacking: () => lacksHash(sender),
+            });
+          });
+    this.#closing = new Closing(committee, self, (id) => this.#stream(id).hasEnded);
+    if (options.endsTogether !== true || this.isEnding) this.#giveUp(options.givenUp ?? []);
+    if (options.endsTogether === true && this.isEnding) this.#limitStreams(ends.length, options.sinceEnd);
+    if (options.defersEnds === true && !this.isEnding) for (const stream of this.#streams) stream.deferEnd();
+  }
+
+  /** This member's place in the committee. */
+  get self(): NodeId {
+    return this.#options.self;
+  }
+
+  /** Own messages not yet in an instance: they wait for room in the window and are not durable yet. */
+  get pending(): { readonly messages: number; readonly bytes: number } {
+    return this.#batcher.pending;
+  }
+
+  /** The number of its last own message, also from before a restart; 0 if there is none. */
+  get lastSeq(): number {
+    return this.#batcher.lastSeq;
+  }
+
+  /** Whether this member has begun to end its stream. */
+  get isEnding(): boolean {
+    return this.#batcher.isEnding;
+  }
+
+  /** Whether this member takes no more messages in this epoch. */
+  get isClosing(): boolean {
+    return this.#batcher.isClosed;
+  }
+
+  /** Signs a batch as this member's in an instance. Does nothing if this member does not sign. For adversaries. */
+  signBatch(instance: number, batch: Uint8Array): void {
+    batchSigner(this.#options)?.one(instance, batch);
+  }
+
+  /** Call it after the constructor and before any other method: opens the undelivered instances in `memory`. */
+  restore(memory: MemberMemory): readonly MemberEffect[] {
+    const effects: MemberEffect[] = [];
+    for (const { sender, instance, said } of memory.open) {
+      const stream = this.#stream(sender);
+      stream.restore(instance, said, this.#collector.begin(sender, effects));
+    }
+    return effects;
+  }
+
+  /**
+   * Takes one application message and returns its number: it will be self#number. It is accepted once the `said` effect that
+   * covers the number is durable.
+   * @throws UsageError if it is over the limit.
+   */
+  submit(message: Uint8Array): number {
+    return this.#batcher.submit(message);
+  }
+
+  /** As `submit` for each message. Returns the number of the last. Copies them. */
+  submitMany(messages: readonly Uint8Array[]): number {
+    return this.#batcher.submitMany(messages);
+  }
+
+  /** Sends a mark in this member's stream with the next `flush`: `docs/protocols/order.md`. */
+  mark(mark: EncodedMark): void {
+    this.#batcher.mark(mark);
+  }
+
+  /** Holds back own messages from this instance on, until the next call. Does not apply to marks. */
+  closeFrom(instance: number): void {
+    this.#batcher.closeFrom(instance);
+  }
+
+  /**
+   * Until the next call, own messages may enter instances below `until`, and until they have taken `bytes`; the last batch may
+   * exceed that. Unlike `closeFrom` it also holds after `end`. Does not apply to marks and ENDs.
+   */
+  allow(until: number, bytes: number): void {
+    this.#batcher.allow(until, bytes);
+  }
+
+  /** Asks a peer to repeat all that this member still needs of it, because the caller has dropped some of that. */
+  askToRepeat(peer: NodeId): readonly MemberEffect[] {
+    return this.#peer(peer).up ? [{ kind: 'send', to: peer, message: this.#status(true) }] : NOTHING;
+  }
+
+  /**
+   * Closes this member's stream after everything submitted, with an END that names `successor` (32 bytes). May be called
+   * again only to give up more members. The streams of these stall until `settle`. `delivered`: what the store knows of their
+   * deliveries. Returns what can be delivered now. With `endsTogether` the first END, and the stall, wait for the other members.
+   */
+  end(
+    successor: Uint8Array,
+    givenUp: readonly NodeId[] = [],
+    delivered: DeliveredDigest = () => undefined,
+  ): readonly MemberEffect[] {
+    if (this.#options.endsTogether === true && !this.isEnding) {
+      this.#batcher.close();
+      if (this.#awaitedEnd === undefined || givenUp.length > 0)
+        this.#awaitedEnd = { successor, givenUp, delivered, isFrozen: false };
+      return NOTHING;
+    }
+    const effects = this.#giveUp(givenUp);
+    this.#queueEnd({ successor, givenUp, delivered });
+    return effects;
+  }
+
+  #queueEnd({ successor, givenUp, delivered }: EndRequest): void {
+    const { window } = this.#options.limits;
+    const settled = (sender: NodeId): number => this.settled(sender);
+    this.#batcher.end(successor, claimsFor(this.#streams, givenUp, window, settled, delivered));
+  }
+
+  /** Tells the peers how far this member is with closing, and queues its END once `Closing` allows it. */
+  #advanceClosing(end: EndRequest & { isFrozen: boolean }): readonly MemberEffect[] {
+    if (this.#stream(this.self).nextSeq <= this.lastSeq) return NOTHING;
+    const effects = this.#toPeers(this.#closing.advance(end.givenUp), this.#peers);
+    if (!this.#closing.mayEnd) return effects;
+    if (end.givenUp.length > 0 && !end.isFrozen) {
+      // The claims are read from the store, which gets the deliveries of this turn only after it.
+      end.isFrozen = true;
+      return [...effects, ...this.#giveUp(end.givenUp)];
+    }
+    this.#awaitedEnd = undefined;
+    this.#limitStreams(0);
+    this.#queueEnd(end);
+    return [...effects, ...this.#toPeers([{ kind: 'ending' }], this.#peers)];
+  }
+
+  /** This member ends, or has sent `endsSent` ENDs before a restart: its log keeps all that it vouches for from now on. */
+  #limitStreams(endsSent: number, sinceEnd?: MemberOptions['sinceEnd']): void {
+    this.#endAt = this.#batcher.nextInstance - endsSent;
+    for (const id of this.#options.committee.ids) this.#stream(id).limitToFinalAllowance(sinceEnd?.(id));
+  }
+
+  /** Sends these statements to those of `peers` that understand them. */
+  #toPeers(bodies: readonly ClosingMessage[], peers: readonly PeerState[]): readonly MemberEffect[] {
+    const instance = this.#endAt ?? this.#batcher.nextInstance;
+    return bodies.flatMap((body) => {
+      const message = { kind: 'closing', sender: this.self, instance, body } as const;
+      return peers.flatMap(({ id, synced, wireVersion }) =>
+        synced && wireVersion >= WIRE_VERSION_CLOSING ? [{ kind: 'send', to: id, message } as const] : [],
+      );
+    });
+  }
+
+  /** This member's statements about closing, for a peer that may have missed them. Its END implies the others. */
+  get #closingSaid(): readonly ClosingMessage[] {
+    if (this.#endAt === undefined) return this.#closing.said;
+    return [{ kind: 'closed' }, { kind: 'all-closed' }, { kind: 'ending' }];
+  }
+
+  #onClosing(
+    from: NodeId,
+    { sender, instance, body }: Extract<MemberMessage, { readonly kind: 'closing' }>,
+  ): readonly MemberEffect[] {
+    if (sender !== from) return [{ kind: 'fault', accused: from, code: 'not-the-sender' }];
+    if (body.kind === 'ending') this.#stream(from).announceEnd(instance);
+    else this.#closing.heard(from, body.kind);
+    return NOTHING;
+  }
+
+  /** Ends the stream of a given-up member as `boundary` determines. */
+  settle(sender: NodeId, boundary: Boundary): readonly MemberEffect[] {
+    const stream = this.#stream(sender);
+    stream.settle(boundary, this.#collector.begin(sender));
+    return this.#collector.taken();
+  }
+
+  #giveUp(givenUp: readonly NodeId[]): readonly MemberEffect[] {
+    if (givenUp.length === 0) return NOTHING;
+    assert(!givenUp.includes(this.self), 'a member does not give itself up');
+    const effects: MemberEffect[] = [];
+    for (const id of givenUp) this.#stream(id).freeze();
+    // At most f+1 definitions give up ever more members, counting one that gives up none.
+    const { f, ids } = this.#options.committee;
+    for (const id of ids) {
+      const stream = this.#stream(id);
+      stream.takeEnds(f + 1, this.#collector.begin(id, effects));
+    }
+    return effects;
+  }
+
+  /** Handles a message of `from`, which is the peer at the other end of the link. Never throws on what a peer can send. */
+  handle(from: NodeId, message: MemberMessage): readonly MemberEffect[] {
+    if (from === this.self) return NOTHING;
+    if (message.kind === 'status') return this.#onStatus(this.#peer(from), message.bases, message.resync);
+    if (message.kind === 'history') return this.#onSkipMessage(from, message);
+    if (message.kind === 'catch-up') return this.#onCatchUp(from, message);
+    if (message.kind === 'closing') return this.#onClosing(from, message);
+    const { sender, instance, body } = message;
+    const stream = this.#stream(sender);
+    if (body.kind === 'payload' && stream.catchingUp) {
+      const effects: MemberEffect[] = [];
+      this.#catchUp.payload(from, sender, instance, body.payload, effects);
+      return effects;
+    }
+    if (instance < stream.base) return this.#onPast(from, sender, instance, body);
+    stream.handle(from, instance, body, this.#collector.begin(sender));
+    return this.#collector.taken();
+  }
+
+  /**
+   * As `handle` for a vote, read directly from a frame. Keeps no reference, and allocates nothing if the vote has no effect.
+   * `effects`: a list to append to, which is then returned.
+   */
+  vote(
+    from: NodeId,
+    { kind, sender, instance, bytes, at }: VoteAt,
+    effects?: MemberEffect[],
+  ): readonly MemberEffect[] {
+    if (from === this.self) return effects ?? NOTHING;
+    const stream = this.#stream(sender);
+    if (instance < stream.base) return effects ?? NOTHING;
+    stream.vote(from, instance, kind, bytes, at, this.#collector.begin(sender, effects));
+    return this.#collector.taken();
+  }
+
+  /**
+   * The link to `peer` is up in both directions: sends it this member's STATUS. `wireVersion`: the highest that both ends
+   * support.
+   */
+  linkUp(peer: NodeId, wireVersion = WIRE_VERSION): readonly MemberEffect[] {
+    this.linkDown(peer);
+    const state = this.#peer(peer);
+    state.up = true;
+    state.wireVersion = wireVersion;
+    for (const stream of this.#streams) stream.linkReset(peer);
+    for (const learner of this.#hashLearners) learner.linkUp();
+    return [{ kind: 'send', to: peer, message: this.#status(true) }];
+  }
+
+  /** The link to `peer` is gone: messages in flight may be lost, and are repeated over the next link. */
+  linkDown(peer: NodeId): void {
+    const state = this.#peer(peer);
+    state.up = false;
+    state.synced = false;
+    state.repeatFrom = undefined;
+    state.resyncedTick = Number.NEGATIVE_INFINITY;
+    this.#catchUp.linkDown(peer);
+  }
+
+  /** About fifty milliseconds have passed. Safety never depends on it. */
+  tick(): readonly MemberEffect[] {
+    this.#tick += 1;
+    const effects: MemberEffect[] = [];
+    for (const stream of this.#streams) stream.tick = this.#tick;
+    if (this.#tick % RETRY_TICKS === 0) {
+      for (const [sender, stream] of this.#streams.entries()) {
+        stream.retry(this.#collector.begin(this.#options.committee.member(sender), effects));
+      }
+    }
+    this.#catchUp.tick(this.#tick, effects);
+    this.#skipDropped(effects);
+    for (const learner of this.#hashLearners) learner.tick(this.#tick, effects);
+    const states = this.#streams.map((stream, sender) => this.#stalls[sender]?.read(stream, this.#tick));
+    if (states[this.self] === 'stalled') this.#adoptOwn(effects);
+    const repeaters = repeatersOf(this.#streams, states);
+    if (this.#progress.any || repeaters.size > 0) this.#reportProgress(repeaters, effects);
+    for (const peer of this.#peers) {
+      const { repeatFrom } = peer;
+      if (repeatFrom !== undefined && this.#tick - peer.resyncedTick >= RESYNC_TICKS)
+        this.#resync(peer, repeatFrom, effects);
+    }
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  /** Ends a turn: opens instances for submitted messages, as far as the window allows, and reports progress. */
+  flush(): readonly MemberEffect[] {
+    const closing = this.#awaitedEnd === undefined ? NOTHING : this.#advanceClosing(this.#awaitedEnd);
+    const opens = this.#batcher.hasPending;
+    // The most frequent case is a vote that crosses no threshold. It allocates nothing.
+    if (!opens && !this.#progress.much) return closing;
+    const effects: MemberEffect[] = closing.length === 0 ? [] : [...closing];
+    if (this.isEnding)
+      for (const id of this.#options.committee.ids)
+        this.#stream(id).releaseEnd(this.#collector.begin(id, effects));
+    if (opens) this.#openOwn(effects);
+    if (this.#progress.much) this.#reportProgress(NOBODY, effects);
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  #openOwn(effects: MemberEffect[]): void {
+    const own = this.#stream(this.self);
+    // This member's own window counts, too: peers may report progress that it has not reached yet.
+    const lowBase = Math.min(this.#lowBase(), own.base);
+    for (const { instance, payload, firstSeq, count } of this.#batcher.next(lowBase)) {
+      own.propose(instance, payload, this.#collector.begin(this.self, effects, { firstSeq, count }));
+    }
+  }
+
+  /** The state of each sender's stream. */
+  streams(): readonly StreamStatus[] {
+    const { committee } = this.#options;
+    return committee.ids.map((sender) => {
+      const { base, nextSeq, ends, broken, begunCount, begunSinceTick, bytesHeld, dropped } =
+        this.#stream(sender);
+      const canSkipTo = this.#canSkipTo(sender)?.nextSeq;
+      return {
+        sender,
+        base,
+        nextSeq,
+        ended: ends.at(-1),
+        ends: [...ends],
+        holdsUpEnd:
+          this.isEnding || this.#options.endsTogether !== true
+            ? ends.length === 0
+            : !this.#closing.isClosed(sender),
+        broken,
+        open: begunCount,
+        openSinceTick: begunSinceTick,
+        bytesHeld,
+        droppedOutsideWindow: dropped.outsideWindow,
+        droppedOverBudget: dropped.overBudget,
+        beyond: canSkipTo !== undefined || this.#skipAhead.isBeyond(sender, base),
+        behind: this.#behind(sender),
+        canSkipTo,
+      };
+    });
+  }
+
+  /** Payload bytes and open instances of `sender` in memory, from the lowest undelivered one on. */
+  held(sender: NodeId): { readonly bytes: number; readonly open: number; readonly base: number } {
+    const { bytesHeld: bytes, openCount: open, base } = this.#stream(sender);
+    return { bytes, open, base };
+  }
+
+  /** The open instances of `sender`, in order. */
+  open(sender: NodeId): readonly OpenInstance[] {
+    return [...this.#stream(sender).inspect()];
+  }
+
+  /** The highest base that `peer` reported for each sender. */
+  basesOf(peer: NodeId): readonly number[] {
+    return this.#peer(peer).bases;
+  }
+
+  /** Whether it is fetching missed messages in ranges. */
+  get catchingUp(): boolean {
+    return this.#streams.some((stream) => stream.catchingUp);
+  }
+
+  /** Ticks so far: the unit of `OpenInstance.sinceTick`. */
+  get ticks(): number {
+    return this.#tick;
+  }
+
+  /** Number of instances that f+1 members have delivered and this one has not. */
+  #behind(sender: NodeId): number {
+    const bases = this.#basesOf(sender).sort((a, b) => b - a);
+    const { base } = this.#stream(sender);
+    return Math.max(0, (bases[this.#options.committee.f] ?? base) - base);
+  }
+
+  /**
+   * 2f+1 members have delivered this sender's stream below this instance, without an END in it: no peer needs these messages.
+   */
+  settled(sender: NodeId): number {
+    const { base, ends } = this.#stream(sender);
+    return Math.min(this.#doneBelow(sender), base - ends.length);
+  }
+
+  /** 2f+1 members are known to have delivered this sender's stream below this instance. */
+  #doneBelow(sender: NodeId): number {
+    const bases = this.#basesOf(sender).sort((a, b) => b - a);
+    return bases[this.#options.committee.quorums.deliver - 1] ?? 1;
+  }
+
+  /** Peers that no longer keep the next messages of this stream. */
+  withoutNext(sender: NodeId): readonly NodeId[] {
+    return this.#skipAhead.withoutIt(sender, this.#stream(sender).base);
+  }
+
+  /**
+   * Continues the stream of `sender` at message `nextSeq`, and never delivers the ones before it: an operator's decision.
+   * @throws UsageError unless `StreamStatus.canSkipTo` names that message
+   */
+  skip(sender: NodeId, nextSeq: number): readonly MemberEffect[] {
+    const place = this.#streams[sender] && this.#canSkipTo(sender);
+    if (place === undefined) throw new UsageError('no message of this sender needs to be skipped by hand');
+    if (place.nextSeq !== nextSeq)
+      throw new UsageError(`this sender's stream can resume with #${place.nextSeq}, not with #${nextSeq}`);
+    return this.#skipTo(sender, place, []);
+  }
+
+  /**
+   * Where the stream could resume if an operator allows it. The operator thereby declares the silent peers faulty, so at
+   * most f may be silent.
+   */
+  #canSkipTo(sender: NodeId): ResumePoint | undefined {
+    const { n, f } = this.#options.committee;
+    const stream = this.#stream(sender);
+    const heard = this.#peers.filter(({ synced }) => synced).length;
+    return stream.frozen || heard < n - 1 - f ? undefined : this.#skipAhead.canSkipTo(sender, stream.base);
+  }
+
+  #skipTo(
+    sender: NodeId,
+    { instance, nextSeq }: ResumePoint,
+    effects: MemberEffect[],
+  ): readonly MemberEffect[] {
+    const stream = this.#stream(sender);
+    effects.push({ kind: 'skip', sender, instance, nextSeq, fromSeq: stream.nextSeq });
+    stream.skipTo(instance, nextSeq, this.#collector.begin(sender, effects));
+    return this.#collector.taken();
+  }
+
+  #onSkipMessage(
+    from: NodeId,
+    message: Extract<MemberMessage, { readonly kind: 'history' }>,
+  ): readonly MemberEffect[] {
+    const { sender, instance, body } = message;
+    if (body.kind === 'ask') return this.#onAsk(from, sender, instance);
+    if (this.#skipAhead.heard(from, sender, instance, body) !== 'conflict') return NOTHING;
+    return [{ kind: 'fault', accused: from, code: 'conflicting-count' }];
+  }
+
+  #onCatchUp(
+    from: NodeId,
+    { sender, instance, body }: Extract<MemberMessage, { readonly kind: 'catch-up' }>,
+  ): readonly MemberEffect[] {
+    if (body.kind === 'fetch') {
+      const until = Math.min(instance + body.count, this.#stream(sender).base);
+      return [{ kind: 'recall-range', to: from, sender, from: instance, until, bytes: body.bytes }];
+    }
+    if (body.kind === 'fetch-hash') {
+      const until = instance + body.count;
+      if (until <= this.#stream(sender).base)
+        return [{ kind: 'recall-hash', to: from, sender, from: instance, until }];
+      return [{ kind: 'send', to: from, message: { kind: 'catch-up', sender, instance, body: NO_HASH } }];
+    }
+    const effects: MemberEffect[] = [];
+    if (body.kind === 'hash') {
+      this.#hashLearners[sender]?.heard(from, instance, body.hash, effects);
+      this.#catchUp.hash(from, sender, instance, body, effects);
+    } else this.#catchUp.named(from, sender, instance, body, effects);
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  /**
+   * Answers with the number of messages before an instance. A member that skipped messages knows it too: f+1 members stated
+   * it then. But what it skipped may not be dropped everywhere.
+   */
+  #onAsk(from: NodeId, sender: NodeId, instance: number): readonly MemberEffect[] {
+    const { base, ends, skippedTo } = this.#stream(sender);
+    // Nothing is known about undelivered instances, and an END must not be skipped; the peer asks again.
+    if (instance > base - ends.length) return NOTHING;
+    const peerBase = this.#peer(from).bases[sender] ?? 1;
+    const lacking = peerBase < skippedTo ? LACKING : undefined;
+    return [{ kind: 'recall-count', to: from, sender, instance, ...lacking }];
+  }
+
+  /** Asks all peers where streams can resume whose next instances were dropped, and resumes where they agree. */
+  #skipDropped(effects: MemberEffect[]): void {
+    for (const sender of this.#options.committee.ids) {
+      const stream = this.#stream(sender);
+      if (sender === this.self || stream.frozen || stream.broken) continue;
+      const behind = (): number => this.#behind(sender);
+      const { ask, goOn } = this.#skipAhead.next(
+        sender,
+        stream.base,
+        this.#tick,
+        behind,
+        this.#catchUp.triesHolder(sender),
+      );
+      if (goOn !== undefined) this.#skipTo(sender, goOn, effects);
+      // A member may have dropped it since its last report.
+      if (ask.length > 0) stream.missed = true;
+      for (const instance of ask) {
+        const message = { kind: 'history', sender, instance, body: { kind: 'ask' } } as const;
+        for (const { id, up } of this.#peers) if (up) effects.push({ kind: 'send', to: id, message });
+      }
+    }
+  }
+
+  /**
+   * Delivers what this member lacks of its own stream if f+1 peers are past it. Called only when it has stalled: if a second
+   * process uses this member's key, the votes that show it have arrived by then.
+   */
+  #adoptOwn(effects: MemberEffect[]): void {
+    const own = this.#stream(this.self);
+    const past = this.#peers.filter(({ reached }) => reached > own.base);
+    if (past.length >= this.#options.committee.quorums.adopt)
+      own.passed(past, this.#collector.begin(this.self, effects));
+  }
+
+  #onPast(from: NodeId, sender: NodeId, instance: number, body: CodedMessage): readonly MemberEffect[] {
+    if (body.kind === 'initial' && from === sender) {
+      return [{ kind: 'late-initial', sender, instance, payload: body.payload }];
+    }
+    if (body.kind !== 'pull') return NOTHING;
+    const base = this.#peer(from).bases[sender] ?? 1;
+    const stream = this.#stream(sender);
+    if (!stream.admitsAnswer(from, instance, base)) return NOTHING;
+    const asked = { to: from, sender, instance, digest: body.digest };
+    if (instance < stream.skippedTo) return [{ kind: 'recall-vouched', ...asked }];
+    return [{ kind: 'recall-payload', ...asked, ...(base < stream.skippedTo ? LACKING : undefined) }];
+  }
+
+  #onStatus(peer: PeerState, bases: readonly number[], resync: boolean): readonly MemberEffect[] {
+    if (bases.length !== this.#options.committee.n) {
+      return [{ kind: 'fault', accused: peer.id, code: 'malformed-status' }];
+    }
+    if (!peer.up) return NOTHING;
+    peer.reached = Math.max(peer.reached, bases[this.self] ?? 1);
+    const effects: MemberEffect[] = [];
+    if (!peer.synced) this.#catchUp.peerSynced();
+    if (!peer.synced || (resync && this.#tick - peer.resyncedTick >= RESYNC_TICKS)) {
+      this.#resync(peer, bases, effects);
+      return effects;
+    }
+    if (resync || peer.repeatFrom !== undefined) peer.repeatFrom = bases;
+    bases.forEach((base, sender) => {
+      if (base > (peer.bases[sender] ?? 0)) peer.bases[sender] = base;
+    });
+    for (const sender of this.#options.committee.ids) {
+      this.#sendOwed(peer, sender, Math.max(peer.horizon[sender] ?? 1, peer.bases[sender] ?? 1), effects);
+    }
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  /**
+   * Sends `peer` everything that it needs from `bases` on. A correct member never goes back. But another process with its key
+   * may have reported more meanwhile, and then the peer must learn what was delivered in its name.
+   */
+  #resync(peer: PeerState, bases: readonly number[], effects: MemberEffect[]): void {
+    peer.synced = true;
+    peer.repeatFrom = undefined;
+    peer.resyncedTick = this.#tick;
+    effects.push(...this.#toPeers(this.#closingSaid, [peer]));
+    for (const sender of this.#options.committee.ids) {
+      peer.bases[sender] = bases[sender] ?? 1;
+      this.#sendOwed(peer, sender, peer.bases[sender] ?? 1, effects);
+    }
+  }
+
+  /** Sends `peer` what it needs of `sender`'s instances from `from` to the end of its window. */
+  #sendOwed(peer: PeerState, sender: NodeId, from: number, effects: MemberEffect[]): void {
+    const until = (peer.bases[sender] ?? 1) + this.#options.limits.window;
+    peer.horizon[sender] = until;
+    if (from >= until) return;
+    const stream = this.#stream(sender);
+    const recallUntil = Math.min(until, stream.base);
+    if (from < recallUntil) this.#recall(peer, sender, from, recallUntil, effects);
+    if (stream.openCount === 0) return;
+    for (const { instance, body } of stream.owedTo(peer.id, from, until)) {
+      effects.push({ kind: 'send', to: peer.id, message: { kind: 'instance', sender, instance, body } });
+    }
+  }
+
+  /** The same for instances below this member's base, which were delivered or skipped. */
+  #recall(peer: PeerState, sender: NodeId, from: number, until: number, effects: MemberEffect[]): void {
+    const { skippedTo } = this.#stream(sender);
+    const skipped = Math.min(skippedTo, until);
+    if (from < skipped) effects.push({ kind: 'recall-said', to: peer.id, sender, from, until: skipped });
+    const first = Math.max(from, skippedTo);
+    // For instances that 2f+1 members have delivered, their DONEs suffice. Only later ones may need more.
+    const done = Math.min(Math.max(first, this.#doneBelow(sender)), until);
+    const lacking = (peer.bases[sender] ?? 1) < skippedTo ? LACKING : undefined;
+    const about = { kind: 'recall', to: peer.id, sender, ...lacking } as const;
+    if (first < done) effects.push({ ...about, from: first, until: done, full: false });
+    if (done < until) effects.push({ ...about, from: done, until, full: true });
+  }
+
+  /** Reports this member's progress to every peer, and asks `repeaters` to repeat their messages. */
+  #reportProgress(repeaters: ReadonlySet<number>, effects: MemberEffect[]): void {
+    this.#progress.told();
+    const [progress, request] = [this.#status(false), this.#status(true)];
+    for (const { id, up } of this.#peers) {
+      if (up) effects.push({ kind: 'send', to: id, message: repeaters.has(id) ? request : progress });
+    }
+  }
+
+  #status(resync: boolean): MemberMessage {
+    return { kind: 'status', bases: this.#streams.map((stream) => stream.base), resync };
+  }
+
+  /** The (f+1)-th lowest base of this member's stream: a correct member may be no further. */
+  #lowBase(): number {
+    const own = this.#stream(this.self).base;
+    const bases = this.#peers.map(({ id, reached }) => (id === this.self ? own : reached));
+    return bases.sort((a, b) => a - b)[this.#options.committee.f] ?? 1;
+  }
+
+  #basesOf(sender: NodeId): number[] {
+    return this.#peers.map((peer) =>
+      peer.id === this.self ? this.#stream(sender).base : (peer.bases[sender] ?? 1),
+    );
+  }
+
+  #stream(sender: number): Stream {
+    const stream = this.#streams[sender];
+    assert(stream !== undefined, 'a stream for every member');
+    return stream;
+  }
+
+  #peer(id: NodeId): PeerState {
+    const peer = this.#peers[id];
+    assert(peer !== undefined, 'a peer for every member');
+    return peer;
+  }
+}
+
+const NOBODY: ReadonlySet<number> = new Set();
+const LACKING = { lacking: true } as const;
+
+/** The streams of a member, by sender; where a restarted member continues. */
+function streamsOf(options: MemberOptions, memory: MemberMemory | undefined): Stream[] {
+  const { committee, self, form, limits, hasher, validate } = options;
+  const rules = rulesOf(committee, form);
+  const coded = streamCodingOf(options);
+  const coding = coded && { coding: coded };
+  return committee.ids.map((sender) => {
+    const { base, nextSeq, ends, skippedTo } = memory?.streams[sender] ?? FRESH;
+    const valid = validate && { valid: (payload: Uint8Array): boolean => validate({ sender, payload }) };
+    const about = { committee, self, sender, rules, limits, hasher, ...coding, ...valid };
+    return new Stream(about, base, nextSeq, ends, skippedTo);
+  });
+}
+
+const FRESH: MemberMemory['streams'][number] = { base: 1, nextSeq: 1 };
+
+/** The digest that was delivered in an instance; undefined if that was skipped. */
+export type DeliveredDigest = (sender: NodeId, instance: number) => Digest | undefined;
+
+/** The arguments of `Member.end`. */
+interface EndRequest {
+  readonly successor: Uint8Array;
+  readonly givenUp: readonly NodeId[];
+  readonly delivered: DeliveredDigest;
+}
+
+/**
+ * This member's progress in the streams of members that are given up, for its END. `settled`: below this instance f+1
+ * correct members have delivered, and digests are not needed.
+ */
+function claimsFor(
+  streams: readonly Stream[],
+  givenUp: readonly NodeId[],
+  window: number,
+  settled: (sender: NodeId) => number,
+  delivered: DeliveredDigest,
+): readonly StreamClaim[] {
+  const inOrder = [...givenUp].sort((a, b) => a - b);
+  return inOrder.flatMap((sender) => {
+    const stream = streams[sender];
+    if (stream === undefined) return [];
+    const { base } = stream;
+    const digests: Digest[] = [];
+    // A member that delivered instances beyond the window knows that f+1 correct members did, too.
+    for (let instance = base - 1; instance >= Math.max(1, settled(sender), base - window); instance -= 1) {
+      const digest = delivered(sender, instance);
+      if (digest === undefined) break;
+      digests.unshift(digest);
+    }
+    return [{ sender, base, delivered: digests, open: stream.said() }];
+  });
+}
+
+/** The state of a peer, and what was sent to it over the present link. */
+export class PeerState {
+  readonly id: NodeId;
+  /** Whether the link is up. */
+  up = false;
+  /** The highest version that both ends of the link support. */
+  wireVersion = WIRE_VERSION;
+  /** Whether its STATUS has arrived over the present link: before that, it gets only our STATUS. */
+  synced = false;
+  /**
+   * By sender: the highest base that it reported since its last resync request. It has durably delivered everything below.
+   */
+  readonly bases: number[];
+  /** The highest base that it ever reported for this member's own stream. */
+  reached = 1;
+  /** By sender: everything that it needs below this instance was sent over the present link. */
+  readonly horizon: number[];
+  /** The tick of the last complete repetition on its request. */
+  resyncedTick = Number.NEGATIVE_INFINITY;
+  /** It requested another repetition too soon: the bases from which it gets one at a later tick. */
+  repeatFrom: readonly number[] | undefined;
+
+  constructor(id: NodeId, committee: Committee) {
+    this.id = id;
+    this.bases = new Array<number>(committee.n).fill(1);
+    this.horizon = new Array<number>(committee.n).fill(1);
+  }
+
+  /** Whether it supports requests for ranges of delivered instances. */
+  get answersRanges(): boolean {
+    return this.wireVersion >= WIRE_VERSION_RANGES;
+  }
+
+  /** Whether to send it a statement about this instance now: it is in its window, and not delivered there. */
+  takes(sender: NodeId, instance: number): boolean {
+    return this.synced && instance < (this.horizon[sender] ?? 0) && instance >= (this.bases[sender] ?? 0);
+  }
+}
+
+/** Progress of this fraction of a limit is reported without waiting for a tick. */
+const SHARE = 4;
+
+/** Members report at once that a stream has moved on by this many instances. */
+export function reportedAtOnce({ window }: Pick<Limits, 'window'>): number {
+  return Math.max(1, Math.floor(window / SHARE));
+}
+
+/** Progress of the streams since the last STATUS. */
+class UnreportedProgress {
+  readonly #streams: readonly { readonly base: number }[];
+  readonly #instances: number;
+  readonly #bytes: number;
+  /** By sender: the base in the last STATUS, and the payload bytes delivered since. */
+  readonly #told: number[];
+  readonly #delivered: number[];
+
+  /** `limits`: a sender must wait if peers report no progress for this many instances or bytes. */
+  constructor(
+    streams: readonly { readonly base: number }[],
+    limits: { readonly window: number; readonly bytesPerSender: number },
+  ) {
+    this.#streams = streams;
+    this.#instances = reportedAtOnce(limits);
+    this.#bytes = limits.bytesPerSender / SHARE;
+    this.#told = streams.map(({ base }) => base);
+    this.#delivered = streams.map(() => 0);
+  }
+
+  /** An instance of this sender was delivered. */
+  delivered(sender: number, payloadBytes: number): void {
+    this.#delivered[sender] = (this.#delivered[sender] ?? 0) + payloadBytes;
+  }
+
+  /** Whether there is unreported progress. */
+  get any(): boolean {
+    return this.#movedBy(1, Number.POSITIVE_INFINITY);
+  }
+
+  /** Whether there is so much that a sender may soon have to wait. Allocates nothing. */
+  get much(): boolean {
+    return this.#movedBy(this.#instances, this.#bytes);
+  }
+
+  /** A STATUS has been sent. */
+  told(): void {
+    for (let sender = 0; sender < this.#told.length; sender += 1)
+      this.#told[sender] = this.#streams[sender]?.base ?? 0;
+    this.#delivered.fill(0);
+  }
+
+  #movedBy(instances: number, bytes: number): boolean {
+    const { length } = this.#streams;
+    for (let sender = 0; sender < length; sender += 1) {
+      if ((this.#streams[sender]?.base ?? 0) - (this.#told[sender] ?? 0) >= instances) return true;
+      if ((this.#delivered[sender] ?? 0) >= bytes) return true;
+    }
+    return false;
+  }
+}
+
+/** Ticks without progress of an open stream before peers are asked to repeat their messages. Doubles up to 64 times that. */
+const STALL_TICKS = 20;
+const STALL_DOUBLINGS = 6;
+
+/** `moved`: there was progress since the last tick. `stalled`: it is time to ask again. */
+type StreamState = 'moved' | 'waiting' | 'stalled';
+
+/**
+ * Measures how long a stream has been stalled. Ignores open instances that the sender has not begun, whatever others claim.
+ * For a stream that a faulty sender leaves open for good, requests become ever less frequent.
+ */
+class StallClock {
+  #base: number;
+  #sinceTick = 0;
+  #doublings = 0;
+
+  constructor(base: number) {
+    this.#base = base;
+  }
+
+  /** Call it at every tick. */
+  read(stream: Stream, tick: number): StreamState {
+    // `CatchUp` has requested the missing instances, and repeats the request.
+    if (stream.catchingUp) {
+      this.#sinceTick = tick;
+      return 'waiting';
+    }
+    if (stream.base !== this.#base) {
+      this.#base = stream.base;
+      this.#sinceTick = tick;
+      this.#doublings = 0;
+      return 'moved';
+    }
+    if (stream.begunCount === 0 && !stream.missed) this.#sinceTick = tick;
+    if (tick - this.#sinceTick < STALL_TICKS << this.#doublings) return 'waiting';
+    this.#sinceTick = tick;
+    this.#doublings = Math.min(this.#doublings + 1, STALL_DOUBLINGS);
+    return 'stalled';
+  }
+}
+
+/**
+ * The members that must repeat their messages: all of them once a stream has been stalled for long enough in an instance that
+ * has begun.
+ */
+function repeatersOf(
+  streams: readonly Stream[],
+  states: readonly (StreamState | undefined)[],
+): ReadonlySet<number> {
+  const repeaters = new Set<number>();
+  for (const [sender, stream] of streams.entries()) {
+    const state = states[sender];
+    if (state === 'stalled') for (const id of streams.keys()) repeaters.add(id);
+    // There is room now for INITIALs that were dropped: only the sender must repeat them.
+    if (state === 'moved' && stream.missed) repeaters.add(sender);
+    if (state !== 'waiting') stream.missed = false;
+  }
+  return repeaters;
+}
+
+const NO_BATCH = { firstSeq: 0, count: 0 };
+
+/**
+ * Converts the output of streams into effects of the member: statements go to all peers that need them. Between `begin` and
+ * `taken` it serves one stream.
+ */
+class EffectCollector implements StreamSink {
+  readonly #peers: readonly PeerState[];
+  readonly #progress: UnreportedProgress;
+  #sender: NodeId;
+  #batch = NO_BATCH;
+  #effects: MemberEffect[] | undefined;
+  /** The digest of the last stored payload since `begin`. */
+  #kept: Digest | undefined;
+
+  constructor(peers: readonly PeerState[], progress: UnreportedProgress, self: NodeId) {
+    this.#peers = peers;
+    this.#progress = progress;
+    this.#sender = self;
+  }
+
+  /**
+   * The next calls come from the stream of `sender`. `effects`: the list to add to; a new one if undefined. `batch`: for an
+   * own INITIAL, the messages in it.
+   */
+  begin(sender: NodeId, effects?: MemberEffect[], batch = NO_BATCH): this {
+    this.#sender = sender;
+    this.#effects = effects;
+    this.#batch = batch;
+    this.#kept = undefined;
+    return this;
+  }
+
+  /** The effects since `begin`, after those that were in its list before; `NOTHING` if there are none and there was no list. */
+  taken(): readonly MemberEffect[] {
+    const effects = this.#effects;
+    this.#effects = undefined;
+    return effects ?? NOTHING;
+  }
+
+  keep(effect: Keep): void {
+    this.#kept = effect.digest;
+    this.#add(effect);
+  }
+
+  say(instance: number, body: CodedMessage): void {
+    const sender = this.#sender;
+    if (body.kind === 'initial' || body.kind === 'dispersal') {
+      const digest = this.#kept;
+      assert(digest !== undefined, 'an INITIAL follows the payload it is kept with');
+      const { firstSeq, count } = this.#batch;
+      this.#add({ kind: 'said', sender, instance, statement: 'initial', digest, firstSeq, count });
+    } else if (body.kind === 'echo' || body.kind === 'ready') {
+      const { kind: statement, digest } = body;
+      this.#add({ kind: 'said', sender, instance, statement, digest, firstSeq: 0, count: 0 });
+    }
+    const message: MemberMessage = { kind: 'instance', sender, instance, body };
+    const peers = this.#peers;
+    for (let i = 0; i < peers.length; i += 1) {
+      const peer = peers[i];
+      if (peer?.takes(sender, instance)) this.#add({ kind: 'send', to: peer.id, message });
+    }
+  }
+
+  send(instance: number, to: NodeId, body: CodedMessage): void {
+    const sender = this.#sender;
+    const peer = this.#peers[to];
+    assert(peer !== undefined, 'a peer for every member');
+    // A shard is a statement, which is sent now to the members it concerns; requests and answers need a link.
+    if (body.kind === 'shard' ? peer.takes(sender, instance) : peer.up)
+      this.#add({ kind: 'send', to, message: { kind: 'instance', sender, instance, body } });
+  }
+
+  deliver(output: StreamOutput): void {
+    this.#progress.delivered(output.sender, output.payload.length);
+    this.#add(output);
+  }
+
+  accuse(instance: number, fault: Fault): void {
+    this.#add({ ...fault, about: { sender: this.#sender, instance } });
+  }
+
+  #add(effect: MemberEffect): void {
+    if (this.#effects === undefined) this.#effects = [effect];
+    else this.#effects.push(effect);
+  }
+}
+
+/**
+ * The calls that a driver makes. An adversary can implement them in place of a member. Without `vote` it gets votes through
+ * `handle`, and without `submitMany` own messages one by one. A turn ends with `flush`. `durable` is called for each turn in
+ * order, after everything binding in it is durable, and before any of its messages are sent.
+ */
+export type Participant = Pick<
+  Member,
+  'restore' | 'handle' | 'submit' | 'linkUp' | 'linkDown' | 'tick' | 'flush'
+> &
+  Partial<Pick<Member, 'vote' | 'submitMany'>> & { durable?(): void };
+
+/** An application message, before this member vouches for it. */
+export interface Candidate {
+  readonly sender: NodeId;
+  /** Valid only during the call. */
+  readonly payload: Uint8Array;
+}
+
+/** Options of `Member`. */
+export interface MemberOptions {
+  readonly committee: Committee;
+  readonly self: NodeId;
+  readonly form: BroadcastForm;
+  readonly limits: Limits;
+  readonly hasher: PayloadHasher;
+  /** How large payloads are sent in shards. Default: from seven members and 64 KiB on, in plain JavaScript. */
+  readonly coding?: MemberCoding;
+  /** Signs this member's own batches, so that two of them for one instance prove equivocation. Default: unsigned. */
+  readonly sign?: Sign;
+  /** Members that this one has given up: their streams stall until `settle`. Default: none. */
+  readonly givenUp?: readonly NodeId[];
+  /**
+   * Delivers no END before `end` is called here. A log drops nothing from a delivered END on, so otherwise a faulty member that
+   * ends its stream early fills it. Default: false.
+   */
+  readonly defersEnds?: boolean;
+  /**
+   * Sends its END only once all members have closed their streams, and vouches for little after it. Otherwise a faulty member
+   * that withholds its END fills the log. Pass the wire version to `linkUp` with it. Default: false.
+   */
+  readonly endsTogether?: boolean;
+  /** With `endsTogether`, after a restart: what the log holds of a stream behind the first END. Default: nothing. */
+  readonly sinceEnd?: (sender: NodeId) => SinceEnd | undefined;
+  /** Whether the store lacks the running hash of this stream: the member then asks its peers for it. Default: never. */
+  readonly lacksHash?: (sender: NodeId) => boolean;
+  /** Whether to vouch for a message. Deterministic, the same at every member. Default: all. */
+  readonly validate?: (candidate: Candidate) => boolean;
+}
+
+/** State that a member restores from its store after a restart. */
+export interface MemberMemory {
+  /**
+   * By sender: the lowest undelivered instance and the number of its first message; the definitions named in its delivered
+   * ENDs, 32 bytes each. Length n.
+   */
+  readonly streams: readonly {
+    readonly base: number;
+    readonly nextSeq: number;
+    readonly ends?: readonly Uint8Array[] | undefined;
+    /** The `instance` of its last `skip`; missing if there was none. */
+    readonly skippedTo?: number | undefined;
+  }[];
+  /** The next instance and message of this member. */
+  readonly own: { readonly nextInstance: number; readonly nextSeq: number };
+  /** Undelivered instances in which it made a statement, as `Bracha.restore` takes them. */
+  readonly open: readonly {
+    readonly sender: NodeId;
+    readonly instance: number;
+    readonly said: readonly InstanceMessage[];
+  }[];
+}
+
+/** The state of one sender's stream at this member. */
+export interface StreamStatus {
+  readonly sender: NodeId;
+  readonly base: number;
+  readonly nextSeq: number;
+  /** The definition named in its last delivered END: there are no further instances in the epoch. */
+  readonly ended: Uint8Array | undefined;
+  /** The definitions named in all its ENDs, which are its last instances: the last one is at `base` - 1. Usually one. */
+  readonly ends: readonly Uint8Array[];
+  /**
+   * Whether the end of the epoch waits for this sender: for its END, or, while this member holds back its own END, for its word
+   * that it has closed.
+   */
+  readonly holdsUpEnd?: boolean;
+  /** Whether its stream has broken off because something other than an END followed an END: `base` no longer changes. */
+  readonly broken: boolean;
+  /** Undelivered instances that the sender has certainly begun: it sent a message in them, or f+1 members did. */
+  readonly open: number;
+  /** The tick at which the lowest of them had begun; undefined if there is none. */
+  readonly openSinceTick: number | undefined;
+  readonly bytesHeld: number;
+  readonly droppedOutsideWindow: number;
+  readonly droppedOverBudget: number;
+  /** Number of instances that f+1 members have delivered and this one has not. */
+  readonly behind: number;
+  /** Whether this member was away for too long: f+1 peers no longer keep the next messages, or `canSkipTo` is set. */
+  readonly beyond: boolean;
+  /**
+   * The message at which the stream can continue if an operator decides so with `Member.skip`, because too few peers have
+   * dropped the messages before it for an automatic skip. Usually undefined.
+   */
+  readonly canSkipTo: number | undefined;
+}

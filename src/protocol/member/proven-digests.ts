@@ -1,0 +1,238 @@
+import { bytesEqual, copyBytes } from '../../base/bytes.ts';
+import { RANGE_INSTANCES_MAX } from '../../base/codec/frame.ts';
+import type { CatchUpMessage } from '../../base/codec/message.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { copyDigest, DIGEST_BYTES, type Digest } from '../../base/crypto/digest.ts';
+import { HASH_BLOCK_INSTANCES, RunningHash } from '../../base/crypto/running-hash.ts';
+import type { Stream } from '../stream/stream.ts';
+import type { MemberEffect } from './effect.ts';
+import { fetchHashOf, HashPoll, peersAt, vouchableBase, wrongHash } from './hash-poll.ts';
+import type { PeerState } from './member.ts';
+
+/** Ticks that a stream must be behind and stalled before its digests are proven. Usually DONEs arrive sooner. */
+const STALL_TICKS = 10;
+/** Ticks that a peer has for an answer, and that pass after a failed attempt. Both double with each failure. */
+const PATIENCE_TICKS = 40;
+const DOUBLINGS_MAX = 5;
+/** Proven digests that bring no delivery for this many times the patience are given up, and peers are asked anew. */
+const UNUSED_TIMES = 5;
+/** Pieces begin at multiples of this, so their hashes have 32 bytes. */
+const PIECE_INSTANCES = RANGE_INSTANCES_MAX - (RANGE_INSTANCES_MAX % HASH_BLOCK_INSTANCES);
+/** So many anchors cover eight million instances. Beyond that every second one is dropped, and proven again later. */
+const ANCHORS_MAX = 4_096;
+
+/** The running hash before an instance, known to be right. */
+interface Anchor {
+  readonly instance: number;
+  readonly hash: Uint8Array;
+}
+
+/** One attempt to prove the digests up to the instance of a poll. */
+interface Attempt {
+  readonly poll: HashPoll;
+  /** Descending; the first one is the result of the poll. */
+  anchors: Anchor[];
+  /** Proven digests from the base on, in order and without gaps: at most three pieces. */
+  readonly pieces: { readonly from: number; readonly until: number; readonly digests: Uint8Array }[];
+  request: { readonly holder: NodeId; readonly from: number; readonly to: Anchor } | undefined;
+  /** Peers that refused a piece, lied about it, or were late. */
+  readonly failed: Set<NodeId>;
+  /** The tick of the last request. */
+  askedTick: number;
+}
+
+/** Options of `ProvenDigests`. */
+export interface ProvenDigestsOptions {
+  readonly committee: Committee;
+  readonly peers: readonly PeerState[];
+  readonly sender: NodeId;
+  readonly stream: Stream;
+  /** Default: `ANCHORS_MAX`. At least 4. */
+  readonly anchorsMax?: number;
+}
+
+/**
+ * Finds the next digests of a stalled stream when fewer than f+1 peers still know them. f+1 peers vouch for a later running hash,
+ * and one holder leads back from there piece by piece. Each piece is checked on arrival, and only its first hash is kept. See "One
+ * holder is enough" in `docs/protocols/streams.md`.
+ */
+export class ProvenDigests {
+  readonly #options: ProvenDigestsOptions;
+  #attempt: Attempt | undefined;
+  #tick = 0;
+  /** The base at the last tick, and the last tick at which it moved or no peers were ahead. */
+  #base = 0;
+  #movedTick = 0;
+  #failures = 0;
+  #retryTick = 0;
+
+  constructor(options: ProvenDigestsOptions) {
+    this.#options = options;
+  }
+
+  /** The peers whose running hash covers the proven digests: each has as good as said DONE for them. */
+  get vouchers(): readonly NodeId[] {
+    return this.#attempt?.poll.vouchers ?? [];
+  }
+
+  /** The instance up to which digests are being proven; 0 unless that of the base is. */
+  get until(): number {
+    return this.digestOf(this.#options.stream.base) === undefined ? 0 : (this.#attempt?.poll.instance ?? 0);
+  }
+
+  /** Whether it waits for a piece from a holder. */
+  get isWaiting(): boolean {
+    return this.#attempt?.request !== undefined;
+  }
+
+  /** The number of anchors and digests in memory. */
+  get held(): number {
+    const { anchors = [], pieces = [] } = this.#attempt ?? {};
+    return pieces.reduce((sum, { from, until }) => sum + until - from, anchors.length);
+  }
+
+  /** The digest that correct members delivered in this instance, if it is proven. */
+  digestOf(instance: number): Digest | undefined {
+    const piece = this.#attempt?.pieces.find(({ from, until }) => from <= instance && instance < until);
+    return piece && copyDigest(piece.digests, (instance - piece.from) * DIGEST_BYTES);
+  }
+
+  /** A tick has passed. */
+  tick(tick: number, effects: MemberEffect[]): void {
+    const { stream } = this.#options;
+    this.#tick = tick;
+    if (stream.base !== this.#base) {
+      this.#base = stream.base;
+      this.#movedTick = tick;
+    }
+    if (this.#attempt !== undefined && (stream.base >= this.#attempt.poll.instance || !stream.isOpen)) {
+      this.#attempt = undefined;
+      this.#failures = 0;
+    }
+    const attempt = this.#attempt;
+    if (attempt === undefined) {
+      this.#begin(effects);
+      return;
+    }
+    attempt.poll.ask(this.#options.peers, effects);
+    const waited = tick - attempt.askedTick;
+    if (attempt.request !== undefined && waited > this.#patience) this.#passOver(attempt);
+    if (attempt.poll.agreed !== undefined) this.#ask(attempt, effects);
+    else if (waited > this.#patience) this.#giveUp();
+    if (tick - Math.max(attempt.askedTick, this.#movedTick) > UNUSED_TIMES * this.#patience) this.#giveUp();
+  }
+
+  /** A new link may bring the missing voucher or holder. That shows only with its first STATUS, long after a slow link is up. */
+  peerSynced(): void {
+    this.#retryTick = 0;
+  }
+
+  /** Handles the HASH of a peer. Returns whether the digest of the base has become proven by it. */
+  heard(
+    from: NodeId,
+    instance: number,
+    { hash, digests }: Extract<CatchUpMessage, { readonly kind: 'hash' }>,
+    effects: MemberEffect[],
+  ): boolean {
+    const attempt = this.#attempt;
+    if (attempt === undefined) return false;
+    const wasProven = this.until > 0;
+    const { poll, request } = attempt;
+    if (instance === poll.instance) {
+      poll.heard(from, hash, effects);
+      if (poll.agreed !== undefined && attempt.anchors.length === 0)
+        attempt.anchors.push({ instance, hash: poll.agreed });
+    } else if (request?.holder === from && request.from === instance) {
+      if (hash.length === 0) this.#passOver(attempt);
+      // A piece of another length answers an earlier request.
+      else if (digests.length !== (request.to.instance - instance) * DIGEST_BYTES) return false;
+      else if (leadsTo(hash, digests, request.to.hash)) this.#take(attempt, { instance, hash }, digests);
+      else {
+        effects.push(wrongHash(from, this.#options.sender, instance));
+        this.#passOver(attempt);
+      }
+    }
+    this.#ask(attempt, effects);
+    return !wasProven && this.until > 0;
+  }
+
+  get #patience(): number {
+    return PATIENCE_TICKS << this.#failures;
+  }
+
+  #begin(effects: MemberEffect[]): void {
+    const { committee, peers, sender, stream } = this.#options;
+    const isBehind = peers.some(({ bases }) => (bases[sender] ?? 1) > stream.base);
+    const instance =
+      isBehind && stream.isOpen && !stream.hasEnded ? vouchableBase(committee, peers, sender) : 0;
+    if (instance <= stream.base) this.#movedTick = this.#tick;
+    if (this.#tick - this.#movedTick < STALL_TICKS || this.#tick < this.#retryTick) return;
+    const poll = new HashPoll(committee, sender, instance);
+    poll.ask(peers, effects);
+    this.#attempt = {
+      poll,
+      anchors: [],
+      pieces: [],
+      request: undefined,
+      failed: new Set(),
+      askedTick: this.#tick,
+    };
+  }
+
+  /** Requests the piece below the lowest anchor, unless enough digests are proven ahead of the base. */
+  #ask(attempt: Attempt, effects: MemberEffect[]): void {
+    const { peers, sender, stream } = this.#options;
+    const { anchors, pieces, failed } = attempt;
+    while ((pieces[0]?.until ?? Number.POSITIVE_INFINITY) <= stream.base) pieces.shift();
+    const next = this.#next(attempt);
+    while (anchors.length > 1 && (anchors.at(-1)?.instance ?? 0) <= next) anchors.pop();
+    const to = anchors.at(-1);
+    if (attempt.request !== undefined || to === undefined || to.instance <= next || pieces.length > 2) return;
+    const holder = peersAt(peers, sender, to.instance).find(({ id }) => !failed.has(id))?.id;
+    if (holder === undefined) {
+      if (pieces.length === 0) this.#giveUp();
+      return;
+    }
+    const from = Math.max(next, to.instance - 1 - ((to.instance - 2) % PIECE_INSTANCES));
+    attempt.request = { holder, from, to };
+    attempt.askedTick = this.#tick;
+    effects.push(fetchHashOf(holder, sender, from, to.instance - from));
+  }
+
+  /** Keeps the digests of a checked piece if they are needed next, and otherwise the hash before it. */
+  #take(attempt: Attempt, { instance, hash }: Anchor, digests: Uint8Array): void {
+    attempt.request = undefined;
+    if (instance <= this.#next(attempt)) {
+      const until = instance + digests.length / DIGEST_BYTES;
+      attempt.pieces.push({ from: instance, until, digests: copyBytes(digests) });
+      return;
+    }
+    if (attempt.anchors.length >= (this.#options.anchorsMax ?? ANCHORS_MAX))
+      attempt.anchors = attempt.anchors.filter((_, index) => index % 2 === 0);
+    attempt.anchors.push({ instance, hash: copyBytes(hash) });
+  }
+
+  /** The first undelivered instance whose digest is not proven. */
+  #next({ pieces }: Attempt): number {
+    return Math.max(this.#options.stream.base, pieces.at(-1)?.until ?? 0);
+  }
+
+  #passOver(attempt: Attempt): void {
+    if (attempt.request !== undefined) attempt.failed.add(attempt.request.holder);
+    attempt.request = undefined;
+  }
+
+  #giveUp(): void {
+    this.#attempt = undefined;
+    this.#retryTick = this.#tick + this.#patience;
+    this.#failures = Math.min(this.#failures + 1, DOUBLINGS_MAX);
+  }
+}
+
+/** Whether the running hash `from` becomes `to` with these digests. */
+function leadsTo(from: Uint8Array, digests: Uint8Array, to: Uint8Array): boolean {
+  const running = new RunningHash(from);
+  for (let at = 0; at < digests.length; at += DIGEST_BYTES)
+    running.add(digests.subarray(at, at + DIGEST_BYTES));
+  return bytesEqual(running.value, to);
+}

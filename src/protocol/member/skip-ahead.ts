@@ -1,0 +1,252 @@
+import type { CatchUpMessage, SkipMessage } from '../../base/codec/message.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { DIGEST_BYTES, type Digest } from '../../base/crypto/digest.ts';
+
+/** Ticks that a stream must stall before peers are asked where it can continue: the next messages may be in transit. */
+export const BEYOND_TICKS = 40;
+/** Ticks between two rounds of requests, and from a request to the evaluation of its answers. */
+export const ASK_TICKS = 10;
+/** The same for positions that only an operator can choose: ten seconds, since a long payload may arrive over a slow link. */
+const BY_HAND_TICKS = 200;
+/**
+ * Ticks for which a member takes messages from a single holder although it may skip them: five minutes. Otherwise a faulty holder
+ * could keep it behind for ever by sending slowly.
+ */
+export const HOLDER_TICKS = 6_000;
+/** Most positions in one round of requests below the one that all peers can answer for, and above it. */
+const POINTS_MAX = 4;
+/**
+ * How often a stream may resume below the point where it must. A member that claims to have the instances and does not send
+ * them stalls this member once more each time.
+ */
+const LOWER_MAX = 8;
+
+/** Where a stream can continue: an instance, and the number of its first message. */
+export interface ResumePoint {
+  readonly instance: number;
+  readonly nextSeq: number;
+}
+
+/** The next step for a stalled stream: instances to ask all peers about, or the one where it resumes. */
+export interface SkipStep {
+  readonly ask: readonly number[];
+  readonly goOn: ResumePoint | undefined;
+}
+
+/** What peers have reported about one sender's stream. */
+interface SenderReports {
+  /** By peer: it has delivered and dropped everything up to this instance. Never decreases. */
+  readonly horizons: Map<NodeId, number>;
+  /** The highest of them. */
+  top: number;
+  /** By requested instance and peer: the number of messages before it. First answers count. */
+  counts: Map<number, Map<NodeId, number>>;
+  base: number;
+  sinceTick: number;
+  /** Since when all peers but f have dropped the next instance; undefined while they have not. */
+  droppedSinceTick: number | undefined;
+  askedTick: number;
+  askedAboveTick: number;
+  /** The last requested positions that only an operator can choose. */
+  above: readonly number[];
+  rounds: number;
+  lower: number;
+}
+
+/**
+ * Lets a member continue that was away for longer than others keep messages. An instance is skipped only once all peers but f
+ * report that they delivered and dropped it, since one of them is correct. The position where the stream continues, and its
+ * message number, need f+1 equal answers. `docs/protocols/streams.md` has the argument.
+ */
+export class SkipAhead {
+  readonly #committee: Committee;
+  /** By sender: undefined as long as no peer has reported dropped messages. */
+  readonly #senders: (SenderReports | undefined)[];
+
+  constructor(committee: Committee) {
+    this.#committee = committee;
+    this.#senders = new Array<undefined>(committee.n).fill(undefined);
+  }
+
+  /** Whether f+1 peers, and hence a correct one, have dropped the instance at `base`. */
+  isBeyond(sender: NodeId, base: number): boolean {
+    return this.withoutIt(sender, base).length > this.#committee.f;
+  }
+
+  /** Peers that dropped the instance at `base`. */
+  withoutIt(sender: NodeId, base: number): readonly NodeId[] {
+    return [...(this.#senders[sender]?.horizons ?? [])].flatMap(([peer, from]) =>
+      from > base ? [peer] : [],
+    );
+  }
+
+  /** Handles a report of a peer. `conflict`: it answered the same request differently before. */
+  heard(from: NodeId, sender: NodeId, instance: number, body: SkipMessage): 'conflict' | undefined {
+    if (body.kind === 'ask') return undefined;
+    if (body.kind === 'horizon') {
+      const state = this.#stateOf(sender);
+      if (instance > (state.horizons.get(from) ?? 0)) state.horizons.set(from, instance);
+      state.top = Math.max(state.top, instance);
+      return undefined;
+    }
+    const counts = this.#senders[sender]?.counts.get(instance);
+    const before = counts?.get(from);
+    if (before !== undefined) return before === body.messages ? undefined : 'conflict';
+    counts?.set(from, body.messages);
+    return undefined;
+  }
+
+  /**
+   * The next step for a stream at `base`; usually none. `behind`: number of missing instances that f+1 members have
+   * delivered. `triesHolder`: a peer that still has the messages is being asked for them.
+   */
+  next(sender: NodeId, base: number, tick: number, behind: () => number, triesHolder = false): SkipStep {
+    const state = this.#senders[sender];
+    if (state === undefined) return NOTHING_DUE;
+    const due = this.#droppedBelow(state);
+    state.droppedSinceTick = due > base ? (state.droppedSinceTick ?? tick) : undefined;
+    const isOverdue = tick - (state.droppedSinceTick ?? tick) >= HOLDER_TICKS;
+    if (isOverdue) state.base = base;
+    else if (base !== state.base || state.top <= base) restart(state, base, tick);
+    if (tick - state.sinceTick < BEYOND_TICKS || tick - state.askedTick < ASK_TICKS) return NOTHING_DUE;
+    if (!this.isBeyond(sender, base) && behind() === 0) {
+      restart(state, base, tick);
+      return NOTHING_DUE;
+    }
+    const goOn = this.#agreed(state).find(({ instance }) => instance > base && instance <= due);
+    if (goOn !== undefined) {
+      if (triesHolder && !isOverdue) return NOTHING_DUE;
+      if (goOn.instance < due) state.lower += 1;
+      return { ask: NONE, goOn };
+    }
+    const ask = due > base ? this.#points(state, base, due) : [];
+    if (tick - state.askedAboveTick >= BY_HAND_TICKS) {
+      state.askedAboveTick = tick;
+      state.above = this.#pointsAbove(state, Math.max(base, due));
+      ask.push(...state.above);
+    }
+    if (ask.length === 0) return NOTHING_DUE;
+    state.askedTick = tick;
+    const [lowest] = this.#agreed(state);
+    const known = [...ask, ...state.above, ...(lowest === undefined ? NONE : [lowest.instance])];
+    state.counts = new Map(known.map((instance) => [instance, state.counts.get(instance) ?? new Map()]));
+    return { ask, goOn: undefined };
+  }
+
+  /**
+   * The lowest position where a stream at `base` could continue, although too few peers have dropped the messages before it:
+   * for an operator to decide.
+   */
+  canSkipTo(sender: NodeId, base: number): ResumePoint | undefined {
+    const state = this.#senders[sender];
+    if (state?.base !== base) return undefined;
+    const [lowest] = this.#agreed(state);
+    return lowest !== undefined && lowest.instance > this.#droppedBelow(state) ? lowest : undefined;
+  }
+
+  /**
+   * All peers but f have dropped everything below this instance; 0 if fewer have dropped anything. Of the other members
+   * either f+1 keep what follows, or at most f do, and it is dropped by enough others.
+   */
+  #droppedBelow({ horizons }: SenderReports): number {
+    return ascending(horizons.values()).at(-this.#committee.quorums.passOver) ?? 0;
+  }
+
+  /**
+   * The positions to ask about. Members keep messages from different instances on: f+1 of them most likely know where `due`
+   * began. They may also know a lower position, where fewer messages are skipped.
+   */
+  #points({ horizons, lower }: SenderReports, base: number, due: number): number[] {
+    if (lower >= LOWER_MAX) return [due];
+    const points = ascending(new Set(horizons.values()));
+    return [...points.filter((instance) => instance > base && instance < due).slice(0, POINTS_MAX), due];
+  }
+
+  /** Higher positions, a few at a time, which only an operator can choose. */
+  #pointsAbove(state: SenderReports, from: number): number[] {
+    const points = ascending(new Set(state.horizons.values())).filter((instance) => instance > from);
+    const at = points.length === 0 ? 0 : (state.rounds * POINTS_MAX) % points.length;
+    state.rounds += 1;
+    return [...points.slice(at), ...points.slice(0, at)].slice(0, POINTS_MAX);
+  }
+
+  /** The positions on which f+1 peers agree, lowest first. */
+  #agreed({ counts }: SenderReports): ResumePoint[] {
+    const { adopt } = this.#committee.quorums;
+    const points = [...counts].flatMap(([instance, answers]) => {
+      const said = [...answers.values()];
+      const equal = (messages: number): number => said.filter((other) => other === messages).length;
+      const messages = said.find((one) => equal(one) >= adopt);
+      return messages === undefined ? [] : [{ instance, nextSeq: messages + 1 }];
+    });
+    return points.sort((a, b) => a.instance - b.instance);
+  }
+
+  #stateOf(sender: NodeId): SenderReports {
+    const known = this.#senders[sender];
+    if (known !== undefined) return known;
+    const state: SenderReports = {
+      horizons: new Map(),
+      top: 0,
+      counts: new Map(),
+      base: 0,
+      sinceTick: 0,
+      droppedSinceTick: undefined,
+      askedTick: 0,
+      askedAboveTick: 0,
+      above: NONE,
+      rounds: 0,
+      lower: 0,
+    };
+    this.#senders[sender] = state;
+    return state;
+  }
+}
+
+/** The stream has been at `base` since `tick`, without requests so far. */
+function restart(state: SenderReports, base: number, tick: number): void {
+  state.base = base;
+  state.sinceTick = tick;
+  state.askedTick = Number.NEGATIVE_INFINITY;
+  state.askedAboveTick = tick;
+  state.above = NONE;
+  if (state.counts.size > 0) state.counts = new Map();
+}
+
+function ascending(instances: Iterable<number>): number[] {
+  return [...instances].sort((a, b) => a - b);
+}
+
+const NONE: readonly number[] = [];
+const NOTHING_DUE: SkipStep = { ask: NONE, goOn: undefined };
+
+/** The answer to a FETCH, assembled instance by instance from the store. */
+export class StoredRange {
+  readonly digests: Digest[] = [];
+  readonly #bytesMax: number;
+  /** Total length of the payloads that will follow. */
+  bytes = 0;
+
+  /** `bytesMax`: from the FETCH; 0 if no payloads are requested. */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  /** Adds the next instance with the length of its payload; undefined if that was dropped. False: the range ends before it. */
+  add(digest: Digest, payloadBytes: number | undefined): boolean {
+    if (this.#bytesMax > 0) {
+      if (payloadBytes === undefined) return false;
+      if (this.digests.length > 0 && this.bytes + payloadBytes > this.#bytesMax) return false;
+      this.bytes += payloadBytes;
+    }
+    this.digests.push(digest);
+    return true;
+  }
+
+  /** The message before the payloads. */
+  get message(): Extract<CatchUpMessage, { readonly kind: 'digests' }> {
+    const digests = new Uint8Array(this.digests.length * DIGEST_BYTES);
+    for (const [index, digest] of this.digests.entries()) digests.set(digest, index * DIGEST_BYTES);
+    return { kind: 'digests', digests, bytes: this.bytes };
+  }
+}

@@ -1,0 +1,1183 @@
+import { assert } from '../../base/assert.ts';
+import { bytesEqual, copyBytes, retained } from '../../base/bytes.ts';
+import { batchBytesMax, countBatch, decodeBatch } from '../../base/codec/batch.ts';
+import { endBytesMax, type OpenClaim, successorOf } from '../../base/codec/end.ts';
+import type { CodedMessage, ShardMessage, VoteKind } from '../../base/codec/message.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import type { Limits } from '../../base/committee/limits.ts';
+import { copyDigest, DIGEST_BYTES, type Digest, type PayloadHasher } from '../../base/crypto/digest.ts';
+import type { ErasureCode } from '../../base/crypto/erasure/code.ts';
+import { proofHashes } from '../../base/crypto/merkle.ts';
+import {
+  Bracha,
+  type BrachaOptions,
+  type BrachaOutput,
+  type BrachaSnapshot,
+  type BroadcastView,
+} from '../broadcast/bracha.ts';
+import { codingOf, decodingIn } from '../broadcast/code-word.ts';
+import { Coded, type CodedSnapshot } from '../broadcast/coded.ts';
+import type { Rules } from '../broadcast/rules.ts';
+import { type Effect, type Effects, NOTHING, type Protocol } from '../protocol.ts';
+import type { Boundary } from './boundary.ts';
+import { FinalAllowance, type SinceEnd } from './final-allowance.ts';
+import { RingBuffer } from './ring-buffer.ts';
+
+type Asked = Effects<CodedMessage, BrachaOutput>;
+
+interface Slot {
+  readonly machine: InstanceMachine;
+  /** The tick at which it was first mentioned, or later proved to have begun. */
+  sinceTick: number;
+  begun: boolean;
+  /** Payload bytes that count for it. */
+  bytes: number;
+}
+
+/**
+ * All instances of one sender: a window of open ones, first-in first-out output, and bounds on memory. Holds
+ * `limits.window` instances and `limits.bytesPerSender` of payload at most, and one payload more; the lowest
+ * undelivered instance is always admitted, so a full budget never stops the stream.
+ */
+export class Stream {
+  readonly #options: StreamOptions;
+  readonly #fifo: FifoOutput;
+  readonly #open = new RingBuffer<Slot>();
+  #begun = 0;
+  readonly #memory: ByteBudget;
+  readonly #answers: AnsweredPulls;
+  readonly #early: EarlyShards;
+  readonly #valid: ReturnType<typeof validIn>;
+  /** Instances that wait for room before their payload is requested. */
+  readonly #deferred = new Set<number>();
+  readonly dropped: Dropped = { outsideWindow: 0, overBudget: 0 };
+  /** An INITIAL was dropped since `base` last moved: the sender must be asked to send again. */
+  missed = false;
+  #catchingUp = false;
+  /** The payload that `supply` is passing on now to the instance that requests it. */
+  #supplied: { readonly instance: number; readonly payload: Uint8Array } | undefined;
+  /** The highest known instance within the window. */
+  #top: number;
+  tick = 0;
+  /** The definitions named in the sender's delivered ENDs. After the first END only further ENDs are valid. */
+  readonly ends: Uint8Array[];
+  /** Number of ENDs that are accepted. */
+  #endsMax = 1;
+  /** Whether a decided END stays open, as if an earlier instance were missing. */
+  #defersEnd = false;
+  /** Something else than an END followed an END: nothing more is accepted or delivered, as at every other member. */
+  broken = false;
+  /** From this instance on nothing is said or delivered, until the boundary is known. */
+  #frozenFrom = Number.POSITIVE_INFINITY;
+  /** Limits new payloads once this member has ended its own stream. */
+  #allowance: FinalAllowance | undefined;
+  /** The instance that the sender announced for its END. */
+  #endAt: number | undefined;
+  /** The sender can correct its first announcement up to this instance. */
+  #endAtMax: number | undefined;
+  readonly #held = new HeldAnswers();
+  #delivering = false;
+  /** By instance beyond the window: the digest that the boundary certifies. */
+  #certified = new Map<number, Digest>();
+  /** Where the stream resumed after the last skip: this member may lack instances below it. 0: it never skipped. */
+  skippedTo: number;
+
+  /** `base`, `nextSeq`, `ends`, `skippedTo`: where a restarted member continues; initially 1, 1, none and 0. */
+  constructor(
+    options: StreamOptions,
+    base = 1,
+    nextSeq = 1,
+    ends: readonly Uint8Array[] = [],
+    skippedTo = 0,
+  ) {
+    this.ends = [...ends];
+    this.skippedTo = skippedTo;
+    this.#options = options;
+    this.#fifo = new FifoOutput(base, nextSeq);
+    this.#memory = new ByteBudget(options.limits.bytesPerSender, batchBytesMax(options.limits));
+    this.#answers = new AnsweredPulls(options.limits.window);
+    this.#early = new EarlyShards(earlyBytesMax(options.committee, options.limits));
+    this.#valid = validIn(options);
+    this.#top = base - 1;
+  }
+
+  /** The lowest instance not yet delivered. */
+  get base(): number {
+    return this.#fifo.base;
+  }
+
+  /** The number of the first application message not yet delivered. */
+  get nextSeq(): number {
+    return this.#fifo.nextSeq;
+  }
+
+  /** Whether it waits for its boundary, or has delivered everything up to it. */
+  get frozen(): boolean {
+    return this.base >= this.#frozenFrom;
+  }
+
+  get #closed(): boolean {
+    return this.broken || this.ends.length >= this.#endsMax;
+  }
+
+  /** Number of open instances. */
+  get openCount(): number {
+    return this.#open.size;
+  }
+
+  /** Number of open instances that the sender has certainly begun: it sent a message in them, or f+1 members did. */
+  get begunCount(): number {
+    return this.#begun;
+  }
+
+  /** The tick at which the lowest of them had begun; undefined if there is none. */
+  get begunSinceTick(): number | undefined {
+    if (this.#begun === 0) return undefined;
+    let instance = this.base;
+    while (instance < this.#top && this.#open.get(instance)?.begun !== true) instance += 1;
+    return this.#open.get(instance)?.sinceTick;
+  }
+
+  /** Payload bytes held here. */
+  get bytesHeld(): number {
+    return this.#memory.bytes + this.#early.bytes;
+  }
+
+  /** Opens `instance` with a payload of this member. @throws UsageError if another member is the sender. */
+  propose(instance: number, payload: Uint8Array, sink: StreamSink): void {
+    const slot = this.#slot(instance);
+    this.#run(instance, slot, slot.machine.propose(payload), sink);
+  }
+
+  /** Handles a message about an instance at or above `base`. */
+  handle(from: NodeId, instance: number, body: CodedMessage, sink: StreamSink): void {
+    assert(instance >= this.base, 'what is delivered is answered from the store');
+    const known = this.#open.get(instance);
+    // An answer that is no longer expected, perhaps from a range beyond the window.
+    if (known === undefined && body.kind === 'payload') return;
+    if (!this.#accepts(from, instance, sink)) return;
+    const inShards = body.kind === 'dispersal' || body.kind === 'shard';
+    if (inShards && this.#options.coding === undefined) return;
+    if (body.kind === 'pull') {
+      this.#onPull(from, instance, body.digest, sink);
+      return;
+    }
+    if (instance >= this.#frozenFrom) {
+      // Keeps a requested answer until the boundary is known, since peers answer only once per link.
+      this.#held.add(this.#options, known?.machine, from, instance, body);
+      return;
+    }
+    if (body.kind === 'shard' && from !== this.#options.sender) {
+      this.#onForwardedShard(from, instance, body, sink);
+      return;
+    }
+    if (!this.#admits(from, instance, body, known?.machine) || !this.#isAllowed(from, instance, body)) {
+      this.dropped.overBudget += 1;
+      this.missed = true;
+      return;
+    }
+    const slot = known ?? this.#slot(instance);
+    const effects = slot.machine.handle(from, body);
+    this.#noteBegun(slot);
+    // Counts every stored payload, even if it causes no message, such as a second one after an ECHO that votes caused.
+    const mayHold = body.kind === 'initial' || body.kind === 'payload' || inShards;
+    if (effects.length > 0 || mayHold) this.#run(instance, slot, effects, sink);
+  }
+
+  /** As `handle` of a PAYLOAD, for any instance. Returns whether it was the answer that a PULL waited for. */
+  takeAnswer(from: NodeId, instance: number, payload: Uint8Array, sink: StreamSink): boolean {
+    const isPulling = (): boolean =>
+      instance >= this.base && this.#open.get(instance)?.machine.pulling === true;
+    if (!isPulling()) return false;
+    this.handle(from, instance, { kind: 'payload', payload }, sink);
+    return !isPulling();
+  }
+
+  /** As `handle` of a vote whose digest is in `bytes` at `at`. Keeps no reference. */
+  vote(
+    from: NodeId,
+    instance: number,
+    kind: VoteKind,
+    bytes: Uint8Array,
+    at: number,
+    sink: StreamSink,
+  ): void {
+    assert(instance >= this.base, 'what is delivered needs no votes');
+    if (!this.#accepts(from, instance, sink)) return;
+    if (instance >= this.#frozenFrom) return;
+    const slot = this.#open.get(instance) ?? this.#slot(instance);
+    const effects = slot.machine.vote(kind, from, bytes, at);
+    this.#noteBegun(slot);
+    if (effects.length > 0) this.#run(instance, slot, effects, sink);
+  }
+
+  /** Whether there is room for an unrequested message. */
+  #admits(from: NodeId, instance: number, body: CodedMessage, machine: InstanceMachine | undefined): boolean {
+    const lowest = instance === this.base;
+    if (body.kind === 'shard') return this.#memory.admits(instance, bytesOf(body), lowest);
+    if (body.kind !== 'initial' || from !== this.#options.sender || machine?.hasInitial === true) return true;
+    // There must be room for earlier instances.
+    return this.#memory.admits(instance, body.payload.length, lowest, this.#catchingUp ? 1 / 2 : 1);
+  }
+
+  /** Whether the final allowance, if there is one, covers a payload of the sender. After its first END only f more can follow. */
+  #isAllowed(from: NodeId, instance: number, body: CodedMessage): boolean {
+    if (this.#allowance === undefined || from !== this.#options.sender || this.ends.length > 0) return true;
+    if (body.kind !== 'initial' && body.kind !== 'dispersal' && body.kind !== 'shard') return true;
+    const bytes = body.kind === 'initial' ? body.payload.length : body.length;
+    // A correct sender must be able to end whatever is left of the allowance. Shards do not show whether they are an END.
+    const isEnd = body.kind === 'initial' ? successorOf(body.payload) !== undefined : this.#endsMax > 1;
+    const { committee, limits } = this.#options;
+    const givenUpMax = instance === this.#endAt ? committee.f : 0;
+    if (isEnd && bytes <= endBytesMax(givenUpMax, limits) && (body.kind === 'initial' || givenUpMax > 0))
+      return true;
+    return this.#allowance.admits(instance, bytes, this.base, this.#endAt);
+  }
+
+  /**
+   * Handles a shard that another member passes on. It counts against the sender's budget only if the sender named its code
+   * word, or if that is decided. In any case it counts as an ECHO; the shard can be requested later.
+   */
+  #onForwardedShard(from: NodeId, instance: number, shard: ShardMessage, sink: StreamSink): void {
+    const slot = this.#open.get(instance) ?? this.#slot(instance);
+    const { machine } = slot;
+    const isNamed = machine.isNamed?.(shard.digest) === true;
+    const isHeld = isNamed
+      ? this.#memory.admits(instance, bytesOf(shard), instance === this.base)
+      : !isShardOf(this.#options, instance, from, shard);
+    if (isHeld) {
+      // An invalid shard is not stored. The machine reports it.
+      this.#run(instance, slot, machine.handle(from, shard), sink);
+      return;
+    }
+    if (isNamed) this.dropped.overBudget += 1;
+    const effects = machine.handle(from, { kind: 'echo', digest: shard.digest });
+    const contradicts = effects.some(({ kind }) => kind === 'fault');
+    if (!isNamed && !contradicts) this.#early.add(from, instance, shard);
+    this.#run(instance, slot, effects, sink);
+  }
+
+  /** Uses the shards that arrived before their code word was announced. */
+  #useEarlyShards(instance: number, slot: Slot, sink: StreamSink): void {
+    const { machine } = slot;
+    const isNamed = ({ digest }: ShardMessage): boolean => machine.isNamed?.(digest) === true;
+    // One by one: shards that are still here must not be requested because of earlier ones.
+    for (;;) {
+      const [from, shard] = this.#early.take(instance, isNamed) ?? [];
+      if (from === undefined || shard === undefined) return;
+      if (!this.#memory.admits(instance, bytesOf(shard), instance === this.base)) continue;
+      this.#run(instance, slot, machine.handle(from, shard), sink);
+    }
+  }
+
+  /** Restores an open instance from this member's statements in it. */
+  restore(instance: number, said: readonly CodedMessage[], sink: StreamSink): void {
+    const slot = this.#slot(instance);
+    this.#run(instance, slot, slot.machine.restore(said), sink);
+  }
+
+  /** Votes for an END, but does not deliver it before `releaseEnd`. */
+  deferEnd(): void {
+    this.#defersEnd = true;
+  }
+
+  /** Whether the sender's END is delivered, or decided and next. */
+  get hasEnded(): boolean {
+    const head = this.#fifo.head();
+    return this.ends.length > 0 || (head !== undefined && successorOf(head.payload) !== undefined);
+  }
+
+  /** From now on this member vouches only for what a correct sender can still have under way. */
+  limitToFinalAllowance(used: SinceEnd = { from: this.base, lengths: [] }): void {
+    this.#allowance ??= new FinalAllowance(this.#options.committee, this.#options.limits, used);
+  }
+
+  /**
+   * The sender has announced the instance of its END. A correct one that restarts before its END is durable may send a window of
+   * marks more, and then announces a later instance.
+   */
+  announceEnd(instance: number): void {
+    this.#endAtMax ??= instance + this.#options.limits.window + 1;
+    if (instance <= this.#endAtMax) this.#endAt = Math.max(instance, this.#endAt ?? 0);
+  }
+
+  /** Delivers an END as soon as it is decided. */
+  releaseEnd(sink: StreamSink): void {
+    if (!this.#defersEnd) return;
+    this.#defersEnd = false;
+    this.#deliverReady(sink);
+  }
+
+  /** From now on this many ENDs are accepted; earlier messages about them may have been dropped. */
+  takeEnds(max: number, sink: StreamSink): void {
+    this.#endsMax = Math.max(max, this.#endsMax);
+    this.missed = true;
+    this.#deliverReady(sink);
+  }
+
+  /** Whether anything can be delivered now. */
+  get isOpen(): boolean {
+    return !this.#closed && !this.frozen;
+  }
+
+  /** Number of instances that wait for room before their payloads are requested. */
+  get waiting(): number {
+    return this.#deferred.size;
+  }
+
+  /** The first instances from `next` on whose payloads are missing: `from` to `until`, or to `end`. */
+  lacking(next: number, end: number): { readonly from: number; readonly until: number } {
+    let from = Math.max(next, this.base);
+    while (this.#isAtHand(from)) from += 1;
+    let until = from + 1;
+    while (until < end && !this.#isAtHand(until)) until = until < this.#top ? until + 1 : end;
+    return { from, until };
+  }
+
+  #isAtHand(instance: number): boolean {
+    if (this.#fifo.waiting(instance) !== undefined) return true;
+    const machine = this.#open.get(instance)?.machine;
+    return machine?.hasInitial === true && !machine.pulling;
+  }
+
+  /** Whether payloads arrive through `supply`: none is requested individually. */
+  get catchingUp(): boolean {
+    return this.#catchingUp;
+  }
+
+  /** Starts or ends that mode. */
+  catchUp(on: boolean, sink: StreamSink): void {
+    this.#catchingUp = on;
+    if (!on) this.#deliverReady(sink);
+  }
+
+  /** Bytes of the sender's budget that are neither used nor reserved. */
+  get room(): number {
+    return this.#memory.room;
+  }
+
+  /** See `ByteBudget.book`. */
+  book(bytes: number): void {
+    this.#memory.book(bytes);
+  }
+
+  /** Counts a DONE of each witness for the lowest undelivered instance. */
+  confirm(witnesses: Iterable<NodeId>, digest: Digest, sink: StreamSink): void {
+    const instance = this.base;
+    for (const from of witnesses)
+      if (this.base === instance) this.vote(from, instance, 'done', digest, 0, sink);
+  }
+
+  /**
+   * The payload of the lowest undelivered instance, confirmed by f+1 members: has the same effect as a DONE of each, and an
+   * answer with the payload. `digest`: of the payload, already checked.
+   */
+  supply(witnesses: Iterable<NodeId>, digest: Digest, payload: Uint8Array, sink: StreamSink): void {
+    const instance = this.base;
+    this.#supplied = { instance, payload };
+    this.confirm(witnesses, digest, sink);
+    // It was decided before, but its payload was not requested.
+    const slot = this.base === instance ? this.#open.get(instance) : undefined;
+    if (slot?.machine.pulling === true) this.#run(instance, slot, slot.machine.retry(), sink);
+    this.#supplied = undefined;
+  }
+
+  /** Stops voting and delivering for this sender, even up to an earlier boundary, until `settle`. */
+  freeze(): void {
+    this.#frozenFrom = this.base;
+    this.#certified.clear();
+  }
+
+  /** This member's statements in open instances, in order. */
+  said(): readonly OpenClaim[] {
+    return statementsIn([...this.#open].map(([instance, { machine }]) => ({ instance, machine })));
+  }
+
+  /** Continues up to the boundary. Later answers are kept, since another boundary may go further. */
+  settle({ last, digests }: Boundary, sink: StreamSink): void {
+    this.#frozenFrom = last + 1;
+    this.missed = true;
+    this.#certified = new Map(digests);
+    for (const { from, instance, body } of this.#held.take())
+      if (instance >= this.base) this.handle(from, instance, body, sink);
+    this.#deliverReady(sink);
+  }
+
+  #deliverReady(sink: StreamSink): void {
+    this.#deliverInOrder(sink);
+    this.#requestDeferred(sink);
+  }
+
+  /** Adopts the digests that the boundary certifies, as far as the window reaches. */
+  #adoptCertified(sink: StreamSink): void {
+    for (const [instance, digest] of this.#certified) {
+      if (this.#isBeyond(instance)) continue;
+      this.#certified.delete(instance);
+      if (instance < this.base) continue;
+      const slot = this.#slot(instance);
+      this.#run(instance, slot, slot.machine.adoptCertified(digest), sink);
+    }
+  }
+
+  /** Resumes at `instance`, whose first message has the number `nextSeq`; earlier instances are never delivered. */
+  skipTo(instance: number, nextSeq: number, sink: StreamSink): void {
+    for (const [open] of this.#open) if (open < instance) this.#close(open);
+    this.skippedTo = instance;
+    this.#fifo.skipTo(instance, nextSeq);
+    this.#top = Math.max(this.#top, instance - 1);
+    this.#deliverReady(sink);
+  }
+
+  /**
+   * For this member's own stream. `reached`: the highest base that a peer reported. If a correct peer is past an instance, a
+   * correct member has delivered it, and that can only be this member's proposal. So it counts as a DONE of the peer, which may
+   * have skipped the instance, and then says no more about it.
+   */
+  passed(peers: readonly { readonly id: NodeId; readonly reached: number }[], sink: StreamSink): void {
+    for (const [instance, { machine }] of this.#open) {
+      const snapshot = machine.snapshot();
+      const { candidates, echoed, readies } = 'votes' in snapshot ? snapshot.votes : snapshot;
+      const digest = candidates[echoed]?.digest;
+      if (digest === undefined) continue;
+      for (const { id, reached } of peers) {
+        const ready = readies[id] ?? -1;
+        const isDenied = ready >= 0 && ready !== echoed;
+        if (reached > instance && instance >= this.base && !isDenied)
+          this.vote(id, instance, 'done', digest, 0, sink);
+      }
+    }
+  }
+
+  /** A tick has passed: requests missing payloads from further holders. */
+  retry(sink: StreamSink): void {
+    if (this.#catchingUp) return;
+    for (const [instance, slot] of this.#open) {
+      if (slot.machine.pulling && instance < this.#frozenFrom)
+        this.#run(instance, slot, slot.machine.retry(), sink);
+    }
+  }
+
+  /** The link to `peer` is new. */
+  linkReset(peer: NodeId): void {
+    this.#answers.linkReset(peer);
+    for (const [, { machine }] of this.#open) machine.linkReset(peer);
+  }
+
+  /** This member's statements in open instances `from <= instance < until` that `peer` may still need. */
+  owedTo(peer: NodeId, from: number, until: number): readonly StreamMessage[] {
+    const owed: StreamMessage[] = [];
+    const end = Math.min(until, this.#top + 1);
+    for (let instance = Math.max(from, this.base); instance < end; instance += 1) {
+      const slot = this.#open.get(instance);
+      for (const body of slot?.machine.owedTo(peer) ?? []) owed.push({ instance, body });
+    }
+    return owed;
+  }
+
+  /** Whether to answer a PULL of `peer` for an instance that was delivered here. `peerBase`: the peer's base. */
+  admitsAnswer(peer: NodeId, instance: number, peerBase: number): boolean {
+    return this.#answers.admit(peer, instance, peerBase);
+  }
+
+  /** Open instances in order, for people. */
+  *inspect(): Iterable<OpenInstance> {
+    for (const [instance, { sinceTick, machine }] of this.#open) {
+      const messages = this.#countMessages(instance, machine);
+      const isEnd = this.#defersEnd && instance === this.base && this.#fifo.head() !== undefined;
+      yield { instance, sinceTick, view: machine.inspect(), messages, ...(isEnd && { isEnd }) };
+    }
+  }
+
+  #countMessages(instance: number, machine: InstanceMachine): number | undefined {
+    const payload = this.#fifo.waiting(instance)?.payload ?? machine.likelyPayload;
+    return payload && countBatch(payload, this.#options.limits);
+  }
+
+  #isBeyond(instance: number): boolean {
+    return instance >= this.base + this.#options.limits.window;
+  }
+
+  /** Whether messages about this instance are accepted. */
+  #accepts(from: NodeId, instance: number, sink: StreamSink): boolean {
+    if (this.#closed || !this.#isBeyond(instance)) return !this.#closed;
+    this.dropped.outsideWindow += 1;
+    // Correct members stay within the window that this member reported. So no needed message is dropped here, and none of
+    // them reaches twice the window.
+    if (instance >= this.base + 2 * this.#options.limits.window)
+      sink.accuse(instance, { kind: 'fault', accused: from, code: 'future-flood' });
+    return false;
+  }
+
+  #onPull(from: NodeId, instance: number, digest: Digest, sink: StreamSink): void {
+    const slot = this.#open.get(instance);
+    if (slot === undefined) return;
+    const waiting = this.#fifo.waiting(instance);
+    if (waiting === undefined) {
+      const effects = slot.machine.handle(from, { kind: 'pull', digest });
+      if (effects.length > 0) this.#run(instance, slot, effects, sink);
+    } else if (bytesEqual(waiting.digest, digest) && this.#answers.admit(from, instance, this.base)) {
+      sink.send(instance, from, { kind: 'payload', payload: waiting.evidence ?? waiting.payload });
+    }
+  }
+
+  /** Passes on the effects of an instance, and its own broadcasts back to it. */
+  #run(instance: number, slot: Slot, effects: Asked, sink: StreamSink): void {
+    const { machine } = slot;
+    this.#noteBegun(slot);
+    // Effects of its own statements come after all of these.
+    let later: Asked[] | undefined;
+    for (let batch: Asked | undefined = effects; batch !== undefined; batch = later?.shift()) {
+      for (let i = 0; i < batch.length; i += 1) {
+        const effect = batch[i];
+        if (effect === undefined) continue;
+        if (effect.kind === 'broadcast') {
+          sink.say(instance, effect.message);
+          const more = machine.handle(this.#options.self, effect.message);
+          if (more.length > 0) later = later === undefined ? [more] : [...later, more];
+        } else if (effect.kind === 'send') {
+          const more = this.#send(instance, machine, effect.to, effect.message, sink);
+          if (more.length > 0) later = later === undefined ? [more] : [...later, more];
+        } else if (effect.kind === 'output') this.#fifo.add(instance, effect.output);
+        else if (effect.kind === 'keep') sink.keep(effect);
+        else sink.accuse(instance, effect);
+      }
+    }
+    this.#memory.hold(instance, slot, machine.bytesHeld);
+    if (!machine.pulling) this.#memory.release(instance);
+    if (this.#early.has(instance)) this.#useEarlyShards(instance, slot, sink);
+    this.#deliverInOrder(sink);
+  }
+
+  /**
+   * Sends a message of an instance. A PULL waits until there is room for the answer, since peers answer once per link.
+   * Returns the effects of an answer that is here already.
+   */
+  #send(instance: number, machine: InstanceMachine, to: NodeId, body: CodedMessage, sink: StreamSink): Asked {
+    if (body.kind === 'pull') {
+      const { payload } = this.#supplied?.instance === instance ? this.#supplied : NOT_SUPPLIED;
+      if (payload !== undefined) return machine.handle(to, { kind: 'payload', payload });
+      if (this.#catchingUp || !this.#memory.reserve(instance, instance === this.base)) {
+        machine.withdraw(to);
+        this.#deferred.add(instance);
+        return NOTHING;
+      }
+      // Its answer is here already, and is handled next.
+      if (this.#early.has(instance, to)) return NOTHING;
+    }
+    sink.send(instance, to, body);
+    return NOTHING;
+  }
+
+  #deliverInOrder(sink: StreamSink): void {
+    // Called during a delivery: the loop that is running will continue with the next instance.
+    if (this.#delivering) return;
+    this.#delivering = true;
+    this.#deliverWaiting(sink);
+    this.#delivering = false;
+  }
+
+  #deliverWaiting(sink: StreamSink): void {
+    for (let head = this.#fifo.head(); head !== undefined; head = this.#fifo.head()) {
+      if (this.#closed || this.frozen) return;
+      const instance = this.base;
+      const { digest, payload } = head;
+      // No correct member vouches for a malformed batch; with more than f faulty ones it counts no messages.
+      const count = countBatch(payload, this.#options.limits) ?? 0;
+      const successor = count === 0 ? successorOf(payload) : undefined;
+      // After an END only another END is valid. All members see the same stream, so all stop here.
+      this.broken = this.ends.length > 0 && (successor === undefined || this.names(successor));
+      if (this.broken || (successor !== undefined && this.#defersEnd)) return;
+      if (successor !== undefined) this.ends.push(successor);
+      const { sender } = this.#options;
+      const output = {
+        kind: 'deliver',
+        sender,
+        instance,
+        digest,
+        payload,
+        firstSeq: this.nextSeq,
+        count,
+      } as const;
+      sink.deliver(successor === undefined ? output : { ...output, ended: successor });
+      this.#fifo.advance(count);
+      this.#close(instance);
+      this.#requestDeferred(sink);
+    }
+  }
+
+  /** Whether the sender has ended for this definition. */
+  names(successor: Uint8Array): boolean {
+    return this.ends.some((end) => bytesEqual(end, successor));
+  }
+
+  /** Notes when it is certain that an instance has begun. */
+  #noteBegun(slot: Slot): void {
+    if (slot.begun || !slot.machine.begun) return;
+    slot.begun = true;
+    slot.sinceTick = this.tick;
+    this.#begun += 1;
+  }
+
+  #close(instance: number): void {
+    if (this.#open.get(instance)?.begun === true) this.#begun -= 1;
+    this.#memory.drop(instance, this.#open.get(instance)?.bytes ?? 0);
+    this.#open.delete(instance);
+    this.#early.drop(instance);
+    if (this.#deferred.size > 0) this.#deferred.delete(instance);
+  }
+
+  /** `base` has increased: requests payloads for which there was no room before, lowest first. */
+  #requestDeferred(sink: StreamSink): void {
+    if (this.#certified.size > 0) this.#adoptCertified(sink);
+    if (this.#catchingUp) return;
+    for (let instance = this.base; this.#deferred.size > 0 && instance <= this.#top; instance += 1) {
+      if (!this.#deferred.has(instance)) continue;
+      const machine = this.#open.get(instance)?.machine;
+      // Without room, further requests would fail again at every delivery.
+      if (machine?.pulling === true && instance !== this.base && !this.#memory.hasRoom) return;
+      this.#deferred.delete(instance);
+      if (machine?.pulling !== true) continue;
+      for (const effect of machine.retry()) {
+        if (effect.kind === 'send') this.#send(instance, machine, effect.to, effect.message, sink);
+      }
+      const slot = this.#early.has(instance) ? this.#open.get(instance) : undefined;
+      if (slot !== undefined) this.#useEarlyShards(instance, slot, sink);
+    }
+  }
+
+  #slot(instance: number): Slot {
+    const known = this.#open.get(instance);
+    if (known !== undefined) return known;
+    const machine = createInstance(this.#options, this.#valid, instance);
+    const slot = { machine, sinceTick: this.tick, begun: false, bytes: 0 };
+    this.#open.set(instance, slot);
+    if (instance > this.#top) this.#top = instance;
+    return slot;
+  }
+}
+
+const NOT_SUPPLIED = { payload: undefined };
+
+function bytesOf({ shard, proof }: ShardMessage): number {
+  return shard.length + proof.length;
+}
+
+/**
+ * Allows one payload per peer, instance and link: repeated requests get nothing more until the link is new. Eight bytes per
+ * peer and instance of the window, allocated at the first request.
+ */
+export class AnsweredPulls {
+  readonly #window: number;
+  /**
+   * By peer: the highest instance answered among those that share a slot. A request for the higher one means that the lower
+   * one was delivered. So correct peers are never refused, and a faulty one cannot free a slot by going back.
+   */
+  #given: Map<NodeId, Float64Array> | undefined;
+
+  constructor(window: number) {
+    this.#window = window;
+  }
+
+  /** Whether to answer `peer`, which may need instances from `base` on. Counts as answered. */
+  admit(peer: NodeId, instance: number, base: number): boolean {
+    if (instance < base || instance >= base + this.#window) return false;
+    this.#given ??= new Map();
+    const given = this.#given.get(peer) ?? new Float64Array(this.#window);
+    const place = instance % this.#window;
+    if ((given[place] ?? 0) >= instance) return false;
+    given[place] = instance;
+    this.#given.set(peer, given);
+    return true;
+  }
+
+  /** The link to `peer` is new. */
+  linkReset(peer: NodeId): void {
+    this.#given?.delete(peer);
+  }
+}
+
+/**
+ * Delivers the instances of one sender in the order of their numbers. All correct members deliver the same payload in each
+ * instance, so counting messages from the first one gives them equal numbers.
+ */
+export class FifoOutput {
+  /** The lowest instance not yet delivered in order. */
+  base: number;
+  /** The number of that instance's first application message. */
+  nextSeq: number;
+  readonly #waiting = new RingBuffer<BrachaOutput>();
+
+  constructor(base: number, nextSeq: number) {
+    this.base = base;
+    this.nextSeq = nextSeq;
+  }
+
+  /** The output of `instance` while a lower one is missing. */
+  waiting(instance: number): BrachaOutput | undefined {
+    return this.#waiting.get(instance);
+  }
+
+  /** Adds the output of an instance, in any order. */
+  add(instance: number, output: BrachaOutput): void {
+    assert(instance >= this.base && !this.#waiting.has(instance), 'an instance delivers once');
+    this.#waiting.set(instance, output);
+  }
+
+  /** The output of `base`, if it is there. Call `advance` with its number of messages afterwards. */
+  head(): BrachaOutput | undefined {
+    return this.#waiting.get(this.base);
+  }
+
+  /** Continues at a later instance, and drops waiting ones before it. */
+  skipTo(base: number, nextSeq: number): void {
+    assert(base > this.base, 'a stream skips forward');
+    for (const [instance] of this.#waiting) if (instance < base) this.#waiting.delete(instance);
+    this.base = base;
+    this.nextSeq = nextSeq;
+  }
+
+  advance(messages: number): void {
+    this.#waiting.delete(this.base);
+    this.base += 1;
+    this.nextSeq += messages;
+  }
+}
+
+type Answer = Extract<CodedMessage, { readonly kind: 'payload' | 'shard' }>;
+
+/** An answer that arrived while the stream was frozen. */
+export interface HeldAnswer {
+  readonly from: NodeId;
+  readonly instance: number;
+  readonly body: Answer;
+}
+
+/** The answers received for one instance. */
+interface ReceivedAnswers {
+  /** Members that sent a payload, and members that sent a shard: only the first answer of each is checked. */
+  readonly given: { readonly payload: Set<NodeId>; readonly shard: Set<NodeId> };
+  readonly answers: HeldAnswer[];
+}
+
+/**
+ * Answers to requests from before a stream was frozen. For each instance no more than a payload needs, for which room was
+ * reserved with the request.
+ */
+export class HeldAnswers {
+  #heard: Map<number, ReceivedAnswers> | undefined;
+
+  /**
+   * Keeps the answer if `machine` requested it. Only the first answer of each member counts, so a faulty one cannot take the
+   * place of a correct one.
+   */
+  add(
+    options: StreamOptions,
+    machine: InstanceMachine | undefined,
+    from: NodeId,
+    instance: number,
+    body: CodedMessage,
+  ): void {
+    if (machine?.pulling !== true || (body.kind !== 'payload' && body.kind !== 'shard')) return;
+    this.#heard ??= new Map();
+    const heard = this.#heard.get(instance) ?? {
+      given: { payload: new Set(), shard: new Set() },
+      answers: [],
+    };
+    this.#heard.set(instance, heard);
+    const { given, answers } = heard;
+    const enough = answers.length >= (options.coding?.code.k ?? 1);
+    if (given[body.kind].has(from) || enough || answers.some((answer) => answer.body.kind === 'payload'))
+      return;
+    given[body.kind].add(from);
+    if (answersRequest(options, instance, machine, from, body))
+      answers.push({ from, instance, body: copyOf(body) });
+  }
+
+  /** Removes and returns all answers. */
+  take(): readonly HeldAnswer[] {
+    const all = [...(this.#heard?.values() ?? [])].flatMap(({ answers }) => answers);
+    this.#heard = undefined;
+    return all;
+  }
+}
+
+function copyOf(body: Answer): Answer {
+  return body.kind === 'payload'
+    ? { ...body, payload: retained(body.payload) }
+    : { ...body, shard: retained(body.shard), proof: retained(body.proof) };
+}
+
+/**
+ * The byte budget of one sender. Held and requested bytes count together. The lowest undelivered instance is always
+ * admitted, so the real ceiling is the budget plus one payload.
+ */
+export class ByteBudget {
+  readonly #budget: number;
+  readonly #payloadBytesMax: number;
+  /** By instance: the bytes reserved for a requested answer that have not arrived yet. Most streams have no requests. */
+  #booked: Map<number, number> | undefined;
+  #bookedBytes = 0;
+  #bytes = 0;
+
+  constructor(budget: number, payloadBytesMax: number) {
+    this.#budget = budget;
+    this.#payloadBytesMax = payloadBytesMax;
+  }
+
+  /** Payload bytes held. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /**
+   * Whether `bytes` more may be stored for an instance, using its reservation first. `lowest`: whether it is the lowest
+   * undelivered one. `share`: the part of the budget that may be used.
+   */
+  admits(instance: number, bytes: number, lowest: boolean, share = 1): boolean {
+    const more = Math.max(0, bytes - (this.#booked?.get(instance) ?? 0));
+    return lowest || this.#bytes + this.#bookedBytes + more <= this.#budget * share;
+  }
+
+  /** Bytes that are neither used nor reserved. */
+  get room(): number {
+    return Math.max(0, this.#budget - this.#bytes - this.#bookedBytes);
+  }
+
+  /** Reserves bytes for payloads that will arrive together. Negative: releases them. */
+  book(bytes: number): void {
+    this.#bookedBytes += bytes;
+  }
+
+  /** Whether a payload of unknown length can be requested for any instance. */
+  get hasRoom(): boolean {
+    return this.#bytes + this.#bookedBytes + this.#payloadBytesMax <= this.#budget;
+  }
+
+  /** Reserves room for a payload of unknown length before it is requested. False if there is none. */
+  reserve(instance: number, lowest: boolean): boolean {
+    if (this.#booked?.has(instance) === true) return true;
+    if (!lowest && !this.hasRoom) return false;
+    this.#booked ??= new Map();
+    this.#booked.set(instance, this.#payloadBytesMax);
+    this.#bookedBytes += this.#payloadBytesMax;
+    return true;
+  }
+
+  /** The payload has arrived, or is no longer needed: releases the reservation. */
+  release(instance: number): void {
+    const left = this.#booked?.get(instance);
+    if (left === undefined) return;
+    this.#bookedBytes -= left;
+    this.#booked?.delete(instance);
+  }
+
+  /** Updates the bytes of an instance, in the budget and in its slot. */
+  hold(instance: number, slot: { bytes: number }, bytes: number): void {
+    const more = bytes - slot.bytes;
+    this.#bytes += more;
+    slot.bytes = bytes;
+    const left = more > 0 ? this.#booked?.get(instance) : undefined;
+    if (left === undefined) return;
+    const paid = Math.min(left, more);
+    this.#booked?.set(instance, left - paid);
+    this.#bookedBytes -= paid;
+  }
+
+  /** Removes the bytes of an instance. */
+  drop(instance: number, bytes: number): void {
+    this.#bytes -= bytes;
+    this.release(instance);
+  }
+}
+
+type Out = Effect<StreamMessage, StreamOutput>;
+/** Effects that a stream passes on unchanged. */
+export type Keep = Extract<Out, { readonly kind: 'keep' }>;
+export type Fault = Extract<Out, { readonly kind: 'fault' }>;
+
+/**
+ * Receives the effects of a stream in order. Each effect is a call, which allocates nothing: lists of effects, as protocols
+ * return them, were a fifth of the allocations for a short message. A sink never calls back into a stream.
+ */
+export interface StreamSink {
+  /** Store these bytes durably: the next statement in the instance vouches for them. */
+  keep(effect: Keep): void;
+  /** Send this binding statement to all other members. This one has handled it. */
+  say(instance: number, body: CodedMessage): void;
+  send(instance: number, to: NodeId, body: CodedMessage): void;
+  /** The next instance in order. */
+  deliver(output: StreamOutput): void;
+  accuse(instance: number, fault: Fault): void;
+}
+
+/** How large payloads are sent in shards. */
+export interface StreamCoding {
+  readonly code: ErasureCode;
+  /** This member sends payloads from this length on in shards. Other members accept both forms. */
+  readonly bytesMin: number;
+}
+
+/** Options of `Stream`. */
+export interface StreamOptions {
+  readonly committee: Committee;
+  readonly self: NodeId;
+  readonly sender: NodeId;
+  readonly rules: Rules;
+  readonly limits: Limits;
+  readonly hasher: PayloadHasher;
+  /** Undefined if the cluster sends no payloads in shards. */
+  readonly coding?: StreamCoding;
+  /** Whether to vouch for an application message of this sender: deterministic, the same at every member. Default: all. */
+  readonly valid?: (message: Uint8Array) => boolean;
+}
+
+/** A message about one instance of the stream's sender. */
+export interface StreamMessage {
+  readonly instance: number;
+  readonly body: CodedMessage;
+}
+
+/** One instance, delivered in the sender's order. */
+export interface StreamOutput {
+  readonly kind: 'deliver';
+  readonly sender: NodeId;
+  readonly instance: number;
+  readonly digest: Digest;
+  readonly payload: Uint8Array;
+  readonly firstSeq: number;
+  /** Number of application messages in the payload: 0 for an END, or if the sender's shards do not decode. */
+  readonly count: number;
+  /** For an END, which only other ENDs may follow: the digest of the next definition, 32 bytes. */
+  readonly ended?: Uint8Array;
+}
+
+/** Numbers of messages dropped for lack of room. They are requested again once there is room. */
+export interface Dropped {
+  /** Messages about instances beyond the window. */
+  outsideWindow: number;
+  /** INITIALs beyond the sender's byte budget. */
+  overBudget: number;
+}
+
+/** An instance that is open here. */
+export interface OpenInstance {
+  readonly instance: number;
+  /** Set if it is a decided END that waits until this member ends its own stream. */
+  readonly isEnd?: boolean;
+  /** The tick at which it was proved to have begun, or first mentioned. */
+  readonly sinceTick: number;
+  readonly view: BroadcastView;
+  /** Number of application messages in it; undefined without the payload. */
+  readonly messages: number | undefined;
+}
+
+type Views = Pick<Coded, 'begun' | 'bytesHeld' | 'hasInitial' | 'pulling' | 'likelyPayload' | 'inspect'>;
+type Links = Pick<Coded, 'linkReset' | 'withdraw' | 'owedTo'>;
+
+/** The state machine of an instance, for any form of broadcast. */
+export interface InstanceMachine extends Protocol<Uint8Array, CodedMessage, BrachaOutput>, Views, Links {
+  retry(): Effects<CodedMessage, BrachaOutput>;
+  vote(kind: VoteKind, from: NodeId, bytes: Uint8Array, at: number): Effects<CodedMessage, BrachaOutput>;
+  adoptCertified(digest: Digest): Effects<CodedMessage, BrachaOutput>;
+  snapshot(): BrachaSnapshot | CodedSnapshot;
+  /** In the coded form: see `Coded.isNamed`. */
+  isNamed?(digest: Digest): boolean;
+}
+
+type Valid = (payload: Uint8Array) => boolean;
+
+/** Whether to vouch for a payload. */
+export function validIn({ valid, limits }: StreamOptions): Valid {
+  return (payload) => {
+    if (valid === undefined) return countBatch(payload, limits) !== undefined;
+    const batch = decodeBatch(payload, limits);
+    return batch.ok && batch.value.every(valid);
+  };
+}
+
+/** Options of one instance. Each instance has such an object, so it only has what differs; the rest belongs to the stream. */
+class InstanceOptions implements BrachaOptions {
+  readonly #stream: StreamOptions;
+  readonly #instance: number;
+  readonly valid: Valid;
+
+  constructor(stream: StreamOptions, valid: Valid, instance: number) {
+    this.#stream = stream;
+    this.#instance = instance;
+    this.valid = valid;
+  }
+
+  get committee() {
+    return this.#stream.committee;
+  }
+
+  get self() {
+    return this.#stream.self;
+  }
+
+  get sender() {
+    return this.#stream.sender;
+  }
+
+  get rules() {
+    return this.#stream.rules;
+  }
+
+  get payloadBytesMax() {
+    return batchBytesMax(this.#stream.limits);
+  }
+
+  digestOf(payload: Uint8Array): Digest {
+    const { hasher, sender } = this.#stream;
+    return hasher.digest(sender, this.#instance, payload);
+  }
+}
+
+/** The machine of one instance. */
+export function createInstance(options: StreamOptions, valid: Valid, instance: number): InstanceMachine {
+  const { sender, hasher, coding } = options;
+  const shared = new InstanceOptions(options, valid, instance);
+  if (coding === undefined) return new Bracha(shared);
+  const judges = options.valid !== undefined;
+  const { committee, self, rules, payloadBytesMax } = shared;
+  return new Coded({
+    committee,
+    self,
+    sender,
+    rules,
+    valid,
+    payloadBytesMax,
+    digestOf: (payload) => shared.digestOf(payload),
+    coding: codingOf(hasher, coding.code, sender, instance),
+    codes: (payload) => !judges && payload.length >= coding.bytesMin,
+    judges,
+  });
+}
+
+/** Whether it is the shard of `from` in the code word that it names. */
+function isShardOf(
+  { hasher, limits, coding, sender }: StreamOptions,
+  instance: number,
+  from: NodeId,
+  shard: ShardMessage,
+): boolean {
+  if (coding === undefined || shard.length > batchBytesMax(limits)) return false;
+  return codingOf(hasher, coding.code, sender, instance).holds(shard, from);
+}
+
+/** Whether this answers a request of the machine: with the payload, the proof of bad encoding, or the shard of `from`. */
+export function answersRequest(
+  { hasher, sender, self, limits, coding }: StreamOptions,
+  instance: number,
+  machine: InstanceMachine,
+  from: NodeId,
+  body: Extract<CodedMessage, { readonly kind: 'payload' | 'shard' }>,
+): boolean {
+  const snapshot = machine.snapshot();
+  const { candidates, decided, wanted } = 'votes' in snapshot ? snapshot.votes : snapshot;
+  const digest = candidates[decided < 0 ? wanted : decided]?.digest;
+  if (digest === undefined) return false;
+  const word = coding && codingOf(hasher, coding.code, sender, instance);
+  if (body.kind === 'shard')
+    return (
+      word !== undefined && bytesEqual(body.digest, digest) && word.holds(body, from === sender ? self : from)
+    );
+  const { payload } = body;
+  if (payload.length <= batchBytesMax(limits) && bytesEqual(hasher.digest(sender, instance, payload), digest))
+    return true;
+  return word !== undefined && decodingIn(word, payload, digest) !== undefined;
+}
+
+/** This member's statements in these instances, without empty ones. */
+export function statementsIn(
+  open: readonly { readonly instance: number; readonly machine: InstanceMachine }[],
+): readonly OpenClaim[] {
+  const claims = open.map(({ instance, machine }) => {
+    const snapshot = machine.snapshot();
+    const { candidates, echoed, readied } = 'votes' in snapshot ? snapshot.votes : snapshot;
+    return { instance, echo: candidates[echoed]?.digest, ready: candidates[readied]?.digest };
+  });
+  return claims.filter(({ echo, ready }) => echo !== undefined || ready !== undefined);
+}
+
+/** Memory of a stored shard in addition to its bytes: three arrays and the objects around them. */
+const AROUND_BYTES = 600;
+
+/** Most bytes of early shards of one member in a stream: its longest shard with its proof. */
+export function earlyBytesMax({ n, quorums }: Committee, limits: Limits): number {
+  return Math.ceil(batchBytesMax(limits) / quorums.dataShards) + DIGEST_BYTES * proofHashes(n) + AROUND_BYTES;
+}
+
+/**
+ * Shards from other members for code words that their sender has not announced here yet. They may be invented. So each of
+ * these members has its own budget of one longest shard per stream, and they never take room from the sender's messages.
+ */
+class EarlyShards {
+  readonly #bytesMax: number;
+  /** By instance and by the member that sent it: one each. */
+  readonly #held = new Map<number, Map<NodeId, ShardMessage>>();
+  readonly #bytes = new Map<NodeId, number>();
+
+  /** `bytesMax`: the budget of each member. */
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  /** Whether there is a shard for this instance; with `from`, one of this member. */
+  has(instance: number, from?: NodeId): boolean {
+    if (this.#held.size === 0) return false;
+    const shards = this.#held.get(instance);
+    return from === undefined ? shards !== undefined : shards?.has(from) === true;
+  }
+
+  /** Bytes in memory, including the objects around the shards. */
+  get bytes(): number {
+    let bytes = 0;
+    for (const each of this.#bytes.values()) bytes += each;
+    return bytes;
+  }
+
+  /** Stores a copy if `from` has room left. */
+  add(from: NodeId, instance: number, message: ShardMessage): void {
+    const shards = this.#held.get(instance) ?? new Map<NodeId, ShardMessage>();
+    const bytes = (this.#bytes.get(from) ?? 0) + lengthOf(message);
+    if (shards.has(from) || bytes > this.#bytesMax) return;
+    this.#held.set(instance, shards);
+    this.#bytes.set(from, bytes);
+    shards.set(from, {
+      ...message,
+      digest: copyDigest(message.digest),
+      proof: copyBytes(message.proof),
+      shard: retained(message.shard),
+    });
+  }
+
+  /** Removes and returns the next shard of an instance whose code word `isNamed` accepts, with the member that sent it. */
+  take(
+    instance: number,
+    isNamed: (message: ShardMessage) => boolean,
+  ): readonly [NodeId, ShardMessage] | undefined {
+    for (const [from, message] of this.#held.get(instance) ?? []) {
+      if (!isNamed(message)) continue;
+      this.#forget(instance, from, message);
+      return [from, message];
+    }
+    return undefined;
+  }
+
+  /** The instance is closed. */
+  drop(instance: number): void {
+    for (const [from, message] of this.#held.get(instance) ?? []) this.#forget(instance, from, message);
+  }
+
+  #forget(instance: number, from: NodeId, message: ShardMessage): void {
+    const shards = this.#held.get(instance);
+    shards?.delete(from);
+    if (shards?.size === 0) this.#held.delete(instance);
+    this.#bytes.set(from, (this.#bytes.get(from) ?? 0) - lengthOf(message));
+  }
+}
+
+function lengthOf({ shard, proof }: ShardMessage): number {
+  return AROUND_BYTES + shard.length + proof.length;
+}

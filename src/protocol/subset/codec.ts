@@ -1,0 +1,116 @@
+import { assert } from '../../base/assert.ts';
+import { VALUE_BYTES_MAX } from '../../base/codec/agreement-frame.ts';
+import { ByteReader, type Decoded, refuse } from '../../base/codec/byte-reader.ts';
+import { ByteWriter } from '../../base/codec/byte-writer.ts';
+import type { InstanceMessage } from '../../base/codec/message.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { asDigest, DIGEST_BYTES } from '../../base/crypto/digest.ts';
+import type { ValueMessage } from './common-subset.ts';
+
+/** Messages of an agreement on a value over Bracha's broadcast, as encoded on the wire and in the log. */
+export type ValueWireMessage<A> = Exclude<ValueMessage<InstanceMessage, A>, { readonly kind: 'done' }>;
+
+/** Encodes the messages of the inner agreements. */
+export interface AgreementCodec<A> {
+  readonly encode: (message: A) => Uint8Array;
+  readonly decode: (bytes: Uint8Array, committee: Committee) => Decoded<A>;
+  /** Length of the part that identifies the subject of a message. A member sends one message per subject. */
+  readonly aboutBytes: (encoded: Uint8Array) => number;
+}
+
+/** The first byte. `kept` occurs only in the log. */
+const TAG = {
+  initial: 1,
+  echo: 2,
+  ready: 3,
+  pull: 4,
+  payload: 5,
+  agreement: 6,
+  decided: 7,
+  kept: 8,
+} as const;
+/** Tag and proposer. */
+const HEAD_BYTES = 3;
+/** Longest message of an inner agreement, bytes. */
+const INNER_BYTES_MAX = 128;
+
+/** One message: a new array. `docs/wire.md` */
+export function encodeValueMessage<A>(message: ValueWireMessage<A>, codec: AgreementCodec<A>): Uint8Array {
+  switch (message.kind) {
+    case 'decided':
+      return tagged(TAG.decided, message.value);
+    case 'kept':
+      return tagged(TAG.kept, message.payload);
+    case 'agreement':
+      return about(TAG.agreement, message.proposer, codec.encode(message.body));
+    case 'broadcast': {
+      const { body, proposer } = message;
+      assert(body.kind !== 'done', 'the broadcast of a proposal says no DONE');
+      return about(TAG[body.kind], proposer, 'payload' in body ? body.payload : body.digest);
+    }
+  }
+}
+
+function tagged(tag: number, bytes: Uint8Array): Uint8Array {
+  return new ByteWriter(1 + bytes.length).u8(tag).raw(bytes).takeWhole();
+}
+
+function about(tag: number, proposer: NodeId, bytes: Uint8Array): Uint8Array {
+  return new ByteWriter(HEAD_BYTES + bytes.length).u8(tag).u16(proposer).raw(bytes).takeWhole();
+}
+
+/** The message in these bytes, all of them. Copies. */
+export function decodeValueMessage<A>(
+  bytes: Uint8Array,
+  committee: Committee,
+  codec: AgreementCodec<A>,
+): Decoded<ValueWireMessage<A>> {
+  const reader = new ByteReader(bytes);
+  const tag = reader.u8();
+  if (tag === TAG.decided || tag === TAG.kept) {
+    const payload = valueFrom(reader);
+    if (payload === undefined) return refuse('out-of-range');
+    return {
+      ok: true,
+      value: tag === TAG.kept ? { kind: 'kept', payload } : { kind: 'decided', value: payload },
+    };
+  }
+  const proposer = committee.node(reader.u16());
+  if (reader.error !== undefined) return refuse(reader.error);
+  if (proposer === undefined) return refuse('out-of-range');
+  if (tag === TAG.agreement) {
+    if (reader.remaining > INNER_BYTES_MAX) return refuse('too-large');
+    const decoded = codec.decode(reader.copy(reader.remaining), committee);
+    return decoded.ok ? { ok: true, value: { kind: 'agreement', proposer, body: decoded.value } } : decoded;
+  }
+  const body = bodyOf(tag, reader);
+  return body === undefined
+    ? refuse('out-of-range')
+    : { ok: true, value: { kind: 'broadcast', proposer, body } };
+}
+
+/** Length of the part that identifies the subject of a message. A member sends one message per subject. */
+export function valueAboutBytes<A>(encoded: Uint8Array, codec: AgreementCodec<A>): number {
+  const [tag] = encoded;
+  if (tag === TAG.kept) return encoded.length;
+  if (tag === TAG.decided) return 1;
+  if (tag === TAG.agreement) return HEAD_BYTES + codec.aboutBytes(encoded.subarray(HEAD_BYTES));
+  return HEAD_BYTES;
+}
+
+function bodyOf(tag: number, reader: ByteReader): InstanceMessage | undefined {
+  if (tag === TAG.initial || tag === TAG.payload) {
+    const payload = valueFrom(reader);
+    return payload && { kind: tag === TAG.initial ? 'initial' : 'payload', payload };
+  }
+  const kind =
+    tag === TAG.echo ? 'echo' : tag === TAG.ready ? 'ready' : tag === TAG.pull ? 'pull' : undefined;
+  const digest = reader.remaining === DIGEST_BYTES ? asDigest(reader.copy(DIGEST_BYTES)) : undefined;
+  return kind && digest && { kind, digest };
+}
+
+/** The rest of the bytes as a value; undefined if that is empty or too long. */
+function valueFrom(reader: ByteReader): Uint8Array | undefined {
+  const { remaining } = reader;
+  return remaining < 1 || remaining > VALUE_BYTES_MAX ? undefined : reader.copy(remaining);
+}

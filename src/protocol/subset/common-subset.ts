@@ -1,0 +1,291 @@
+import type { Bit } from '../../base/bit.ts';
+import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import { UsageError } from '../../base/quorumcast-error.ts';
+import type { Decision } from '../agreement/output.ts';
+import { type Effect, type Effects, lift, NOTHING, type Protocol } from '../protocol.ts';
+
+/** Options of one common subset. `B` and `A` are the messages of its broadcasts and agreements. */
+export interface CommonSubsetOptions<B, A> {
+  readonly committee: Committee;
+  readonly self: NodeId;
+  readonly broadcastOf: ChildFactory<Uint8Array, B, { readonly payload: Uint8Array }>;
+  readonly agreementOf: ChildFactory<Bit, A, Decision>;
+  /**
+   * After a restart: the message that restores a stored payload in the broadcast of `proposer`, if its statements name it;
+   * otherwise undefined.
+   */
+  readonly kept: (proposer: NodeId, payload: Uint8Array, said: readonly B[]) => B | undefined;
+}
+
+/** One proposer: its broadcast, the agreement on it, and the results of both. */
+interface ProposerState<B, A> {
+  readonly proposer: NodeId;
+  readonly broadcast: Child<Uint8Array, B, { readonly payload: Uint8Array }>;
+  readonly agreement: Child<Bit, A, Decision>;
+  payload: Uint8Array | undefined;
+  /** Whether the agreement has its input. */
+  asked: boolean;
+  decided: Bit | undefined;
+}
+
+/**
+ * All correct members get the same set of at least n-f proposals. [Ben-Or, Kelmer, Rabin 1994;
+ * `docs/protocols/common-subset.md`] Each member broadcasts its proposal, and one agreement per proposer decides whether it
+ * is included. Works with any reliable broadcast and any binary agreement.
+ *
+ * Answers requests for payloads until all members are done. `settled` shows when the correct ones must be: then a driver may
+ * store the payloads itself and drop the machine.
+ */
+export class CommonSubset<B, A> implements Protocol<Uint8Array, SubsetMessage<B, A>, readonly Proposal[]> {
+  readonly #options: CommonSubsetOptions<B, A>;
+  readonly #seats: readonly ProposerState<B, A>[];
+  readonly #done: Uint8Array;
+  #dones = 0;
+  #proposed = false;
+  #output = false;
+  #saidDone = false;
+  #rounds = 0;
+
+  constructor(options: CommonSubsetOptions<B, A>) {
+    this.#options = options;
+    this.#done = new Uint8Array(options.committee.n);
+    this.#seats = options.committee.ids.map((proposer) => ({
+      proposer,
+      broadcast: options.broadcastOf(proposer),
+      agreement: options.agreementOf(proposer),
+      payload: undefined,
+      asked: false,
+      decided: undefined,
+    }));
+  }
+
+  /** Set when all n members are done. With a silent faulty member that never happens: see `settled`. */
+  get terminated(): boolean {
+    return this.#output && this.#dones === this.#options.committee.n && this.#agreed();
+  }
+
+  /** Whether the set is complete here and at n-f members. */
+  get settled(): boolean {
+    return this.#output && this.#dones >= this.#options.committee.quorums.correct && this.#agreed();
+  }
+
+  /** The latest round in which an agreement was decided here so far. */
+  get rounds(): number {
+    return this.#rounds;
+  }
+
+  /** Broadcasts this member's proposal. @throws UsageError if called twice, or if the broadcast refuses the payload. */
+  propose(payload: Uint8Array): Effects<SubsetMessage<B, A>, readonly Proposal[]> {
+    if (this.#proposed) throw new UsageError('this subset has its proposal already');
+    const seat = this.#seats[this.#options.self];
+    if (seat === undefined) return NOTHING;
+    const effects = seat.broadcast.propose(payload);
+    this.#proposed = true;
+    return this.#ofBroadcast(seat, effects);
+  }
+
+  handle(from: NodeId, message: SubsetMessage<B, A>): Effects<SubsetMessage<B, A>, readonly Proposal[]> {
+    if (this.terminated || message.kind === 'kept') return NOTHING;
+    if (message.kind === 'done') return this.#onDone(from);
+    const seat = this.#seats[message.proposer];
+    if (seat === undefined) return NOTHING;
+    return message.kind === 'broadcast'
+      ? this.#ofBroadcast(seat, seat.broadcast.handle(from, message.body))
+      : this.#ofAgreement(seat, seat.agreement.handle(from, message.body));
+  }
+
+  /**
+   * `said`: this member's messages in order, with each payload that it stored as a `kept` message before the one that vouches
+   * for it.
+   */
+  restore(said: readonly SubsetMessage<B, A>[]): Effects<SubsetMessage<B, A>, readonly Proposal[]> {
+    this.#saidDone = said.some(({ kind }) => kind === 'done');
+    if (this.#saidDone) this.#onDone(this.#options.self);
+    // Restores all children first, since the output of one can cause messages in others.
+    const kept: Uint8Array[] = [];
+    const broadcasts = this.#seats.map((): B[] => []);
+    const agreements = this.#seats.map((): A[] => []);
+    for (const message of said) {
+      if (message.kind === 'broadcast') broadcasts[message.proposer]?.push(message.body);
+      else if (message.kind === 'agreement') agreements[message.proposer]?.push(message.body);
+      else if (message.kind === 'kept') kept.push(message.payload);
+    }
+    const restored = this.#seats.map((seat, at) =>
+      this.#restoreSeat(seat, kept, broadcasts[at] ?? [], agreements[at] ?? []),
+    );
+    const effects: Effect<SubsetMessage<B, A>, readonly Proposal[]>[] = [];
+    this.#seats.forEach((seat, at) => {
+      const { broadcast = NOTHING, agreement = NOTHING } = restored[at] ?? {};
+      effects.push(...this.#ofBroadcast(seat, broadcast), ...this.#ofAgreement(seat, agreement));
+    });
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  #restoreSeat(
+    seat: ProposerState<B, A>,
+    payloads: readonly Uint8Array[],
+    broadcasts: readonly B[],
+    agreements: readonly A[],
+  ) {
+    const { proposer } = seat;
+    if (proposer === this.#options.self && broadcasts.length > 0) this.#proposed = true;
+    const kept = payloads.flatMap((payload) => this.#options.kept(proposer, payload, broadcasts) ?? []);
+    const broadcast = broadcasts.length > 0 ? seat.broadcast.restore([...kept, ...broadcasts]) : NOTHING;
+    const agreement = agreements.length > 0 ? seat.agreement.restore(agreements) : NOTHING;
+    seat.asked = seat.agreement.proposed ?? agreements.length > 0;
+    return { broadcast, agreement };
+  }
+
+  /** A tick has passed: lets broadcasts repeat requests. */
+  retry(): Effects<SubsetMessage<B, A>, readonly Proposal[]> {
+    if (this.terminated) return NOTHING;
+    const effects = this.#seats.flatMap((seat) => [
+      ...this.#ofBroadcast(seat, seat.broadcast.retry?.() ?? NOTHING),
+      ...this.#ofAgreement(seat, seat.agreement.retry?.() ?? NOTHING),
+    ]);
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  /** The link to `peer` is new: requests and answers on the old one may be lost. */
+  linkReset(peer: NodeId): void {
+    for (const { broadcast, agreement } of this.#seats) {
+      broadcast.linkReset?.(peer);
+      agreement.linkReset?.(peer);
+    }
+  }
+
+  /** This member's messages that `peer` may still need, also after the end. Idempotent to repeat. */
+  owedTo(peer: NodeId): readonly SubsetMessage<B, A>[] {
+    const owed = this.#seats.flatMap(({ proposer, broadcast, agreement }): SubsetMessage<B, A>[] => [
+      ...(broadcast.owedTo?.(peer) ?? []).map((body) => ({ kind: 'broadcast' as const, proposer, body })),
+      ...(agreement.owedTo?.(peer) ?? []).map((body) => ({ kind: 'agreement' as const, proposer, body })),
+    ]);
+    return this.#saidDone ? [...owed, { kind: 'done' }] : owed;
+  }
+
+  /** By proposer: whether its proposal is here, and whether it is included. A copy. */
+  inspect(): readonly {
+    readonly proposer: NodeId;
+    readonly here: boolean;
+    readonly decided: Bit | undefined;
+  }[] {
+    return this.#seats.map(({ proposer, payload, decided }) => ({
+      proposer,
+      decided,
+      here: payload !== undefined,
+    }));
+  }
+
+  #ofBroadcast(
+    seat: ProposerState<B, A>,
+    effects: Effects<B, { readonly payload: Uint8Array }>,
+  ): Effects<SubsetMessage<B, A>, readonly Proposal[]> {
+    const { proposer } = seat;
+    return lift(
+      effects,
+      (body): SubsetMessage<B, A> => ({ kind: 'broadcast', proposer, body }),
+      ({ payload }) => {
+        seat.payload = payload;
+        return [...this.#ask(seat, 1), ...this.#finish()];
+      },
+    );
+  }
+
+  #ofAgreement(
+    seat: ProposerState<B, A>,
+    effects: Effects<A, Decision>,
+  ): Effects<SubsetMessage<B, A>, readonly Proposal[]> {
+    const { proposer } = seat;
+    return lift(
+      effects,
+      (body): SubsetMessage<B, A> => ({ kind: 'agreement', proposer, body }),
+      ({ value, round }) => {
+        seat.decided = value;
+        this.#rounds = Math.max(this.#rounds, round);
+        return [...this.#excludeOthers(), ...this.#finish()];
+      },
+    );
+  }
+
+  #ask(seat: ProposerState<B, A>, value: Bit): Effects<SubsetMessage<B, A>, readonly Proposal[]> {
+    if (seat.asked || seat.decided !== undefined) return NOTHING;
+    seat.asked = true;
+    return this.#ofAgreement(seat, seat.agreement.propose(value));
+  }
+
+  /**
+   * Only after n-f proposers are included. It is not enough that n-f broadcasts have delivered, since other members may
+   * exclude those.
+   */
+  #excludeOthers(): Effects<SubsetMessage<B, A>, readonly Proposal[]> {
+    const { correct } = this.#options.committee.quorums;
+    if (this.#seats.filter(({ decided }) => decided === 1).length < correct) return NOTHING;
+    return this.#seats.flatMap((seat) => this.#ask(seat, 0));
+  }
+
+  #finish(): Effects<SubsetMessage<B, A>, readonly Proposal[]> {
+    if (this.#output || this.#seats.some(({ decided }) => decided === undefined)) return NOTHING;
+    const proposals: Proposal[] = [];
+    for (const { proposer, payload, decided } of this.#seats) {
+      if (decided !== 1) continue;
+      if (payload === undefined) return NOTHING;
+      proposals.push({ proposer, payload });
+    }
+    this.#output = true;
+    const said = this.#saidDone;
+    this.#saidDone = true;
+    const output = { kind: 'output', output: proposals } as const;
+    return said ? [output] : [{ kind: 'broadcast', message: { kind: 'done' } }, output];
+  }
+
+  #onDone(from: NodeId): Effects<SubsetMessage<B, A>, readonly Proposal[]> {
+    if (this.#done[from] === 0) {
+      this.#done[from] = 1;
+      this.#dones += 1;
+    }
+    return NOTHING;
+  }
+
+  #agreed(): boolean {
+    return this.#seats.every(({ agreement }) => agreement.terminated);
+  }
+}
+
+/** A machine inside another one. Optional methods may be missing. */
+export interface Child<Input, Message, Output> extends Protocol<Input, Message, Output> {
+  /**
+   * Whether this member has provided an input, also before a restart. Other machines send nothing before their input, so
+   * their messages show it after a restart.
+   */
+  readonly proposed?: boolean;
+  /** This member's messages that `peer` may still need. */
+  owedTo?(peer: NodeId): readonly Message[];
+  /** The link to `peer` is new. */
+  linkReset?(peer: NodeId): void;
+  /** A tick has passed. */
+  retry?(): Effects<Message, Output>;
+}
+
+/** Creates the child machine of each proposer: its broadcast, or the agreement on whether it is included. */
+export type ChildFactory<Input, Message, Output> = (proposer: NodeId) => Child<Input, Message, Output>;
+
+/** Messages of one common subset. */
+export type SubsetMessage<BroadcastMessage, AgreementMessage> =
+  | { readonly kind: 'broadcast'; readonly proposer: NodeId; readonly body: BroadcastMessage }
+  | { readonly kind: 'agreement'; readonly proposer: NodeId; readonly body: AgreementMessage }
+  /** "I have the whole set, and need nothing more." */
+  | { readonly kind: 'done' }
+  /** Never sent: passes a stored payload to `restore`. */
+  | { readonly kind: 'kept'; readonly payload: Uint8Array };
+
+/** One proposal in the subset. */
+export interface Proposal {
+  readonly proposer: NodeId;
+  readonly payload: Uint8Array;
+}
+
+/** Messages of an agreement on one value: those of a common subset except `done`, and the result. */
+export type ValueMessage<BroadcastMessage, AgreementMessage> =
+  | SubsetMessage<BroadcastMessage, AgreementMessage>
+  /** Announces this member's decision. Binding. */
+  | { readonly kind: 'decided'; readonly value: Uint8Array };

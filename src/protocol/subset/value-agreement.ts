@@ -1,0 +1,160 @@
+import { bytesEqual, toHex } from '../../base/bytes.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
+import { type Effect, type Effects, NOTHING, type Protocol } from '../protocol.ts';
+import type { CommonSubsetOptions, ValueMessage } from './common-subset.ts';
+import { MultiValuedAgreement } from './multi-valued.ts';
+
+/** The result of an agreement on a value: at most once, the same value at every correct member. */
+export interface ValueDecision {
+  readonly value: Uint8Array;
+  /**
+   * The latest round of the agreements on proposals at this member; 0 if it adopted the decision of others. Differs among
+   * members.
+   */
+  readonly round: number;
+}
+
+/** The state of an agreement on a value, for people. */
+export interface ValueAgreementView {
+  readonly decision: ValueDecision | undefined;
+  readonly ended: boolean;
+  /** Number of members that must announce their decision before the agreement ends. */
+  readonly needed: number;
+  /** Members that have announced it. */
+  readonly decides: readonly NodeId[];
+  /** By proposer: whether its proposal is here, and whether it is included. Empty once the agreement has ended. */
+  readonly proposals: ReturnType<MultiValuedAgreement<unknown, unknown>['inspect']>;
+}
+
+type Out<B, A> = Effect<ValueMessage<B, A>, ValueDecision>;
+type Outs<B, A> = Effects<ValueMessage<B, A>, ValueDecision>;
+
+/**
+ * A multi-valued agreement that ends: members announce their decision, f+1 equal announcements are adopted, and n-f end it.
+ * From then on only the value is kept, and late members learn it from f+1 correct ones. [`docs/protocols/common-subset.md`]
+ *
+ * Every member that hears of it takes part, but n-f must propose. Holds n broadcasts, n agreements and n values.
+ */
+export class ValueAgreement<B, A> implements Protocol<Uint8Array, ValueMessage<B, A>, ValueDecision> {
+  readonly #options: CommonSubsetOptions<B, A>;
+  /** Undefined once it has ended. */
+  #choice: MultiValuedAgreement<B, A> | undefined;
+  /** By member: the value of its first `decided`. */
+  readonly #decides = new Map<NodeId, string>();
+  #decision: ValueDecision | undefined;
+
+  constructor(options: CommonSubsetOptions<B, A>) {
+    this.#options = options;
+    this.#choice = new MultiValuedAgreement(options);
+  }
+
+  /** Set when n-f members have announced their decision. Slower members then learn it from the correct ones. */
+  get terminated(): boolean {
+    return this.#choice === undefined;
+  }
+
+  /** The decision; undefined while there is none. */
+  get decision(): ValueDecision | undefined {
+    return this.#decision;
+  }
+
+  /** @throws UsageError if called twice, or if the broadcast refuses the value. */
+  propose(value: Uint8Array): Outs<B, A> {
+    return this.#choice === undefined ? NOTHING : this.#carried(this.#choice, this.#choice.propose(value));
+  }
+
+  handle(from: NodeId, message: ValueMessage<B, A>): Outs<B, A> {
+    if (this.#choice === undefined) return NOTHING;
+    if (message.kind === 'decided') return this.#onDecided(from, message.value);
+    // `decided` replaces the `done` of the common subset.
+    if (message.kind === 'done') return NOTHING;
+    return this.#carried(this.#choice, this.#choice.handle(from, message));
+  }
+
+  /** As `CommonSubset.restore`; the output is repeated if it had decided. */
+  restore(said: readonly ValueMessage<B, A>[]): Outs<B, A> {
+    const choice = this.#choice;
+    if (choice === undefined) return NOTHING;
+    const own = said.find((message) => message.kind === 'decided');
+    // Set before the choice is restored: a decision is final.
+    if (own !== undefined) this.#decision = { value: own.value, round: 0 };
+    const effects = this.#carried(
+      choice,
+      choice.restore(said.filter((message) => message.kind !== 'decided')),
+    );
+    if (own === undefined) return effects;
+    // If it had adopted the decision of others, it may not know the results of all agreements.
+    const isTold = choice.inspect().some(({ decided }) => decided === undefined);
+    this.#decision = { value: own.value, round: isTold ? 0 : choice.rounds };
+    this.#onDecided(this.#options.self, own.value);
+    return [{ kind: 'output', output: this.#decision }, ...effects];
+  }
+
+  /** A tick has passed: lets broadcasts repeat requests. */
+  retry(): Outs<B, A> {
+    return this.#choice === undefined ? NOTHING : this.#carried(this.#choice, this.#choice.retry());
+  }
+
+  /** The link to `peer` is new: requests and answers on the old one may be lost. */
+  linkReset(peer: NodeId): void {
+    this.#choice?.linkReset(peer);
+  }
+
+  /** This member's messages that `peer` may still need, also after the end. Idempotent to repeat. */
+  owedTo(peer: NodeId): readonly ValueMessage<B, A>[] {
+    const owed: ValueMessage<B, A>[] = [];
+    if (!this.#decides.has(peer))
+      for (const message of this.#choice?.owedTo(peer) ?? []) if (message.kind !== 'done') owed.push(message);
+    if (this.#decision !== undefined) owed.push({ kind: 'decided', value: this.#decision.value });
+    return owed;
+  }
+
+  /** The state of this agreement, for people. A copy. */
+  inspect(): ValueAgreementView {
+    return {
+      decision: this.#decision,
+      ended: this.terminated,
+      needed: this.#options.committee.quorums.correct,
+      decides: [...this.#decides.keys()].toSorted((a, b) => a - b),
+      proposals: this.#choice?.inspect() ?? [],
+    };
+  }
+
+  #onDecided(from: NodeId, value: Uint8Array): Outs<B, A> {
+    const said = toHex(value);
+    const earlier = this.#decides.get(from);
+    if (earlier !== undefined)
+      return earlier === said ? NOTHING : [{ kind: 'fault', accused: from, code: 'conflicting-decide' }];
+    this.#decides.set(from, said);
+    let count = 0;
+    for (const other of this.#decides.values()) if (other === said) count += 1;
+    const { support, correct } = this.#options.committee.quorums;
+    const effects: Out<B, A>[] = [];
+    if (count >= support) this.#decide({ value, round: 0 }, effects);
+    const isOurs = this.#decision !== undefined && bytesEqual(this.#decision.value, value);
+    if (isOurs && count >= correct) this.#choice = undefined;
+    return effects.length === 0 ? NOTHING : effects;
+  }
+
+  #decide(decision: ValueDecision, effects: Out<B, A>[]): void {
+    if (this.#decision !== undefined) return;
+    this.#decision = decision;
+    effects.push({ kind: 'output', output: decision });
+    effects.push({ kind: 'broadcast', message: { kind: 'decided', value: decision.value } });
+  }
+
+  /** Converts the effects of the choice, its output into a decision. Does not send its `done`. */
+  #carried(
+    choice: MultiValuedAgreement<B, A>,
+    due: ReturnType<MultiValuedAgreement<B, A>['handle']>,
+  ): Outs<B, A> {
+    if (due.length === 0) return NOTHING;
+    const effects: Out<B, A>[] = [];
+    for (const effect of due) {
+      if (effect.kind === 'output')
+        this.#decide({ value: effect.output.value, round: choice.rounds }, effects);
+      else if (effect.kind !== 'broadcast' || effect.message.kind !== 'done') effects.push(effect);
+    }
+    return effects.length === 0 ? NOTHING : effects;
+  }
+}

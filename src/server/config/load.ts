@@ -1,0 +1,232 @@
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { dirname, resolve } from 'node:path';
+import { closestMatch } from 'leven';
+import { expandHome } from '../../base/home.ts';
+import { codeOf } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { LogFormat, LogLevel } from '../../host/logging/logger.ts';
+import type { NodeLimits, RetentionLimits } from '../../host/options/api.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import { readTextFile } from '../../host/platform/file-kind.ts';
+import { parseStrictJson, StrictJsonError } from '../../host/platform/strict-json.ts';
+import type { PublicSettings } from '../http/public/settings.ts';
+import { type ConfigFile, configSchema } from './schema.ts';
+import {
+  OTHER_VARIABLES,
+  parseSetting,
+  SETTINGS,
+  type Setting,
+  type SettingValue,
+  valueInFile,
+} from './settings.ts';
+
+/** The default name of the config file. */
+export const CONFIG_FILE_NAME = 'quorumcast.json';
+
+/** The sources of settings. Flags override the environment, that the file, and that the defaults. */
+export interface ConfigSources {
+  /** The folder for relative paths in flags and variables. */
+  readonly cwd: string;
+  readonly env: Readonly<Record<string, string | undefined>>;
+  /** By key of a setting. A flag that may be repeated gives a list. */
+  readonly flags: Readonly<Record<string, string | readonly string[] | false | undefined>>;
+  /** The file to read; without it the variable QUORUMCAST_CONFIG, or `quorumcast.json` in `cwd` if it exists. */
+  readonly file?: string | undefined;
+}
+
+/** The settings a node runs with. Paths are absolute. */
+export interface Config {
+  readonly cluster: string;
+  /** Undefined if no key is configured: `requireIdentity` reports that. */
+  readonly identity: string | undefined;
+  readonly coin: string | undefined;
+  readonly dataDir: string | false;
+  readonly history: boolean | 'available';
+  readonly historyFor: 'all' | 'none' | readonly string[];
+  readonly fromBackup: string | undefined;
+  readonly pastEpochs: 'keep' | 'drop' | undefined;
+  readonly archive: string | undefined;
+  /** The files with the rules of state machines. */
+  readonly machines: readonly string[];
+  readonly listen: string | undefined;
+  readonly http: {
+    readonly listen: string | false;
+    readonly tokenFile: string | undefined;
+    readonly allowedHosts: readonly string[];
+  };
+  readonly public: Partial<PublicSettings> & { readonly listen: string | false };
+  readonly limits: Partial<NodeLimits>;
+  readonly retention: Partial<RetentionLimits>;
+  readonly log: { readonly level: LogLevel; readonly format: LogFormat };
+}
+
+/** One setting with where it comes from. */
+export interface EffectiveSetting {
+  readonly setting: Setting;
+  readonly value: SettingValue | undefined;
+  /** `--listen`, `QUORUMCAST_LISTEN`, the path of the file, or `default`. */
+  readonly origin: string;
+}
+
+/** The settings found. */
+export interface LoadedConfig {
+  readonly config: Config;
+  readonly settings: readonly EffectiveSetting[];
+  /** The file that was read; undefined if there is none. */
+  readonly file: string | undefined;
+  /** Probable mistakes that have no effect. */
+  readonly warnings: readonly string[];
+}
+
+/** Reads flags, environment and file. @throws QuorumcastError ERR_CONFIG with all mistakes, one per line */
+export async function loadConfig(sources: ConfigSources): Promise<LoadedConfig> {
+  const problems: string[] = [];
+  const { file, path } = await readConfigFile(sources, problems);
+  const settings = SETTINGS.map((setting) => effective(setting, sources, file, path, problems));
+  if (problems.length > 0) {
+    throw new QuorumcastError('ERR_CONFIG', problems.join('\n'), {
+      hint: '`quorumcast config schema` describes the file, `quorumcast run --help` the flags',
+    });
+  }
+  return { config: assemble(settings), settings, file: path, warnings: slips(sources.env) };
+}
+
+/** @throws QuorumcastError ERR_CONFIG if no key was named. */
+export function requireIdentity(config: Config): string {
+  if (config.identity !== undefined) return config.identity;
+  throw new QuorumcastError('ERR_CONFIG', 'no identity: the key file of this member is not named', {
+    hint: 'use --identity NAME.key, QUORUMCAST_IDENTITY, or "identity" in quorumcast.json',
+  });
+}
+
+async function readConfigFile(
+  { cwd, env, file }: ConfigSources,
+  problems: string[],
+): Promise<{ readonly file: ConfigFile; readonly path: string | undefined }> {
+  const named = file ?? (env['QUORUMCAST_CONFIG'] || undefined);
+  const path = resolve(cwd, expandHome(named ?? CONFIG_FILE_NAME, homedir));
+  let text: string;
+  try {
+    text = await readTextFile(path);
+  } catch (error) {
+    const code = codeOf(error);
+    if (named === undefined && code === 'ENOENT') return { file: {}, path: undefined };
+    problems.push(`${named ?? CONFIG_FILE_NAME} cannot be read: ${reasonOf(error)}`);
+    return { file: {}, path };
+  }
+  try {
+    const parsed = parseStrictJson(text, named ?? CONFIG_FILE_NAME, configSchema, {
+      code: 'ERR_CONFIG',
+      kind: 'settings',
+      comments: true,
+    });
+    return { file: parsed, path };
+  } catch (error) {
+    if (!(error instanceof StrictJsonError)) throw error;
+    problems.push(error.message);
+    return { file: {}, path };
+  }
+}
+
+function effective(
+  setting: Setting,
+  { cwd, env, flags }: ConfigSources,
+  file: ConfigFile,
+  filePath: string | undefined,
+  problems: string[],
+): EffectiveSetting {
+  const located = (value: SettingValue, base: string): SettingValue => {
+    if (setting.path !== true) return value;
+    if (typeof value === 'object') return value.map((one) => resolve(base, expandHome(one, homedir)));
+    if (typeof value !== 'string') return value;
+    const path = resolve(base, expandHome(value, homedir));
+    const earlier = resolve(base, value);
+    // "~" used to be an ordinary folder name. If there is a log in such a folder, starting a new one would lose the member's
+    // state.
+    if (earlier !== path && existsSync(earlier) && !existsSync(path)) {
+      problems.push(
+        `${setting.key} ${value} is ${path} now; an earlier version made ${earlier}: move that there`,
+      );
+    }
+    return path;
+  };
+  const said = (text: string, origin: string): EffectiveSetting => {
+    const parsed = parseSetting(setting, text);
+    if ('problem' in parsed) {
+      problems.push(`${origin} ${parsed.problem}`);
+      return { setting, value: undefined, origin };
+    }
+    return { setting, value: located(parsed.value, cwd), origin };
+  };
+
+  const flag = flags[setting.key];
+  const flagName = setting.flag ?? setting.key;
+  if (flag === false) return { setting, value: false, origin: flagName.replace('--', '--no-') };
+  if (typeof flag === 'object') return { setting, value: located(flag, cwd), origin: flagName };
+  if (flag !== undefined) return said(flag, flagName);
+  const variable = env[setting.env];
+  if (variable !== undefined && variable !== '') return said(variable, setting.env);
+  const inFile = valueInFile(file, setting);
+  if (inFile !== undefined && filePath !== undefined) {
+    return { setting, value: located(inFile, dirname(filePath)), origin: filePath };
+  }
+  const base = filePath === undefined ? cwd : dirname(filePath);
+  const value = setting.default === undefined ? undefined : located(setting.default, base);
+  return { setting, value, origin: 'default' };
+}
+
+function assemble(settings: readonly EffectiveSetting[]): Config {
+  const values = new Map(settings.map(({ setting, value }) => [setting.key, value]));
+  const text = (key: string): string | undefined => {
+    const value = values.get(key);
+    return typeof value === 'string' ? value : undefined;
+  };
+  const list = (key: string): readonly string[] => {
+    const value = values.get(key);
+    return typeof value === 'object' ? value : [];
+  };
+  const orFalse = (key: string): string | false => text(key) ?? false;
+  const group = (prefix: string): unknown =>
+    Object.fromEntries(
+      settings
+        .filter(({ setting, value }) => setting.key.startsWith(prefix) && value !== undefined)
+        .map(({ setting, value }) => [setting.key.slice(prefix.length), value] as const),
+    );
+  return {
+    cluster: text('cluster') ?? '',
+    identity: text('identity'),
+    coin: text('coin'),
+    dataDir: orFalse('dataDir'),
+    history: values.get('history') as Config['history'],
+    historyFor: values.get('historyFor') as Config['historyFor'],
+    fromBackup: text('fromBackup'),
+    pastEpochs: values.get('pastEpochs') as Config['pastEpochs'],
+    archive: text('archive'),
+    machines: list('machines'),
+    listen: text('listen'),
+    http: {
+      listen: orFalse('http.listen'),
+      tokenFile: text('http.tokenFile'),
+      allowedHosts: list('http.allowedHosts'),
+    },
+    public: group('public.') as Config['public'],
+    limits: group('limits.') as Partial<NodeLimits>,
+    retention: group('retention.') as Partial<RetentionLimits>,
+    log: { level: values.get('log.level') as LogLevel, format: values.get('log.format') as LogFormat },
+  };
+}
+
+/**
+ * Unknown variables that are similar to settings. Others with the same prefix are ignored: container platforms set
+ * QUORUMCAST_SERVICE_HOST and the like for a service of that name.
+ */
+function slips(env: ConfigSources['env']): string[] {
+  const known = [...SETTINGS.map((setting) => setting.env), ...OTHER_VARIABLES];
+  return Object.keys(env)
+    .filter((name) => name.startsWith('QUORUMCAST_') && !known.includes(name))
+    .flatMap((name) => {
+      const near = closestMatch(name, known, { maxDistance: 2 });
+      return near === undefined ? [] : [`${name} is no setting; did you mean ${near}?`];
+    });
+}

@@ -1,0 +1,121 @@
+// What all routes of state machines share: finding the machine of a path, deadlines, and the meaning of its errors.
+
+import { isError } from '../../base/realm.ts';
+import { type AnyMachine, machinesOf } from '../../cluster/replicate.ts';
+import { ERROR_CODES, QuorumcastError } from '../../host/platform/errors.ts';
+import { isRefusal, NoTimeRefusal } from '../../machine/executor/refusal.ts';
+import type { MachineStatus } from '../../node/calls/machines.ts';
+import { Deadline } from './deadline.ts';
+import { duration, required } from './fields.ts';
+import { HttpProblem, problemOf } from './problem.ts';
+import type { Api, HttpConnection } from './route.ts';
+import { begunStatus } from './views.ts';
+
+export const NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
+export const MACHINE = required('the name of the state machine', NAME, 'bank');
+export const TIMEOUT = duration('how long to wait', 60_000, '10s');
+
+/** Rules choose the text of their exceptions. */
+const DETAIL_CHARS_MAX = 1_024;
+
+/** The status of a machine, also while it starts. @throws HttpProblem 404 */
+export function statusOf({ node }: Api, name: string): MachineStatus {
+  const { machines = [] } = begunStatus(node);
+  const found = machines.find((machine) => machine.name === name);
+  if (found !== undefined) return found;
+  throw new HttpProblem(404, `no state machine "${name}" runs at this node`, {
+    code: 'ERR_NOT_FOUND',
+    hint:
+      machines.length === 0
+        ? 'start one with `quorumcast run --machine FILE`, or with `replicate`'
+        : `it runs ${machines.map((machine) => machine.name).join(', ')}`,
+  });
+}
+
+/**
+ * A machine that has started, and has not stopped. It is looked up for each request, since programs start and close theirs at any
+ * time. @throws HttpProblem 404, 503
+ */
+export function machineOf(api: Api, name: string): AnyMachine {
+  const machine = machinesOf(api.node).get(name);
+  // One that has diverged can still be compared.
+  if (machine !== undefined && (machine.failed?.code ?? 'ERR_DIVERGED') === 'ERR_DIVERGED') return machine;
+  const { state, error, reasons } = statusOf(api, name);
+  const what = error === undefined ? 'has no state yet' : `has ${state}`;
+  // Whatever has stopped it, the request is not at fault.
+  throw new HttpProblem(503, `the state machine "${name}" ${what}`, {
+    code: ERROR_CODES.find((code) => code === error) ?? 'ERR_NOT_READY',
+    hint: reasons.join('; ') || 'try again',
+    retryable: error === undefined,
+    headers: { 'Retry-After': '5' },
+  });
+}
+
+/** Runs `work` with a signal that fires after the time, when the client is gone, or when the server closes. */
+export async function within<Value>(
+  { api, gone }: Pick<HttpConnection, 'api' | 'gone'>,
+  timeoutMs: number,
+  work: (signal: AbortSignal) => Promise<Value>,
+): Promise<Value> {
+  const deadline = new Deadline([gone, api.closing], timeoutMs);
+  try {
+    return await work(deadline.signal);
+  } catch (error) {
+    throw nodeProblem(error) ?? error;
+  } finally {
+    deadline.release();
+  }
+}
+
+/** The response to what `submit` or a query has thrown. All that is no error of the node comes from the rules. */
+export function problemOfRules(thrown: unknown): HttpProblem {
+  const known = nodeProblem(thrown);
+  if (known !== undefined) return known;
+  const text = isError(thrown) ? thrown.message : thrown;
+  const detail = typeof text === 'string' ? text : 'the rules threw a value that is no error';
+  const shown = detail.slice(0, DETAIL_CHARS_MAX);
+  if (!isRefusal(thrown)) return refusal('exception', shown);
+  return refusal(thrown.code, shown, {
+    definite: thrown.definite !== false,
+    retryable: thrown instanceof NoTimeRefusal,
+  });
+}
+
+/** The response to a command or a query that the rules have refused. */
+export function refusal(
+  refused: string,
+  detail: string,
+  {
+    outcome,
+    definite = true,
+    retryable = false,
+  }: { readonly outcome?: object; readonly definite?: boolean; readonly retryable?: boolean } = {},
+): HttpProblem {
+  return new HttpProblem(422, detail, {
+    code: 'ERR_REFUSED',
+    hint: 'the rules have refused it: `refused` has their code',
+    retryable,
+    definite,
+    members: { refused, outcome },
+  });
+}
+
+function nodeProblem(error: unknown): HttpProblem | undefined {
+  if (error instanceof HttpProblem) return error;
+  if (!(error instanceof QuorumcastError)) return undefined;
+  // A read during a migration is no mistake of the client.
+  if (error.code === 'ERR_USAGE' && error.retryable)
+    return problemOf(
+      new QuorumcastError('ERR_NOT_READY', error.message, { hint: 'try again', retryable: true }),
+    );
+  // Only a client that has gone, or a server that closes, aborts a call. The first hears no answer.
+  if (error.code === 'ERR_ABORTED')
+    return problemOf(
+      new QuorumcastError('ERR_CLOSED', 'the node is closing', {
+        hint: 'repeat it when the node runs again, a command with its idempotency key',
+        definite: error.definite,
+        retryable: true,
+      }),
+    );
+  return problemOf(error);
+}

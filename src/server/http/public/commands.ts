@@ -1,0 +1,197 @@
+// The routes that relay the commands of clients.
+import * as v from 'valibot';
+import type { AnyMachine } from '../../../cluster/replicate.ts';
+import { CLOCK } from '../../../host/platform/clock.ts';
+import { COMMAND_GRACE_MS, type SignedCommand } from '../../../proof/signed-command.ts';
+import { VALUE_DEPTH_MAX } from '../../../proof/trie/value.ts';
+import { parseJson } from '../body.ts';
+import { MACHINE, TIMEOUT, within } from '../machine-access.ts';
+import { HttpProblem } from '../problem.ts';
+import { type HttpConnection, jsonResponse, type Route, route } from '../route.ts';
+import { PUBLIC_SCHEMAS } from '../schemas.ts';
+import { respondText, STATE_ANSWER_BYTES_MAX } from '../state-json.ts';
+import { BODY_BYTES_MAX, type HeldRequest } from './held-request.ts';
+import { idPrice } from './id-price.ts';
+import { offeredMachine, type PublicParts, publicProblem } from './offer.ts';
+import { atOnce } from './settings.ts';
+
+/** A body has so many bytes besides its command. */
+const FIELDS_BYTES = 1_024;
+/** Parsed JSON takes about this much memory for each byte, and for each value. `[{},{}]` grows twentyfold. */
+const PARSED_BYTES_PER_BYTE = 2;
+const PARSED_BYTES_PER_VALUE = 64;
+/** A list puts three levels around each command. */
+const LIST_LEVELS = 3;
+/** A command costs one token for each time so long that members must remember it, */
+const REMEMBERED_MS_PER_TOKEN = 180_000;
+/** for so many of its bytes, and for so many of its result, which they remember too. */
+const COMMAND_BYTES_PER_TOKEN = 1_024;
+const RESULT_BYTES_PER_TOKEN = 256;
+const REMEMBERED_TOKENS_MAX = 4;
+const TIMEOUT_MS_MIN = 10_000;
+
+const PARAMETERS = { path: { machine: MACHINE }, query: { timeout: TIMEOUT } };
+
+export function commandRoutes(parts: PublicParts): Route[] {
+  const bodyBytes = parts.settings.commandBytes + FIELDS_BYTES;
+  const listMax = atOnce(parts.settings);
+  const one = route({
+    method: 'POST',
+    path: '/v1/machines/{machine}/commands',
+    operationId: 'relayCommand',
+    summary: 'Relays a command that a client has signed, and returns what came of it',
+    description:
+      'An answer with a receipt is final, also a refusal. A problem proves nothing: repeat the same command, here or at another member.',
+    parameters: PARAMETERS,
+    // Browsers send plain text without asking first.
+    takes: { 'application/json': 'SignedCommand', 'text/plain': 'SignedCommand' },
+    answers: { 200: jsonResponse('SignedOutcome', 'Its result, or the code of its refusal') },
+    problems: [404, 409, 410, 413, 504],
+    handle: (call) =>
+      withBody(parts.gate.held(call.incoming), bodyBytes, PUBLIC_SCHEMAS.SignedCommand, (signed) => {
+        const machine = offeredMachine(call.api, call.path.machine);
+        parts.gate.take(call.incoming, costOf(signed, parts) - 1);
+        return untilOutcome(parts, call, call.query.timeout, async (signal) =>
+          respondText(call, await relay(parts, call, machine, signed, signal)),
+        );
+      }),
+  });
+  const many = route({
+    method: 'POST',
+    path: '/v1/machines/{machine}/commands/list',
+    operationId: 'relayCommands',
+    summary: 'Relays a list of such commands',
+    description:
+      'This member relays them in this order, each on its own. Check each outcome for a `problem`.',
+    parameters: PARAMETERS,
+    takes: { 'application/json': 'SignedCommands', 'text/plain': 'SignedCommands' },
+    answers: { 200: jsonResponse('SignedOutcomes', 'What came of each command') },
+    problems: [404, 413],
+    handle: (call) =>
+      withBody(
+        parts.gate.held(call.incoming),
+        BODY_BYTES_MAX,
+        PUBLIC_SCHEMAS.SignedCommands,
+        ({ commands }) => {
+          if (commands.length > listMax)
+            throw new HttpProblem(413, `this member takes at most ${listMax} commands in a list`, {
+              code: 'ERR_PAYLOAD_TOO_LARGE',
+              hint: 'send shorter lists',
+            });
+          const machine = offeredMachine(call.api, call.path.machine);
+          parts.gate.take(
+            call.incoming,
+            commands.reduce((sum, signed) => sum + costOf(signed, parts), -1),
+          );
+          return untilOutcome(parts, call, call.query.timeout, async (signal) => {
+            let room = STATE_ANSWER_BYTES_MAX;
+            const outcomes = commands.map(async (signed) => {
+              try {
+                const text = await relay(parts, call, machine, signed, signal);
+                room -= text.length;
+                if (room < 0) throw noRoom();
+                parts.gate.held(call.incoming).hold(text.length);
+                return text;
+              } catch (error) {
+                return JSON.stringify({ problem: publicProblem(error) });
+              }
+            });
+            return respondText(call, `{"outcomes":[${(await Promise.all(outcomes)).join()}]}`);
+          });
+        },
+      ),
+  });
+  return [one, many];
+}
+
+/** Parses the body as JSON, whatever type it claims. */
+async function withBody<Body>(
+  request: HeldRequest,
+  bytesMax: number,
+  schema: v.GenericSchema<unknown, Body>,
+  use: (body: Body) => Promise<Response>,
+): Promise<Response> {
+  const hint = 'a signed command has "log", "client", "id", "expires", "version", "command" and "signature"';
+  const bytes = await request.body().catch((error: unknown) => {
+    throw error instanceof HttpProblem && error.status === 413 ? tooLong('the body', bytesMax) : error;
+  });
+  if (bytes.length > bytesMax) throw tooLong('the body', bytesMax);
+  request.hold(parsedBytes(bytes));
+  const body = parseJson(bytes, { nestingMax: VALUE_DEPTH_MAX + LIST_LEVELS, hint });
+  const parsed = v.safeParse(schema, body, { abortEarly: true });
+  if (parsed.success) return use(parsed.output);
+  const [issue] = parsed.issues;
+  throw new HttpProblem(400, `${v.getDotPath(issue) ?? 'the body'}: ${issue.message}`.slice(0, 256), {
+    hint,
+  });
+}
+
+/** Estimates the memory of a JSON text once it is parsed. Each value but the first follows a comma, a colon or a bracket. */
+function parsedBytes(json: Buffer): number {
+  let values = 1;
+  for (const byte of json) if (byte === 0x2c || byte === 0x3a || byte === 0x5b) values += 1;
+  return PARSED_BYTES_PER_BYTE * json.length + PARSED_BYTES_PER_VALUE * values;
+}
+
+/** A result is paid for when it is known, so neither a short timeout nor hanging up ends the wait for it. */
+function untilOutcome(
+  { gate }: PublicParts,
+  { api, incoming }: HttpConnection,
+  timeoutMs: number,
+  work: (signal: AbortSignal) => Promise<Response>,
+): Promise<Response> {
+  return within({ api, gone: gate.held(incoming).evicted }, Math.max(timeoutMs, TIMEOUT_MS_MIN), work);
+}
+
+/** The tokens that a command takes from its address. @throws HttpProblem 413 */
+function costOf({ command, expires }: SignedCommand, { settings }: PublicParts): number {
+  const bytes = Buffer.byteLength(JSON.stringify(command) ?? '');
+  if (bytes > settings.commandBytes) throw tooLong('a command', settings.commandBytes);
+  const remembered = (expires + COMMAND_GRACE_MS - CLOCK.wallMs()) / REMEMBERED_MS_PER_TOKEN;
+  return (
+    Math.min(REMEMBERED_TOKENS_MAX, Math.max(1, remembered)) + Math.floor(bytes / COMMAND_BYTES_PER_TOKEN)
+  );
+}
+
+/** Resolves to the JSON of an outcome. */
+async function relay(
+  parts: PublicParts,
+  { incoming }: HttpConnection,
+  machine: AnyMachine,
+  signed: SignedCommand,
+  signal: AbortSignal,
+): Promise<string> {
+  const { gate, counts } = parts;
+  const price = idPrice(machine);
+  if (price > 1) gate.charge(incoming, costOf(signed, parts) * (price - 1));
+  try {
+    const outcome = await machine.clients.relay(signed, {
+      signal,
+      reuseReceipt: true,
+      onVerified: () => gate.takeForKey(signed),
+    });
+    const resultTokens = Math.floor((JSON.stringify(outcome.result)?.length ?? 0) / RESULT_BYTES_PER_TOKEN);
+    gate.charge(incoming, resultTokens * price);
+    counts.commands[outcome.refused === undefined ? 'accepted' : 'refused'] += 1;
+    return JSON.stringify({ machine: machine.name, ...outcome });
+  } catch (error) {
+    counts.commands.failed += 1;
+    throw error;
+  }
+}
+
+function tooLong(what: string, bytesMax: number): HttpProblem {
+  return new HttpProblem(413, `${what} is longer than ${bytesMax} bytes`, {
+    code: 'ERR_PAYLOAD_TOO_LARGE',
+    hint: 'GET / has the limits of this member',
+  });
+}
+
+function noRoom(): HttpProblem {
+  return new HttpProblem(422, 'the command has an outcome, but the answer has no room for it', {
+    code: 'ERR_PAYLOAD_TOO_LARGE',
+    hint: 'repeat it alone',
+    definite: false,
+    retryable: true,
+  });
+}

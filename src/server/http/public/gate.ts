@@ -1,0 +1,241 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import { clearTimeout, setTimeout } from 'node:timers';
+import { assert } from '../../../base/assert.ts';
+import type { Logger } from '../../../host/options/api.ts';
+import { monotonicMs } from '../../../host/platform/clock.ts';
+import type { SignedCommand } from '../../../proof/signed-command.ts';
+import type { PublicCounts } from '../../metrics/public.ts';
+import { FairPool } from '../fair-pool.ts';
+import { HttpProblem } from '../problem.ts';
+import { rareWarnings } from '../rare-warnings.ts';
+import { writeProblem } from '../server.ts';
+import { Allowance, Recent, SharedAllowance } from './allowance.ts';
+import { ClientAddresses } from './client-address.ts';
+import { Connections } from './connections.ts';
+import { HeldRequest, noMemory } from './held-request.ts';
+import { MemoryQueue } from './memory-queue.ts';
+import { atOnce, type PublicSettings } from './settings.ts';
+
+/** A client beyond its rate gets its refusal about this late. One that repeats at once then costs a request a second and connection. */
+const PENALTY_MS = 1_000;
+/** This many bytes of a body or an answer, or this many chunks of a body, cost as much as a request. */
+const BYTES_PER_TOKEN = 16_384;
+const CHUNKS_PER_TOKEN = 32;
+/** All addresses together get the rate of this many. */
+const ADDRESSES_AT_FULL_RATE = 40;
+
+type Limit = keyof PublicCounts['limited'];
+
+const HINTS: Readonly<Record<Limit, string>> = {
+  address: 'public.rate sets the limit; if this is your proxy, name it in public.proxies',
+  connections: 'public.rate sets the limit; if this is your proxy, name it in public.proxies',
+  key: 'public.keyRate sets the limit',
+  total: `all addresses together get ${ADDRESSES_AT_FULL_RATE} times public.rate`,
+  memory: 'requests and unread answers fill the memory of the listener, and this address holds most of it',
+};
+
+/** The totals of one public listener. */
+export interface GateLimits {
+  readonly connections: number;
+  /** For all requests, bodies and unread answers. One address may hold half. */
+  readonly memoryBytes: number;
+  readonly requestTimeoutMs: number;
+}
+
+/** Limits what one address, one key and all of them together can make this member do. */
+export class Gate {
+  /** Where reads of payloads wait. Each reserves megabytes, so together they get only half of the memory. */
+  readonly reads: MemoryQueue;
+  readonly #settings: PublicSettings;
+  readonly #limits: GateLimits;
+  readonly #counts: PublicCounts;
+  readonly #warn: Logger['warn'];
+  readonly #addresses: ClientAddresses;
+  readonly #requests: SharedAllowance;
+  readonly #connects: Allowance;
+  readonly #commands: Allowance;
+  readonly #connections: Connections;
+  readonly #memory: FairPool;
+  readonly #held = new WeakMap<IncomingMessage, HeldRequest>();
+  /** The number of open requests, by address. */
+  readonly #open = new Map<string, number>();
+  /** The end of the last work that each address has queued with `inTurn`. */
+  readonly #turns = new Map<string, Promise<unknown>>();
+  /** The commands that their keys have paid for. Whoever repeats somebody's command must not use up that one's rate. */
+  readonly #paid = new Recent<true>();
+
+  /** @throws QuorumcastError ERR_CONFIG */
+  constructor(settings: PublicSettings, limits: GateLimits, counts: PublicCounts, logger: Logger) {
+    const { proxies, rate, keyRate } = settings;
+    this.#settings = settings;
+    this.#limits = limits;
+    this.#counts = counts;
+    this.#warn = rareWarnings(logger);
+    this.#addresses = new ClientAddresses(proxies);
+    this.#requests = new SharedAllowance(rate, ADDRESSES_AT_FULL_RATE * atOnce(settings), monotonicMs);
+    this.#connects = new Allowance(atOnce(settings), monotonicMs);
+    this.#commands = new Allowance(keyRate, monotonicMs);
+    this.#connections = new Connections(limits.connections, atOnce(settings));
+    this.#memory = new FairPool(limits.memoryBytes, limits.memoryBytes / 2);
+    this.reads = new MemoryQueue(limits.memoryBytes / 2);
+  }
+
+  /** Closes a new connection unread if its address has or makes too many. */
+  connect(socket: Socket): void {
+    const peer = socket.remoteAddress ?? '';
+    const address = this.#addresses.clientOf(peer);
+    this.#counts.connections += 1;
+    socket.once('close', () => {
+      this.#counts.connections -= 1;
+    });
+    const hasPlace = this.#addresses.isProxy(peer)
+      ? this.#connections.addProxy(address, socket)
+      : this.#connects.take(address, 1) === 0 && this.#connections.add(address, socket);
+    if (hasPlace) return;
+    this.#count('connections', address);
+    socket.destroy();
+  }
+
+  /** Begins to count a request as soon as its headers are read, which is before its turn if it is pipelined. */
+  arrive(incoming: IncomingMessage, outgoing: ServerResponse): void {
+    const { socket } = incoming;
+    const address = this.#addressOf(incoming);
+    // Node parses all that it has read, which can be thousands of requests after the connection was closed.
+    if (socket.destroyed) {
+      this.#connects.charge(address, 1);
+      return;
+    }
+    const connection = this.#connections.of(socket);
+    connection.requests = (connection.requests ?? 0) + 1;
+    outgoing.once('close', () => {
+      connection.requests = (connection.requests ?? 1) - 1;
+    });
+    let bodyTokens = 0;
+    const request = new HeldRequest({
+      incoming,
+      outgoing,
+      address,
+      memory: this.#memory,
+      disconnected: connection.closed,
+      bodyTimeoutMs: this.#limits.requestTimeoutMs,
+      onRead: (chunks, bytes) => {
+        const tokens = Math.floor(chunks / CHUNKS_PER_TOKEN) + Math.floor(bytes / BYTES_PER_TOKEN);
+        if (tokens === bodyTokens) return;
+        // The bodies of refused requests are read too. Only the refusal of further connections stops those.
+        this.#connects.charge(address, tokens - bodyTokens);
+        if (request.gone.aborted) this.#requests.charge(address, tokens - bodyTokens);
+        bodyTokens = tokens;
+      },
+    });
+    // The body is charged at the end, or it could leave its own commands without tokens.
+    const settle = (): void => {
+      this.#requests.charge(address, bodyTokens);
+      if (request.evicted.aborted) this.#count('memory', address);
+    };
+    if (request.gone.aborted) settle();
+    else request.gone.addEventListener('abort', settle);
+    this.#held.set(incoming, request);
+  }
+
+  /** Returns what `arrive` has made of a request. */
+  held(incoming: IncomingMessage): HeldRequest {
+    const request = this.#held.get(incoming);
+    assert(request !== undefined, 'a request arrives before it is handled');
+    return request;
+  }
+
+  /** Returns whether a request may be handled. Otherwise it is answered here. */
+  admit(incoming: IncomingMessage, outgoing: ServerResponse): boolean {
+    const { socket } = incoming;
+    const { address, evicted, gone } = this.held(incoming);
+    const writtenBytes = socket.bytesWritten;
+    const open = (this.#open.get(address) ?? 0) + 1;
+    this.#open.set(address, open);
+    outgoing.once('close', () => {
+      const { requests } = this.#counts;
+      const left = (this.#open.get(address) ?? 1) - 1;
+      if (left === 0) this.#open.delete(address);
+      else this.#open.set(address, left);
+      if (outgoing.headersSent)
+        requests.set(outgoing.statusCode, (requests.get(outgoing.statusCode) ?? 0) + 1);
+      this.#requests.charge(address, Math.floor((socket.bytesWritten - writtenBytes) / BYTES_PER_TOKEN));
+    });
+    // Only a client behind a proxy gets here with so many. Holding them would take the proxy's connections from the others.
+    if (open > atOnce(this.#settings)) throw this.#refusal('address', address, PENALTY_MS);
+    if (evicted.aborted) throw noMemory();
+    const denial = this.#requests.take(address, 1);
+    if (denial === undefined) return true;
+    // With equal delays all its connections would come back at one moment.
+    const penaltyMs = PENALTY_MS * (0.5 + Math.random());
+    const problem = this.#refusal(denial.limit, address, denial.waitMs - penaltyMs);
+    const refuse = (): void => {
+      clearTimeout(timer);
+      if (!outgoing.headersSent && !socket.destroyed) writeProblem(outgoing, problem);
+    };
+    const timer = setTimeout(refuse, penaltyMs);
+    gone.addEventListener('abort', refuse);
+    return false;
+  }
+
+  /** Takes further tokens for a request that was admitted, unless others have left its address in debt meanwhile. @throws HttpProblem 429 */
+  take(incoming: IncomingMessage, tokens: number): void {
+    const { address } = this.held(incoming);
+    const denial = tokens > 0 ? this.#requests.take(address, tokens, 0) : undefined;
+    if (denial !== undefined) throw this.#refusal(denial.limit, address, denial.waitMs);
+  }
+
+  /** Takes tokens for work that is done already. */
+  charge(incoming: IncomingMessage, tokens: number): void {
+    this.#requests.charge(this.held(incoming).address, tokens);
+  }
+
+  /** Counts a command against its key. Its signature must be verified, or anybody could use up that key's rate. @throws HttpProblem 429 */
+  takeForKey({ client, id, expires }: SignedCommand): void {
+    const name = `${client}${id}${expires}`;
+    if (this.#paid.get(name) !== undefined) return;
+    const waitMs = this.#commands.take(client, 1);
+    if (waitMs > 0) throw this.#refusal('key', client, waitMs);
+    this.#paid.set(name, true);
+  }
+
+  /** Runs `work` after the work that earlier requests of the same address have queued here. */
+  inTurn<Value>(incoming: IncomingMessage, work: () => Value | Promise<Value>): Promise<Value> {
+    const { address } = this.held(incoming);
+    const result = (this.#turns.get(address) ?? Promise.resolve()).then(work);
+    const leave = (): void => {
+      if (this.#turns.get(address) === ended) this.#turns.delete(address);
+    };
+    const ended = result.then(leave, leave);
+    this.#turns.set(address, ended);
+    return result;
+  }
+
+  #addressOf({ socket, headersDistinct, url }: IncomingMessage): string {
+    const peer = socket.remoteAddress ?? '';
+    const forwardedFor = headersDistinct['x-forwarded-for']?.join();
+    // A balancer's health checks are its own requests.
+    if (forwardedFor === undefined && url !== '/readyz' && this.#addresses.isProxy(peer)) {
+      const hint =
+        'all its clients share one limit, and can choose their address by sending the header themselves. For nginx add `proxy_set_header X-Forwarded-For $remote_addr;`';
+      this.#warn('http.no-forwarded-for', { proxy: peer, hint });
+    }
+    return this.#addresses.clientOf(peer, forwardedFor);
+  }
+
+  #refusal(limit: 'address' | 'key' | 'total', client: string, waitMs: number): HttpProblem {
+    this.#count(limit, client);
+    const whose = limit === 'total' ? 'all clients together' : `this ${limit}`;
+    return new HttpProblem(429, `too many requests of ${whose}`, {
+      code: 'ERR_BACKLOG_FULL',
+      hint: 'wait, or ask another member',
+      retryable: true,
+      headers: { 'Retry-After': String(Math.max(1, Math.ceil(waitMs / 1_000))) },
+    });
+  }
+
+  #count(limit: Limit, client: string): void {
+    this.#counts.limited[limit] += 1;
+    this.#warn('http.limited', { limit, client, hint: HINTS[limit] });
+  }
+}

@@ -1,0 +1,154 @@
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { onAbort, type Signal } from '../../../base/signal.ts';
+import { readBody } from '../body.ts';
+import { Trigger } from '../deadline.ts';
+import type { FairPool, PoolShare } from '../fair-pool.ts';
+import { HttpProblem } from '../problem.ts';
+
+/** The longest body of any public route. */
+export const BODY_BYTES_MAX = 262_144;
+/** Each chunk costs the same work however short it is. Networks split the longest body into at most 500. */
+const CHUNKS_MAX = 4_096;
+/** A refused body is read on, so that its sender gets to see the refusal. Beyond these totals the connection is closed. */
+const DISCARDED_CHUNKS_MAX = 2 * CHUNKS_MAX;
+const DISCARDED_BYTES_MAX = 4_194_304;
+/** The objects of a request and its connection, and a short answer. */
+const REQUEST_BYTES = 32_768;
+const SHORT_ANSWER_BYTES = 16_384;
+/** No payload counts for more, so that the longest that a cluster can allow still fits into the share of an address. */
+const COUNTED_BYTES_MAX = 50_331_648;
+/** Node keeps the headers as a list and as objects. */
+const HEADER_COPIES = 3;
+
+const OVER = new DOMException('the request is over', 'AbortError');
+
+export interface HeldRequestOptions {
+  readonly incoming: IncomingMessage;
+  readonly outgoing: ServerResponse;
+  /** The name under which its sender is counted. */
+  readonly address: string;
+  readonly memory: FairPool;
+  /** Fires when its connection closes. A pipelined request that never had its turn gets no event of its own. */
+  readonly disconnected: Signal;
+  readonly bodyTimeoutMs: number;
+  /** Called for each chunk of the body, with the totals so far. The bytes include the framing. */
+  readonly onRead: (chunks: number, bytes: number) => void;
+}
+
+/**
+ * The memory of one public request, from its arrival until its answer has left: headers, body, waiting and answer. The body is read
+ * at once on every route, because Node would otherwise keep a buffer for each of its chunks, and nobody would count them.
+ */
+export class HeldRequest {
+  readonly address: string;
+  /** Fires when the answer was sent, the client has left, or the memory is needed for another address. */
+  readonly gone = new Trigger();
+  /** Fires only in the last case. */
+  readonly evicted = new Trigger();
+  readonly #outgoing: ServerResponse;
+  readonly #share: PoolShare;
+  readonly #baseBytes: number;
+  #bytes = 0;
+  #body: Promise<Buffer> | undefined;
+  #isHandled = false;
+
+  constructor(options: HeldRequestOptions) {
+    const { incoming, outgoing, address, memory, disconnected } = options;
+    const { url = '', rawHeaders, headers } = incoming;
+    this.address = address;
+    this.#outgoing = outgoing;
+    this.#baseBytes =
+      REQUEST_BYTES + HEADER_COPIES * rawHeaders.reduce((sum, { length }) => sum + length, url.length);
+    this.#share = memory.open(address, () => this.#evict(incoming));
+    const end = (): void => {
+      forget();
+      this.gone.fire(OVER);
+      if (!this.#isHandled) this.#release();
+    };
+    const forget = onAbort(disconnected, end);
+    outgoing.once('close', end);
+    if (!this.#grow(this.#baseBytes)) this.#evict(incoming);
+    if (headers['transfer-encoding'] !== undefined || Number(headers['content-length']) > 0)
+      this.#read(options);
+  }
+
+  /** @throws HttpProblem as `readBody` */
+  async body(): Promise<Buffer> {
+    return this.#body ?? Buffer.alloc(0);
+  }
+
+  /** Counts more memory, until the handler ends. @throws HttpProblem 429 */
+  hold(bytes: number): void {
+    if (!this.#grow(Math.min(bytes, COUNTED_BYTES_MAX))) throw noMemory();
+  }
+
+  /** Runs its handler. Afterwards only the answer counts, until the client has read it. @throws HttpProblem 429 */
+  async handle(run: () => Response | Promise<Response>): Promise<Response> {
+    this.#isHandled = true;
+    try {
+      const response = await run();
+      const { headersSent, writableLength } = this.#outgoing;
+      const answerBytes = headersSent ? writableLength : Number(response.headers.get('Content-Length'));
+      this.#bytes = this.#baseBytes + Math.min(answerBytes, COUNTED_BYTES_MAX);
+      if (this.#share.resize(this.#bytes) || answerBytes <= SHORT_ANSWER_BYTES) return response;
+      if (!headersSent) throw noMemory();
+      this.#outgoing.destroy();
+      return response;
+    } catch (error) {
+      throw this.evicted.aborted ? noMemory() : error;
+    } finally {
+      this.#isHandled = false;
+      if (this.gone.aborted) this.#release();
+    }
+  }
+
+  #grow(bytes: number): boolean {
+    const fits = this.#share.resize(this.#bytes + bytes);
+    if (fits) this.#bytes += bytes;
+    return fits;
+  }
+
+  #release(): void {
+    this.#share.release();
+    this.#body = undefined;
+  }
+
+  /** A request that is being handled, or is about to be, gets 429. A pipelined one and an unread answer lose their connection. */
+  #evict({ socket }: IncomingMessage): void {
+    if (this.#outgoing.headersSent || this.#outgoing.socket === null) socket.destroy();
+    this.evicted.fire(OVER);
+    this.gone.fire(OVER);
+    this.#release();
+  }
+
+  #read({ incoming, bodyTimeoutMs, onRead }: HeldRequestOptions): void {
+    const { socket } = incoming;
+    const before = socket.bytesRead;
+    let chunks = 0;
+    incoming.on('data', () => {
+      chunks += 1;
+      onRead(chunks, socket.bytesRead - before);
+      if (chunks > DISCARDED_CHUNKS_MAX || socket.bytesRead - before > DISCARDED_BYTES_MAX) socket.destroy();
+    });
+    if (this.gone.aborted) return;
+    this.#body = readBody(incoming, BODY_BYTES_MAX, {
+      timeoutMs: bodyTimeoutMs,
+      chunksMax: CHUNKS_MAX,
+      revoked: this.gone,
+      take: (bytes) => this.#grow(bytes),
+    });
+    // Most routes never ask for the body. The rest of a refused one is discarded as it comes.
+    this.#body.catch(() => incoming.resume());
+  }
+}
+
+/** A command may have been relayed by then, so this is not definite. */
+export function noMemory(): HttpProblem {
+  return new HttpProblem(429, 'this address holds too much of the memory for requests', {
+    code: 'ERR_BACKLOG_FULL',
+    hint: 'send fewer requests at once, or ask another member',
+    definite: false,
+    retryable: true,
+    headers: { 'Retry-After': '1' },
+  });
+}

@@ -1,0 +1,50 @@
+// What the routes of the public listener share: the machines that it offers, and errors that tell strangers nothing of the member.
+import { type AnyMachine, machinesOf } from '../../../cluster/replicate.ts';
+import type { PublicCounts } from '../../metrics/public.ts';
+import { HttpProblem, problemOf } from '../problem.ts';
+import type { Api } from '../route.ts';
+import type { Gate } from './gate.ts';
+import type { PublicSettings } from './settings.ts';
+
+/** What the routes of one public listener are made from. */
+export interface PublicParts {
+  readonly settings: PublicSettings;
+  readonly gate: Gate;
+  readonly counts: PublicCounts;
+}
+
+/** The machines whose rules take clients. The others do not exist for the public. */
+export function offeredMachines({ node }: Api): AnyMachine[] {
+  return [...machinesOf(node).values()].filter(({ clients }) => clients.accepted);
+}
+
+/** @throws HttpProblem 404; 503 while the member or this machine starts, since a client gives up if all members answer 404 */
+export function offeredMachine(api: Api, name: string): AnyMachine {
+  const machine = offeredMachines(api).find((one) => one.name === name);
+  if (machine !== undefined) return machine;
+  const { streams, machines = [] } = api.node.status();
+  const isStarting = machines.some((one) => one.name === name) && !machinesOf(api.node).has(name);
+  if (isStarting || streams.length === 0) throw notAtPresent();
+  throw new HttpProblem(404, `no state machine "${name}" takes clients at this member`, {
+    code: 'ERR_NOT_FOUND',
+    hint: 'GET / lists those that do',
+    retryable: true,
+  });
+}
+
+/** The errors of a member that is in trouble name files, keys and peers, which are its operator's business. */
+export function publicProblem(error: unknown): HttpProblem {
+  const problem = problemOf(error);
+  if (problem.status !== 503 || problem.code === 'ERR_NOT_READY') return problem;
+  return notAtPresent(problem.headers);
+}
+
+function notAtPresent(headers: HttpProblem['headers'] = {}): HttpProblem {
+  return new HttpProblem(503, 'this member cannot answer at present', {
+    code: 'ERR_NOT_READY',
+    hint: 'ask another member',
+    definite: false,
+    retryable: true,
+    headers,
+  });
+}

@@ -1,0 +1,260 @@
+import { abortError } from '../../../node/calls/wait.ts';
+import { parseTilePath, TILE_WIDTH } from '../../../proof/tile.ts';
+import { Deadline } from '../deadline.ts';
+import { whole } from '../fields.ts';
+import { MACHINE, TIMEOUT, within } from '../machine-access.ts';
+import { describeApi } from '../openapi.ts';
+import { HttpProblem } from '../problem.ts';
+import { jsonResponse, type Route, respond, route } from '../route.ts';
+import { KEY, keyIn } from '../routes/machines.ts';
+import {
+  checkpoint,
+  contents,
+  epochFile,
+  payloads,
+  policy,
+  receipt,
+  recordOf,
+  tile,
+} from '../routes/record.ts';
+import { PUBLIC_SCHEMAS } from '../schemas.ts';
+import { respondText } from '../state-json.ts';
+import { commandRoutes } from './commands.ts';
+import { offeredMachine, offeredMachines, type PublicParts, publicProblem } from './offer.ts';
+
+/** Reading payloads can ask the disk and all peers. */
+const PAYLOADS_TOKENS = 4;
+/** Payloads are read, and then copied into the answer. */
+const PAYLOADS_COPIES = 2;
+/** How long a read of payloads waits for those of other addresses. */
+const PAYLOADS_WAIT_MS = 5_000;
+
+/**
+ * A recovery can give a tile other contents, so none is cached for ever. An operator can purge a shared cache, but not those of
+ * browsers.
+ */
+const TILE_CACHING = 'public, max-age=600, s-maxage=3600';
+
+const RECENT = {
+  index: whole(
+    'the least index of the seal, such as that of your last command',
+    0,
+    Number.MAX_SAFE_INTEGER,
+    0,
+  ),
+  time: whole('the least agreed time of the seal, in milliseconds since 1970', 0, Number.MAX_SAFE_INTEGER, 0),
+  timeout: TIMEOUT,
+};
+
+/** All routes of a public listener. What its operator does not show is there too, and says so. */
+export function publicRoutes(parts: PublicParts): Route[] {
+  const { record } = parts.settings;
+  const entries = [cacheable(tile), receipt].map((one) =>
+    record === false ? hidden(one, 'the order', 'entries') : one,
+  );
+  const messages =
+    record === 'payloads'
+      ? costly(payloads, parts)
+      : hidden(payloads, 'the messages of the order', 'payloads');
+  const routes = [
+    offer(parts),
+    readyz,
+    openApi(),
+    seal,
+    proof(parts),
+    ...commandRoutes(parts),
+    contents,
+    epochFile,
+    checkpoint,
+    policy,
+    ...entries,
+    messages,
+  ];
+  return routes.map((one) => ({
+    ...one,
+    open: true,
+    problems: [...(one.problems ?? []), 429],
+    run: async (call) => {
+      const request = parts.gate.held(call.incoming);
+      try {
+        return await request.handle(() => one.run({ ...call, gone: request.gone }));
+      } catch (error) {
+        const problem = publicProblem(error);
+        // A bug is logged with its cause.
+        throw problem.status === 500 ? error : problem;
+      }
+    },
+  }));
+}
+
+function offer({ settings }: PublicParts): Route {
+  const { values, record, rate, keyRate, commandBytes } = settings;
+  return route({
+    method: 'GET',
+    path: '/',
+    operationId: 'getOffer',
+    summary: 'What this member offers. Nothing of it is proven',
+    answers: { 200: jsonResponse('Offer', 'Its machines, what it shows, and its limits') },
+    handle: ({ api }) => {
+      const { name: cluster, epoch } = api.node.cluster;
+      const machines = offeredMachines(api).map(({ name }) => name);
+      const limits = { rate, keyRate, commandBytes };
+      return respond('Offer', { cluster, member: api.node.name, epoch, machines, values, record, limits });
+    },
+  });
+}
+
+const readyz = route({
+  method: 'GET',
+  path: '/readyz',
+  operationId: 'getServing',
+  summary: 'Whether this member has a quorum and current machines, for load balancers',
+  answers: { 200: jsonResponse('Serving', 'Ready'), 503: jsonResponse('Serving', 'Not ready') },
+  handle: ({ api }) => {
+    const { state, margin, machines = [] } = api.node.status();
+    const areOpen = machines.every(
+      ({ ready, waitsFor }) => ready && !waitsFor.some(({ code }) => code === 'clients' || code === 'time'),
+    );
+    const ready = (state === 'ready' || state === 'degraded') && margin >= 0 && areOpen;
+    return respond('Serving', { ready }, ready ? 200 : 503);
+  },
+});
+
+function openApi(): Route {
+  let text: string | undefined;
+  const about = {
+    title: 'quorumcast for clients',
+    description:
+      'The public listener of one member: signed commands, and proofs for clients that trust nobody.',
+    schemas: PUBLIC_SCHEMAS,
+  };
+  return route({
+    method: 'GET',
+    path: '/openapi.json',
+    operationId: 'getOpenApi',
+    summary: 'This description',
+    answers: { 200: { description: 'OpenAPI 3.1', content: { 'application/json': 'object' } } },
+    handle: (call) => {
+      // The version is that of the routes. The release that a member runs is no stranger's business.
+      text ??= JSON.stringify(describeApi(call.api.routes, '1', about));
+      return respondText(call, text);
+    },
+  });
+}
+
+const seal = route({
+  method: 'GET',
+  path: '/v1/machines/{machine}/seal',
+  operationId: 'getSeal',
+  summary:
+    'The newest seal that a quorum has signed: the log, the time and the version that a client signs with',
+  description:
+    'Waits for a seal with at least this index and time. There is one every five seconds of agreed time.',
+  parameters: { path: { machine: MACHINE }, query: RECENT },
+  answers: { 200: jsonResponse('Seal', 'What `verifySeal` takes') },
+  problems: [404, 504],
+  handle: (call) => {
+    const { name: machine, clients } = offeredMachine(call.api, call.path.machine);
+    const { index, time, timeout } = call.query;
+    return within(call, timeout, async (signal) =>
+      respond('Seal', { machine, ...(await clients.seal({ index, time, signal })) }),
+    );
+  },
+});
+
+function proof({ settings: { values } }: PublicParts): Route {
+  const parts = values === true ? ['*'] : values || [];
+  const only = parts.includes('*') ? {} : { shown: parts };
+  const shown = new Set<unknown>(parts);
+  return route({
+    method: 'GET',
+    path: '/v1/machines/{machine}/proof',
+    operationId: 'getSealedValue',
+    summary: 'The value of a key at that seal, or its absence, with the proof',
+    description:
+      'Answers 403 unless the operator shows keys with this first part, and if a proof of absence would contain another key.',
+    parameters: { path: { machine: MACHINE }, query: { key: KEY, ...RECENT } },
+    answers: { 200: jsonResponse('SealedValue', 'What `verifyValue` takes') },
+    problems: [404, 504],
+    handle: (call) => {
+      const { name: machine, clients } = offeredMachine(call.api, call.path.machine);
+      const { index, time, timeout } = call.query;
+      const key = keyIn('key', call.query.key);
+      if (!shown.has('*') && !shown.has(key[0])) throw forbidden('this key', '--public-values');
+      return within(call, timeout, async (signal) =>
+        respondText(
+          call,
+          JSON.stringify({ machine, ...(await clients.prove(key, { index, time, signal, ...only })) }),
+        ),
+      );
+    },
+  });
+}
+
+/** Lets caches keep the full tiles that a quorum has signed. A crash can take back later entries. */
+function cacheable(one: Route): Route {
+  return {
+    ...one,
+    run: async (call) => {
+      const response = await one.run(call);
+      const served = parseTilePath(`tile/${call.path['rest']}`);
+      if (served?.width !== TILE_WIDTH) return response;
+      const leaves = (served.index + 1) * TILE_WIDTH ** (served.level === 'entries' ? 1 : served.level + 1);
+      if (leaves <= recordOf(call.api).record.cosigning.certifiedSize)
+        response.headers.set('Cache-Control', TILE_CACHING);
+      return response;
+    },
+  };
+}
+
+/** An address gets one such answer made at a time, and its memory counts for that address. Addresses take turns. */
+function costly(one: Route, { gate }: PublicParts): Route {
+  return {
+    ...one,
+    run: (call) => {
+      const request = gate.held(call.incoming);
+      gate.take(call.incoming, PAYLOADS_TOKENS);
+      return gate.inTurn(call.incoming, async () => {
+        if (call.gone.aborted) throw abortError(call.gone, 'reading payloads');
+        const wait = new Deadline([request.gone], PAYLOADS_WAIT_MS);
+        const take = async (bytes: number): Promise<void> => {
+          if (!(await gate.reads.enter(PAYLOADS_COPIES * bytes, wait.signal))) throw tooManyReads();
+          // From here on only the end of the read frees its place, even if the client leaves.
+          wait.release();
+          request.hold(PAYLOADS_COPIES * bytes);
+        };
+        try {
+          return await one.run({ ...call, share: { ...call.share, take } });
+        } finally {
+          wait.end();
+        }
+      });
+    },
+  };
+}
+
+function tooManyReads(): HttpProblem {
+  return new HttpProblem(429, 'too many clients are reading payloads', {
+    code: 'ERR_BACKLOG_FULL',
+    hint: 'wait, or ask another member',
+    retryable: true,
+    headers: { 'Retry-After': '1' },
+  });
+}
+
+function hidden(one: Route, what: string, setting: string): Route {
+  return {
+    ...one,
+    description: 'This member does not show it, and answers 403.',
+    run: () => {
+      throw forbidden(what, `--public-record ${setting}`);
+    },
+  };
+}
+
+function forbidden(what: string, flag: string): HttpProblem {
+  return new HttpProblem(403, `this member does not show ${what}`, {
+    code: 'ERR_FORBIDDEN',
+    hint: `its operator decides that, with ${flag}`,
+  });
+}

@@ -1,0 +1,72 @@
+import type { Logger, QuorumcastNode } from '../../../host/options/api.ts';
+import { formatAddress } from '../../../host/platform/address.ts';
+import type { NodeMetrics } from '../../metrics/metrics.ts';
+import { publicCountsOf } from '../../metrics/public.ts';
+import { requireTarget } from '../guard.ts';
+import { apiOf, bind, parseListen, serverOf, shut } from '../server.ts';
+import { Cors } from './cors.ts';
+import { Gate, type GateLimits } from './gate.ts';
+import { publicRoutes } from './routes.ts';
+import { type PublicSettings, publicSettings } from './settings.ts';
+
+/** Options of `startPublic`. */
+export interface PublicOptions extends Partial<PublicSettings> {
+  readonly node: QuorumcastNode;
+  /** `host:port`. Port 0 takes a free one. */
+  readonly listen: string;
+  readonly logger: Logger;
+  readonly metrics: NodeMetrics;
+  readonly limits?: Partial<GateLimits>;
+}
+
+/** A running public listener. */
+export interface PublicServer {
+  /** `host:port` it listens on. */
+  readonly address: string;
+  /** Completes responses in progress, and closes all connections. Idempotent. */
+  close(): Promise<void>;
+}
+
+/** Strangers get less patience than the operator, and more connections. */
+const LIMITS = { connections: 4_096, pipelined: 4, requestTimeoutMs: 10_000, memoryBytes: 134_217_728 };
+
+/**
+ * Serves clients that sign their commands and verify their answers. It shares no route that changes or describes the member with
+ * the operator's interface, and no memory. Does not close the node.
+ * @throws QuorumcastError ERR_CONFIG, ERR_ADDRESS_IN_USE, ERR_LISTEN
+ */
+export async function startPublic(options: PublicOptions): Promise<PublicServer> {
+  const { node, logger } = options;
+  const listen = parseListen(options.listen);
+  const settings = publicSettings(options);
+  const cors = new Cors(settings.origins);
+  const counts = publicCountsOf(node);
+  const limits = { ...LIMITS, ...options.limits };
+  const gate = new Gate(settings, limits, counts, logger);
+  const closing = new AbortController();
+  // A stranger's refused request is no news for the operator: the metrics count it.
+  const quiet: Logger = {
+    debug: (...line) => logger.debug(...line),
+    info: (...line) => logger.info(...line),
+    warn: (...line) => (line[0] === 'http.refused' ? logger.debug(...line) : logger.warn(...line)),
+    error: (...line) => logger.error(...line),
+  };
+  const routes = publicRoutes({ settings, gate, counts });
+  const api = apiOf({ ...options, logger: quiet, limits }, routes, closing.signal);
+  const server = serverOf(api, undefined, {
+    connect: (socket) => gate.connect(socket),
+    arrive: (incoming, outgoing) => gate.arrive(incoming, outgoing),
+    admit: (incoming, outgoing) => {
+      // Pages must be able to read a 429 too, so their headers are set first.
+      const refusal = cors.allow(incoming, outgoing);
+      if (!gate.admit(incoming, outgoing)) return false;
+      if (refusal !== undefined) throw refusal;
+      requireTarget(incoming);
+      return true;
+    },
+  });
+  const address = formatAddress(await bind(server, listen));
+  logger.info('http.public', { address, values: String(settings.values), record: String(settings.record) });
+  let closed: Promise<void> | undefined;
+  return { address, close: () => (closed ??= shut(server, closing, api.limits.closeTimeoutMs)) };
+}

@@ -1,0 +1,78 @@
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+
+/** What a public listener shows, to whom, and how much. */
+export interface PublicSettings {
+  /** The pages and apps that may use it: `https://shop.example`, `capacitor://localhost`, `http://localhost:*` for any port, or `*`. Default: none. */
+  readonly origins: readonly string[];
+  /** The keys whose values anybody may read, by their first part: `['balance']`. True or `['*']` shows all. Default: none. */
+  readonly values: boolean | readonly string[];
+  /** `entries` shows who sent each message of the order, and its hash; `payloads` shows the messages too. Default: neither. */
+  readonly record: false | 'entries' | 'payloads';
+  /** The addresses or networks of proxies whose `X-Forwarded-For` is believed. Default: none. */
+  readonly proxies: readonly string[];
+  /** Requests a second of one address. Default 50. */
+  readonly rate: number;
+  /** Commands a second of one key. Default 10. */
+  readonly keyRate: number;
+  /** The longest command as JSON, up to 65,536. Default 8,192. */
+  readonly commandBytes: number;
+}
+
+export const PUBLIC_DEFAULT = {
+  origins: [],
+  values: false,
+  record: false,
+  proxies: [],
+  rate: 50,
+  keyRate: 10,
+  commandBytes: 8_192,
+} as const satisfies PublicSettings;
+
+export const RATE_MAX = 1_000_000;
+export const COMMAND_BYTES_MAX = 65_536;
+
+/** So many connections, open requests and commands in one list has an address at once. */
+export function atOnce({ rate }: PublicSettings): number {
+  return Math.max(16, rate);
+}
+
+/** Completes settings, and checks them for callers without types: a slip must not show more than was meant. @throws QuorumcastError ERR_CONFIG */
+export function publicSettings(given: Partial<PublicSettings>): PublicSettings {
+  const isList = (value: unknown): boolean =>
+    Array.isArray(value) && value.every((one) => typeof one === 'string');
+  const upTo = (max: number) => (value: unknown) =>
+    Number.isInteger(value) && Number(value) >= 1 && Number(value) <= max;
+  const take = <Name extends keyof PublicSettings>(
+    name: Name,
+    fits: (value: unknown) => boolean,
+    what: string,
+  ): PublicSettings[Name] => {
+    const defaults: PublicSettings = PUBLIC_DEFAULT;
+    const value = given[name] ?? defaults[name];
+    if (fits(value)) return value as PublicSettings[Name];
+    throw new QuorumcastError('ERR_CONFIG', `\`${name}\` of the public listener is ${what}`, {
+      hint: 'docs/public.md has its settings',
+    });
+  };
+  return {
+    origins: take('origins', isList, 'a list of texts'),
+    values: take(
+      'values',
+      (value) => typeof value === 'boolean' || isList(value),
+      'true, false or a list of texts',
+    ),
+    record: take(
+      'record',
+      (value) => value === false || value === 'entries' || value === 'payloads',
+      'false, "entries" or "payloads"',
+    ),
+    proxies: take('proxies', isList, 'a list of texts'),
+    rate: take('rate', upTo(RATE_MAX), `a whole number from 1 to ${RATE_MAX}`),
+    keyRate: take('keyRate', upTo(RATE_MAX), `a whole number from 1 to ${RATE_MAX}`),
+    commandBytes: take(
+      'commandBytes',
+      upTo(COMMAND_BYTES_MAX),
+      `a whole number from 1 to ${COMMAND_BYTES_MAX}`,
+    ),
+  };
+}

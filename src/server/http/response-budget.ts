@@ -1,0 +1,177 @@
+import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
+import { monotonicMs } from '../../host/platform/clock.ts';
+
+/** Longer responses take long enough to create that other work goes first. */
+const LONG_BYTES = 65_536;
+
+/** The part of the memory for responses that one response uses. */
+export interface ResponseShare {
+  /** Reserves more bytes. Undefined: done; otherwise waits for them, or until the response is given up. */
+  take(bytes: number): Promise<void> | undefined;
+  /**
+   * All that a response of about this length is made from is here: waits until it may be created. Reading that may have taken
+   * long, and then it ends for many responses in one turn of the event loop.
+   */
+  turn(bytes: number): Promise<void> | undefined;
+  /** The response is complete, or its client has read some of it: this many bytes remain reserved. */
+  left(bytes: number): void;
+  /** This many bytes are kept as the source for the rest of the response. */
+  kept(bytes: number): void;
+  /** The response was sent, or its client has disconnected. */
+  release(): void;
+}
+
+/** How a client blocked others. */
+export interface Stuck {
+  readonly bytes: number;
+  readonly ms: number;
+}
+
+interface WaitingResponse {
+  readonly bytes: number;
+  readonly resolve: () => void;
+}
+
+class ResponseMemory {
+  /** Bytes of the response, and of the data that it is made from. */
+  answer = 0;
+  source = 0;
+  sinceMs = monotonicMs();
+  waiting: WaitingResponse | undefined;
+  released = false;
+  readonly cut: (stuck: Stuck) => void;
+
+  constructor(cut: (stuck: Stuck) => void) {
+    this.cut = cut;
+  }
+
+  get bytes(): number {
+    return this.answer + this.source;
+  }
+}
+
+/**
+ * Limits the memory of all responses together until their clients have read them. Long ones are created one at a time, with
+ * other work in between. If there is no room, the client that has read nothing for the longest time is disconnected, if that
+ * was long enough; the others wait.
+ */
+export class ResponseBudget {
+  readonly #bytesMax: number;
+  readonly #patienceMs: number;
+  readonly #shares = new Set<ResponseMemory>();
+  /** Waiting responses, oldest first. */
+  #queue: ResponseMemory[] = [];
+  #bytes = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #scheduled = false;
+  /** Until the last long response was created that may be created by now. */
+  #creating: Promise<void> = Promise.resolve();
+
+  constructor({ answersBytes, stuckTimeoutMs }: { answersBytes: number; stuckTimeoutMs: number }) {
+    this.#bytesMax = answersBytes;
+    this.#patienceMs = stuckTimeoutMs;
+  }
+
+  /** Memory of all responses. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** `cut`: disconnects a client that reads nothing while others wait. */
+  open(cut: (stuck: Stuck) => void): ResponseShare {
+    const share = new ResponseMemory(cut);
+    return {
+      take: (bytes) => this.#take(share, bytes),
+      turn: (bytes) => (bytes < LONG_BYTES ? undefined : this.#turn()),
+      left: (bytes) => this.#set(share, bytes, share.source),
+      kept: (bytes) => this.#set(share, share.answer, bytes),
+      release: () => this.#release(share),
+    };
+  }
+
+  #take(share: ResponseMemory, bytes: number): Promise<void> | undefined {
+    if (share.released) return undefined;
+    this.#shares.add(share);
+    if (bytes < LONG_BYTES && this.#fits(share, bytes)) {
+      this.#set(share, share.answer + bytes, share.source);
+      return undefined;
+    }
+    return new Promise((resolve) => {
+      share.waiting = { bytes, resolve };
+      this.#queue.push(share);
+      this.#schedule();
+    });
+  }
+
+  #turn(): Promise<void> {
+    this.#creating = this.#creating.then(() => new Promise((resolve) => setImmediate(resolve)));
+    return this.#creating;
+  }
+
+  #set(share: ResponseMemory, answer: number, source: number): void {
+    if (share.released) return;
+    this.#shares.add(share);
+    this.#bytes += answer + source - share.bytes;
+    share.answer = answer;
+    share.source = source;
+    share.sinceMs = monotonicMs();
+    if (this.#queue.length > 0) this.#schedule();
+  }
+
+  #release(share: ResponseMemory): void {
+    this.#set(share, 0, 0);
+    share.released = true;
+    this.#shares.delete(share);
+    share.waiting?.resolve();
+    share.waiting = undefined;
+    this.#queue = this.#queue.filter((other) => other !== share);
+  }
+
+  /** A single response always gets room. */
+  #fits(share: ResponseMemory, bytes: number): boolean {
+    return this.#bytes === share.bytes || this.#bytes + bytes <= this.#bytesMax;
+  }
+
+  #schedule(): void {
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    setImmediate(() => {
+      this.#scheduled = false;
+      this.#next();
+    });
+  }
+
+  /** Admits the first waiting response, if there is room, or if no client could free any by reading. */
+  #next(): void {
+    clearTimeout(this.#timer);
+    const [first] = this.#queue;
+    const waiting = first?.waiting;
+    if (first === undefined || waiting === undefined) return;
+    const stuck = this.#fits(first, waiting.bytes) ? undefined : this.#longestStuck();
+    if (stuck === undefined) {
+      this.#queue.shift();
+      first.waiting = undefined;
+      this.#set(first, first.answer + waiting.bytes, first.source);
+      waiting.resolve();
+      if (this.#queue.length > 0) this.#schedule();
+      return;
+    }
+    const ms = monotonicMs() - stuck.sinceMs;
+    if (ms < this.#patienceMs) {
+      this.#timer = setTimeout(() => this.#schedule(), this.#patienceMs - ms).unref();
+      return;
+    }
+    const { bytes } = stuck;
+    this.#release(stuck);
+    stuck.cut({ bytes, ms });
+  }
+
+  #longestStuck(): ResponseMemory | undefined {
+    let longest: ResponseMemory | undefined;
+    for (const share of this.#shares) {
+      if (share.bytes === 0 || share.waiting !== undefined) continue;
+      if (longest === undefined || share.sinceMs < longest.sinceMs) longest = share;
+    }
+    return longest;
+  }
+}

@@ -1,0 +1,33 @@
+import { namedCursor } from '../../../node/calls/cursors.ts';
+import { HttpProblem } from '../problem.ts';
+import { jsonResponse, respond, route } from '../route.ts';
+import { CONSUMER } from './deliveries.ts';
+
+export const consumers = route({
+  method: 'GET',
+  path: '/v1/consumers',
+  operationId: 'getConsumers',
+  summary: 'Named consumers, and how far each of them is',
+  answers: { 200: jsonResponse('Consumers', 'All consumers that have acknowledged a message') },
+  handle: ({ api: { node } }) =>
+    respond('Consumers', {
+      consumers: node.consumers().map((each) => ({ ...each, cursor: namedCursor(each.cursor, node.name) })),
+    }),
+});
+
+export const deleteConsumer = route({
+  method: 'DELETE',
+  path: '/v1/consumers/{consumer}',
+  operationId: 'deleteConsumer',
+  summary: 'Deletes a consumer, which then no longer blocks trimming',
+  parameters: { path: { consumer: CONSUMER } },
+  answers: { 200: jsonResponse('ConsumerDeleted', 'It is forgotten, durably') },
+  problems: [404, 409],
+  handle: async ({ api: { node }, path: { consumer } }) => {
+    if (await node.deleteConsumer(consumer)) return respond('ConsumerDeleted', { consumer });
+    throw new HttpProblem(404, `there is no consumer "${consumer}"`, {
+      code: 'ERR_NOT_FOUND',
+      hint: '`quorumcast consumers` and GET /v1/consumers list them',
+    });
+  },
+});

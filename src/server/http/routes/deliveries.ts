@@ -1,0 +1,396 @@
+import type {
+  DeliveriesOptions,
+  Delivery,
+  DeliveryGap,
+  OrderedDelivery,
+  OrderView,
+  QuorumcastNode,
+} from '../../../host/options/api.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import { cursorOf, namedCursor, numberOf, ownCursor, positionOf } from '../../../node/calls/cursors.ts';
+import { noOrder } from '../../../node/calls/publisher.ts';
+import { Deadline } from '../deadline.ts';
+import { duration, optional, required, whole } from '../fields.ts';
+import { type HttpConnection, jsonResponse, respond, route } from '../route.ts';
+import { EVENT_STREAM, roomyReader, serverSentEvent, streamed } from '../stream.ts';
+import { begunStatus, deliveryView, orderedView } from '../views.ts';
+
+const NDJSON = 'application/x-ndjson';
+const FROM = 'where to begin: `start`, `now`, or a cursor: the deliveries after it';
+const CONSUMER_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
+/** The sink for PostgreSQL acknowledges plain indexes, also after a recovery: it has compared the fingerprint of the order. */
+const SINK_CONSUMER = /^postgres-[0-9a-f]{8}$/;
+
+/** The name of a consumer in a path. */
+export const CONSUMER = required('the durable name', CONSUMER_NAME, 'ledger');
+/** Lines are sent in chunks of about this many characters. */
+const CHUNK_CHARS = 65_536;
+const LIMIT_MAX = 1_000_000;
+
+/** A readable sequence of a node: its own deliveries, or the total order. */
+interface Sequence {
+  /** First letter of its cursors. */
+  readonly letter: string;
+  readonly count: (node: QuorumcastNode) => number;
+  /** The lowest available number. */
+  readonly first: (node: QuorumcastNode) => number;
+  /** Opens a reader, and converts each delivery to JSON. */
+  readonly read: (node: QuorumcastNode, options: DeliveriesOptions) => AsyncIterableIterator<Delivery>;
+  readonly view: (delivery: Delivery, member: string) => object;
+}
+
+const DELIVERED: Sequence = {
+  letter: 'd',
+  count: (node) => node.status().delivered,
+  first: (node) => node.status().storage.first,
+  read: (node, options) => node.deliveries(options),
+  view: deliveryView,
+};
+
+const ORDERED: Sequence = {
+  letter: 'o',
+  count: (node) => orderOf(node).ordered,
+  first: (node) => orderOf(node).first ?? 1,
+  read: (node, options) => node.ordered(options),
+  view: (delivery, member) => orderedView(delivery as OrderedDelivery, member),
+};
+
+/** @throws QuorumcastError ERR_USAGE if the cluster has no total order */
+function orderOf(node: QuorumcastNode): OrderView {
+  const { order } = begunStatus(node);
+  if (order === undefined) throw noOrder();
+  return order;
+}
+
+function cursorAt(node: QuorumcastNode, { letter }: Sequence, number: number): string {
+  return cursorOf(number, letter, node.status().recoveries);
+}
+
+const ENDS_NOW = 'Ends at what there is now. Go on with the cursor of the last line.';
+const WITH_CONSUMER =
+  'With `consumer` it begins where that consumer was acknowledged last; reading alone does not move it.';
+const LIST = {
+  query: {
+    from: optional(FROM, /^[A-Za-z0-9_-]{1,64}$/, 'start'),
+    limit: whole('most deliveries in one answer', 1, LIMIT_MAX, 1_000),
+    consumer: optional('a durable name to read under', CONSUMER_NAME, 'ledger'),
+    wait: duration('how long to wait while there is nothing', 60_000, '0s'),
+  },
+};
+
+export const deliveries = route({
+  method: 'GET',
+  path: '/v1/deliveries',
+  operationId: 'getDeliveries',
+  summary: 'Delivered messages, one JSON object per line',
+  description: [
+    ENDS_NOW,
+    'A line `{"gap": {sender, senderName, from, to}}` marks messages that were skipped and will never be delivered.',
+    WITH_CONSUMER,
+  ].join(' '),
+  parameters: LIST,
+  answers: {
+    200: {
+      description: 'Deliveries in the order of this node',
+      content: { [NDJSON]: ['Delivery', 'DeliveryGap'] },
+    },
+  },
+  problems: [409, 410],
+  handle: (call) => list(call, DELIVERED, call.query),
+});
+
+export const ordered = route({
+  method: 'GET',
+  path: '/v1/ordered',
+  operationId: 'getOrdered',
+  summary: 'All messages in one order, the same at every member, one JSON object a line',
+  description: `${ENDS_NOW} ${WITH_CONSUMER} A cluster that has no such order answers 400.`,
+  parameters: LIST,
+  answers: {
+    200: { description: 'Messages with their indexes', content: { [NDJSON]: 'OrderedDelivery' } },
+  },
+  problems: [409, 410],
+  handle: (call) => list(call, ORDERED, call.query),
+});
+
+interface ListQuery {
+  readonly from: string | undefined;
+  readonly limit: number;
+  readonly consumer: string | undefined;
+  readonly wait: number;
+}
+
+function list(
+  call: HttpConnection,
+  sequence: Sequence,
+  { from, limit, consumer, wait }: ListQuery,
+): Response {
+  return streamed(call, {
+    contentType: NDJSON,
+    open: (signal) => {
+      const options = {
+        ...(from === undefined ? {} : { from }),
+        ...(consumer === undefined ? {} : { consumer }),
+      };
+      return linesOf(call, sequence, options, { limit, waitMs: wait, signal });
+    },
+  });
+}
+
+/**
+ * The existing deliveries from a position on, as lines. Opens its reader immediately, so that errors are thrown before the
+ * response begins.
+ */
+function linesOf(
+  call: HttpConnection,
+  sequence: Sequence,
+  options: DeliveriesOptions,
+  { limit, waitMs, signal }: { limit: number; waitMs: number; signal: AbortSignal },
+): AsyncIterator<string> {
+  const { node } = call.api;
+  const before = sequence.count(node);
+  const start = placeOf(node, sequence, options);
+  const isResumed = options.consumer !== undefined && options.from === undefined;
+  const placed = isResumed ? options : { ...options, from: cursorAt(node, sequence, start) };
+  if (start >= before && waitMs === 0) {
+    // There is nothing to read, but the name may be in use.
+    if (options.consumer !== undefined) void sequence.read(node, placed).return?.();
+    return nothing();
+  }
+  const deadline = new Deadline([signal], waitMs);
+  if (start < before) deadline.stopClock();
+  const gaps: DeliveryGap[] = [];
+  const reader = sequence.read(node, {
+    ...placed,
+    onGap: (gap) => gaps.push(gap),
+    signal: deadline.signal,
+  });
+  const view = (delivery: Delivery): object => sequence.view(delivery, node.name);
+  return new DeliveryLines(roomyReader(call, reader), deadline, limit, {
+    end: () => sequence.count(node),
+    view: isEarlierCommandLine(call) ? (delivery) => ({ ...view(delivery), cursor: delivery.cursor }) : view,
+    letter: sequence.letter,
+    gaps,
+  });
+}
+
+/**
+ * The command line of earlier releases reads all of a cursor after its letter as a number, so it gets cursors without a name.
+ * It is known by how it asks: without a `User-Agent`, and first for the time to wait, in milliseconds.
+ */
+function isEarlierCommandLine({ incoming }: HttpConnection): boolean {
+  return incoming.headers['user-agent'] === undefined && /\?wait=[0-9]+ms&/.test(incoming.url ?? '');
+}
+
+/** Deliveries as lines of JSON, joined in chunks. Ends at the last delivery that existed when the first one was read. */
+class DeliveryLines implements AsyncIterator<string> {
+  readonly #reader: AsyncIterableIterator<Delivery>;
+  readonly #deadline: Deadline;
+  readonly #view: (delivery: Delivery) => object;
+  readonly #letter: string;
+  /** The last number at present. */
+  readonly #endNow: () => number;
+  /** Gaps that are not written yet. */
+  readonly #gaps: DeliveryGap[];
+  #left: number;
+  #end: number | undefined;
+
+  constructor(
+    reader: AsyncIterableIterator<Delivery>,
+    deadline: Deadline,
+    limit: number,
+    about: {
+      readonly end: () => number;
+      readonly view: (delivery: Delivery) => object;
+      readonly letter: string;
+      readonly gaps: DeliveryGap[];
+    },
+  ) {
+    this.#gaps = about.gaps;
+    this.#view = about.view;
+    this.#letter = about.letter;
+    this.#endNow = about.end;
+    this.#reader = reader;
+    this.#deadline = deadline;
+    this.#left = limit;
+  }
+
+  async next(): Promise<IteratorResult<string>> {
+    let lines = '';
+    while (this.#left > 0 && lines.length < CHUNK_CHARS) {
+      const { value, done } = await this.#reader.next();
+      for (const gap of this.#gaps.splice(0)) lines += `${JSON.stringify({ gap })}\n`;
+      if (done === true) break;
+      this.#deadline.stopClock();
+      this.#end ??= this.#endNow();
+      lines += `${JSON.stringify(this.#view(value))}\n`;
+      this.#left -= 1;
+      const number = numberOf(value.cursor, Number.MAX_SAFE_INTEGER, this.#letter);
+      if (number >= this.#end) this.#left = 0;
+    }
+    return lines === '' ? { done: true, value: undefined } : { done: false, value: lines };
+  }
+
+  async return(): Promise<IteratorResult<string>> {
+    this.#deadline.release();
+    await this.#reader.return?.();
+    return { done: true, value: undefined };
+  }
+}
+
+async function* nothing(): AsyncGenerator<string> {}
+
+/**
+ * The number of the delivery after which to begin.
+ * @throws QuorumcastError ERR_CURSOR, ERR_RETENTION before the response begins, since a client that is disconnected later
+ * would only repeat its request
+ */
+function placeOf(node: QuorumcastNode, sequence: Sequence, { from, consumer }: DeliveriesOptions): number {
+  const { letter } = sequence;
+  const [delivered, first] = [sequence.count(node), sequence.first(node)];
+  const known =
+    consumer === undefined
+      ? undefined
+      : node.consumers().find(({ name, cursor }) => name === consumer && cursor.startsWith(letter));
+  const left = from ?? known?.cursor ?? 'start';
+  if (left === 'start') return first - 1;
+  const place =
+    left === 'now'
+      ? delivered
+      : positionOf(ownCursor(left, node.name), delivered, letter, node.status().recoveries);
+  if (place >= first - 1) return place;
+  throw dropped(`deliveries after ${left} have been dropped`, cursorAt(node, sequence, first));
+}
+
+function dropped(message: string, first: string): QuorumcastError {
+  return new QuorumcastError('ERR_RETENTION', message, {
+    hint: `begin with from=start, at the oldest one that is left: ${first}`,
+  });
+}
+
+const STREAM = {
+  query: { from: optional(FROM, /^[A-Za-z0-9_-]{1,64}$/, 'start') },
+  header: {
+    'Last-Event-ID': optional('the cursor of the last event seen', /^[A-Za-z0-9_-]{0,64}$/, 'd17'),
+  },
+};
+
+export const deliveriesStream = route({
+  method: 'GET',
+  path: '/v1/deliveries/stream',
+  operationId: 'streamDeliveries',
+  summary: 'Past and future deliveries, as server-sent events',
+  description: [
+    'Events are called `delivery`; their id is the cursor without the name of the member, so that a client that reconnects with `Last-Event-ID`',
+    'misses none and gets none twice. After each comes an id without data that names the member, and which any other member refuses. An event `gap` reports messages that were skipped and will never be delivered. An event `problem` gives the reason if the node ends the stream.',
+  ].join(' '),
+  parameters: STREAM,
+  answers: { 200: { description: 'Events', content: { 'text/event-stream': 'text' } } },
+  problems: [410, 503],
+  handle: (call) => follow(call, DELIVERED, call.query.from, call.header['Last-Event-ID']),
+});
+
+export const orderedStream = route({
+  method: 'GET',
+  path: '/v1/ordered/stream',
+  operationId: 'streamOrdered',
+  summary: 'All messages in one order, as server-sent events',
+  description:
+    'As `/v1/deliveries/stream`, the same at every member. A cluster that has no such order answers 400.',
+  parameters: STREAM,
+  answers: { 200: { description: 'Events', content: { 'text/event-stream': 'text' } } },
+  problems: [410, 503],
+  handle: (call) => follow(call, ORDERED, call.query.from, call.header['Last-Event-ID']),
+});
+
+function follow(
+  call: HttpConnection,
+  sequence: Sequence,
+  first: string | undefined,
+  lastId: string | undefined,
+): Response {
+  const { node } = call.api;
+  // Some clients ignore ids without data. If one of them reconnects it repeats its first request, whose cursor may name the member.
+  if (first !== undefined) ownCursor(first, node.name);
+  const from = lastId || first;
+  const start = cursorAt(node, sequence, placeOf(node, sequence, from === undefined ? {} : { from }));
+  return streamed(call, {
+    ...EVENT_STREAM,
+    // An id without data: a client that is disconnected before the first delivery resumes here.
+    opening: `retry: 1000\nid: ${namedCursor(start, node.name)}\n\n`,
+    open: (signal) => {
+      const gaps: DeliveryGap[] = [];
+      const onGap = (gap: DeliveryGap): number => gaps.push(gap);
+      const reader = roomyReader(call, sequence.read(node, { from: start, signal, onGap }));
+      return eventsOf(reader, gaps, (delivery) => eventOf(delivery, sequence, node.name));
+    },
+  });
+}
+
+/**
+ * Programs compare the id of an event with `d17`, so it names no member. An id without data follows that does: it causes no
+ * event, and is what an `EventSource` sends when it reconnects.
+ */
+function eventOf(delivery: Delivery, sequence: Sequence, member: string): string {
+  const event = serverSentEvent('delivery', sequence.view(delivery, member), delivery.cursor);
+  const named = namedCursor(delivery.cursor, member);
+  return named === delivery.cursor ? event : `${event}id: ${named}\n\n`;
+}
+
+/** `gaps`: those before the delivery that the reader returned last. */
+function eventsOf(
+  reader: AsyncIterableIterator<Delivery>,
+  gaps: DeliveryGap[],
+  event: (delivery: Delivery) => string,
+): AsyncIterator<string> {
+  return {
+    async next() {
+      const { value, done } = await reader.next();
+      const missing = gaps.splice(0).map((gap) => serverSentEvent('gap', gap));
+      if (done === true) return { done, value: undefined };
+      return { done: false, value: [...missing, event(value)].join('') };
+    },
+    async return() {
+      await reader.return?.();
+      return { done: true, value: undefined };
+    },
+  };
+}
+
+export const acknowledge = route({
+  method: 'POST',
+  path: '/v1/consumers/{consumer}/ack',
+  operationId: 'acknowledge',
+  summary: 'Durably moves a consumer past a delivery',
+  parameters: {
+    path: { consumer: CONSUMER },
+    query: { cursor: required('the cursor of the last delivery dealt with', /^[A-Za-z0-9_-]{1,64}$/, 'd17') },
+  },
+  answers: { 200: jsonResponse('Acknowledged', 'It is past this delivery') },
+  problems: [404, 409, 410],
+  handle: async ({ api: { node }, path: { consumer }, query }) => {
+    const cursor = ownCursor(query.cursor, node.name);
+    const sequence = cursor.startsWith(ORDERED.letter) ? ORDERED : DELIVERED;
+    const count = sequence.count(node);
+    if (!SINK_CONSUMER.test(consumer)) positionOf(cursor, count, sequence.letter, node.status().recoveries);
+    const number = numberOf(cursor, count, sequence.letter);
+    if (number === 0) return respond('Acknowledged', { consumer, cursor: query.cursor });
+    const first = sequence.first(node);
+    if (number < first)
+      throw dropped(`the delivery at ${cursor} has been dropped`, cursorAt(node, sequence, first));
+    // A client that acknowledges a message after a gap has seen the gap, too.
+    const onGap = (): void => undefined;
+    const from = cursorAt(node, sequence, number - 1);
+    const reader = sequence.read(node, { consumer, from, onGap });
+    try {
+      const { value, done } = await reader.next();
+      if (done === true || value.cursor !== cursorAt(node, sequence, number)) {
+        throw new QuorumcastError('ERR_CURSOR', `the delivery at "${cursor}" has been dropped`);
+      }
+      await value.ack();
+      return respond('Acknowledged', { consumer, cursor: query.cursor });
+    } finally {
+      await reader.return?.();
+    }
+  },
+});

@@ -1,0 +1,233 @@
+// The routes for programs that keep a copy of the order or of a state, such as the sink for PostgreSQL.
+import { createHash } from 'node:crypto';
+import { toHex } from '../../../base/bytes.ts';
+import type { ClusterNode } from '../../../cluster/epochs/internals.ts';
+import { isLack } from '../../../cluster/sync/record-download.ts';
+import { notBegun } from '../../../host/platform/errors.ts';
+import type { MachineHandle } from '../../../machine/handle.ts';
+import {
+  FEED_FORMAT,
+  type FeedHead,
+  type OrderPageHead,
+  type StateChanges,
+} from '../../../node/calls/feed.ts';
+import { sliced } from '../body.ts';
+import { Deadline } from '../deadline.ts';
+import { duration, flag, optional, whole } from '../fields.ts';
+import { MACHINE, machineOf, within } from '../machine-access.ts';
+import { type HttpConnection, route } from '../route.ts';
+import { boundedJson, respondText } from '../state-json.ts';
+
+const BYTES = 'application/octet-stream';
+/** A page ends with the batch that reaches this size. A message counts its length and `MESSAGE_BYTES`. */
+const PAGE_BYTES = 2_097_152;
+const MESSAGE_BYTES = 64;
+const KEY_BYTES_SHOWN = 8;
+/** The longest wait for a state to be saved. */
+const STATE_TIMEOUT_MS = 60_000;
+
+/** Peers may be asked for messages that the log lacks. */
+const RECORDED_TIMEOUT_MS = 50_000;
+const RECORDED_MAX = 256;
+
+type Page = Pick<OrderPageHead, 'runs'> & { readonly payloads: readonly Uint8Array[] };
+
+const NOTHING: Page = { runs: [], payloads: [] };
+
+const WAIT = duration('how long to wait while there is nothing new', 30_000, '0s');
+
+const orderFeed = route({
+  method: 'GET',
+  path: '/v1/feeds/order',
+  operationId: 'getOrderFeed',
+  summary: 'Ordered messages in bulk, for a program that keeps a copy of them',
+  description:
+    'A page has no messages if the index after `after` cannot be had here: compare `first` and `length`.',
+  parameters: {
+    query: {
+      after: whole('the last index that the copy has', 0, Number.MAX_SAFE_INTEGER, 0),
+      fingerprint: optional('that of the page which ended there', /^[rm][0-9a-f]{64}$/, `r${'0'.repeat(64)}`),
+      skip: flag('whether to go to the end of the order, without any messages'),
+      wait: WAIT,
+    },
+  },
+  answers: {
+    200: { description: 'A line of JSON, and the payloads: docs/http.md', content: { [BYTES]: 'bytes' } },
+  },
+  problems: [410, 504],
+  handle: async (call) => {
+    const node = call.api.node as ClusterNode;
+    const { after, fingerprint, skip, wait } = call.query;
+    const { ordered, first, length } = headOf(node);
+    const isInside = ordered && after <= length;
+    const own = isInside && fingerprint ? await fingerprintAt(node, after, fingerprint[0]) : undefined;
+    const matches = own === undefined ? undefined : own === fingerprint;
+    const read = after >= first - 1 ? pageAfter : recordedAfter;
+    const { runs, payloads } =
+      isInside && !skip && matches !== false ? await read(call, node, after, wait) : NOTHING;
+    const head = headOf(node);
+    const index = skip ? head.length : after + payloads.length;
+    const isNew = ordered && (skip || index > after);
+    const last = isNew
+      ? ((await fingerprintAt(node, index, 'r')) ?? (await fingerprintAt(node, index, 'm')))
+      : own;
+    const line: OrderPageHead = { ...head, matches, index, fingerprint: last, runs };
+    const body = Buffer.concat([Buffer.from(`${JSON.stringify(line)}\n`), ...payloads]);
+    call.share.left(body.length);
+    return sliced(body, { headers: { 'Content-Type': BYTES }, left: call.share.left });
+  },
+});
+
+const stateFeed = route({
+  method: 'GET',
+  path: '/v1/machines/{machine}/feed',
+  operationId: 'getStateFeed',
+  summary: 'The keys that have changed, for a program that keeps a copy of the state',
+  description: 'Without a cursor, or with one that this member does not know, the pages begin with all keys.',
+  parameters: {
+    path: { machine: MACHINE },
+    query: {
+      cursor: optional('that of the page before', /^[0-9a-f.]{1,1100}$/, '0'),
+      current: flag('whether the page must include all that this member has applied'),
+      wait: WAIT,
+    },
+  },
+  answers: { 200: { description: 'One page: docs/http.md', content: { 'application/json': 'object' } } },
+  problems: [404, 422, 504],
+  handle: (call) => {
+    const machine = machineOf(call.api, call.path.machine) as MachineHandle;
+    const { cursor, current, wait } = call.query;
+    return within(call, STATE_TIMEOUT_MS, async (signal) => {
+      const patience = new Deadline([signal], wait);
+      try {
+        const page = await machine.changes(cursor, { current, signal, patience: patience.signal });
+        const changes = 'object' in page ? objectPage(page.index, page.object, cursor) : page;
+        const json = JSON.stringify({ ...headOf(call.api.node as ClusterNode), ...changes });
+        return respondText(call, json);
+      } finally {
+        patience.release();
+      }
+    });
+  },
+});
+
+export const FEEDS = [orderFeed, stateFeed];
+
+/** @throws QuorumcastError ERR_CLOSED while the member waits for its first epoch, or for its place in the order */
+function headOf(node: ClusterNode): FeedHead {
+  const log = node.hasBegun ? node.readers.order?.store.log : undefined;
+  if (!node.hasBegun || log?.begun === false) throw notBegun(node.status().reasons);
+  const { name, epoch, digest, previous, record, members, ordered, limits } = node.current.definition;
+  return {
+    format: FEED_FORMAT,
+    cluster: {
+      name,
+      epoch,
+      digest: toHex(digest),
+      previous: previous && toHex(previous),
+      origin: record?.origin,
+    },
+    member: node.name,
+    keys: Object.fromEntries(
+      members.map((one) => [one.name, toHex(one.publicKey.subarray(0, KEY_BYTES_SHOWN))]),
+    ),
+    payloadBytes: limits.payloadBytes,
+    ordered,
+    first: firstOf(node),
+    length: log?.length ?? node.store.deliveredCount,
+    ...(node.recoveries.length > 0 && { recoveries: node.recoveries }),
+  };
+}
+
+/** A node without a data directory still knows the indexes of messages that it has dropped, so its first message is searched for. */
+function firstOf({ readers, store, dataDir }: ClusterNode): number {
+  const log = readers.order?.store.log;
+  if (log === undefined) return store.firstNumber;
+  if (dataDir !== undefined || store.firstNumber <= 1) return log.first;
+  let [low, high] = [log.first - 1, log.length];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    if (middle > 0 && log.floorAt(middle) >= store.firstNumber) high = middle;
+    else low = middle + 1;
+  }
+  return low + 1;
+}
+
+/**
+ * Kind `r` is the root of the record, which covers all messages up to the index. Kind `m` covers only the last one, and serves
+ * where there is no record. Undefined if this member lacks what it takes.
+ */
+async function fingerprintAt(node: ClusterNode, index: number, kind = 'r'): Promise<string | undefined> {
+  const { record } = node;
+  try {
+    if (kind === 'r') {
+      const size = index + 1 - (record?.firstIndex ?? index + 1);
+      if (record === undefined || size < 1 || size > record.log.size) return undefined;
+      return `r${toHex(await record.log.rootAt(size))}`;
+    }
+    if (index < headOf(node).first) return undefined;
+    const from = node.readers.ordered.cursorAt(index - 1);
+    for await (const { senderName, seq, digest } of node.ordered({ from }))
+      return `m${createHash('sha256').update(`${senderName} ${seq} ${digest}`).digest('hex')}`;
+  } catch (error) {
+    if (!isLack(error)) throw error;
+  }
+  return undefined;
+}
+
+async function pageAfter(
+  { api, gone, share }: HttpConnection,
+  node: ClusterNode,
+  after: number,
+  waitMs: number,
+): Promise<Page> {
+  const runs: OrderPageHead['runs'][number][] = [];
+  const payloads: Uint8Array[] = [];
+  const isThere = (): boolean => after + payloads.length < (node.readers.order?.store.log.length ?? 0);
+  if (!isThere() && waitMs === 0) return NOTHING;
+  const deadline = new Deadline([gone, api.closing], isThere() ? undefined : waitMs);
+  try {
+    let bytes = 0;
+    const from = node.readers.ordered.cursorAt(after);
+    for await (const batch of node.orderedBatches({ from, signal: deadline.signal })) {
+      deadline.stopClock();
+      // A reader that only waits must not keep memory from the others.
+      if (runs.length === 0 && isThere()) await share.take(PAGE_BYTES);
+      const lengths = batch.payloads.map(({ length }) => length);
+      runs.push({ sender: batch.senderName, seq: batch.firstSeq, lengths });
+      for (const payload of batch.payloads) payloads.push(payload);
+      bytes += lengths.reduce((sum, length) => sum + length + MESSAGE_BYTES, 0);
+      if (bytes >= PAGE_BYTES || !isThere()) break;
+    }
+  } finally {
+    deadline.release();
+  }
+  return { runs, payloads };
+}
+
+/** What the log lacks may be in the archive or at a peer: after a recovery, and at a member that has joined. The record checks it. */
+async function recordedAfter(call: HttpConnection, node: ClusterNode, after: number): Promise<Page> {
+  if (node.record === undefined) return NOTHING;
+  const messages = await within(call, RECORDED_TIMEOUT_MS, (signal) =>
+    node.recorded(after + 1, { limit: RECORDED_MAX, signal }).catch((error: unknown) => {
+      if (isLack(error)) return [];
+      throw error;
+    }),
+  );
+  return {
+    runs: messages.map(({ senderName, seq, payload }) => ({
+      sender: senderName,
+      seq,
+      lengths: [payload.length],
+    })),
+    payloads: messages.map(({ payload }) => payload),
+  };
+}
+
+/** A plain object is the value of the empty key. @throws HttpProblem 422 if it is too long, or no JSON */
+function objectPage(index: number, object: unknown, before: string | undefined): StateChanges {
+  const cursor = String(index);
+  if (cursor === before) return { index, cursor, complete: true, entries: [] };
+  const json = boundedJson([object]).slice(1, -1);
+  return { index, cursor, complete: true, range: { after: null, through: null }, entries: [[[], json]] };
+}

@@ -1,0 +1,134 @@
+import * as v from 'valibot';
+import type { AnyMachine } from '../../../cluster/replicate.ts';
+import { PLAIN_DEPTH_MAX } from '../../../machine/executor/messages.ts';
+import { parseJson, readJson } from '../body.ts';
+import { flag, headerText } from '../fields.ts';
+import { MACHINE, machineOf, problemOfRules, refusal, TIMEOUT, within } from '../machine-access.ts';
+import { HttpProblem } from '../problem.ts';
+import { jsonResponse, route } from '../route.ts';
+import { SCHEMAS } from '../schemas.ts';
+import { boundedJson, respondText, STATE_ANSWER_BYTES_MAX } from '../state-json.ts';
+
+const BODY_BYTES_MAX = 1_048_576;
+/** A list puts three levels around each command. */
+const LIST_LEVELS = 3;
+
+const WAITING = {
+  receipt: flag('whether to wait until a quorum has signed the outcome, and return the proof of it'),
+  timeout: TIMEOUT,
+};
+
+export const submit = route({
+  method: 'POST',
+  path: '/v1/machines/{machine}/commands',
+  operationId: 'submitCommand',
+  summary: 'Submits a command to a state machine, and returns its result',
+  description:
+    'A command that the rules refuse gets 422, with their code in `refused`. After 504 repeat it with its key.',
+  parameters: {
+    path: { machine: MACHINE },
+    query: WAITING,
+    header: {
+      'Idempotency-Key': headerText(
+        'the same key with the same command is applied once; UTF-8',
+        256,
+        'order-17',
+      ),
+    },
+  },
+  takes: { 'application/json': 'Command' },
+  answers: { 200: jsonResponse('Outcome', 'The rules have accepted it') },
+  problems: [404, 409, 410, 413, 415, 422, 429, 504],
+  handle: (call) =>
+    readJson(call, BODY_BYTES_MAX, (bytes) => {
+      const { api, path, query, header } = call;
+      const command = parseJson(bytes, { nestingMax: PLAIN_DEPTH_MAX, hint: 'the body is the command' });
+      const machine = machineOf(api, path.machine);
+      return within(call, query.timeout, async (signal) => {
+        const outcome = await outcomeOf(machine, { command, key: header['Idempotency-Key'] }, query, signal);
+        return respondText(call, appliedJson(outcome, STATE_ANSWER_BYTES_MAX));
+      });
+    }),
+});
+
+export const submitMany = route({
+  method: 'POST',
+  path: '/v1/machines/{machine}/commands/list',
+  operationId: 'submitCommands',
+  summary: 'Submits a list of commands',
+  description:
+    'They are applied in this order, each on its own: one that is refused does not stop the others. Check each outcome for a `problem`.',
+  parameters: { path: { machine: MACHINE }, query: WAITING },
+  takes: { 'application/json': 'NewCommands' },
+  answers: { 200: jsonResponse('Outcomes', 'What came of each command') },
+  problems: [404, 413, 415, 429],
+  handle: (call) =>
+    readJson(call, BODY_BYTES_MAX, (bytes) => {
+      const commands = commandsIn(bytes);
+      const machine = machineOf(call.api, call.path.machine);
+      return within(call, call.query.timeout, async (signal) => {
+        let room = STATE_ANSWER_BYTES_MAX;
+        const outcomes = commands.map(async (submitted) => {
+          try {
+            const text = appliedJson(await outcomeOf(machine, submitted, call.query, signal), room);
+            room -= Buffer.byteLength(text);
+            return text;
+          } catch (error) {
+            return JSON.stringify({ problem: problemOfRules(error) });
+          }
+        });
+        return respondText(call, `{"outcomes":[${(await Promise.all(outcomes)).join()}]}`);
+      });
+    }),
+});
+
+interface Submitted {
+  readonly command: unknown;
+  readonly key?: string | undefined;
+}
+
+function commandsIn(bytes: Buffer): readonly Submitted[] {
+  const hint = 'send {"commands":[{"command":...,"key":"..."}]}';
+  const body = parseJson(bytes, { nestingMax: PLAIN_DEPTH_MAX + LIST_LEVELS, hint });
+  const parsed = v.safeParse(SCHEMAS.NewCommands, body, { abortEarly: true });
+  if (parsed.success) return parsed.output.commands;
+  const [issue] = parsed.issues;
+  const detail = `${v.getDotPath(issue) ?? 'the body'}: ${issue.message}`;
+  throw new HttpProblem(400, detail.slice(0, 256), { hint });
+}
+
+/** Resolves to the answer for a command that was accepted. @throws HttpProblem */
+async function outcomeOf(
+  machine: AnyMachine,
+  { command, key }: Submitted,
+  wanted: { readonly receipt: boolean },
+  signal: AbortSignal,
+): Promise<object> {
+  const options = key === undefined ? { signal } : { signal, idempotencyKey: key };
+  try {
+    if (!wanted.receipt) return { result: await machine.submit(command, options) };
+    const outcome = { machine: machine.name, ...(await machine.submitWithReceipt(command, options)) };
+    if (outcome.refused === undefined) return outcome;
+    // Rules do not run while the machine waits for a time, so only then is this code known to be its own.
+    const retryable =
+      outcome.refused === 'no-time' && machine.status().waitsFor.some(({ code }) => code === 'time');
+    throw refusal(outcome.refused, `the command was refused: ${outcome.refused}`, { outcome, retryable });
+  } catch (error) {
+    throw problemOfRules(error);
+  }
+}
+
+/** A client must not take a result that cannot be shown for a command without effect. */
+function appliedJson(outcome: object, bytesMax: number): string {
+  try {
+    return boundedJson(outcome, bytesMax);
+  } catch (cause) {
+    if (!(cause instanceof HttpProblem)) throw cause;
+    throw new HttpProblem(cause.status, `the command was applied, but ${cause.message}`, {
+      code: cause.code,
+      hint: `${cause.hint}; repeating it with its idempotency key has no further effect`,
+      definite: false,
+      cause,
+    });
+  }
+}

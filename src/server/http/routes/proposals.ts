@@ -1,0 +1,72 @@
+import * as v from 'valibot';
+import { quorums } from '../../../base/committee/quorum.ts';
+import { knownMachines } from '../../../cluster/votes/machine-list.ts';
+import { QuorumcastError } from '../../../host/platform/errors.ts';
+import type { Votes } from '../../../node/epochs.ts';
+import { type Node, nodeBehind } from '../../../node/node.ts';
+import { CLUSTER_BYTES_MAX } from '../../../proof/definition.ts';
+import { parseJson, readJson } from '../body.ts';
+import { HttpProblem } from '../problem.ts';
+import { type Api, jsonResponse, respond, route } from '../route.ts';
+import { SCHEMAS } from '../schemas.ts';
+
+export const proposals = route({
+  method: 'GET',
+  path: '/v1/proposals',
+  operationId: 'getProposals',
+  summary: 'The proposals for the next epoch, their votes, and what each waits for',
+  answers: { 200: jsonResponse('Proposals', 'The proposals that can still take effect') },
+  handle: ({ api }) => {
+    const { epoch, digest, n, f } = api.node.cluster;
+    // A node of a test cluster has one epoch, and its page asks all the same.
+    const none = { epoch, digest, votesNeeded: quorums(n, f).approve, serial: 0, proposals: [] };
+    return respond('Proposals', nodeBehind(api.node)?.votes?.view() ?? none);
+  },
+});
+
+export const castBallot = route({
+  method: 'POST',
+  path: '/v1/proposals',
+  operationId: 'castBallot',
+  summary: 'Proposes the next epoch, votes for a proposal, or takes a vote back',
+  description:
+    'The token is not enough: the ballot is signed with the key of this member. It is durable with the answer.',
+  takes: { 'application/json': 'Ballot' },
+  answers: { 200: jsonResponse('Proposals', 'The proposals from here on') },
+  problems: [403, 404, 409, 413, 415],
+  handle: async (call) => {
+    const hint = '`quorumcast cluster propose` and `quorumcast cluster vote` send ballots';
+    const body = await readJson(call, CLUSTER_BYTES_MAX, (bytes) => parseJson(bytes, { hint }));
+    const ballot = v.safeParse(SCHEMAS.Ballot, body);
+    if (!ballot.success) {
+      const field = (v.getDotPath(ballot.issues[0]) ?? 'action').slice(0, 64);
+      throw new HttpProblem(400, `the body is no ballot: "${field}" is missing or wrong`, { hint });
+    }
+    const { votes } = changing(call.api);
+    await votes.cast(ballot.output);
+    return respond('Proposals', votes.view());
+  },
+});
+
+export const presentEpoch = route({
+  method: 'GET',
+  path: '/v1/epochs/present',
+  operationId: 'getPresentEpoch',
+  summary: 'The definition in force, from which the next one is made',
+  answers: { 200: jsonResponse('PresentEpoch', 'The definition') },
+  handle: ({ api }) => {
+    const { node } = changing(api);
+    const definition = JSON.stringify(node.current.definition);
+    return respond('PresentEpoch', {
+      definition,
+      recordKeys: node.recordKeys(),
+      machines: knownMachines(node),
+    });
+  },
+});
+
+function changing(api: Api): { readonly node: Node; readonly votes: Votes } {
+  const node = nodeBehind(api.node);
+  if (node?.votes === undefined) throw new QuorumcastError('ERR_USAGE', 'this node stays in its epoch');
+  return { node, votes: node.votes };
+}

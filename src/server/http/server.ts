@@ -1,0 +1,475 @@
+import {
+  createServer,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+  STATUS_CODES,
+} from 'node:http';
+import { type AddressInfo, isIPv4, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import { clearInterval, clearTimeout, setInterval, setTimeout } from 'node:timers';
+import { getRequestListener } from '@hono/node-server';
+import { isError } from '../../base/realm.ts';
+import type { Logger, QuorumcastNode } from '../../host/options/api.ts';
+import { type Address, formatAddress, listenHost, parseAddress } from '../../host/platform/address.ts';
+import { monotonicMs } from '../../host/platform/clock.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import type { NodeMetrics } from '../metrics/metrics.ts';
+import { SAMPLE_MS } from '../metrics/samples.ts';
+import { isToken } from '../token.ts';
+import { createApp, problemResponse } from './app.ts';
+import { BodyBudget } from './body.ts';
+import { EventHub } from './event-hub.ts';
+import { FairPool, takePlace } from './fair-pool.ts';
+import { type GuardOptions, guard, TokenCheck } from './guard.ts';
+import { HTTP_LIMITS_DEFAULT, type HttpLimits } from './limits.ts';
+import { HttpProblem, logRefusal, problemOf, problemParts } from './problem.ts';
+import { rareWarnings } from './rare-warnings.ts';
+import { ResponseBudget } from './response-budget.ts';
+import type { Api } from './route.ts';
+import { ROUTES } from './routes/all.ts';
+
+/** A request has fewer headers than this. */
+const HEADERS_MAX = 100;
+
+/** Options of `startHttp`. */
+export interface HttpOptions {
+  readonly node: QuorumcastNode;
+  /** `host:port`. Port 0 takes a free one. */
+  readonly listen: string;
+  /**
+   * At least 16 printable characters without spaces. Required unless the server listens on loopback only. If given, clients
+   * must always send it.
+   */
+  readonly token?: string | undefined;
+  readonly logger: Logger;
+  readonly metrics: NodeMetrics;
+  /** Additional host names that requests may use, without port; IPv6 addresses in brackets. */
+  readonly allowedHosts?: readonly string[];
+  readonly limits?: Partial<HttpLimits>;
+}
+
+/** A running server. */
+export interface HttpServer {
+  /** `host:port` it listens on. */
+  readonly address: string;
+  /**
+   * Replaces the required token; responses in progress continue.
+   * @throws QuorumcastError ERR_CONFIG if the token is invalid, or if the server was started without one: nothing changes
+   * then.
+   */
+  setToken(token: string): void;
+  /** Ends streams, completes responses in progress, and closes all connections. Idempotent. Settles by its deadline. */
+  close(): Promise<void>;
+}
+
+/**
+ * Serves the HTTP API of a node. Does not close the node.
+ * @throws QuorumcastError ERR_CONFIG, ERR_ADDRESS_IN_USE, ERR_LISTEN
+ */
+export async function startHttp(options: HttpOptions): Promise<HttpServer> {
+  const listen = parseListen(options.listen);
+  requireToken(options.token, listen);
+  const closing = new AbortController();
+  const api = apiOf(options, ROUTES, closing.signal);
+  const check = options.token === undefined ? undefined : new TokenCheck(options.token);
+  const guardOptions = guardOf(listen, options.allowedHosts ?? []);
+  const server = serverOf(api, check, {
+    connect: connectionLimit(api),
+    // No route reads a body without the token. Node would keep its chunks while a pipelined request waits.
+    arrive: (incoming) => {
+      if (check?.accepts(incoming) === false) incoming.resume();
+    },
+    admit: (incoming) => {
+      guard(incoming, guardOptions);
+      return true;
+    },
+  });
+  const bound = await bind(server, listen);
+  if (options.token === undefined && !isLoopback(bound.host)) {
+    server.close();
+    throw tokenMissing(listen);
+  }
+  const address = formatAddress(bound);
+  options.logger.info('http.listening', { address, auth: options.token === undefined ? 'none' : 'bearer' });
+  takeSamples(api);
+  let closed: Promise<void> | undefined;
+  return {
+    address,
+    setToken: (token) => {
+      requireToken(token, listen);
+      if (check === undefined) throw new QuorumcastError('ERR_CONFIG', 'this server asks for no token');
+      check.replace(token);
+    },
+    close: () => {
+      closed ??= shut(server, closing, api.limits.closeTimeoutMs);
+      return closed;
+    },
+  };
+}
+
+/** Makes the context of the handlers of one server. */
+export function apiOf(options: HttpOptions, routes: Api['routes'], closing: AbortSignal): Api {
+  const limits = limitsOf(options);
+  return {
+    node: options.node,
+    metrics: options.metrics,
+    limits,
+    logger: options.logger,
+    bodies: new BodyBudget(limits.bodiesBytes, limits.requestTimeoutMs),
+    answers: new ResponseBudget(limits),
+    streams: new Slots(limits.streams),
+    events: new EventHub(options.node),
+    closing,
+    routes,
+  };
+}
+
+/** Samples the node until the server closes. */
+function takeSamples({ node, metrics, closing }: Api): void {
+  const take = (): void => metrics.samples.take(node.status(), monotonicMs());
+  take();
+  const timer = setInterval(take, SAMPLE_MS).unref();
+  closing.addEventListener('abort', () => clearInterval(timer));
+}
+
+/** Closes the connections for which there is no place. One address cannot keep probes and other hosts out. */
+function connectionLimit({ limits: { connections }, logger }: Api): Admission['connect'] {
+  const pool = new FairPool(connections);
+  const warn = rareWarnings(logger);
+  return (socket) => {
+    if (takePlace(pool, socket.remoteAddress ?? '', socket)) return;
+    warn('http.full', { connections });
+    socket.destroy();
+  };
+}
+
+/** What decides about connections and requests before the routes see them. */
+export interface Admission {
+  /** Sees each new connection, and may destroy it. */
+  connect(socket: Socket): void;
+  /** Sees each request when its headers are read. */
+  arrive?(incoming: IncomingMessage, outgoing: ServerResponse): void;
+  /** Sees each request when it has its turn. It throws a problem, or returns false if it answers by itself. */
+  admit(incoming: IncomingMessage, outgoing: ServerResponse): boolean;
+}
+
+export function serverOf(api: Api, check: TokenCheck | undefined, admission: Admission): Server {
+  const { limits, logger } = api;
+  const app = createApp(api, check);
+  const listener = getRequestListener(app.fetch, {
+    overrideGlobalObjects: false,
+    // For requests without a host, which the guard accepts only in HTTP/1.0.
+    hostname: 'localhost',
+    errorHandler: (error) => {
+      const problem = isError(error) && error.name === 'RequestError' ? badTarget(error) : problemOf(error);
+      if (problem.status === 500) logger.error('http.failed', { cause: error });
+      return problemResponse(problem);
+    },
+  });
+  const turns = new SocketTurns(limits.pipelined);
+  const stuck = new StuckReaders(limits.idleTimeoutMs);
+  const onRequest = (incoming: IncomingMessage, outgoing: ServerResponse): void => {
+    stuck.watch(outgoing);
+    harden(outgoing);
+    try {
+      if (!admission.admit(incoming, outgoing)) return;
+      // Node drops further headers silently, and the last one may be a proxy's X-Forwarded-For.
+      if (incoming.rawHeaders.length >= 2 * HEADERS_MAX)
+        throw new HttpProblem(431, 'there are too many headers');
+    } catch (error) {
+      const problem = problemOf(error);
+      logRefusal(logger, problem);
+      writeProblem(outgoing, problem);
+      return;
+    }
+    if (incoming.url === '*') {
+      outgoing.writeHead(204, { Allow: 'GET, HEAD, POST, DELETE, OPTIONS' }).end();
+      return;
+    }
+    listener(incoming, outgoing).catch((cause: unknown) => logger.error('http.failed', { cause }));
+  };
+  const onArrival = (incoming: IncomingMessage, outgoing: ServerResponse): void => {
+    admission.arrive?.(incoming, outgoing);
+    turns.enter(incoming.socket, outgoing, () => onRequest(incoming, outgoing));
+  };
+  const server = createServer(
+    {
+      headersTimeout: limits.headersTimeoutMs,
+      // Bodies have their own timeout with an error response. This one only disconnects.
+      requestTimeout: limits.requestTimeoutMs + 2 * limits.checkIntervalMs,
+      keepAliveTimeout: limits.keepAliveTimeoutMs,
+      connectionsCheckingInterval: limits.checkIntervalMs,
+      requireHostHeader: false,
+    },
+    onArrival,
+  );
+  // Node would answer an unknown `Expect` header itself, and no limit would see that request. HTTP allows ignoring the header.
+  server.on('checkExpectation', onArrival);
+  server.timeout = limits.idleTimeoutMs;
+  server.maxHeadersCount = HEADERS_MAX;
+  server.on('connection', (socket) => admission.connect(socket));
+  answerBadSockets(server, turns);
+  server.once('listening', () => {
+    const timer = setInterval(() => stuck.check(monotonicMs()), limits.checkIntervalMs).unref();
+    server.once('close', () => clearInterval(timer));
+  });
+  return server;
+}
+
+function badTarget(cause: Error): HttpProblem {
+  return new HttpProblem(400, 'the request line names nothing that could be here', { cause });
+}
+
+export function parseListen(listen: string): Address {
+  const address = parseAddress(listen);
+  if (address !== undefined) return address;
+  throw new QuorumcastError('ERR_CONFIG', `"${listen}" is not an address to listen on`, {
+    hint: 'write HOST:PORT, for example 127.0.0.1:7480, or [::1]:7480',
+  });
+}
+
+function requireToken(token: string | undefined, listen: Address): void {
+  if (token === undefined && !isLoopback(listen.host)) throw tokenMissing(listen);
+  if (token === undefined || isToken(token)) return;
+  throw new QuorumcastError(
+    'ERR_CONFIG',
+    'the token for HTTP is too short, too long or has unprintable characters',
+    {
+      hint: 'use 16 to 512 printable characters without spaces, for example from `openssl rand -hex 32`',
+    },
+  );
+}
+
+function tokenMissing(listen: Address): QuorumcastError {
+  return new QuorumcastError(
+    'ERR_CONFIG',
+    `HTTP on ${formatAddress(listen)} can be reached from other machines and needs a token`,
+    { hint: 'configure a token file, or listen on 127.0.0.1' },
+  );
+}
+
+/** Whether only this machine can reach the server. Host names other than localhost are uncertain. */
+function isLoopback(host: string): boolean {
+  return host === 'localhost' || host === '::1' || (isIPv4(host) && host.startsWith('127.'));
+}
+
+function guardOf(listen: Address, allowedHosts: readonly string[]): GuardOptions {
+  const bracketed = listen.host.includes(':') ? `[${listen.host}]` : listen.host;
+  return {
+    hosts: new Set([
+      'localhost',
+      '127.0.0.1',
+      '[::1]',
+      bracketed,
+      ...allowedHosts.map((host) => host.toLowerCase()),
+    ]),
+    anyAddress: /^(0\.0\.0\.0|[:0]+)$/.test(listen.host),
+  };
+}
+
+function limitsOf({ node, limits: given = {} }: HttpOptions): HttpLimits {
+  return {
+    ...HTTP_LIMITS_DEFAULT,
+    ...given,
+    // The server outlives epochs, each of which has its own limit.
+    get payloadBytes() {
+      return given.payloadBytes ?? node.cluster.payloadBytes;
+    },
+  };
+}
+
+export function bind(server: Server, { host, port }: Address): Promise<Address> {
+  return new Promise((resolve, reject) => {
+    server.once('error', (cause: NodeJS.ErrnoException) => {
+      const at = formatAddress({ host, port });
+      reject(
+        cause.code === 'EADDRINUSE'
+          ? new QuorumcastError('ERR_ADDRESS_IN_USE', `another process listens on ${at}`, {
+              hint: 'end it, or choose another port for HTTP',
+              cause,
+            })
+          : new QuorumcastError('ERR_LISTEN', `cannot listen on ${at}: ${cause.message}`, {
+              hint: 'choose an address of this machine and a port that you may use',
+              cause,
+            }),
+      );
+    });
+    server.listen({ host: listenHost(host), port }, () => {
+      const bound = server.address();
+      resolve(isInfo(bound) ? { host: bound.address, port: bound.port } : { host, port });
+    });
+  });
+}
+
+function isInfo(address: AddressInfo | string | null): address is AddressInfo {
+  return typeof address === 'object' && address !== null;
+}
+
+export async function shut(server: Server, closing: AbortController, timeoutMs: number): Promise<void> {
+  const ended = new Promise<void>((resolve) => server.close(() => resolve()));
+  closing.abort(new DOMException('the server is closing', 'AbortError'));
+  server.closeIdleConnections();
+  const timer = setTimeout(() => server.closeAllConnections(), timeoutMs);
+  await ended;
+  clearTimeout(timer);
+}
+
+/** Headers of every response: forbid caching, framing, scripts and content sniffing. */
+const SECURITY_HEADERS: Readonly<Record<string, string>> = {
+  'Cache-Control': 'no-store',
+  'Content-Security-Policy': "default-src 'none'; frame-ancestors 'none'",
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'Referrer-Policy': 'no-referrer',
+  'X-Content-Type-Options': 'nosniff',
+  'X-Frame-Options': 'DENY',
+};
+
+/** Adds the headers that every response has. */
+export function harden(outgoing: ServerResponse): void {
+  for (const name in SECURITY_HEADERS) outgoing.setHeader(name, SECURITY_HEADERS[name] ?? '');
+}
+
+/** Sends an error response, unless a response has begun. */
+export function writeProblem(outgoing: ServerResponse, problem: HttpProblem): void {
+  const { headers, body } = problemParts(problem);
+  outgoing.writeHead(problem.status, { ...headers, 'Content-Length': Buffer.byteLength(body) });
+  outgoing.end(body);
+}
+
+/**
+ * Handles the requests of one connection one after another. Clients may send many at once (pipelining), but each is handled
+ * only after the previous response was sent, so a connection holds one response. A client with too many waiting requests is
+ * disconnected.
+ */
+class SocketTurns {
+  readonly #waitingMax: number;
+  readonly #waiting = new WeakMap<Duplex, (() => void)[]>();
+
+  constructor(waitingMax: number) {
+    this.#waitingMax = waitingMax;
+  }
+
+  /** Whether a response is in progress on this connection. */
+  has(socket: Duplex): boolean {
+    return this.#waiting.has(socket);
+  }
+
+  /**
+   * Calls `begin` when it is this request's turn. A request behind the last response of its connection never has one: its
+   * response would get no `close` event, so nothing that is counted for it would be released.
+   */
+  enter(socket: Duplex, outgoing: ServerResponse, begin: () => void): void {
+    if (!socket.writable) return;
+    const waiting = this.#waiting.get(socket);
+    if (waiting !== undefined && waiting.length >= this.#waitingMax) {
+      socket.destroy();
+      return;
+    }
+    outgoing.on('close', () => {
+      const next = this.#waiting.get(socket)?.shift();
+      if (next === undefined || !socket.writable) this.#waiting.delete(socket);
+      else next();
+    });
+    if (waiting !== undefined) {
+      waiting.push(begin);
+      return;
+    }
+    this.#waiting.set(socket, []);
+    begin();
+  }
+}
+
+interface WriteProgress {
+  /** Bytes written to the socket, and how many of them are still queued. */
+  readonly given: number;
+  readonly left: number;
+  readonly sinceMs: number;
+}
+
+/**
+ * Disconnects clients that do not read their responses for too long. Node's own socket timeout restarts after a partial
+ * write, and could take twice as long.
+ */
+export class StuckReaders {
+  readonly #timeoutMs: number;
+  readonly #answers = new Map<ServerResponse, WriteProgress>();
+
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /** Watches a response until it was sent. */
+  watch(outgoing: ServerResponse): void {
+    this.#answers.set(outgoing, { given: 0, left: 0, sinceMs: 0 });
+    outgoing.on('close', () => this.#answers.delete(outgoing));
+  }
+
+  /** Call it regularly. `nowMs`: of a monotonic clock. */
+  check(nowMs: number): void {
+    for (const [outgoing, { given, left, sinceMs }] of this.#answers) {
+      const now = {
+        given: outgoing.socket?.bytesWritten ?? 0,
+        left: outgoing.writableLength,
+        sinceMs: nowMs,
+      };
+      if (now.left === 0 || now.left !== left || now.given !== given) this.#answers.set(outgoing, now);
+      else if (nowMs - sinceMs >= this.#timeoutMs) outgoing.destroy();
+    }
+  }
+}
+
+/**
+ * Answers invalid HTTP and timeouts, and closes the connection. `busy`: knows the connections with a response in progress, to
+ * which nothing more can be written.
+ */
+function answerBadSockets(server: Server, busy: Pick<SocketTurns, 'has'>): void {
+  server.on('clientError', (error: NodeJS.ErrnoException, socket: Duplex) => {
+    if (socket.writable && error.code !== 'ECONNRESET' && !busy.has(socket)) {
+      socket.write(rawProblem(problemOfParser(error.code)));
+    }
+    socket.destroy();
+  });
+}
+
+function problemOfParser(code: string | undefined): HttpProblem {
+  if (code === 'ERR_HTTP_REQUEST_TIMEOUT') return new HttpProblem(408, 'the request did not come in time');
+  if (code === 'HPE_HEADER_OVERFLOW') return new HttpProblem(431, 'the headers are too long');
+  return new HttpProblem(400, 'this is no HTTP request');
+}
+
+function rawProblem(problem: HttpProblem): string {
+  const { headers, body } = problemParts(problem);
+  const lines = [
+    `HTTP/1.1 ${problem.status} ${STATUS_CODES[problem.status]}`,
+    ...Object.entries({ ...SECURITY_HEADERS, ...headers }).map(([name, value]) => `${name}: ${value}`),
+    `Content-Length: ${Buffer.byteLength(body)}`,
+    'Connection: close',
+  ];
+  return `${lines.join('\r\n')}\r\n\r\n${body}`;
+}
+
+/** A limited number of slots. */
+export class Slots {
+  readonly #max: number;
+  #taken = 0;
+
+  constructor(max: number) {
+    this.#max = max;
+  }
+
+  get taken(): number {
+    return this.#taken;
+  }
+
+  /** Takes a slot, and returns a function that frees it; undefined if all are taken. */
+  take(): (() => void) | undefined {
+    if (this.#taken >= this.#max) return undefined;
+    this.#taken += 1;
+    let held = true;
+    return () => {
+      if (held) this.#taken -= 1;
+      held = false;
+    };
+  }
+}

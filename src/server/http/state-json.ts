@@ -1,0 +1,89 @@
+// Answers with values of an application. Unlike the node's own figures they are never rounded, and nothing else limits their size.
+
+import { types } from 'node:util';
+import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
+import { isError } from '../../base/realm.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { SLICE_BYTES, sliced } from './body.ts';
+import { HttpProblem } from './problem.ts';
+import type { HttpConnection } from './route.ts';
+import type { JsonOf, SchemaName } from './schemas.ts';
+
+const JSON_TYPE = 'application/json';
+
+/** Longest answer with results or values of a state machine. */
+export const STATE_ANSWER_BYTES_MAX = 4_194_304;
+
+/**
+ * Writes a value as JSON, and gives up as soon as that is too long.
+ * @throws HttpProblem 422 if it is too long, or if JSON would lose a part of it
+ */
+export function boundedJson(value: object, bytesMax = STATE_ANSWER_BYTES_MAX): string {
+  // This counts less than the text will have, so that it refuses nothing that fits.
+  let length = 0;
+  function check(this: unknown, name: string, part: unknown): unknown {
+    if (part !== undefined)
+      length += 1 + (Array.isArray(this) ? 0 : name.length) + (typeof part === 'string' ? part.length : 0);
+    else if (Array.isArray(this)) length += 1;
+    if (length > bytesMax) throw tooLong(bytesMax);
+    // A promise that rejects without a handler would end the process.
+    if (types.isPromise(part)) part.catch(() => undefined);
+    const lost = lostKind(part);
+    if (lost !== undefined) throw new TypeError(`it contains ${lost}`);
+    return part;
+  }
+  try {
+    const text = JSON.stringify(value, check);
+    if (Buffer.byteLength(text) > bytesMax) throw tooLong(bytesMax);
+    return text;
+  } catch (cause) {
+    if (cause instanceof HttpProblem) throw cause;
+    throw new HttpProblem(422, `the answer is no JSON: ${isError(cause) ? reasonOf(cause) : 'it throws'}`, {
+      hint: 'the rules must return plain objects, lists, texts, finite numbers and booleans',
+      cause,
+    });
+  }
+}
+
+/** Names what `JSON.stringify` would silently turn into something else. */
+function lostKind(part: unknown): string | undefined {
+  if (typeof part === 'number' && !Number.isFinite(part)) return String(part);
+  if (types.isMap(part)) return 'a Map';
+  if (types.isSet(part)) return 'a Set';
+  return types.isPromise(part) ? 'a promise' : undefined;
+}
+
+function tooLong(bytesMax: number): HttpProblem {
+  return new HttpProblem(422, `the answer is longer than ${bytesMax} bytes`, {
+    code: 'ERR_PAYLOAD_TOO_LARGE',
+    hint: 'ask for less at once',
+  });
+}
+
+/** Answers with what `read` returns. A long answer waits for room without holding its text, and so is read twice. */
+export async function respondRead<Name extends SchemaName>(
+  call: HttpConnection,
+  _name: Name,
+  read: () => JsonOf<Name> & object,
+): Promise<Response> {
+  const bytes = (): number => Buffer.byteLength(text);
+  let text = boundedJson(read());
+  if (bytes() >= SLICE_BYTES) {
+    const room = call.share.take(bytes());
+    text = '';
+    await room;
+    if (!call.gone.aborted) text = boundedJson(read());
+  }
+  return respondText(call, text);
+}
+
+/** Answers with JSON that exists already. It counts against the memory of all responses until it is sent. */
+export function respondText({ share, outgoing }: HttpConnection, json: string): Response {
+  const body = `${json}\n`;
+  const bytes = Buffer.byteLength(body);
+  share.left(json.length);
+  if (bytes > SLICE_BYTES) return sliced(body, { headers: { 'Content-Type': JSON_TYPE }, left: share.left });
+  // A `Response` puts even a short body through a stream, which costs more than a command.
+  outgoing.writeHead(200, { 'Content-Type': JSON_TYPE, 'Content-Length': bytes }).end(body);
+  return RESPONSE_ALREADY_SENT;
+}

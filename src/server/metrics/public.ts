@@ -1,0 +1,76 @@
+import type { QuorumcastNode } from '../../host/options/api.ts';
+import { nodeBehind } from '../../node/node.ts';
+import type { MetricDefinition, MetricKind } from './catalog.ts';
+
+/** What the public listeners of one node have done. */
+export interface PublicCounts {
+  /** By status. */
+  readonly requests: Map<number, number>;
+  readonly commands: { accepted: number; refused: number; failed: number };
+  readonly limited: { address: number; key: number; connections: number; total: number; memory: number };
+  connections: number;
+}
+
+const COUNTS = new WeakMap<object, PublicCounts>();
+
+/** Returns the counts of a node, which the operator's interface reads and the public listener writes. */
+export function publicCountsOf(node: Pick<QuorumcastNode, 'status'>): PublicCounts {
+  const owner = nodeBehind(node) ?? node;
+  const counts = COUNTS.get(owner) ?? {
+    requests: new Map(),
+    commands: { accepted: 0, refused: 0, failed: 0 },
+    limited: { address: 0, key: 0, connections: 0, total: 0, memory: 0 },
+    connections: 0,
+  };
+  COUNTS.set(owner, counts);
+  return counts;
+}
+
+function by(
+  kind: MetricKind,
+  name: string,
+  help: string,
+  label: string,
+  counts: (all: PublicCounts) => Iterable<[unknown, number]>,
+): MetricDefinition {
+  return {
+    name,
+    help,
+    kind,
+    labels: [label],
+    read: ({ clients }) =>
+      [...counts(clients)].map(([key, value]) => ({ labels: { [label]: String(key) }, value })),
+  };
+}
+
+/** The metrics of the public listener. */
+export const PUBLIC: readonly MetricDefinition[] = [
+  by(
+    'counter',
+    'quorumcast_public_requests_total',
+    'Answers of the public listener',
+    'status',
+    ({ requests }) => requests,
+  ),
+  by(
+    'counter',
+    'quorumcast_public_commands_total',
+    'Commands of clients that it has taken: accepted, refused, or failed without a receipt',
+    'outcome',
+    ({ commands }) => Object.entries(commands),
+  ),
+  by(
+    'counter',
+    'quorumcast_public_limited_total',
+    'What it has refused because of the limit for an address, a key, connections, all addresses or memory',
+    'limit',
+    ({ limited }) => Object.entries(limited),
+  ),
+  {
+    name: 'quorumcast_public_connections',
+    help: 'Its open connections',
+    kind: 'gauge',
+    labels: [],
+    read: ({ clients }) => [{ value: clients.connections }],
+  },
+];

@@ -1,0 +1,90 @@
+import { checkCall } from '../base/call-options.ts';
+import type { Logger, QuorumcastNode } from '../host/options/api.ts';
+import { onSettled } from '../node/calls/wait.ts';
+import type { PublicServer } from './http/public/server.ts';
+import { PUBLIC_DEFAULT, type PublicSettings } from './http/public/settings.ts';
+import type { HttpServer } from './http/server.ts';
+
+/** Options of `serveHttp`. */
+export interface ServeHttpOptions {
+  /** `host:port`; port 0 takes a free one. Default `127.0.0.1:7480`, which the command line uses, too. */
+  readonly listen?: string;
+  /** Clients must send it. 16 to 512 printable characters. Required unless the server listens on loopback only. */
+  readonly token?: string;
+  /** Additional host names that requests may use, without port. */
+  readonly allowedHosts?: readonly string[];
+  /** Where log lines are written. Default: nowhere. */
+  readonly logger?: Logger;
+}
+
+/**
+ * Serves the HTTP API of a node that runs inside your program: `/metrics`, `/readyz`, `/v1/…` and everything that the command
+ * line needs. Ends with the node.
+ * @throws QuorumcastError ERR_USAGE, ERR_CONFIG, ERR_ADDRESS_IN_USE, ERR_LISTEN
+ */
+export async function serveHttp(node: QuorumcastNode, options: ServeHttpOptions = {}): Promise<HttpServer> {
+  checkCall('serveHttp', options, ['listen', 'token', 'allowedHosts', 'logger']);
+  const { listen = '127.0.0.1:7480', token, allowedHosts = [], logger = SILENT } = options;
+  // Not the logger: programs have their own, and this one's package cannot be bundled as an ES module.
+  const [{ startHttp }, { createMetrics }] = await Promise.all([
+    import('./http/server.ts'),
+    import('./metrics/metrics.ts'),
+  ]);
+  const server = await startHttp({
+    node,
+    listen,
+    token,
+    allowedHosts,
+    logger,
+    metrics: createMetrics(node),
+  });
+  return endingWith(node, server);
+}
+
+/** Options of `servePublic`. */
+export interface ServePublicOptions extends Partial<Omit<PublicSettings, 'origins' | 'values'>> {
+  /** The pages and apps that may use it: `https://shop.example`, `http://localhost:*` for any port, or `*`. Default: none. */
+  readonly origins?: PublicSettings['origins'] | '*';
+  /** The keys whose values anybody may read, by their first part: `['balance']`. True or `*` shows all. Default: none. */
+  readonly values?: PublicSettings['values'] | '*';
+  /** `host:port`; port 0 takes a free one. Default `127.0.0.1:7580`. */
+  readonly listen?: string;
+  /** Where log lines are written. Default: nowhere. */
+  readonly logger?: Logger;
+}
+
+/**
+ * Serves clients that sign their commands and verify their answers, for all state machines of the node whose rules have
+ * `clients: true`. It needs no token, and shows no values and no messages unless the options say so. Ends with the node.
+ * @throws QuorumcastError ERR_USAGE, ERR_CONFIG, ERR_ADDRESS_IN_USE, ERR_LISTEN
+ */
+export async function servePublic(
+  node: QuorumcastNode,
+  options: ServePublicOptions = {},
+): Promise<PublicServer> {
+  checkCall('servePublic', options, ['listen', 'logger', ...Object.keys(PUBLIC_DEFAULT)]);
+  const { listen = '127.0.0.1:7580', logger = SILENT, origins = [], values = false } = options;
+  const shown = { origins: origins === '*' ? [origins] : origins, values: values === '*' || values };
+  const [{ startPublic }, { createMetrics }] = await Promise.all([
+    import('./http/public/server.ts'),
+    import('./metrics/metrics.ts'),
+  ]);
+  return endingWith(
+    node,
+    await startPublic({ ...options, ...shown, node, listen, logger, metrics: createMetrics(node) }),
+  );
+}
+
+function endingWith<Server extends PublicServer>(node: QuorumcastNode, server: Server): Server {
+  const forgetNode = onSettled(node.closed, () => void server.close());
+  return {
+    ...server,
+    close: () => {
+      forgetNode();
+      return server.close();
+    },
+  };
+}
+
+const ignore = (): void => undefined;
+const SILENT: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };

@@ -1,0 +1,37 @@
+import { reasonOf, remedyOf } from '../base/reason.ts';
+import { QuorumcastError } from '../host/platform/errors.ts';
+import { readTextFile } from '../host/platform/file-kind.ts';
+
+const MAKE_ONE = 'make one: `(umask 077; openssl rand -hex 32 > token)`';
+
+/** Whether a text is a valid token: long enough not to be guessed, and allowed in a header. */
+export function isToken(text: string): boolean {
+  return /^[!-~]{16,512}$/.test(text);
+}
+
+/**
+ * Reads the token from a file, without surrounding white space.
+ * @throws QuorumcastError ERR_CONFIG that explains what is wrong
+ */
+export async function readToken(path: string): Promise<string> {
+  let text: string;
+  try {
+    text = await readTextFile(path);
+  } catch (cause) {
+    throw new QuorumcastError('ERR_CONFIG', `token file ${path} cannot be read: ${reasonOf(cause)}`, {
+      hint: remedyOf(cause, MAKE_ONE),
+      cause,
+    });
+  }
+  const token = text.trim();
+  if (isToken(token)) return token;
+  throw new QuorumcastError('ERR_CONFIG', `token file ${path} ${whyNot(token)}`, { hint: MAKE_ONE });
+}
+
+/** The explanation must not contain the text. */
+function whyNot(text: string): string {
+  if (text === '') return 'is empty';
+  if (/\s/.test(text)) return 'holds more than one word: a token is one line without spaces';
+  if (!/^[!-~]*$/.test(text)) return 'holds characters that no token has: letters, digits and signs of ASCII';
+  return text.length < 16 ? 'holds fewer than 16 characters' : 'holds more than 512 characters';
+}

@@ -1,0 +1,24 @@
+export { QuorumcastError, type QuorumcastErrorCode, UsageError } from './base/quorumcast-error.ts';
+export type { Signal } from './base/signal.ts';
+export type {
+  TestAgreement,
+  TestAgreeOptions,
+  TestBroadcast,
+  TestBroadcastManyOptions,
+  TestBroadcastOptions,
+  TestBroadcastRange,
+  TestClusterInfo,
+  TestDeliveriesOptions,
+  TestDelivery,
+  TestDeliveryBatch,
+  TestEvidence,
+  TestInstanceRef,
+  TestInstanceView,
+  TestNode,
+  TestNodeState,
+  TestNodeStatus,
+} from './lab/testing/api.ts';
+export { createTestCluster, type TestCluster } from './lab/testing/cluster.ts';
+export { PredictableCoin, type PredictableCoinOptions } from './lab/testing/coin.ts';
+export { CONFORMANCE, type ConformanceCheck, type ConformanceSubject } from './lab/testing/conformance.ts';
+export type { TestClusterOptions } from './lab/testing/options.ts';
