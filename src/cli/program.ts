@@ -2,9 +2,8 @@ import { Command, CommanderError } from 'commander';
 import { closestMatch } from 'leven';
 import { visible } from '../base/visible.ts';
 import type { Cli, CommandModule } from './cli.ts';
-import { type CommandError, usage } from './command-error.ts';
+import { type CommandError, describeError, usage } from './command-error.ts';
 import { EXIT, type ExitCode, exitCodeOf } from './exit.ts';
-import { mayHavePassword, withoutPasswords } from './passwords.ts';
 import { clientCommands } from './surface/client.ts';
 import { memberCommands } from './surface/member.ts';
 import { toolCommands } from './surface/tools.ts';
@@ -258,3 +257,23 @@ function textHint(error: CommanderError, command: Command, path: string): string
 }
 
 const TAKES_TEXT = new Set(['send', 'agree']);
+
+/** Whether an argument looks like the address of a database with its password, in one of the forms that libpq reads. */
+function mayHavePassword(arg: string): boolean {
+  return /postgres(?:ql)?:\/|:.*@|password\s*=/is.test(arg);
+}
+
+/** Errors repeat an argument that stands in the wrong place, and logs keep them. Returns the error without such addresses. */
+function withoutPasswords(error: unknown, args: readonly string[]): unknown {
+  // The parser repeats an option's value alone, and `usageError` changes quotes.
+  const secrets = args
+    .filter(mayHavePassword)
+    .map((arg) => arg.replace(/^--[\w-]+=/, ''))
+    .flatMap((arg) => [arg, arg.replaceAll("'", '"')]);
+  const described = describeError(error);
+  const clean = (text: string): string =>
+    secrets.reduce((rest, secret) => rest.replaceAll(secret, '[URL]'), text);
+  const [message, hint] = [clean(described.message), clean(described.hint)];
+  if (message === described.message && hint === described.hint) return error;
+  return Object.assign(new Error(), described, { message, hint });
+}

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { toHex } from '../../src/base/bytes.ts';
 import { Claims } from '../../src/cluster/votes/claims.ts';
-import { FairRate } from '../../src/cluster/votes/fair-rate.ts';
+import { FairRate } from '../../src/cluster/votes/join-requests.ts';
 import { proposalNamed, ShownDigests } from '../../src/cluster/votes/short-digests.ts';
 import { noteApproval, noteVote } from '../../src/host/membership/definition/approved.ts';
 import { signBallot } from '../../src/host/membership/definition/ballot.ts';

@@ -1,8 +1,8 @@
 import { Committee } from '../../src/base/committee/committee.ts';
 import type { CountModel } from '../../src/lab/simulator/explorer/counts/count-model.ts';
-import { countModelOf } from '../../src/lab/simulator/explorer/counts/from-setup.ts';
 import { DROPPED, SKIPPED } from '../../src/lab/simulator/explorer/counts/skip-rules.ts';
 import {
+  countModelOf,
   type ExplorationSetup,
   type ExploredKind,
   settingOf,

@@ -1,8 +1,8 @@
 import { visible } from '../../base/visible.ts';
+import type { BackupSource, MachineSource } from '../../cluster/backup/source.ts';
 import { openStoppedMember } from '../../cluster/epochs/stopped-member.ts';
 import { makeBackup } from '../backup/make.ts';
 import { backupJson, backupLines, isUnsigned, withProgress } from '../backup/report.ts';
-import { runningMember } from '../backup/running-member.ts';
 import type { Cli } from '../cli.ts';
 import { usage } from '../command-error.ts';
 import { refuseRootIn } from '../data-owner.ts';
@@ -11,6 +11,7 @@ import { pathFrom } from '../files.ts';
 import { interrupted, NodeClient } from '../http-client.ts';
 import { interruptSignal } from '../interrupt.ts';
 import { refuseRecord } from '../record/passes.ts';
+import { FILE_TIMES, nodeSource } from '../record/sources.ts';
 import type { ReachOptions } from '../surface/client.ts';
 import { formatBytes } from '../terminal.ts';
 
@@ -72,4 +73,33 @@ export async function run(
     if (signal.aborted) throw interrupted();
     return refuseRecord(cli, error);
   }
+}
+
+/** A member as its HTTP API shows it. `patienceMs`: how long it waits for a quorum to sign a state. @throws CommandError */
+export async function runningMember(
+  client: NodeClient,
+  signal: AbortSignal,
+  patienceMs: number,
+): Promise<BackupSource> {
+  const ask = { signal, ...FILE_TIMES };
+  const { machines } = await client.json<{ machines: { name: string }[] }>('/v1/machines', { signal });
+  const machineOf = ({ name }: { name: string }): MachineSource => {
+    const route = `/v1/machines/${encodeURIComponent(name)}`;
+    return {
+      name,
+      snapshot: () => client.json(`${route}/snapshot?timeout=${Math.round(patienceMs)}ms`, ask),
+      piece: (root, path) =>
+        client.bytesIfFound(
+          `${route}/pieces/${root}${path === '' ? '' : `?path=${encodeURIComponent(path)}`}`,
+          ask,
+        ),
+      outcomes: (until) => client.bytesIfFound(`${route}/outcomes/${until}`, ask),
+    };
+  };
+  return {
+    record: nodeSource(client, signal),
+    machines: machines.map(machineOf),
+    isStopped: false,
+    close: async () => undefined,
+  };
 }

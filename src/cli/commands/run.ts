@@ -23,7 +23,6 @@ import { pathFrom } from '../files.ts';
 import { giveHeapRoom } from '../heap.ts';
 import { aborted, interruptSignal, unlessAborted } from '../interrupt.ts';
 import { loadMachines, requireOrder } from '../machine-modules.ts';
-import { superviseByParent, tellParent } from '../parent.ts';
 import { blameBusyPort, requireHttpPort, requireTwoPorts } from '../ports.ts';
 import { flagsOf, type SettingOptions } from '../setting-options.ts';
 import { count, formatDuration } from '../terminal.ts';
@@ -302,4 +301,26 @@ function talk(cli: Cli, member: RunningMember, text: string): void {
 function isForPeople({ loaded }: RunningMember): boolean {
   const { format } = loaded.config.log;
   return format === 'pretty' || (format === 'auto' && process.stderr.isTTY);
+}
+
+/**
+ * Returns a signal that is aborted when the parent process disconnects or ends. Signals from the terminal reach both
+ * processes: the parent handles them, and this one ignores them.
+ */
+function superviseByParent(): AbortSignal {
+  const controller = new AbortController();
+  process.on('SIGINT', () => undefined);
+  process.on('SIGHUP', () => undefined);
+  process.on('SIGTERM', () => controller.abort());
+  if (process.connected) process.once('disconnect', () => controller.abort());
+  else controller.abort();
+  // Otherwise the listener would keep this process running after its work has ended.
+  process.channel?.unref();
+  return controller.signal;
+}
+
+/** Sends a message to the parent process, if it listens. */
+function tellParent(news: object): void {
+  // Ignores the error if the parent has just ended.
+  if (process.connected) process.send?.(news, undefined, undefined, () => undefined);
 }

@@ -14,7 +14,6 @@ import type { Lie } from '../simulator/adversary/adversary.ts';
 import { VirtualEndpoint, type VirtualWires } from '../virtual-ports/endpoint.ts';
 import { framesIn, VirtualLinks } from '../virtual-ports/links.ts';
 import { VirtualTimers } from '../virtual-ports/timers.ts';
-import { eventLoopTurn } from './event-loop.ts';
 import type { TestClusterPlan } from './options.ts';
 import { startProcess, testPlatform } from './process.ts';
 import { MemoryDisk } from './storage.ts';
@@ -502,4 +501,29 @@ function bothWays(a: NodeId, b: NodeId): readonly (readonly [NodeId, NodeId])[] 
     [a, b],
     [b, a],
   ];
+}
+
+interface Port {
+  onmessage: (() => void) | null;
+  postMessage(message: unknown): void;
+  close(): void;
+}
+
+/** Exists in browsers and Node alike. Fake timers do not replace it. */
+declare const MessageChannel: (new () => { readonly port1: Port; readonly port2: Port }) | undefined;
+
+/**
+ * Resolves after one turn of the event loop: whatever does not wait for files, sockets or timers is done then. Resolves at
+ * once on a platform without message channels.
+ */
+function eventLoopTurn(): Promise<void> {
+  if (typeof MessageChannel === 'undefined') return Promise.resolve();
+  const { port1, port2 } = new MessageChannel();
+  return new Promise((resolve) => {
+    port1.onmessage = () => {
+      port1.close();
+      resolve();
+    };
+    port2.postMessage(undefined);
+  });
 }

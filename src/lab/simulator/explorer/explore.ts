@@ -7,7 +7,10 @@ import { CODED_MEMBERS_MIN } from '../../../protocol/member/coding.ts';
 import { automataOf } from './automaton.ts';
 import { BroadcastModel, type CodedWords, codedWords } from './broadcast-model.ts';
 import { symmetriesOf } from './canonical-state.ts';
-import { countModelOf } from './counts/from-setup.ts';
+import { CountModel } from './counts/count-model.ts';
+import { Cuts } from './counts/cuts.ts';
+import { type SkipRules, skipRulesOf, withRetention } from './counts/skip-rules.ts';
+import { standingsOf } from './counts/standings.ts';
 import { minimised } from './minimise.ts';
 import { OrderModel } from './order/order-model.ts';
 import { EXPECTING_MEMBERS_MAX, ORDER_MEMBERS_MAX, ROUNDS_MAX } from './order/words.ts';
@@ -557,4 +560,16 @@ export function messageOf(
   const digest = digests[value];
   if (digest === undefined) throw new RangeError(`no value ${value}`);
   return { kind, digest };
+}
+
+/** One instance of broadcast by counts of members. `skip`: other rules than those of a node, as negative controls. */
+export function countModelOf(setting: ExplorationSetup, skip: Partial<SkipRules> = {}): CountModel {
+  const { committee, correct, sender } = setting;
+  const rules = { ...skipRulesOf(committee), ...skip };
+  const member = correct.find((id) => id !== sender) ?? sender;
+  const others = withRetention(setting, false, standingsOf(setting, member), rules);
+  if (!correct.includes(sender))
+    return new CountModel(setting, { others, sender: undefined, cuts: new Cuts(setting, others.labels) });
+  const own = withRetention(setting, true, standingsOf(setting, sender), rules);
+  return new CountModel(setting, { others, sender: own, cuts: undefined });
 }

@@ -3,7 +3,6 @@ import type { Attacker, AttackerContext, AttackerFactory } from '../world/attack
 import { plot } from './fixed-plan.ts';
 import { bigPayloads, freshDigests, futureFlood, offByOne } from './floods.ts';
 import { forgedHistory } from './forged-history.ts';
-import { lateLeader, noMarks } from './late-marks.ts';
 import { heardBySome, leaves } from './partly-heard.ts';
 import {
   falseDone,
@@ -43,6 +42,22 @@ import {
   repeatedVotes,
   splitVotes,
 } from './voters.ts';
+
+/** A late leader is up to 2^this times 25 ms late: from less than any deadline to more than the first one. */
+const DOUBLINGS_MAX = 6;
+
+/** Leads each of its rounds late by the same time, which is drawn once. The worst time is just below the deadline. */
+const lateLeader: AttackerFactory = ({ prng }) => {
+  const fromMs = 25 << prng.below(DOUBLINGS_MAX);
+  const lateMs = fromMs + prng.below(fromMs);
+  return { participant: (honest) => honest, markDelayMs: (leads) => (leads ? lateMs : 0) };
+};
+
+/** Votes and broadcasts, and leaves the order to the others. */
+const noMarks: AttackerFactory = () => ({
+  participant: (honest) => honest,
+  markDelayMs: () => Number.POSITIVE_INFINITY,
+});
 
 /** A way to be faulty, for all faulty members of a run together. */
 export interface Strategy {

@@ -1,7 +1,7 @@
 // The routes that relay the commands of clients.
 import * as v from 'valibot';
 import type { AnyMachine } from '../../../cluster/replicate.ts';
-import { CLOCK } from '../../../host/platform/clock.ts';
+import { CLOCK, monotonicMs } from '../../../host/platform/clock.ts';
 import { COMMAND_GRACE_MS, type SignedCommand } from '../../../proof/signed-command.ts';
 import { VALUE_DEPTH_MAX } from '../../../proof/trie/value.ts';
 import { parseJson } from '../body.ts';
@@ -11,9 +11,27 @@ import { type HttpConnection, jsonResponse, type Route, route } from '../route.t
 import { PUBLIC_SCHEMAS } from '../schemas.ts';
 import { respondText, STATE_ANSWER_BYTES_MAX } from '../state-json.ts';
 import { BODY_BYTES_MAX, type HeldRequest } from './held-request.ts';
-import { idPrice } from './id-price.ts';
 import { offeredMachine, type PublicParts, publicProblem } from './offer.ts';
 import { atOnce } from './settings.ts';
+
+const PRICE_MAX = 32;
+/** Computing a machine's status costs more than a command. */
+const KEPT_MS = 1_000;
+
+const prices = new WeakMap<object, { readonly price: number; readonly atMs: number }>();
+
+/**
+ * The factor on what a command costs its address. It rises once this member's share of the memory for ids is half full, or
+ * twenty addresses within their rate could fill that share and lock all others out.
+ */
+export function idPrice(machine: Pick<AnyMachine, 'status'>): number {
+  const known = prices.get(machine);
+  if (known !== undefined && monotonicMs() - known.atMs < KEPT_MS) return known.price;
+  const used = Math.min(1, machine.status().clients?.idsUsed ?? 0);
+  const price = 1 + Math.max(0, 2 * used - 1) * (PRICE_MAX - 1);
+  prices.set(machine, { price, atMs: monotonicMs() });
+  return price;
+}
 
 /** A body has so many bytes besides its command. */
 const FIELDS_BYTES = 1_024;

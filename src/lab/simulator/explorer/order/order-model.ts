@@ -1,13 +1,48 @@
 import type { Committee } from '../../../../base/committee/committee.ts';
 import type { Mark } from '../../../../protocol/order/total-order.ts';
 import type { Model } from '../explore.ts';
-import { brokenBy, closed } from './judge.ts';
+import { brokenBy, closed, differenceOf } from './judge.ts';
 import { OrderReplica, type Streams } from './observer.ts';
 import { interchangeableMembers, renamed } from './renaming.ts';
-import { leadersOf, liarsOf } from './roles.ts';
-import { storyOf } from './story.ts';
-import { type View, Views } from './views.ts';
 import { decodeStreams, encodeStreams, type StreamsState } from './words.ts';
+
+/** Where a member is that has taken in some instances. */
+interface View {
+  /** The round that it may mark. */
+  readonly round: number;
+  /** Whether it could take in all of them. */
+  readonly isWhole: boolean;
+}
+
+/** Where members are that have taken in parts of streams: worked out once for each part. */
+class Views {
+  readonly #committee: Committee;
+  readonly #known = new Map<string, View>();
+
+  constructor(committee: Committee) {
+    this.#committee = committee;
+  }
+
+  /** Where a member is, by the last instance of each of these streams that it has. */
+  of(streams: Streams): (until: readonly number[]) => View {
+    const texts = streams.map((marks) => {
+      const parts = marks.map(
+        ({ round, seen, expected = [] }) => `${round}${seen.join('')}${expected.join('')}`,
+      );
+      return [...marks.keys(), marks.length].map((length) => `${parts.slice(0, length).join()};`);
+    });
+    return (until) => {
+      let key = '';
+      for (let id = 0; id < until.length; id += 1) key += texts[id]?.[until[id] ?? 0];
+      const known = this.#known.get(key);
+      if (known !== undefined) return known;
+      const observer = new OrderReplica(this.#committee, streams).deliver(until);
+      const view = { round: observer.round, isWhole: observer.hasTaken(until) };
+      this.#known.set(key, view);
+      return view;
+    };
+  }
+}
 
 /** An instance that no stream has. */
 const MISSING = 3;
@@ -223,4 +258,75 @@ function* between(
       row[at] = low[at] ?? 0;
     }
   }
+}
+
+/**
+ * The possible leaders by round: the member whose turn it is, or the next one if the first leader missed its round and is
+ * suspended. The other members are interchangeable.
+ */
+function leadersOf({ ids, n }: Committee, rounds: number): readonly ReadonlySet<number>[] {
+  const withoutFirst = ids.filter((id) => id !== 1 % n);
+  return Array.from({ length: rounds + 1 }, (_, round) => {
+    const leaders = new Set<number>(round === 0 ? [] : [round % n]);
+    const instead = withoutFirst[round % withoutFirst.length];
+    if (round > 2 && instead !== undefined) leaders.add(instead);
+    return leaders;
+  });
+}
+
+/** Every choice of this many liars, one bit per member; choices that differ only in members that never lead count once. */
+function liarsOf(
+  count: number,
+  { n }: Committee,
+  leaders: readonly ReadonlySet<number>[],
+): readonly number[] {
+  const others = Array.from({ length: n }, (_, id) => id).filter((id) => !leaders.some((of) => of.has(id)));
+  const leading = [...new Set(leaders.flatMap((of) => [...of]))];
+  const choices: number[] = [];
+  for (let chosen = 0; chosen < 2 ** leading.length; chosen += 1) {
+    const liars = leading.filter((_, at) => (chosen >>> at) % 2 === 1);
+    const more = count - liars.length;
+    if (more >= 0 && more <= others.length)
+      choices.push([...liars, ...others.slice(0, more)].reduce((bits, id) => bits | (1 << id), 0));
+  }
+  return choices;
+}
+
+/** Describes the streams by round, and the results at the members. */
+function storyOf(committee: Committee, said: StreamsState): string[] {
+  const { liars, streams } = said;
+  const lying = committee.ids.filter((id) => ((liars >>> id) & 1) === 1).map((id) => `p${id}`);
+  const reach = (id: number, at: number): number =>
+    sum(
+      closed(
+        streams,
+        streams.map((_, of) => (of === id ? at : 0)),
+      ),
+    );
+  const marks = streams.flatMap((stream, id) => stream.map((mark, at) => ({ ...mark, id, at: at + 1 })));
+  const steps = marks
+    .sort((a, b) => a.round - b.round || reach(a.id, a.at) - reach(b.id, b.at))
+    .map(({ id, at, round, seen, expected = [] }) => {
+      const names = namesOf(seen.map((instance, of) => (of === id ? 0 : instance)));
+      const more = expected.length === 0 ? '' : `, and expects ${namesOf(expected)}`;
+      return `p${id}#${at} marks round ${round}, having seen ${names}${more}.`;
+    });
+  const difference = differenceOf(committee, said);
+  const end =
+    difference === undefined
+      ? []
+      : [
+          `Most order ${difference.whole || 'nothing; '}but if ${difference.how}: ${difference.other || 'nothing; '}`,
+        ];
+  return [`${lying.join(' and ') || 'No member'} may lie.`, ...steps, ...end];
+}
+
+function namesOf(instances: readonly number[]): string {
+  return (
+    instances.flatMap((instance, of) => (instance > 0 ? [`p${of}#${instance}`] : [])).join(', ') || 'nothing'
+  );
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, one) => total + one, 0);
 }
