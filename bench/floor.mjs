@@ -1,6 +1,6 @@
 // How far members are from the floor: from processes that only hash each payload, exchange two votes and, durable, write and sync
 // both (bench/cluster/floor.mjs). Members and floors run in turn, durable and in memory, since the speed of a machine drifts.
-// npm run bench:floor -- [--rounds N] [--size BYTES] [--json]; docs/performance says what the figures mean.
+// npm run bench:floor -- [--rounds N] [--size BYTES] [--json]; docs/reference/performance.md says what the figures mean.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 // Where the processor time of four durable members goes, kernel and all threads included. Needs Linux and perf.
-// npm run bench:profile -- [--size BYTES] [--json]; docs/performance says what the figures mean.
+// npm run bench:profile -- [--size BYTES] [--json]; docs/reference/performance.md says what the figures mean.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';

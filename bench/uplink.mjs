@@ -1,6 +1,6 @@
 // What one broadcast costs the uplinks: one instance among n members, all messages encoded as on the wire, bytes counted
 // by who sends them, in payloads. No clock: the counts are the same on every machine. Run by hand:
-// npm run build && node bench/uplink.mjs [--write]; --write puts the table into docs/protocols/coded.md.
+// npm run build && node bench/uplink.mjs [--write]; --write puts the table into docs/design/broadcast.md#coded-broadcast.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { FRAME_HEADER_BYTES } from '../dist/base/codec/frame.js';
@@ -106,7 +106,7 @@ if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
   const text = table();
   console.log(text);
   if (process.argv.includes('--write')) {
-    const file = new URL('../docs/protocols/coded.md', import.meta.url);
+    const file = new URL('../docs/design/broadcast.md', import.meta.url);
     const mark = /<!-- uplink: written by bench\/uplink.mjs -->\n(?:\n?\|.*\n)*/;
     const before = readFileSync(file, 'utf8');
     writeFileSync(file, before.replace(mark, `<!-- uplink: written by bench/uplink.mjs -->\n${text}\n`));

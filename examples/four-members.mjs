@@ -1,4 +1,4 @@
-// Four members in one process, for the other examples. Real ones run on four machines: docs/tutorial.md.
+// Four members in one process, for the other examples. Real ones run on four machines: docs/guides/tutorial.md.
 import { createNode, generateIdentity, initCluster, makeCard, signCluster } from 'quorumcast';
 
 /** Starts members that put all messages into one order, and waits until they are connected. @param {number} firstPort */

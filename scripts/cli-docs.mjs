@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /**
- * Writes the reference part of docs/cli.md from the commands themselves. With --check it writes nothing and exits
+ * Writes the reference part of docs/reference/cli.md from the commands themselves. With --check it writes nothing and exits
  * with 1 if the file is not what it would write.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { buildProgram } from '../dist/cli/program.js';
 import { SETTINGS } from '../dist/server/config/settings.js';
 
 const BEGIN = '<!-- reference: written by scripts/cli-docs.mjs -->';
-const path = fileURLToPath(new URL('../docs/cli.md', import.meta.url));
+const path = fileURLToPath(new URL('../docs/reference/cli.md', import.meta.url));
 
 /** @typedef {import('commander').Command} Command */
 
@@ -75,7 +75,7 @@ const after = `${head}${[BEGIN, ...reference].join('\n')}`.replace(`${BEGIN}\n`,
 
 if (process.argv.includes('--check')) {
   if (before !== after) {
-    console.error('docs/cli.md is not what the commands say: run node scripts/cli-docs.mjs');
+    console.error('docs/reference/cli.md is not what the commands say: run node scripts/cli-docs.mjs');
     process.exitCode = 1;
   }
 } else {

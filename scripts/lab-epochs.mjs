@@ -1,4 +1,4 @@
-// Takes a cluster through many epochs in virtual time: docs/laboratory.md, "Hundreds of changes".
+// Takes a cluster through many epochs in virtual time: docs/design/laboratory.md, "Hundreds of changes".
 import { parseArgs } from 'node:util';
 import { runEpochs } from '../dist/lab/campaigns/epochs/run.js';
 import { flagsOf, refuse } from './lab-run.mjs';

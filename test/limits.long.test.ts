@@ -18,7 +18,7 @@ import {
 import { Agreements } from '../src/protocol/member/agreements/agreements.ts';
 import { Member } from '../src/protocol/member/member.ts';
 
-// The ceiling of docs/limits.md against members that are flooded with all that peers can send.
+// The ceiling of docs/reference/limits.md against members that are flooded with all that peers can send.
 
 setFlagsFromString('--expose-gc');
 
@@ -178,7 +178,7 @@ describe('a flooded member stays within the formula', () => {
   });
 });
 
-describe('the worked examples of docs/limits.md', () => {
+describe('the worked examples of docs/reference/limits.md', () => {
   const MIB = 1_048_576;
 
   test.each([

@@ -49,25 +49,27 @@ describe('prose', () => {
     expect(documents.flatMap((path) => linkFindings(path, read(path) ?? '', read))).toEqual([]);
   });
 
-  test('decisions are numbered from 1 on, each number once, as their headings say', () => {
-    const decisions = documents.filter((path) => path.startsWith('docs/adr/0')).sort();
-    const numbers = decisions.map((path) => Number(path.slice('docs/adr/'.length, 'docs/adr/0000'.length)));
-    expect(numbers).toEqual(decisions.map((_, i) => i + 1));
-    for (const [i, path] of decisions.entries()) {
-      expect((read(path) ?? '').startsWith(`# ${i + 1}. `), path).toBe(true);
-    }
+  test('every page and heading that code, hints and alerts name exists', () => {
+    // The tests of the rules make up pages of their own.
+    const texts = files.filter((path) => isText(path) && !/\.md$|^test\/house\/rules\.test/.test(path));
+    const findings = texts.flatMap((path) =>
+      [...(read(path) ?? '').matchAll(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g)]
+        .filter(([page]) => linkFindings('README.md', `[page](${page})`, read).length > 0)
+        .map(([page]) => `${path}: ${page}`),
+    );
+    expect(findings).toEqual([]);
   });
 
-  test('docs/faults.md explains exactly the fault codes', () => {
-    expect(explained('docs/faults.md', /^[a-z]+(-[a-z]+)*$/)).toEqual([...FAULT_CODES].sort());
+  test('docs/reference/errors.md explains exactly the fault codes', () => {
+    expect(explained('docs/reference/errors.md', /^[a-z]+(-[a-z]+)*$/)).toEqual([...FAULT_CODES].sort());
   });
 
-  test('docs/errors.md explains exactly the error codes, where the errors say', () => {
-    expect(explained('docs/errors.md', /^ERR_/)).toEqual([...ERROR_CODES].sort());
-    const known = anchors(read('docs/errors.md') ?? '');
+  test('docs/reference/errors.md explains exactly the error codes, where the errors say', () => {
+    expect(explained('docs/reference/errors.md', /^ERR_/)).toEqual([...ERROR_CODES].sort());
+    const known = anchors(read('docs/reference/errors.md') ?? '');
     for (const code of ERROR_CODES) {
       const [file, anchor = ''] = new QuorumcastError(code, '').docs.split('#');
-      expect(file).toBe('errors.md');
+      expect(file).toBe('reference/errors.md');
       expect(known).toContain(anchor);
     }
   });

@@ -1,4 +1,4 @@
-// Transfers beside those of other systems, in interleaved rounds. docs/performance says how the set-ups differ.
+// Transfers beside those of other systems, in interleaved rounds. docs/reference/performance.md says how the set-ups differ.
 import { join } from 'node:path';
 import { cometbft } from '../cluster/cometbft.mjs';
 import { show, spread } from '../numbers.mjs';

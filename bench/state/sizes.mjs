@@ -1,4 +1,4 @@
-// How the cost of a state grows with its size. docs/performance says what the figures mean.
+// How the cost of a state grows with its size. docs/reference/performance.md says what the figures mean.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { percentile } from '../numbers.mjs';
 import { Bank } from './bank.mjs';

@@ -1,4 +1,4 @@
-/** Errors of a node's environment. Each is explained in `docs/errors.md`. */
+/** Errors of a node's environment. Each is explained in `docs/reference/errors.md`. */
 export const ERROR_CODES = [
   'ERR_CONFIG',
   'ERR_CLUSTER_INVALID',
@@ -69,7 +69,7 @@ export class QuorumcastError extends Error {
     this.hint = details.hint ?? '';
     this.definite = details.definite ?? true;
     this.retryable = details.retryable ?? false;
-    this.docs = `errors.md#${code.toLowerCase()}`;
+    this.docs = `reference/errors.md#${code.toLowerCase()}`;
   }
 }
 

@@ -13,7 +13,8 @@ import { defineRules } from '../machine/executor/rules.ts';
 import { CommandError } from './command-error.ts';
 import { noteForeignCode } from './foreign-code.ts';
 
-const EXAMPLE = 'write `export default { transact(tx, command) { … } }`: docs/state.md shows complete rules';
+const EXAMPLE =
+  'write `export default { transact(tx, command) { … } }`: docs/guides/state.md shows complete rules';
 
 /** Runs each module, and checks its default export. @throws CommandError ERR_CONFIG */
 export async function loadMachines(paths: readonly string[]): Promise<readonly CheckedRules[]> {

@@ -39,7 +39,10 @@ export async function withPostgres<Report>(
   const onEvent = printer(cli.terminal);
   const warn = (message: string, hint: string): void => onEvent({ event: 'warning', message, hint });
   if (target.ignored.length > 0)
-    warn(`the URL has parameters without effect: ${target.ignored.join(', ')}`, 'see docs/postgres.md');
+    warn(
+      `the URL has parameters without effect: ${target.ignored.join(', ')}`,
+      'see docs/reference/deployment.md#bridges-to-postgresql',
+    );
   // pg reads the path only from the environment, and announces at each use of that file that its version 9 will not read it.
   if (target.passfile !== undefined) process.env['PGPASSFILE'] = target.passfile;
   Reflect.set(process, 'noDeprecation', true);

@@ -42,7 +42,7 @@ export interface ClientOptions {
   readonly fetch?: Fetch;
 }
 
-/** The reason why a member was skipped. `docs/client.md` explains each kind. */
+/** The reason why a member was skipped. `docs/reference/api.md#members-that-misbehave` explains each kind. */
 export type FaultKind = 'lied' | 'flooded' | 'stale' | 'withheld' | 'silent' | 'busy' | 'unreachable';
 
 /**

@@ -13,7 +13,7 @@ import type { BootstrapSession } from './epochs/bootstrap-session.ts';
 
 /** The hint if too few members still know where the streams begin. */
 export const JOIN_HINT =
-  'this is normal until the others switch to this epoch; after that start members that are away, and if too few keep the beginning of the epoch, give this member up, and let it join the next one: docs/operations.md';
+  'this is normal until the others switch to this epoch; after that start members that are away, and if too few keep the beginning of the epoch, give this member up, and let it join the next one: docs/reference/errors.md#a-member-that-does-not-get-in';
 
 /**
  * Stands in for the node while a new member joins, and answers status requests. Such a member has no log yet and takes

@@ -328,7 +328,7 @@ function hiddenNeighbour(): QuorumcastError {
     'ERR_FORBIDDEN',
     'the key has no value, but the proof of that would disclose a key that this member does not show',
     {
-      hint: 'the rules can store a key on each side of the shown ones: see "Proofs of absence" in docs/public.md',
+      hint: 'the rules can store a key on each side of the shown ones: see "Proofs of absence" in docs/reference/http.md',
     },
   );
 }

@@ -1,6 +1,6 @@
 // The last commit of a store is usually a little later than its last seal. On closing, a member writes a file from
 // which that seal can be rebuilt, so that a backup of the data directory has a state that a quorum has signed. See
-// docs/backup.md.
+// docs/guides/backup.md.
 
 import { fromBase64, toBase64 } from '../base/base64.ts';
 import { toHex } from '../base/bytes.ts';

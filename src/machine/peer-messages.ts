@@ -1,5 +1,5 @@
 // The messages that replicas of one machine send each other directly, outside the order. They have no checksum of their
-// own, because the frame has one. See docs/wire.md.
+// own, because the frame has one. See docs/reference/formats.md#the-wire.
 import { isCount } from '../proof/tree.ts';
 
 /** A seal, and all that a member needs to continue after it. Hashes are in base64. */

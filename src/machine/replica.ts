@@ -98,7 +98,7 @@ interface FetchRequest {
  * a new applier is served only once it has caught up with the previous one.
  *
  * A seal is a commit that every member makes at the same index, and whose root the members cosign in the outcome log.
- * Peers transfer and compare states at seals. See docs/protocols/state.md.
+ * Peers transfer and compare states at seals. See docs/design/record-and-state.md#the-replica.
  */
 export class Replica implements HostedMachine {
   readonly name: string;
@@ -867,7 +867,7 @@ function begunAnew(name: string): QuorumcastError {
     'ERR_DIVERGED',
     `the other members had no state "${name}" and have begun it anew`,
     {
-      hint: 'this member keeps the old state, perhaps its last copy: docs/protocols/state.md, "Another beginning", says how to go on with either',
+      hint: 'this member keeps the old state, perhaps its last copy: docs/design/record-and-state.md, "Another beginning", says how to go on with either',
     },
   );
 }

@@ -1,4 +1,4 @@
-// Provides the state of one machine to a backup. See docs/backup.md.
+// Provides the state of one machine to a backup. See docs/guides/backup.md.
 
 import { toHex } from '../base/bytes.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';

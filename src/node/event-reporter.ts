@@ -127,7 +127,7 @@ export class EventReporter {
   }
 
   positionForgotten(consumer: string, index: number): void {
-    const hint = `a recovery keeps no positions, so this consumer begins after index ${index}. If it had read less or more than that before, see "Cursors after a recovery" in docs/backup.md`;
+    const hint = `a recovery keeps no positions, so this consumer begins after index ${index}. If it had read less or more than that before, see "Cursors after a recovery" in docs/guides/backup.md`;
     this.#logger?.warn('consumer.position-lost', { consumer, hint });
   }
 

@@ -1,4 +1,4 @@
-// Where a cluster goes on after it has lost more than f members: docs/protocols/epochs.md, "Recovery".
+// Where a cluster goes on after it has lost more than f members: docs/design/epochs.md, "Recovery".
 
 import { fromBase64 } from '../base/base64.ts';
 import { bytesEqual } from '../base/bytes.ts';

@@ -1,4 +1,4 @@
-// Nobody guards a key once it has left the cluster, so a quorum of such keys may sign anything: docs/receipts.md.
+// Nobody guards a key once it has left the cluster, so a quorum of such keys may sign anything: docs/design/guarantees.md.
 import { bytesEqual } from '../base/bytes.ts';
 import type { Signer } from './checkpoint.ts';
 import { newestEpoch, type RecordEpoch, type VerifiedEpochs } from './epochs.ts';

@@ -54,7 +54,7 @@ export type Effects<Message, Output> = readonly Effect<Message, Output>[];
 export const NOTHING: readonly never[] = Object.freeze([]);
 
 /**
- * The protocol violations that a member can observe. A closed set: each code is explained in `docs/faults.md`, and none is
+ * The protocol violations that a member can observe. A closed set: each code is explained in `docs/reference/errors.md#faults`, and none is
  * ever raised against a correct member. Suspicion, not proof: none of these convinces a third party.
  */
 export const FAULT_CODES = [

@@ -11,7 +11,7 @@ const LEFT = ['p0', 'p2', 'p3'];
 /** No peer gives the past, so a member that has it has read it from a folder. */
 const FLAGS = ['--machine', 'bank.mjs', '--history-for', 'none'];
 
-const guide = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
+const guide = readFileSync(new URL('../../docs/guides/backup.md', import.meta.url), 'utf8');
 const recipe = guide.split('\n## Back up\n')[1].split('\n## ')[0];
 const [save, verify, saveStopped] = [...recipe.matchAll(/`quorumcast (backup [^`]+)`/g)].map(
   ([, line]) => line,

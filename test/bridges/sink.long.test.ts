@@ -186,7 +186,7 @@ describe.runIf(postgres.isThere)('the sink', () => {
     await node.broadcastMany(['other', 'same', 'more'], { waitFor: 'ordered' });
     await expect(copy(ahead)).rejects.toMatchObject(diverged('other messages'));
 
-    const guide = readFileSync(new URL('../../docs/postgres.md', import.meta.url), 'utf8');
+    const guide = readFileSync(new URL('../../docs/guides/postgres.md', import.meta.url), 'utf8');
     await ahead.pool.query(/begin;\ncreate table lost[^`]*/.exec(guide)[0].replaceAll('5000', '2'));
     for (const database of [ahead, behind]) {
       await copy(database);

@@ -197,8 +197,8 @@ describe('settings', () => {
     expect(warnings).toEqual(['QUORUMCAST_LISTE is no setting; did you mean QUORUMCAST_LISTEN?']);
   });
 
-  test('docs/cli.md names every setting with its variable and flag', () => {
-    const docs = readFileSync(new URL('../../docs/cli.md', import.meta.url), 'utf8');
+  test('docs/reference/cli.md names every setting with its variable and flag', () => {
+    const docs = readFileSync(new URL('../../docs/reference/cli.md', import.meta.url), 'utf8');
     for (const { key, env, flag, default: fallback } of SETTINGS) {
       const row = docs.split('\n').find((line) => line.startsWith(`| \`${key}\``)) ?? '';
       expect(row, key).toContain(`\`${env}\``);

@@ -55,7 +55,7 @@ describe('the program itself', () => {
     ]);
   });
 
-  test('docs/cli.md equals the help of the commands', () => {
+  test('docs/reference/cli.md equals the help of the commands', () => {
     const script = fileURLToPath(new URL('../../scripts/cli-docs.mjs', import.meta.url));
     const { status, stderr } = spawnSync(process.execPath, [script, '--check'], { encoding: 'utf8' });
     expect(stderr).toBe('');

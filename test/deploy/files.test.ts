@@ -195,17 +195,17 @@ describe('alerts and dashboard', () => {
     const scraped = (await ask(at, '/metrics')).text;
     const has = new Set([...scraped.matchAll(/^# TYPE (quorumcast_[a-z_]+)/gm)].map((match) => match[1]));
     expect([...used].filter((name) => !has.has(name))).toEqual([]);
-    const documented = readFileSync(new URL('../../docs/metrics.md', import.meta.url), 'utf8');
+    const documented = readFileSync(new URL('../../docs/reference/metrics.md', import.meta.url), 'utf8');
     const told = [...documented.matchAll(/^\| `(quorumcast_[a-z_]+)/gm)].map((match) => match[1] ?? '');
     expect(told.filter((name) => !used.has(name))).toEqual([]);
     expect([...has].filter((name) => !told.includes(name ?? ''))).toEqual([]);
   });
 
   test('link to the explanation of an alert, if there is one', () => {
-    const operations = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
+    const errors = readFileSync(new URL('../../docs/reference/errors.md', import.meta.url), 'utf8');
     for (const { alert, annotations } of rules) {
-      const isExplained = new RegExp(`^\\| [^|]*\\b${alert}\\b`, 'm').test(operations);
-      const runbook = isExplained ? 'docs/operations.md#symptom-meaning-action' : undefined;
+      const isExplained = new RegExp(`^\\| [^|]*\\b${alert}\\b`, 'm').test(errors);
+      const runbook = isExplained ? 'docs/reference/errors.md#symptom-meaning-action' : undefined;
       expect(annotations.runbook, alert).toBe(runbook);
     }
     expect(new Set(panels.map(({ id }) => id)).size).toBe(panels.length);

@@ -78,13 +78,13 @@ const isShortText = (text) => typeof text === 'string' && text.length <= 100;
 /** By file: what holds for the state of each of its machines, whatever is sent. */
 const PROMISES = {
   'README.md': [keepsTheSum('balance')],
-  'docs/api.md': [({ left }) => left === 0 || left === 1],
-  'docs/state.md': [
+  'docs/guides/library.md': [({ left }) => left === 0 || left === 1],
+  'docs/guides/state.md': [
     (entries) => entries.every(([[, seat]]) => Number.isInteger(seat) && seat >= 1 && seat <= 500),
-    (votes) => Object.values(votes).every((vote) => vote === 'tea' || vote === 'coffee'),
-  ],
-  'docs/upgrades.md': [
     keepsTheSum('euros', () => 100),
+  ],
+  'docs/reference/api.md': [
+    (votes) => Object.values(votes).every((vote) => vote === 'tea' || vote === 'coffee'),
     ({ visits }) => visits.length === 0 || isShortText(visits.at(-1)),
   ],
   'examples/key-value.mjs': [(entries) => valuesOf(entries, 'value').every(isShortText)],

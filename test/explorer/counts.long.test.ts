@@ -57,7 +57,7 @@ describe('earlier bugs are detected', () => {
       for (const n of sizes) {
         const coded = mutant === silentCoded;
         const { violations } = simulator.explore({ n, sender: 'correct', coded, counts: true });
-        // docs/protocols/bracha.md, "What other rules would break"
+        // docs/design/broadcast.md, "What other rules would break"
         const f = faultyMax(n);
         const isStuck = n - f - new Committee(n, f).quorums.echoEarly + 1 <= f;
         const found = violations.map(({ property }) => property);

@@ -14,8 +14,11 @@ describe('all reachable states of one broadcast', () => {
   );
 });
 
-test('docs/explorer.md names the smallest and the largest of these counts', () => {
-  const page = readFileSync(new URL('../../docs/explorer.md', import.meta.url), 'utf8').replaceAll('\n', ' ');
+test('docs/design/laboratory.md#explorer names the smallest and the largest of these counts', () => {
+  const page = readFileSync(new URL('../../docs/design/laboratory.md', import.meta.url), 'utf8').replaceAll(
+    '\n',
+    ' ',
+  );
   const sizes = (members: number): number[] =>
     EXPLORATIONS.filter(({ options }) => options.n === members).map(({ states }) => states);
   const text = (count: number): string => count.toLocaleString('en-US');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { explore } from '../../src/simulator.ts';
 
-/** As `docs/explorer.md` has them: another count means that the order, or the model, is another one. */
+/** As `docs/design/laboratory.md#explorer` has them: another count means that the order, or the model, is another one. */
 test.each([
   [4, 1_680, 3_296],
   [5, 6_013, 13_073],

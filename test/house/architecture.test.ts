@@ -3,7 +3,7 @@ import { ROOMS } from './rules/layers.ts';
 import { sections } from './rules/prose.ts';
 import { read, tree } from './rules/tree.ts';
 
-const page = read('docs/architecture.md') ?? '';
+const page = read('docs/design/architecture.md') ?? '';
 const layers = sections(page).get('The layers') ?? '';
 
 /** The folders in the first column of each table: `name/`. */
@@ -16,7 +16,7 @@ function tables(text: string): string[][] {
 
 const names = (text: string): string[] => [...text.matchAll(/`([\w-]+)\/`/g)].map(([, name = '']) => name);
 
-test('docs/architecture.md names files and folders that exist', () => {
+test('docs/design/architecture.md names files and folders that exist', () => {
   const files = tree();
   const paths = [...page.matchAll(/`((?:src|test|scripts)\/[\w./-]*)`/g)].map(([, path = '']) => path);
   expect(paths.length).toBeGreaterThan(20);
@@ -27,6 +27,6 @@ test('docs/architecture.md names files and folders that exist', () => {
   ).toEqual([]);
 });
 
-test('docs/architecture.md describes every room in its order', () => {
+test('docs/design/architecture.md describes every room in its order', () => {
   expect(tables(layers)[0]).toEqual(Object.keys(ROOMS));
 });

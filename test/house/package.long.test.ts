@@ -96,7 +96,7 @@ describe('the packed package', () => {
       'README.md',
       'CHANGELOG.md',
       'SECURITY.md',
-      'docs/errors.md',
+      'docs/reference/errors.md',
     ]) {
       expect(paths).toContain(path);
     }
@@ -158,7 +158,7 @@ test("no text tells users to fetch a package of this name from the registry, whi
   const found = tree()
     .filter((path) => /^(?:docs|examples|deploy|src)\/|^(?:CONTRIBUTING|SECURITY)\.md$/.test(path))
     // That page says why not.
-    .filter((path) => path !== 'docs/install.md' && bad.test(read(path) ?? ''));
+    .filter((path) => path !== 'docs/reference/deployment.md' && bad.test(read(path) ?? ''));
   expect(found).toEqual([]);
 });
 

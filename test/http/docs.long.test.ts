@@ -5,7 +5,9 @@ import { ROUTES } from '../../src/server/http/routes/all.ts';
 import { four } from './four.ts';
 import { ask, openEvents, type Reply, serve, until } from './harness.ts';
 
-const document = await readFile(new URL('../../docs/http.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/reference/http.md', import.meta.url), 'utf8');
+/** The part about the operator's interface. */
+const [document = ''] = page.split('\n## The public listener\n');
 
 /** One `curl` of the document and what it is said to print. */
 interface Example {
@@ -167,7 +169,7 @@ async function expectEvents(
   await stopped;
 }
 
-describe('docs/http.md', () => {
+describe('docs/reference/http.md', () => {
   test('shows the real output of its curl commands', async () => {
     const nodes = await four();
     // The first round trip is known a moment after a link is up.

@@ -115,11 +115,11 @@ describe('metrics', () => {
   });
 });
 
-describe('docs/metrics.md', () => {
+describe('docs/reference/metrics.md', () => {
   test('explains exactly the existing metrics', async () => {
     const node = await oneOf(1);
     const names = createMetrics(node).names();
-    const document = await readFile(new URL('../../docs/metrics.md', import.meta.url), 'utf8');
+    const document = await readFile(new URL('../../docs/reference/metrics.md', import.meta.url), 'utf8');
     const rows = [...document.matchAll(/^\| `(quorumcast_\w+)(?:\{[a-z,]+\})?` \| .{10,} \|$/gm)];
     expect(rows.map(([, name]) => name).sort()).toEqual(
       names.filter((name) => name.startsWith('quorumcast_')).sort(),
@@ -129,7 +129,7 @@ describe('docs/metrics.md', () => {
   test('uses only existing metrics in queries and alerts', async () => {
     const node = await oneOf(1);
     const known = new Set(createMetrics(node).names());
-    const document = await readFile(new URL('../../docs/metrics.md', import.meta.url), 'utf8');
+    const document = await readFile(new URL('../../docs/reference/metrics.md', import.meta.url), 'utf8');
     for (const [name] of document.matchAll(/\bquorumcast_[a-z_]+[a-z]/g)) {
       expect(known, name).toContain(name.replace(/_(bucket|sum|count)$/, ''));
     }

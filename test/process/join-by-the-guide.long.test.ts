@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { freeRow } from '../../src/cli/ports.ts';
 import { begin, quorumcast, type Running, temporaryFolder, until } from '../cli/harness.ts';
 
-const GUIDE = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
+const GUIDE = readFileSync(new URL('../../docs/guides/operations.md', import.meta.url), 'utf8');
 const OLD = ['p1', 'p2', 'p3', 'p4'];
 
 /** The commands in a step of the guide's section on a change with files. */

@@ -11,7 +11,7 @@ const NAMES = ['p0', 'p1'];
 
 /** The command lines under this heading, without the name of the program. */
 function recipe(heading: string): string[] {
-  const guide = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
+  const guide = readFileSync(new URL('../../docs/guides/operations.md', import.meta.url), 'utf8');
   const block = /```sh\n([^`]*)```/.exec(guide.slice(guide.indexOf(`## ${heading}\n`)))?.[1] ?? '';
   return block
     .trim()

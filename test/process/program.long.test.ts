@@ -28,7 +28,10 @@ test('the single-file program creates a key, runs a member, serves both pages an
   expect(made.stderr).toBe('');
   const run = (...args: string[]) => spawnSync(program, args, { cwd: dir, encoding: 'utf8' });
   expect(run('keygen', 'anna', '--address', '127.0.0.1:7400').status).toBe(0);
-  expect(run('demo')).toMatchObject({ status: 64, stderr: expect.stringContaining('docs/install.md') });
+  expect(run('demo')).toMatchObject({
+    status: 64,
+    stderr: expect.stringContaining('docs/reference/deployment.md#install'),
+  });
 
   const { clusterFile, members } = await makeClusterFolder(dir, { members: 1 });
   const settings = ['--cluster', clusterFile, '--identity', members[0]?.keyFile ?? '', '--data-dir', 'data'];

@@ -8,9 +8,9 @@ import { ROOT } from '../house/rules/tree.ts';
 import { until } from '../http/harness.ts';
 import { newClient } from '../machine/signing.ts';
 
-test('`run --public` serves the rules of docs/public.md, also after kill -9, and `state verify` checks its answers', async () => {
+test('`run --public` serves the rules of docs/guides/clients.md, also after kill -9, and `state verify` checks its answers', async () => {
   const cwd = temporaryFolder();
-  const [, rules] = /```js\n([\s\S]*?)```/.exec(readFileSync(join(ROOT, 'docs/public.md'), 'utf8'));
+  const [, rules] = /```js\n([\s\S]*?)```/.exec(readFileSync(join(ROOT, 'docs/guides/clients.md'), 'utf8'));
   writeFileSync(join(cwd, 'seats.mjs'), rules);
   const folder = await makeClusterFolder(join(cwd, 'cluster'), { members: 1, ordered: true });
   const start = async () => {

@@ -14,12 +14,10 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { makeClusterFolder } from '../../src/cli/cluster-folder.ts';
 import { ClusterProcesses } from '../../src/cli/cluster-processes.ts';
-import { ROOT } from '../house/rules/tree.ts';
+import { ROOT, tree } from '../house/rules/tree.ts';
 
 /** Every `ts` block of the documents that imports the package is a whole program, run where it finds a cluster. */
-const DOCUMENTS = ['README.md', ...readdirSync(join(ROOT, 'docs')).map((name) => join('docs', name))].filter(
-  (path) => path.endsWith('.md'),
-);
+const DOCUMENTS = ['README.md', ...tree('docs')].filter((path) => path.endsWith('.md'));
 const samples = DOCUMENTS.flatMap((path) =>
   // That of the README is JavaScript, and runs as it stands.
   Array.from(readFileSync(join(ROOT, path), 'utf8').matchAll(/```(ts|js)\n([\s\S]*?)```/g))

@@ -5,7 +5,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { begin, jsonLines, quorumcast, type Running, temporaryFolder } from '../cli/harness.ts';
 import { freePorts } from '../epochs/kit.ts';
 
-const GUIDE = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
+const GUIDE = ['operations', 'backup']
+  .map((page) => readFileSync(new URL(`../../docs/guides/${page}.md`, import.meta.url), 'utf8'))
+  .join('\n');
 const FOUNDERS = ['p1', 'p2', 'p3', 'p4'];
 const ALL = [...FOUNDERS, 'p5'];
 const ACCOUNTS = 50;

@@ -17,7 +17,7 @@ interface Step {
   readonly shown: readonly string[];
 }
 
-const page = readFileSync(new URL('../../docs/tutorial.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/guides/tutorial.md', import.meta.url), 'utf8');
 const root = temporaryFolder();
 const running: Running[] = [];
 

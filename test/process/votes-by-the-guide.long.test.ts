@@ -13,7 +13,7 @@ import { shortDigest } from '../../src/host/membership/definition/definition.ts'
 import { begin, jsonLines, quorumcast, type Running, temporaryFolder, until } from '../cli/harness.ts';
 import { freePorts } from '../epochs/kit.ts';
 
-const GUIDE = readFileSync(new URL('../../docs/operations.md', import.meta.url), 'utf8');
+const GUIDE = readFileSync(new URL('../../docs/guides/operations.md', import.meta.url), 'utf8');
 const RULES =
   "export default { name: 'sum', transact: (tx, add) => tx.put(['sum'], (tx.get(['sum']) ?? 0) + add) };";
 const FOUNDERS = ['p1', 'p2', 'p3', 'p4'];

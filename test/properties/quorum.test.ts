@@ -155,8 +155,8 @@ test.each([
   expect(quorums(n, f)).toMatchObject(expected);
 });
 
-test('docs/protocols/bracha.md has a table of them', () => {
-  const page = readFileSync(new URL('../../docs/protocols/bracha.md', import.meta.url), 'utf8');
+test('docs/design/broadcast.md#reliable-broadcast has a table of them', () => {
+  const page = readFileSync(new URL('../../docs/design/broadcast.md', import.meta.url), 'utf8');
   const rows = [...page.matchAll(/^\| (\d+) \| (\d+) \| (\d+) \| (\d+) \| (\d+) \|$/gm)];
   expect(rows.length).toBeGreaterThan(4);
   for (const [, ...cells] of rows) {

@@ -16,5 +16,5 @@ test('the example strategy of ten lines runs without a violation', () => {
 test('the document shows the example unchanged', () => {
   const body = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
   const example = /export const halfReady[\s\S]*\n {2}\}\);\n/.exec(body('./own-strategy.ts'))?.[0] ?? 'none';
-  expect(body('../../docs/laboratory.md')).toContain(example);
+  expect(body('../../docs/design/laboratory.md')).toContain(example);
 });

@@ -1,6 +1,6 @@
 import { type AttackerFactory, ScriptedAttacker } from '../../src/simulator.ts';
 
-/** Says READY for the first digest it hears of, to every other correct member. The example of `docs/laboratory.md`. */
+/** Says READY for the first digest it hears of, to every other correct member. The example of `docs/design/laboratory.md`. */
 export const halfReady: AttackerFactory = (context) =>
   new ScriptedAttacker(context, (attacker) => {
     const heard = attacker.anyHeard();

@@ -10,7 +10,7 @@ test('a test cluster takes the real signature of a client, and no false one', as
   const signed = anna.sign(await clients.seal({ time: 1 }), { to: 'shop', amount: 30 });
   await expect(clients.relay({ ...signed, command: { to: 'shop', amount: 99 } })).rejects.toMatchObject({
     code: 'ERR_USAGE',
-    hint: expect.stringContaining('docs/public.md'),
+    hint: expect.stringContaining('docs/reference/http.md'),
   });
   expect((await clients.relay(signed)).result).toMatchObject({ left: 70, client: anna.key });
   await cluster.close();

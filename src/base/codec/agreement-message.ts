@@ -6,7 +6,7 @@ import { ByteWriter } from './byte-writer.ts';
 /** A non-empty set of bits as a mask: 1 is {0}, 2 is {1}, 3 is both. */
 export type Bits = 1 | 2 | 3;
 
-/** Messages of one binary agreement with a common coin. `docs/protocols/binary-agreement.md` */
+/** Messages of one binary agreement with a common coin. `docs/design/agreement.md#binary-agreement` */
 export type AgreementMessage =
   /** "A correct member may have proposed this." A member may send both values. */
   | { readonly kind: 'bval'; readonly round: number; readonly value: Bit }

@@ -20,7 +20,7 @@ export interface OpenClaim {
   readonly ready: Digest | undefined;
 }
 
-/** The progress of a member in one given-up stream: docs/protocols/epochs.md. */
+/** The progress of a member in one given-up stream: docs/design/epochs.md. */
 export interface StreamClaim {
   /** Its member number. */
   readonly sender: number;

@@ -2,7 +2,7 @@ import { SIGNATURE_BYTES } from '../crypto/digest.ts';
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 
-/** The mark of a member for the total order: `docs/protocols/order.md`. */
+/** The mark of a member for the total order: `docs/design/order.md`. */
 export interface EncodedMark {
   readonly round: number;
   /** By member: the last instance of its stream that this member had processed. */

@@ -1,6 +1,6 @@
 /**
  * The sizes that all members of a cluster agree on: they are in the cluster definition and are covered by its
- * digest. `docs/limits.md` turns them into a ceiling on memory.
+ * digest. `docs/reference/limits.md` turns them into a ceiling on memory.
  */
 export interface Limits {
   /** Longest application message, bytes. 1 to 64 MiB. */

@@ -1,6 +1,6 @@
 /**
  * Every threshold of the protocols, named, as integers, in one place. Each holds for every n and f with
- * 0 <= f < n/3, not only for n = 3f+1; `docs/protocols/bracha.md` and `docs/protocols/coded.md` give the reason behind
+ * 0 <= f < n/3, not only for n = 3f+1; `docs/design/broadcast.md#reliable-broadcast` and `docs/design/broadcast.md#coded-broadcast` give the reason behind
  * each.
  */
 export interface Quorums {

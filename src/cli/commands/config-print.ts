@@ -21,6 +21,6 @@ export async function run({ terminal, cwd, env }: Cli, args: readonly string[]):
     origin === file ? 'file' : origin,
   ]);
   terminal.table([['SETTING', 'VALUE', 'FROM'], ...rows]);
-  terminal.talk(`\n${SETTINGS.length} settings; each can be set by its variable, see docs/cli.md`);
+  terminal.talk(`\n${SETTINGS.length} settings; each can be set by its variable, see docs/reference/cli.md`);
   return EXIT.ok;
 }

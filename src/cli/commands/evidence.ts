@@ -30,6 +30,6 @@ export async function run(cli: Cli, _args: readonly string[], options: ReachOpti
   terminal.table([head, ...rows], [2, 3], 2);
   if (evidence.some(({ proofs, fork }) => proofs.length > 0 || fork !== undefined))
     terminal.talk('`quorumcast evidence export` writes the proofs as files that others can verify');
-  terminal.talk('what each means and what to do: docs/faults.md');
+  terminal.talk('what each means and what to do: docs/reference/errors.md#faults');
   return EXIT.ok;
 }

@@ -8,7 +8,7 @@ import { formatBytes } from '../terminal.ts';
 import { type DoctorFinding, fail, ok, warn } from './finding.ts';
 
 const WAITS_HINT =
-  'bring back whom it waits for; if that cannot be, a definition that gives it up takes the place of this one: docs/operations.md, "A member lost its disk"';
+  'bring back whom it waits for; if that cannot be, a definition that gives it up takes the place of this one: docs/guides/operations.md, "A member lost its disk"';
 const FILE_HINT =
   'put the definition in force in the place of the file; a start with the older one works all the same';
 

@@ -76,7 +76,7 @@ export function missingDataDir(dataDir: string): DoctorFinding {
   return warn(
     'data',
     `${dataDir} does not exist, although the node runs`,
-    'unless the node was started with another one, it was removed, and nothing that this member accepts is durable: broadcast through other members, and have it given up (docs/operations.md, "A member lost its disk")',
+    'unless the node was started with another one, it was removed, and nothing that this member accepts is durable: broadcast through other members, and have it given up (docs/guides/operations.md, "A member lost its disk")',
   );
 }
 

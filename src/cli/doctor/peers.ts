@@ -44,7 +44,7 @@ const CARRIES_LESS =
   'the way there carries less than is sent, or that machine is overloaded: look at bandwidth, loss and load; the others do not wait for it';
 
 const OVER_LIMIT =
-  'other peers are not affected: see the limits in docs/limits.md, and ask its operators for the cause';
+  'other peers are not affected: see the limits in docs/reference/limits.md, and ask its operators for the cause';
 
 /** The advice for a reason. */
 export function remedy(reason: string, name: string): string {

@@ -33,7 +33,10 @@ function single(sim: Command, lazily: LoadCommand): void {
     .description('Runs one seed and checks every property.');
   selection(run)
     .option('-s, --seed <seed>', 'default 1, or that of the scenario', seed)
-    .option('--protocol <file>', 'a module with your own protocol; see docs/own-protocols.md')
+    .option(
+      '--protocol <file>',
+      'a module with your own protocol; see docs/design/laboratory.md#a-protocol-of-your-own',
+    )
     .option('--trace <file>', 'write the run to this file')
     .option('--explain', 'explain a violation')
     .addHelpText(
@@ -81,7 +84,10 @@ function many(sim: Command, lazily: LoadCommand): void {
     );
   selection(sweep)
     .option('--seeds <from..to>', 'default 1..2000')
-    .option('--protocol <file>', 'a module with your own protocol; see docs/own-protocols.md')
+    .option(
+      '--protocol <file>',
+      'a module with your own protocol; see docs/design/laboratory.md#a-protocol-of-your-own',
+    )
     .option('-j, --jobs <threads>', 'threads; default: one for each core', integer(1, 256))
     .option('--keep-going', 'continue after a failure')
     .option('--explain', 'explain a violation')
@@ -120,7 +126,7 @@ function explore(sim: Command, lazily: LoadCommand): void {
     .summary('try everything that can happen in one broadcast')
     .description(
       'Tries every order of messages and all lies in one broadcast. Exit code 0: all states seen, all ' +
-        'properties hold; 1: one is violated; 2: stopped by --states-max. See docs/explorer.md.',
+        'properties hold; 1: one is violated; 2: stopped by --states-max. See docs/design/laboratory.md#explorer.',
     )
     .option(
       '-m, --members <n>',

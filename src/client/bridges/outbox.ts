@@ -344,6 +344,6 @@ function doubtOf({ sender, rows }: List, { member }: FeedHead): BridgeEvent {
     event: 'waiting',
     code: 'ERR_NOT_READY',
     message: `${rows.length} rows from id ${rows[0]?.id} on were given to ${name}, and may or may not have been broadcast`,
-    hint: `${remedy}; see "Rows in doubt" in docs/postgres.md`,
+    hint: `${remedy}; see "Rows in doubt" in docs/guides/postgres.md`,
   };
 }

@@ -1,4 +1,4 @@
-// The tables of the schema quorumcast, and the positions that say what they hold: docs/postgres.md.
+// The tables of the schema quorumcast, and the positions that say what they hold: docs/guides/postgres.md.
 
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { visible } from '../../base/visible.ts';
@@ -272,7 +272,7 @@ export function requireContinuation(
       'ERR_DIVERGED',
       `the database has "${name}" up to index ${index}, but ${what}`,
       {
-        hint: 'was the cluster recovered? Then it has lost messages that the database knows: see docs/postgres.md',
+        hint: 'was the cluster recovered? Then it has lost messages that the database knows: see docs/guides/postgres.md',
       },
     );
   }

@@ -84,6 +84,6 @@ function refuseReturn(backup: Backup, { epoch }: ClusterDefinition, name: string
   throw new QuorumcastError('ERR_STATE_LOST', `the backup shows ${shows}, and this data directory is empty`, {
     hint:
       'a backup lacks the votes that a member has sent, so no member can resume from it in the same epoch. One member returns in the next epoch ' +
-      '(docs/operations.md, "A member lost its disk"); if too few are left for that, use `quorumcast cluster recover`',
+      '(docs/guides/operations.md, "A member lost its disk"); if too few are left for that, use `quorumcast cluster recover`',
   });
 }

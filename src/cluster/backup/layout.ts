@@ -1,4 +1,4 @@
-// What a backup holds beside an exported record: docs/backup.md.
+// What a backup holds beside an exported record: docs/reference/formats.md#the-folder-of-a-backup.
 import * as v from 'valibot';
 import { toHex } from '../../base/bytes.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';

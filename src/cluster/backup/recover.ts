@@ -1,4 +1,4 @@
-// Makes the definition with which a cluster goes on after it has lost more than f members: docs/protocols/epochs.md, "Recovery".
+// Makes the definition with which a cluster goes on after it has lost more than f members: docs/design/epochs.md, "Recovery".
 
 import { toBase64 } from '../../base/base64.ts';
 import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';

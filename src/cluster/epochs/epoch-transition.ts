@@ -276,7 +276,7 @@ function muteReason(
   const way =
     givenUp.length + names.length <= f
       ? howToGiveUp(cluster, names, givenUp)
-      : `no more than f = ${f} can be given up, so change with a pause, or recover a cluster that has a record: docs/operations.md`;
+      : `no more than f = ${f} can be given up, so change with a pause, or recover a cluster that has a record: docs/guides/backup.md`;
   // A restart with an empty directory would be refused, because the other members know the member's earlier log.
   return `${names.join(', ')} did not follow the change: a node without a data directory cannot, and a restart does not help. Instead ${way}`;
 }

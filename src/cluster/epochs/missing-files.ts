@@ -68,7 +68,7 @@ export async function refuseMissingFiles(
     'ERR_STATE_LOST',
     `${join(lost.dir, 'log-*.qcl')} is missing: this member has had a log of epoch ${lost.cluster.epoch}`,
     {
-      hint: 'if these files were moved, move them back; put back no earlier copy. Otherwise the member returns with a new key and an empty data directory (docs/operations.md, "A member lost its disk")',
+      hint: 'if these files were moved, move them back; put back no earlier copy. Otherwise the member returns with a new key and an empty data directory (docs/guides/operations.md, "A member lost its disk")',
     },
   );
 }

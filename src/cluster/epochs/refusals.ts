@@ -36,7 +36,7 @@ export function alreadyJoined(
     {
       hint:
         'start it with the data directory that it had (a relative path depends on the folder it is started from); ' +
-        'if that is lost, the member needs a new key in the next epoch: docs/operations.md',
+        'if that is lost, the member needs a new key in the next epoch: docs/guides/operations.md',
     },
   );
 }
@@ -67,7 +67,7 @@ export function usedBeforeRecovery(
     'ERR_DATA_DIR',
     `${dir} belongs to epoch ${found.epoch} (${found.shortDigest}), and epoch ${given.epoch} (${given.shortDigest}) is a recovered one, which no log leads to`,
     {
-      hint: 'keep that directory, and start with an empty one and --from-backup: docs/operations.md, "More than f members lost"',
+      hint: 'keep that directory, and start with an empty one and --from-backup: docs/guides/backup.md, "More than f members lost"',
     },
   );
 }

@@ -1,4 +1,4 @@
-// The state machines that a proposal names: docs/protocols/state.md, "The beginning".
+// The state machines that a proposal names: docs/design/record-and-state.md, "The beginning".
 
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import type { NextClusterOptions } from '../../host/membership/definition/next.ts';

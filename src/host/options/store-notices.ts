@@ -102,7 +102,7 @@ export function passNotice(
         message: `the data directory ${notice.dir} was removed: nothing that this member accepts is durable`,
         hint:
           'it works until it stops, and cannot come back in this epoch: broadcast through other members, and have it given up ' +
-          '(docs/operations.md, "A member lost its disk")',
+          '(docs/guides/operations.md, "A member lost its disk")',
       });
       return;
     case 'held-back':

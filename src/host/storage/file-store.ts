@@ -74,7 +74,7 @@ interface Parts {
   readonly hasher: PayloadHasher | undefined;
 }
 
-/** A `Store` in a directory of append-only files: `docs/storage.md` describes them byte by byte. */
+/** A `Store` in a directory of append-only files: `docs/reference/formats.md` describes them byte by byte. */
 export class FileStore extends IndexedStore implements Store {
   readonly logId: Uint8Array;
   readonly #dir: string;

@@ -179,13 +179,13 @@ export function corrupt(path: string, offset: number, what: string): QuorumcastE
   return new QuorumcastError('ERR_STORAGE_CORRUPT', `${path} is damaged at byte ${offset}: ${what}`, {
     hint:
       'A member must know exactly what it has sent. Keep a copy of the directory, check the disk, and bring the ' +
-      'member back in the next epoch with a new key and an empty data directory (docs/operations.md, "A member lost ' +
+      'member back in the next epoch with a new key and an empty data directory (docs/guides/operations.md, "A member lost ' +
       'its disk"); put back no earlier copy of the directory.',
   });
 }
 
 /**
- * The versions of the file format that this code writes and reads. `docs/storage.md` is its specification. New logs have version
+ * The versions of the file format that this code writes and reads. `docs/reference/formats.md` is its specification. New logs have version
  * 6, and all others keep their own: 1 in their first segment, 2 where a summary of what came before follows the header, 3 where
  * it also tells which streams had something skipped. From 4 on long payloads are proven by their digests, and from 5 on the chain
  * goes over checksums. From 6 on summaries and records hold the running hashes of streams.

@@ -26,7 +26,10 @@ export async function loadSubject(file: string, cwd: string): Promise<AnySubject
   }
   const wrong = complaint(exported);
   if (wrong !== undefined)
-    throw usage(`--protocol ${file}: ${wrong}`, 'docs/own-protocols.md has a whole one');
+    throw usage(
+      `--protocol ${file}: ${wrong}`,
+      'docs/design/laboratory.md#a-protocol-of-your-own has a whole one',
+    );
   if (isSubject(exported)) return exported;
   throw usage(`--protocol ${file} is no subject`);
 }

@@ -152,7 +152,7 @@ export const SYNCHRONOUS_HINT =
 
 function checkFunction(what: string, value: unknown): void {
   if (typeof value !== 'function')
-    throw usage(`${what} is not a function`, 'docs/state.md shows complete rules');
+    throw usage(`${what} is not a function`, 'docs/guides/state.md shows complete rules');
   if (Object.prototype.toString.call(value) !== '[object Function]')
     throw usage(`${what} is asynchronous or a generator`, SYNCHRONOUS_HINT);
 }

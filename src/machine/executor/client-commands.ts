@@ -51,7 +51,7 @@ const OBSTACLES = {
   forged: [
     'ERR_USAGE',
     'the signature does not match this client and this command',
-    'sign the bytes that docs/public.md gives under "Signing a command"',
+    'sign the bytes that docs/reference/http.md gives under "Signing a command"',
   ],
   timeless: ['ERR_NOT_READY', 'the members have not agreed on a time yet', 'send it again'],
   forgotten: [

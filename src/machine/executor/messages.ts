@@ -82,7 +82,7 @@ const SPACE = 0x20;
 type TextCodec = Pick<MachinePlatform, 'textOf' | 'bytesOf'>;
 
 /**
- * Encodes and decodes the messages of `transact` machines: prefix, format, name, kind and body. docs/formats.md lists
+ * Encodes and decodes the messages of `transact` machines: prefix, format, name, kind and body. docs/reference/formats.md lists
  * the fields.
  */
 export class BinaryMessages {

@@ -1,4 +1,4 @@
-// What a member tells programs that copy its order or its state: docs/http.md, "Feeds".
+// What a member tells programs that copy its order or its state: docs/reference/http.md, "Feeds".
 import type { RecoveryMark } from './cursors.ts';
 
 /** The version of these answers. */

@@ -10,7 +10,7 @@ import { abortError, Condition } from './wait.ts';
 /** The hint for a log that does not match what the member sent. */
 export const STALE_LOG_HINT =
   'it must not vote again in this epoch: find the right data directory, or have it given up and come back with a new key ' +
-  '(docs/operations.md, "A member lost its disk"); an earlier copy of the directory would make it contradict itself';
+  '(docs/guides/operations.md, "A member lost its disk"); an earlier copy of the directory would make it contradict itself';
 
 /** Called for every change of state, and of what is wrong. */
 export interface HealthListener {
@@ -349,6 +349,6 @@ export function violationWarning(peer: string, limit: PeerLimit): NodeEvents['wa
   return {
     code: limit === 'questions' ? 'peer-asks-too-much' : 'peer-floods',
     message: `${peer} ${DOES[limit]}: its messages are throttled`,
-    hint: 'other peers are not affected; docs/limits.md lists the limits; ask the operators of that member for the cause',
+    hint: 'other peers are not affected; docs/reference/limits.md lists the limits; ask the operators of that member for the cause',
   };
 }

@@ -214,7 +214,7 @@ export interface ProofStatement {
   group?: { index: number; count: number; proof: string } | undefined;
 }
 
-/** Proof that a member signed two different batches for one instance, which anyone can check: `docs/evidence.md`. */
+/** Proof that a member signed two different batches for one instance, which anyone can check: `docs/guides/receipts.md#evidence`. */
 export interface ProofDocument {
   quorumcast: 'evidence';
   version: 1;
@@ -287,7 +287,7 @@ export interface NodeStatus {
   /** Skipped messages in the range that is kept: readers see them as gaps. */
   readonly skipped: number;
   readonly evidence: number;
-  /** Connections refused since the start, in either direction, by reason: `docs/cluster.md` lists them. */
+  /** Connections refused since the start, in either direction, by reason: `docs/reference/formats.md#reasons` lists them. */
   readonly refusals: Readonly<Record<string, number>>;
   readonly storage: {
     readonly durable: boolean;
@@ -320,7 +320,7 @@ export interface NodeStatus {
   readonly record?: RecordView | undefined;
   /** The recoveries of the cluster, the oldest first. Absent if there were none. */
   readonly recoveries?: readonly RecoveryMark[] | undefined;
-  /** Upper bound of protocol memory, bytes: docs/limits.md. */
+  /** Upper bound of protocol memory, bytes: docs/reference/limits.md. */
   readonly memoryBoundBytes: number;
 }
 
@@ -503,7 +503,7 @@ export interface QuorumcastNode extends AsyncDisposable, AgreeingNode {
   deleteConsumer(name: string): Promise<boolean>;
   /**
    * The message that this node broadcast with this idempotency key; undefined if the key was not used, or was forgotten: see
-   * `docs/storage.md`.
+   * `docs/reference/storage.md`.
    */
   usedKey(idempotencyKey: string): (InstanceRef & { readonly digest: string }) | undefined;
   /** One delivered message; undefined if it is not delivered here (yet). @throws QuorumcastError as `deliveries` */

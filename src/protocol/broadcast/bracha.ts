@@ -48,7 +48,7 @@ type Out = Effect<InstanceMessage, BrachaOutput>;
 type Outs = Effects<InstanceMessage, BrachaOutput>;
 
 /**
- * One instance of reliable broadcast. [Bracha 1987, Figure 1, with digests in the votes; `docs/protocols/bracha.md`]
+ * One instance of reliable broadcast. [Bracha 1987, Figure 1, with digests in the votes; `docs/design/broadcast.md#reliable-broadcast`]
  *
  * The sender's payload crosses each link once, in INITIAL; ECHO and READY carry its digest. A member that lacks
  * the decided payload pulls it from those that vouched for it. The vote that crosses no threshold allocates

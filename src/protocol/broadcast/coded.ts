@@ -33,7 +33,7 @@ type Inner = Effects<InstanceMessage, BrachaOutput>;
 /**
  * One instance of reliable broadcast whose payload the sender may send in shards, so that it uploads less than three times
  * its length to any number of members. [after Cachin and Tessaro, Asynchronous Verifiable Information Dispersal, SRDS 2005;
- * `docs/protocols/coded.md`]
+ * `docs/design/broadcast.md#coded-broadcast`]
  *
  * The votes are those of `Bracha`, on the digest of the code word: for it, this member's shard is the payload. This class
  * adds the exchange of shards, and their decoding once the digest is decided: into the payload, or, if the sender's shards

@@ -73,7 +73,7 @@ export interface CatchUpOptions {
  * Brings a member that is far behind up to date at the pace of its links. One peer names the digests of a range of instances
  * and sends the payloads; others confirm the digests; meanwhile the next range is requested. The confirmation of f+1 members
  * counts as a DONE of each, so nothing is decided here: the stream gets the messages that it would have received, in order.
- * Where too few peers can confirm, `ProvenDigests` does. See "Catching up" in `docs/protocols/streams.md`.
+ * Where too few peers can confirm, `ProvenDigests` does. See "Catching up" in `docs/design/broadcast.md`.
  */
 export class CatchUp {
   readonly #options: CatchUpOptions;

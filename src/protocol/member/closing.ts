@@ -4,7 +4,7 @@ import type { Committee, NodeId } from '../../base/committee/committee.ts';
 /**
  * Decides when a member sends its END. An END stops its marks and the trimming of its log, so it waits until no correct member
  * has messages left. ALL-CLOSED spreads like Bracha's READY: if one correct member ends, all do. See "Bounded logs" in
- * `docs/protocols/epochs.md`.
+ * `docs/design/epochs.md`.
  */
 export class Closing {
   readonly #committee: Committee;

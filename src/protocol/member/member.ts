@@ -161,7 +161,7 @@ export class Member {
     return this.#batcher.submitMany(messages);
   }
 
-  /** Sends a mark in this member's stream with the next `flush`: `docs/protocols/order.md`. */
+  /** Sends a mark in this member's stream with the next `flush`: `docs/design/order.md`. */
   mark(mark: EncodedMark): void {
     this.#batcher.mark(mark);
   }

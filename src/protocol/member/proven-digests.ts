@@ -54,7 +54,7 @@ export interface ProvenDigestsOptions {
 /**
  * Finds the next digests of a stalled stream when fewer than f+1 peers still know them. f+1 peers vouch for a later running hash,
  * and one holder leads back from there piece by piece. Each piece is checked on arrival, and only its first hash is kept. See "One
- * holder is enough" in `docs/protocols/streams.md`.
+ * holder is enough" in `docs/design/broadcast.md`.
  */
 export class ProvenDigests {
   readonly #options: ProvenDigestsOptions;

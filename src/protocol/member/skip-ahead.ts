@@ -56,7 +56,7 @@ interface SenderReports {
 /**
  * Lets a member continue that was away for longer than others keep messages. An instance is skipped only once all peers but f
  * report that they delivered and dropped it, since one of them is correct. The position where the stream continues, and its
- * message number, need f+1 equal answers. `docs/protocols/streams.md` has the argument.
+ * message number, need f+1 equal answers. `docs/design/broadcast.md#streams` has the argument.
  */
 export class SkipAhead {
   readonly #committee: Committee;

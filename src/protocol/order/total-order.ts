@@ -16,7 +16,7 @@ export interface Mark {
   readonly expected?: readonly number[];
 }
 
-/** The rules of a cluster's order. `docs/protocols/order.md` lists what each version adds. */
+/** The rules of a cluster's order. `docs/design/order.md` lists what each version adds. */
 export type OrderVersion = 1 | 2 | 3 | 4;
 
 /** New clusters get these rules. */
@@ -96,7 +96,7 @@ const HEARD_ROUNDS = 2;
 const NOTHING: readonly OrderCut[] = Object.freeze([]);
 
 /**
- * The total order of all messages, as a pure function of the deliveries of the streams. `docs/protocols/order.md` has the
+ * The total order of all messages, as a pure function of the deliveries of the streams. `docs/design/order.md` has the
  * rules and proofs.
  *
  * Each round has a leader. Its mark proposes a cut through all streams. The others mark the round once they have the

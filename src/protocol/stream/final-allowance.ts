@@ -14,7 +14,7 @@ export interface SinceEnd {
 /**
  * Limits what a member vouches for in one stream after its own END, when its log can no longer shrink. The allowance covers
  * all that a correct sender can still have under way: one window, one byte budget, and its END. See "Bounded logs" in
- * `docs/protocols/epochs.md`.
+ * `docs/design/epochs.md`.
  */
 export class FinalAllowance {
   readonly #window: number;

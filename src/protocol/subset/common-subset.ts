@@ -30,7 +30,7 @@ interface ProposerState<B, A> {
 
 /**
  * All correct members get the same set of at least n-f proposals. [Ben-Or, Kelmer, Rabin 1994;
- * `docs/protocols/common-subset.md`] Each member broadcasts its proposal, and one agreement per proposer decides whether it
+ * `docs/design/agreement.md#common-subset-and-agreement-on-values`] Each member broadcasts its proposal, and one agreement per proposer decides whether it
  * is included. Works with any reliable broadcast and any binary agreement.
  *
  * Answers requests for payloads until all members are done. `settled` shows when the correct ones must be: then a driver may

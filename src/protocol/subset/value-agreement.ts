@@ -31,7 +31,7 @@ type Outs<B, A> = Effects<ValueMessage<B, A>, ValueDecision>;
 
 /**
  * A multi-valued agreement that ends: members announce their decision, f+1 equal announcements are adopted, and n-f end it.
- * From then on only the value is kept, and late members learn it from f+1 correct ones. [`docs/protocols/common-subset.md`]
+ * From then on only the value is kept, and late members learn it from f+1 correct ones. [`docs/design/agreement.md#common-subset-and-agreement-on-values`]
  *
  * Every member that hears of it takes part, but n-f must propose. Holds n broadcasts, n agreements and n values.
  */

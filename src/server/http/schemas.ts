@@ -91,7 +91,12 @@ const status = v.object({
         v.description('undelivered instances that the sender, or f+1 members, say it has begun'),
       ),
       behind: v.pipe(count, v.description('instances that f+1 members have delivered and this node has not')),
-      beyond: v.pipe(v.boolean(), v.description('peers no longer keep the next message: docs/operations.md')),
+      beyond: v.pipe(
+        v.boolean(),
+        v.description(
+          'peers no longer keep the next message: docs/reference/errors.md#symptom-meaning-action',
+        ),
+      ),
       canSkipTo: v.exactOptional(
         v.pipe(seq, v.description('the message with which it can resume if earlier ones are skipped')),
       ),
@@ -530,7 +535,7 @@ export const SCHEMAS = {
       signatures: v.record(v.string(), v.string()),
       approvals: v.record(v.string(), v.string()),
     }),
-    v.description('a cluster definition: docs/cluster.md'),
+    v.description('a cluster definition: docs/reference/formats.md#cluster-definition'),
   ),
   Acknowledged: v.object({ consumer: v.string(), cursor }),
   Resumed: v.object({ state: nodeState }),

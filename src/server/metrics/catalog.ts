@@ -323,7 +323,7 @@ const NODE: readonly MetricDefinition[] = [
   ),
 ];
 
-/** All metrics of the node, by name. `docs/metrics.md` explains each. */
+/** All metrics of the node, by name. `docs/reference/metrics.md` explains each. */
 export const CATALOG: readonly MetricDefinition[] = [
   ...CLUSTER,
   ...PEERS,

@@ -71,7 +71,7 @@ function whyNot(before: ClusterDefinition, next: ClusterDefinition): string | un
   const without = whyNotWithout(before, next);
   if (without !== undefined) return `${about} cannot be: ${without.why}`;
   if (before.ordered && !next.ordered)
-    return `${about} removes the order of all messages, which needs a pause: docs/operations.md`;
+    return `${about} removes the order of all messages, which needs a pause: docs/guides/operations.md`;
   const broken = whyNotNext(before, next);
   return broken && `${about} ${broken}`;
 }

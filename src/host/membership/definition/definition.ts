@@ -30,7 +30,7 @@ import {
   signatureField,
 } from '../identity/identity.ts';
 
-/** The form of broadcast: `docs/protocols/bracha.md`. */
+/** The form of broadcast: `docs/design/broadcast.md#reliable-broadcast`. */
 export type BroadcastForm = 'early' | 'classic';
 
 /** One member as the cluster definition names it. */
@@ -56,7 +56,7 @@ export class ClusterDefinition {
   readonly givenUp: readonly string[];
   readonly form: BroadcastForm;
   readonly limits: Limits;
-  /** Whether all messages have one total order: `docs/protocols/order.md`. */
+  /** Whether all messages have one total order: `docs/design/order.md`. */
   readonly ordered: boolean;
   /** The rules of that order. Since version 2 leaders also propose messages that are on their way. */
   readonly orderVersion: 1 | 2 | 3 | 4;
@@ -73,7 +73,7 @@ export class ClusterDefinition {
   readonly committee: Committee;
   /** By NodeId: the order in the file. */
   readonly members: readonly ClusterMember[];
-  /** SHA-256, 32 bytes, over everything except the signatures: `docs/cluster.md`. */
+  /** SHA-256, 32 bytes, over everything except the signatures: `docs/reference/formats.md#digest`. */
   readonly digest: Uint8Array;
   /** The first 60 bits of `digest`, for people: 7Q4K-M2XD-9TVA. */
   readonly shortDigest: string;
@@ -210,7 +210,7 @@ function fiveBitsAt(bytes: Uint8Array, bit: number): number {
 
 const MEBIBYTE = 1_048_576;
 
-/** `docs/limits.md` explains how much memory these imply. */
+/** `docs/reference/limits.md` explains how much memory these imply. */
 const limitsSchema = v.object({
   payloadBytes: v.optional(integer(1, 64 * MEBIBYTE), LIMITS_DEFAULT.payloadBytes),
   window: v.optional(integer(4, 65_536), LIMITS_DEFAULT.window),
@@ -221,7 +221,7 @@ const limitsSchema = v.object({
 /** A public key of the coin in hexadecimal: a compressed point of G2 on BLS12-381. The node checks whether it is valid. */
 const coinKeyField = v.pipe(v.string(), v.regex(/^[0-9a-f]{192}$/, 'must be 192 digits of lower-case hex'));
 
-/** A common coin: `docs/protocols/coins.md`. */
+/** A common coin: `docs/design/agreement.md#coins`. */
 const coinSchema = v.object({
   kind: v.picklist(['bls12-381']),
   keys: v.pipe(v.array(coinKeyField), v.maxLength(MEMBERS_MAX, `must hold at most ${MEMBERS_MAX} keys`)),
@@ -232,7 +232,7 @@ const edgeField = v.pipe(v.string(), v.regex(/^[A-Za-z0-9+/]{0,2300}={0,2}$/, 'm
 
 const MACHINES_MAX = 256;
 
-/** What a recovered definition keeps: `docs/protocols/epochs.md`. */
+/** What a recovered definition keeps: `docs/design/epochs.md`. */
 const recoveredSchema = v.object({
   size: countField,
   ordered: countField,
@@ -249,7 +249,7 @@ const recoveredSchema = v.object({
   ),
 });
 
-/** The form of `cluster.json`; `docs/cluster.md` describes it. */
+/** The form of `cluster.json`; `docs/reference/formats.md#cluster-definition` describes it. */
 const clusterSchema = v.object({
   ...fileKind('cluster'),
   name: nameField,

@@ -16,7 +16,7 @@ export interface InitClusterOptions {
   readonly broadcast?: BroadcastForm;
   readonly limits?: Partial<Limits>;
   /**
-   * Whether all messages have a total order: `docs/protocols/order.md`. Such a cluster has a record, unless a card lacks
+   * Whether all messages have a total order: `docs/design/order.md`. Such a cluster has a record, unless a card lacks
    * its record key. Default: false.
    */
   readonly ordered?: boolean;

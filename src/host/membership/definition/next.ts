@@ -64,7 +64,7 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
   const isOrdered = options.ordered ?? current.ordered;
   if (current.ordered && !isOrdered) {
     throw new QuorumcastError('ERR_USAGE', 'a cluster loses its order of all messages only in a pause', {
-      hint: 'docs/operations.md tells how under "A change with a pause"; its definition is made with `cluster init`',
+      hint: 'docs/guides/operations.md tells how under "A change with a pause"; its definition is made with `cluster init`',
     });
   }
   const leaving = new Set(without);
@@ -215,7 +215,7 @@ export function whyNotWithout(
   if (givenUp.length > f) {
     return {
       why: `${givenUp.length} members are given up (${names}); at most ${f} of ${before.committee.n} may be, since they count as faulty`,
-      hint: `bring one of them back; if that is impossible, ${before.record ? 'use `quorumcast cluster recover`' : 'change the epoch with a pause'}: docs/operations.md`,
+      hint: `bring one of them back; if that is impossible, ${before.record ? 'use `quorumcast cluster recover`' : 'change the epoch with a pause'}: docs/guides/backup.md`,
     };
   }
   for (const name of givenUp) {
@@ -231,7 +231,7 @@ export function whyNotWithout(
   if (givenUp.length === 0 || bytes <= batchBytesMax(before.limits)) return undefined;
   return {
     why: `to give up ${givenUp.length} members takes payloads of ${bytes} bytes with a window of ${before.limits.window}; limits.payloadBytes is ${before.limits.payloadBytes}`,
-    hint: 'bring the member back and raise payloadBytes first; else only a change with a pause helps: docs/operations.md',
+    hint: 'bring the member back and raise payloadBytes first; else only a change with a pause helps: docs/guides/operations.md',
   };
 }
 

@@ -80,7 +80,7 @@ export interface Explored extends ExplorationResult {
 /**
  * Every state that correct members of one instance can come to, whatever the liars say and whatever arrives when: the
  * broadcast code itself answers each message in each state. Agreement, integrity and say-once are judged in every state;
- * totality and validity where nothing more can happen. `docs/explorer.md` is about the model.
+ * totality and validity where nothing more can happen. `docs/design/laboratory.md#explorer` is about the model.
  *
  * Two reductions make states count as one. Those that differ only in the names of correct members or payloads: every renamed message
  * must lead to the renamed state, which is checked. Those of a member that no further messages can distinguish: its table is

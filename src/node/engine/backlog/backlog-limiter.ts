@@ -21,7 +21,7 @@ export interface BacklogLimiterOptions {
 /**
  * Withholds this member's vote from a sender whose backlog is full: whose delivered instances the log may not drop, because
  * too few members have reported an earlier one of any sender, or because they are unordered. The backlog is read from the log, so a restart renews nothing.
- * See "Bounded backlogs" in `docs/protocols/streams.md`.
+ * See "Bounded backlogs" in `docs/design/broadcast.md`.
  */
 export class BacklogLimiter {
   readonly #options: BacklogLimiterOptions;

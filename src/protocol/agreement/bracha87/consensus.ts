@@ -33,7 +33,7 @@ export const PHASES_MAX = 256;
 
 /**
  * One binary agreement: all correct members decide the same bit, one that a correct member proposed, with probability 1 and
- * whatever the timing. [Bracha 1987, Figure 4; `docs/protocols/bracha-consensus.md`]
+ * whatever the timing. [Bracha 1987, Figure 4; `docs/design/agreement.md#agreement-with-local-coins`]
  *
  * Phases have three steps. In each step every member broadcasts a value reliably and acts on the first n-f *valid* ones, so
  * that a liar can only send what a correct member might have sent. A local coin breaks ties. Members announce their decision

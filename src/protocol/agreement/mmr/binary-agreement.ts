@@ -16,7 +16,7 @@ type Vote = Exclude<AgreementMessage, { readonly kind: 'decide' | 'again' }>;
 
 /**
  * One agreement on a bit. [Mostéfaoui, Moumen, Raynal PODC 2014, with the CONF step of Cobalt and a way to halt;
- * `docs/protocols/binary-agreement.md`]
+ * `docs/design/agreement.md#binary-agreement`]
  *
  * Each round: BVAL finds the values that a correct member may have proposed, AUX and CONF bind the round to one of them
  * before the coin can be known, and the coin decides. A member sends nothing before its own proposal, so that after a

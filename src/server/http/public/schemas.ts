@@ -28,7 +28,7 @@ const unsigned = {
 
 const signed = v.strictObject({
   ...unsigned,
-  signature: hex(128, 'over the bytes that docs/public.md describes'),
+  signature: hex(128, 'over the bytes that docs/reference/http.md#signing-a-command describes'),
 });
 
 const outcome = v.object({

@@ -51,7 +51,7 @@ export function publicSettings(given: Partial<PublicSettings>): PublicSettings {
     const value = given[name] ?? defaults[name];
     if (fits(value)) return value as PublicSettings[Name];
     throw new QuorumcastError('ERR_CONFIG', `\`${name}\` of the public listener is ${what}`, {
-      hint: 'docs/public.md has its settings',
+      hint: 'docs/reference/http.md#the-public-listener has its settings',
     });
   };
   return {

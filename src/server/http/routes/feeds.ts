@@ -52,7 +52,10 @@ const orderFeed = route({
     },
   },
   answers: {
-    200: { description: 'A line of JSON, and the payloads: docs/http.md', content: { [BYTES]: 'bytes' } },
+    200: {
+      description: 'A line of JSON, and the payloads: docs/reference/http.md',
+      content: { [BYTES]: 'bytes' },
+    },
   },
   problems: [410, 504],
   handle: async (call) => {
@@ -92,7 +95,9 @@ const stateFeed = route({
       wait: WAIT,
     },
   },
-  answers: { 200: { description: 'One page: docs/http.md', content: { 'application/json': 'object' } } },
+  answers: {
+    200: { description: 'One page: docs/reference/http.md', content: { 'application/json': 'object' } },
+  },
   problems: [404, 422, 504],
   handle: (call) => {
     const machine = machineOf(call.api, call.path.machine) as MachineHandle;

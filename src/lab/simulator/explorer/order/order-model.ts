@@ -49,7 +49,7 @@ const MISSING = 3;
 
 /**
  * The order over streams that are taken for granted: a state is what is in all streams, and a step one more mark. A correct member marks
- * its round whenever it likes, having taken in whatever it likes of the others. Liars say anything. `docs/explorer.md`.
+ * its round whenever it likes, having taken in whatever it likes of the others. Liars say anything. `docs/design/laboratory.md#explorer`.
  */
 export class OrderModel implements Model {
   readonly words: number;
