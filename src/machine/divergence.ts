@@ -146,7 +146,7 @@ export function divergedError(
 
 const HINTS = {
   undecided:
-    'keep every state, and compare the programs of the members: this member goes on by itself once more than half have one state (docs/design/record-and-state.md, "No majority")',
+    'keep every state, and compare the programs of the members: this member goes on by itself once more than half have one state (docs/reference/errors.md, "No majority")',
   repairing:
     'this member takes the state of the majority now; compare its program with theirs, or it will differ again',
   exhausted:
