@@ -7,14 +7,14 @@ import {
   decodeBatch,
   encodeBatch,
   groupSealBytes,
-} from '../../src/codec/batch.ts';
-import { FRAME_KIND, TAG, WIRE_VERSION } from '../../src/codec/frame.ts';
-import { decodeMessages } from '../../src/codec/frame-cursor.ts';
-import { frameBytesMax } from '../../src/codec/message-codec.ts';
-import { PayloadHasher, portableSha256 } from '../../src/crypto/digest.ts';
-import { ErasureCode } from '../../src/crypto/erasure/code.ts';
-import { merkleTree } from '../../src/crypto/merkle.ts';
-import { batchSigner } from '../../src/member/proof.ts';
+} from '../../src/base/codec/batch.ts';
+import { FRAME_KIND, TAG, WIRE_VERSION } from '../../src/base/codec/frame.ts';
+import { decodeMessages } from '../../src/base/codec/frame-cursor.ts';
+import { frameBytesMax } from '../../src/base/codec/message-codec.ts';
+import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
+import { ErasureCode } from '../../src/base/crypto/erasure/code.ts';
+import { merkleTree } from '../../src/base/crypto/merkle.ts';
+import { batchSigner } from '../../src/protocol/member/proof.ts';
 import { BOUNDS, bodyOf, digest, frameOf, hex, shown, VECTORS } from './vectors.ts';
 
 // The vectors of docs/reference/formats.md#the-wire. They are what other implementations are checked against: a difference here is a
