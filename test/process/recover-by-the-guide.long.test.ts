@@ -16,7 +16,7 @@ const RULES = fileURLToPath(new URL('../../examples/bank.mjs', import.meta.url))
 /** The command lines under «More than f members lost», without the name of the program. */
 function recipe(): string[] {
   const guide = readFileSync(new URL('../../docs/guides/backup.md', import.meta.url), 'utf8');
-  const block = /## More than f members lost[^`]*```sh\n([^`]*)```/.exec(guide)?.[1] ?? '';
+  const block = /## More than f members lost[\s\S]*?```sh\n([^`]*)```/.exec(guide)?.[1] ?? '';
   return block
     .trim()
     .split('\n')
