@@ -67,6 +67,7 @@ if (typescript !== undefined) {
   if (process.exitCode === 0) {
     await (await import('./build-web.mjs')).buildWeb();
     await (await import('./build-prom-client.mjs')).buildPromClient();
+    await (await import('./build-rules-engine.mjs')).buildRulesEngine();
     await (await import('./build-command.mjs')).buildCommand();
     // Links that earlier installations have made lead to the command as the compiler wrote it.
     for (const program of [manifest.bin.quorumcast, 'dist/cli/main.js'])

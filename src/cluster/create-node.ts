@@ -15,7 +15,7 @@ import { diskStorage, volatileStorage } from '../host/ports/storage.ts';
 import { abortError } from '../node/calls/wait.ts';
 import { pause } from '../node/clock.ts';
 import { Node } from '../node/node.ts';
-import type { Ports } from '../node/ports.ts';
+import type { NodePlatform, Ports } from '../node/ports.ts';
 import { follows } from '../proof/definition.ts';
 import { startFromBackup } from './backup/from-backup.ts';
 import type { BootstrapSession } from './epochs/bootstrap-session.ts';
@@ -43,6 +43,13 @@ import {
 } from './sync/history-download.ts';
 import type { RecordSync } from './sync/record-sync.ts';
 import type { Governance } from './votes/governance.ts';
+
+const THREADS: Partial<NodePlatform> = { verifyInPool, hashInThread };
+/** Virtual time would not wait for a thread. */
+const NO_THREADS: Partial<NodePlatform> = {
+  loadRules: async (bytes) =>
+    (await import('../machine/sandbox/load.ts')).loadRulesNow(bytes, NODE_PLATFORM.sha256),
+};
 
 /** Interval of requests while a member joins. */
 const ASK_MS = 500;
@@ -216,7 +223,7 @@ function portsOf(
     clock,
     links,
     storage,
-    platform: { ...NODE_PLATFORM, random, ...(clock === HOST.clock && { verifyInPool, hashInThread }) },
+    platform: { ...NODE_PLATFORM, random, ...(clock === HOST.clock ? THREADS : NO_THREADS) },
   };
 }
 

@@ -291,6 +291,7 @@ export class Applier {
     } catch (error) {
       this.end({ kind: 'failed', error });
     }
+    machine.abandon();
     this.backpressure.release();
     this.#options.node.machines.release();
     await this.#committer.idle();
@@ -313,6 +314,8 @@ export class Applier {
           if (!this.#mustPause() || (await this.#prepare())) continue;
           // A state can be saved only at the end of a message.
           if (!this.machine.isMidway || this.#ending?.kind === 'failed' || this.#isCrashed) return;
+          // With agreed rules that end may be far off. A restart applies the message again.
+          if (this.machine.isSandboxed) return;
         }
         // Normally the root is offered for cosigning once the applier has caught up. With clients it is offered after
         // every run: they wait for receipts, and members that verify signatures seldom catch up at the same index.
@@ -378,25 +381,31 @@ export class Applier {
     return (
       this.#reading.signal.aborted ||
       this.#committer.isFull ||
+      this.machine.waiting !== undefined ||
       this.machine.condition.kind !== 'running' ||
       this.#options.node.ports.clock.nowMs() > this.#sliceEndMs
     );
   }
 
   /**
-   * Yields to the event loop, waits for the disk, and runs a pending migration. Returns whether the machine can take
-   * another message.
+   * Waits for the rules' thread, yields to the event loop, waits for the disk, and runs a pending migration. Returns
+   * whether the machine can take another message.
    */
   async #prepare(): Promise<boolean> {
     const { clock } = this.#options.node.ports;
     const { signal } = this.#reading;
     for (;;) {
+      const { waiting } = this.machine;
+      if (waiting !== undefined) {
+        this.#progressed();
+        await this.#untilEnded(waiting);
+      }
       // A driven clock stands still while code runs, and would not call back unless somebody waits.
       if (clock.driven === undefined && clock.nowMs() > this.#sliceEndMs) {
         this.#progressed();
         await new Promise<void>((resolve) => clock.soon(resolve));
       }
-      while (this.#committer.isFull && !signal.aborted) await this.#commitOrEnd(signal);
+      while (this.#committer.isFull && !signal.aborted) await this.#untilEnded(this.#committer.progress());
       if (clock.nowMs() > this.#sliceEndMs) this.#sliceEndMs = clock.nowMs() + SLICE_MS;
       const { kind } = this.machine.condition;
       if (signal.aborted || kind !== 'migrating') return !signal.aborted && kind === 'running';
@@ -404,10 +413,13 @@ export class Applier {
     }
   }
 
-  #commitOrEnd(signal: Signal): Promise<void> {
+  /** Waits for a promise that never rejects, but no longer than the applier runs. */
+  #untilEnded(awaited: Promise<void>): Promise<void> {
+    const { signal } = this.#reading;
     return new Promise((resolve) => {
+      if (signal.aborted) return resolve();
       const forget = onAbort(signal, resolve);
-      void this.#committer.progress().then(forget).then(resolve);
+      void awaited.then(forget).then(resolve);
     });
   }
 

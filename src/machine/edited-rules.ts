@@ -14,6 +14,8 @@ export function rulesDigests({ versions }: CheckedRules, platform: MachinePlatfo
   const digests = new Map<number, string>();
   for (const [number, version] of versions) {
     const { form, rules } = version;
+    // Agreed rules are part of the state, and cannot be edited.
+    if (form === 'agreed') continue;
     const parts =
       form === 'plain'
         ? [rules.apply]

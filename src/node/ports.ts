@@ -10,6 +10,7 @@ import type { EpochDefinition } from './engine/assemble.ts';
 import type { Transport } from './engine/driver.ts';
 import type { OrderLog } from './engine/ordering/order-log.ts';
 import type { Admission } from './engine/peer-logs.ts';
+import type { Loading } from './loaded-rules.ts';
 import type { LogSummary } from './log/log-summary.ts';
 import type { Store } from './log/store.ts';
 import type { CosigningCrypto } from './record/cosigning.ts';
@@ -35,6 +36,11 @@ export interface NodePlatform extends Platform {
   readonly verifyInPool?: (...signed: Parameters<CosigningCrypto['verify']>) => Promise<boolean>;
   /** Runs `hashDrafts` in another thread. Returns undefined, or rejects, if that cannot. Virtual time has none. */
   readonly hashInThread?: ((packed: PackedDrafts) => Promise<HashedDrafts> | undefined) | undefined;
+  /**
+   * Loads a file of agreed rules, and the engine with the first. Rejects only if this host fails. In virtual time nothing
+   * runs in a thread.
+   */
+  readonly loadRules: (bytes: Uint8Array) => Promise<Loading>;
   /** Returns random bytes. In virtual time they come from a seed. */
   readonly random: (length: number) => Uint8Array;
   /** Reports the exception of an event listener, if the node has no logger. */

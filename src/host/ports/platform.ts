@@ -40,6 +40,7 @@ export const NODE_PLATFORM: NodePlatform = {
   sha256: nativeSha256,
   textHash: nativeTextHash,
   crypto: nativeCrypto,
+  loadRules: async (bytes) => (await import('../rules/load.ts')).loadRulesInThread(bytes),
   random: (length) => new Uint8Array(randomBytes(length)),
   listenerThrew: (message, error) =>
     process.emitWarning(message, {

@@ -4,6 +4,7 @@ import { toHex } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { PayloadHasher, portableSha256 } from '../../base/crypto/digest.ts';
 import { decodeUtf8 } from '../../base/utf8.ts';
+import { loadRulesNow } from '../../machine/sandbox/load.ts';
 import type { EngineObserver } from '../../node/engine/assemble.ts';
 import type { EventReporter } from '../../node/event-reporter.ts';
 import { Node } from '../../node/node.ts';
@@ -25,6 +26,7 @@ export function testPlatform(random: NodePlatform['random']): NodePlatform {
     sha256: portableSha256,
     textHash: textHashWith(portableSha256),
     crypto: TEST_CRYPTO,
+    loadRules: async (bytes) => loadRulesNow(bytes),
     random,
     // A test fails by it, as by any other unhandled rejection.
     listenerThrew: (_, error) => void Promise.reject(error),

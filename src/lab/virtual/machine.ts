@@ -10,6 +10,7 @@ import { retentionOf } from '../../host/options/store-notices.ts';
 import { NODE_PLATFORM } from '../../host/ports/platform.ts';
 import { diskStorage } from '../../host/ports/storage.ts';
 import type { FileStoreOptions } from '../../host/storage/file-store.ts';
+import { loadRulesNow } from '../../machine/sandbox/load.ts';
 import type { NodeClock } from '../../node/clock.ts';
 import type { EngineObserver, EpochDefinition } from '../../node/engine/assemble.ts';
 import type { OrdererOptions } from '../../node/engine/ordering/orderer.ts';
@@ -182,7 +183,12 @@ export class Process {
     return {
       clock,
       // The world ends a process that has failed, so it closes nothing, and needs no guard against rejections.
-      platform: { ...NODE_PLATFORM, random, tolerateClosed: () => ignore },
+      platform: {
+        ...NODE_PLATFORM,
+        random,
+        tolerateClosed: () => ignore,
+        loadRules: async (bytes) => loadRulesNow(bytes),
+      },
       storage: {
         ...storage,
         openLog: async (cluster, options) => {

@@ -1,4 +1,5 @@
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Signal } from '../../base/signal.ts';
 import { jsonInOrder } from '../../proof/outcome.ts';
 import { readText } from './flat-json.ts';
 import type { KeyMemory, Remembered } from './key-memory.ts';
@@ -20,6 +21,8 @@ export interface Parts {
   readonly log: (text: string) => void;
   /** Returns the revision in force. */
   readonly revision: () => Revision;
+  /** Fires when the machine is discarded. */
+  readonly signal: Signal;
 }
 
 /** The result of applying one command, under either form of rules. */

@@ -1,14 +1,20 @@
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { LoadedRules } from '../../node/loaded-rules.ts';
 import type { StateMachine, TransactRules } from './rules.ts';
 import type { RulesWarning } from './steps.ts';
 import { straysBesideVersions, straysInVersion } from './stray-fields.ts';
 
 export type PlainRules = StateMachine<unknown, unknown, unknown>;
 
-/** One version of the rules, in one of the two forms. */
+/** One version of the rules, in one of the three forms. */
 export type Version =
   | { readonly form: 'plain'; readonly rules: PlainRules }
-  | { readonly form: 'transact'; readonly rules: TransactRules; readonly tickMs: number | undefined };
+  | { readonly form: 'transact'; readonly rules: TransactRules; readonly tickMs: number | undefined }
+  | { readonly form: 'agreed'; readonly rules: LoadedRules; readonly tickMs: number | undefined };
+
+export function agreedVersion(rules: LoadedRules): Version {
+  return { form: 'agreed', rules, tickMs: rules.tickMs };
+}
 
 /** The rules that a program passed to `replicate`, after validation. */
 export interface CheckedRules {

@@ -147,7 +147,7 @@ export class ClientCommands {
     if (now > expires) return refused(json, REFUSED.expired, isOwn && expired);
     if (version < standing.version) return refused(json, REFUSED.version, isOwn && otherVersion);
     if (version > standing.version) return turnedAway('ahead', isOwn);
-    if (transactor.rules.clients !== true) return turnedAway('closed', isOwn);
+    if (!transactor.executor.settings.clients) return turnedAway('closed', isOwn);
     if (this.usedBy(call.from, n) >= 1) return turnedAway('full', isOwn);
     const applied = transactor.apply(listed, call, now, true, isOwn);
     const { accepted, output } = applied;

@@ -1,10 +1,13 @@
 import { assert } from '../../base/assert.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { aborter } from '../abort.ts';
 import { type Applied, COMMAND_WORK, type Parts } from './applied.ts';
 import type { CheckedRules } from './check-rules.ts';
 import { ClientCommands, type CountSigned, OPENING, turnedAway } from './client-commands.ts';
 import { Debts, type SavedDebts } from './debts.ts';
+import { Deferred, type Executor } from './executor.ts';
 import { readText } from './flat-json.ts';
+import { FunctionExecutor } from './function-executor.ts';
 import { KeyMemory } from './key-memory.ts';
 import { type Call, LeafWriter, type Verdict } from './leaves.ts';
 import { LogBuffer } from './log-buffer.ts';
@@ -21,7 +24,7 @@ import { PendingState, type StoreReader } from './pending.ts';
 import { type ImportedState, PlainObject } from './plain-object.ts';
 import type { Warn } from './plain-values.ts';
 import type { MachinePlatform } from './platform.ts';
-import { REFUSED } from './refusal.ts';
+import { REFUSED, textOf } from './refusal.ts';
 import {
   FIRST_REVISION,
   LATEST_REVISION,
@@ -30,10 +33,11 @@ import {
   revisionNumbered,
 } from './revision.ts';
 import type { StateView } from './rules.ts';
+import { SandboxExecutor } from './sandbox-executor.ts';
 import { type Ready, type SavedStatements, Statements } from './statements.ts';
 import type { Batch, EpochMembers, MachineCondition, OrderedMessage, Step, Upgrade } from './steps.ts';
-import { READ_LENGTH_PER_WORK } from './transaction.ts';
-import { otherVersion, Transactor, textOf } from './transactor.ts';
+import { READ_LENGTH_PER_WORK, readLocally } from './transaction.ts';
+import { otherVersion, Transactor } from './transactor.ts';
 
 /** Options of a `Machine`. */
 export interface MachineOptions {
@@ -98,6 +102,7 @@ const NOT_READY: Ready = { version: 0, fingerprint: '0'.repeat(ID_DIGITS), force
  * - While `condition` is `running`, call `take` with each message of the order. While `isMidway` is true, pass the same
  *   message again.
  * - While `condition` is `migrating`, call `migrate`. When it is `lacking`, this program cannot continue.
+ * - If `waiting` is set after one of these calls, await it before you repeat the call.
  * - Commit the batches from seals and from `save` to the store in order, and call `committed` after each.
  *
  * The writes and the positions of the seals depend only on this machine's messages in the order. They do not depend on
@@ -122,7 +127,11 @@ export class Machine {
   #transactor: Transactor | undefined;
   #clients: ClientCommands | undefined;
   /** The list that `take` has left unfinished, and the position of its next command. */
-  #unfinished: { readonly list: CommandList; readonly position: number } | undefined;
+  #unfinished: { readonly list: CommandList; position: number } | undefined;
+  /** Set while `take` has left a clock report unfinished: the agreed time before it. */
+  #timeBefore: number | undefined;
+  #waiting: Promise<void> | undefined;
+  readonly #life = aborter();
   /** True if there is no state: the store was empty, and the rules lack version 1. */
   readonly #isVoid: boolean;
 
@@ -152,6 +161,7 @@ export class Machine {
       warn: this.#warn,
       log: this.#logged.log,
       revision: () => this.#revision,
+      signal: this.#life.signal,
     };
     this.#messages = new MachineMessages(rules, platform);
     this.#leaves = new LeafWriter(platform);
@@ -230,12 +240,12 @@ export class Machine {
 
   /** How often this member should report its clock; undefined if the rules need no time. */
   get tickMs(): number | undefined {
-    return this.#transactor?.tickMs;
+    return this.#executor?.settings.tickMs;
   }
 
   /** Whether the rules in force accept commands from clients. */
   get hasClients(): boolean {
-    return this.#transactor?.rules.clients === true;
+    return this.#executor?.settings.clients === true;
   }
 
   /** Undefined until the members have opened the machine for clients. */
@@ -268,7 +278,22 @@ export class Machine {
    * machine cannot be saved.
    */
   get isMidway(): boolean {
-    return this.#unfinished !== undefined;
+    return this.#unfinished !== undefined || this.#timeBefore !== undefined;
+  }
+
+  /** Set if the last `take` or `migrate` has left a call of agreed rules to a thread. Never rejects. */
+  get waiting(): Promise<void> | undefined {
+    return this.#waiting;
+  }
+
+  /** Whether the rules in force run in the engine of agreed rules. */
+  get isSandboxed(): boolean {
+    return this.#executor instanceof SandboxExecutor;
+  }
+
+  /** Ends the calls that run in threads, because the store is about to be closed or replaced. */
+  abandon(): void {
+    this.#life.abort();
   }
 
   /**
@@ -277,15 +302,32 @@ export class Machine {
    */
   take(message: OrderedMessage, mustPause?: () => boolean): readonly Step[] {
     assert(this.condition === RUNNING, 'a machine takes messages only while it runs');
+    this.#deferrable(() => this.#take(message, mustPause));
+    if (this.isMidway) return NO_STEPS;
+    this.#sealIfDue(message.index);
+    return this.#drain();
+  }
+
+  #take(message: OrderedMessage, mustPause?: () => boolean): void {
     const decoded = this.#unfinished?.list ?? this.#decode(message.payload);
-    if (decoded === undefined) {
+    if (this.#timeBefore !== undefined) this.#timePassed(this.#timeBefore, message.index);
+    else if (decoded === undefined) {
       if (this.#plain === undefined && message.from === this.#options.self) this.#answerLate(message);
     } else if (decoded.kind === 'commands') this.#transact(decoded, message, mustPause);
     else if (decoded.kind === 'command') this.#apply(decoded, message);
     else this.#control(decoded, message);
-    if (this.isMidway) return NO_STEPS;
-    this.#sealIfDue(message.index);
-    return this.#drain();
+  }
+
+  /** Returns undefined, and sets `waiting`, if a call of the rules has gone to a thread. */
+  #deferrable<Value>(run: () => Value): Value | undefined {
+    this.#waiting = undefined;
+    try {
+      return run();
+    } catch (thrown) {
+      if (!(thrown instanceof Deferred)) throw thrown;
+      this.#waiting = thrown.done;
+      return undefined;
+    }
   }
 
   /**
@@ -295,18 +337,12 @@ export class Machine {
   migrate(index: number): readonly Step[] {
     const head = this.#head;
     const { migration } = head;
-    const transactor = this.#transactor;
-    assert(migration !== null && transactor !== undefined, 'a machine migrates after a change of version');
+    const executor = this.#executor;
+    assert(migration !== null && executor !== undefined, 'a machine migrates after a change of version');
     // The time is reset here rather than at the version change, which a member may apply without having the new rules.
-    if (migration.steps === 0 && transactor.rules.resetTime === true) this.#resetTime();
-    const done = this.#guarded(() =>
-      transactor.run((tx) =>
-        transactor.rules.migrate?.(tx, readText(migration.cursor), {
-          state: this.state,
-          log: this.#logged.log,
-        }),
-      ),
-    );
+    if (migration.steps === 0 && executor.settings.resetTime) this.#resetTime();
+    const done = this.#deferrable(() => this.#guarded(() => executor.migrate(migration.cursor, this.state)));
+    if (done === undefined) return NO_STEPS;
     if (!done.accepted)
       throw this.#failed(
         `the migration to version ${head.version}`,
@@ -358,6 +394,11 @@ export class Machine {
 
   /** @throws QuorumcastError ERR_USAGE without rules with `transact`, ERR_NOT_READY during a migration; what `call` or the store throws */
   read<Value>(call: (view: StateView) => Value): Value {
+    this.#readable();
+    return readLocally(this.#state, this.#options.platform.guard, call);
+  }
+
+  #readable(): Executor {
     const { condition } = this;
     if (condition.kind === 'lacking') throw condition.error;
     if (condition.kind === 'migrating')
@@ -366,28 +407,35 @@ export class Machine {
         `the state machine "${this.#parts.name}" is migrating to version ${condition.version}`,
         { hint: 'await `sync()`, and ask again', retryable: true },
       );
-    if (this.#transactor === undefined) throw this.#usage('is a plain object', 'read its `state`');
-    return this.#transactor.read(call);
+    if (this.#executor === undefined) throw this.#usage('is a plain object', 'read its `state`');
+    return this.#executor;
   }
 
   /** The names of the queries of the present version. */
   get queries(): readonly string[] {
-    return Object.keys(this.#transactor?.rules.queries ?? {});
+    return [...(this.#executor?.settings.queries ?? [])];
   }
 
   /** @throws as `read`; QuorumcastError ERR_NOT_FOUND */
   query(name: string, args: readonly unknown[]): unknown {
-    return this.read((view) => {
-      const queries = this.#transactor?.rules.queries ?? {};
-      if (Object.hasOwn(queries, name)) return queries[name]?.(view, ...(args as never[]));
-      throw new QuorumcastError(
-        'ERR_NOT_FOUND',
-        `the state machine "${this.#parts.name}" has no query "${name}"`,
-        {
-          hint: `version ${this.version} of its rules has: ${this.queries.join(', ') || 'none'}`,
-        },
-      );
-    });
+    return this.#answering(name).query(name, args);
+  }
+
+  /** The same, but a long query of agreed rules runs in a thread. It sees the state as it is now. */
+  async queryAsync(name: string, args: readonly unknown[]): Promise<unknown> {
+    return this.#answering(name).queryAsync(name, args);
+  }
+
+  #answering(query: string): Executor {
+    const executor = this.#readable();
+    if (executor.settings.queries.includes(query)) return executor;
+    throw new QuorumcastError(
+      'ERR_NOT_FOUND',
+      `the state machine "${this.#parts.name}" has no query "${query}"`,
+      {
+        hint: `version ${this.version} of its rules has: ${this.queries.join(', ') || 'none'}`,
+      },
+    );
   }
 
   /** Returns which members hold up the change to the next version; undefined if this program has no next version. */
@@ -468,8 +516,9 @@ export class Machine {
     const { from, index, payload } = message;
     const { id, version, commands } = list;
     const { guard } = this.#options.platform;
-    const first = this.#unfinished?.position ?? 0;
-    this.#unfinished = undefined;
+    const unfinished = this.#unfinished ?? { list, position: 0 };
+    const first = unfinished.position;
+    this.#unfinished = unfinished;
     const transactor = this.#transactor;
     assert(transactor !== undefined, 'a machine that runs has its rules');
     const { now } = this.#head;
@@ -482,13 +531,11 @@ export class Machine {
         guard.lifted = true;
         const pauses = position > first && mustPause?.() === true;
         guard.lifted = false;
-        if (pauses) {
-          this.#unfinished = { list, position };
-          return;
-        }
+        unfinished.position = position;
+        if (pauses) return;
         if (!this.#debts.admits(from)) {
           if (isOwn) this.#steps.push({ kind: 'put-off', id, position });
-          return;
+          break;
         }
         const command = commands[position] as ListedCommand;
         const call: Call = { kind: 'command', index, position, from, signed: command.signed };
@@ -503,6 +550,7 @@ export class Machine {
         );
         this.#report(call, id, applied);
       }
+      this.#unfinished = undefined;
     });
   }
 
@@ -569,8 +617,8 @@ export class Machine {
       else if (control.kind === 'ready') this.#ready(from, control, index, epoch);
       else if (this.tickMs !== undefined) {
         const before = this.now;
-        this.#advance(statements.tick(from, control.ms, epoch), this.tickMs, index);
-        if (this.#clients?.advance(before, this.now)) this.#seal(index);
+        this.#head.now = Math.max(before, statements.tick(from, control.ms, epoch));
+        this.#timePassed(before, index);
       }
     }
   }
@@ -602,17 +650,22 @@ export class Machine {
     this.#seal(index);
   }
 
-  #advance(now: number, tickMs: number, index: number): void {
+  #timePassed(before: number, index: number): void {
+    this.#timeBefore = before;
+    this.#tick(before, index);
+    this.#timeBefore = undefined;
+    if (this.#clients?.advance(before, this.now)) this.#seal(index);
+  }
+
+  #tick(before: number, index: number): void {
     const head = this.#head;
-    const before = head.now;
-    head.now = Math.max(before, now);
-    const transactor = this.#transactor;
+    const { now } = head;
+    const executor = this.#executor;
+    if (executor?.settings.hasTick !== true) return;
+    const tickMs = executor.settings.tickMs as number;
     // A faulty member can advance the time a millisecond at a time, so `onTick` runs only at multiples of `tickMs`.
-    if (transactor?.rules.onTick === undefined || Math.floor(now / tickMs) <= Math.floor(before / tickMs))
-      return;
-    const done = this.#guarded(() =>
-      transactor.run((tx) => transactor.rules.onTick?.(tx, now, { log: this.#logged.log })),
-    );
+    if (Math.floor(now / tickMs) <= Math.floor(before / tickMs)) return;
+    const done = this.#guarded(() => executor.tick(now));
     const count = (this.#tickFailure?.count ?? 0) + 1;
     this.#tickFailure = done.accepted ? undefined : { text: textOf(done.thrown), count };
     if (done.accepted && done.work === 0) return;
@@ -682,6 +735,7 @@ export class Machine {
   }
 
   #guarded<Value>(run: () => Value): Value {
+    if (this.#executor?.needsGuard === false) return run();
     return this.#options.platform.guard.during(run, this.#revision.hasStrictGuard);
   }
 
@@ -702,14 +756,22 @@ export class Machine {
 
   #transactorOf(number: number): Transactor | undefined {
     const version = this.#options.rules.versions.get(number);
-    if (version?.form !== 'transact') return undefined;
-    return new Transactor(version.rules, version.tickMs, this.#parts, this.#options.origin);
+    if (version === undefined || version.form === 'plain') return undefined;
+    const executor =
+      version.form === 'agreed'
+        ? new SandboxExecutor(version.rules, this.#parts)
+        : new FunctionExecutor(version.rules, version.tickMs, this.#parts);
+    return new Transactor(executor, this.#parts, this.#options.origin);
+  }
+
+  get #executor(): Executor | undefined {
+    return this.#transactor?.executor;
   }
 
   #writeInitial(): void {
-    const transactor = this.#transactor;
-    if (transactor?.rules.initial === undefined) return;
-    const done = this.#guarded(() => transactor.run((tx) => transactor.rules.initial?.(tx)));
+    const executor = this.#executor;
+    if (executor === undefined) return;
+    const done = this.#guarded(() => executor.initial());
     if (!done.accepted) throw this.#failed('`initial`', done.thrown, 'nothing was written');
     if (done.output !== '')
       throw this.#usage(

@@ -74,6 +74,7 @@ export class PendingState {
   /** Newest first. */
   readonly #layers = [this.#top];
   #gaps: Gap[] = [];
+  #snapshots: PendingState[] = [];
 
   constructor(store: StoreReader) {
     this.#store = store;
@@ -95,6 +96,8 @@ export class PendingState {
 
   /** Sets a key, or deletes it if `value` is undefined. */
   set(key: ByteString, value: string | undefined): void {
+    for (const snapshot of this.#snapshots)
+      if (snapshot.before(key) === UNWRITTEN) snapshot.set(key, this.get(key));
     const { writes } = this.#top;
     const { size } = writes;
     if (writes.set(key, value).size > size) this.#top.add(key);
@@ -160,6 +163,25 @@ export class PendingState {
   committed(batch: Batch): void {
     assert(this.#layers.at(-1) === batch, 'batches are committed in order');
     this.#layers.pop();
+  }
+
+  /** Returns the state as it is now, for reading. It keeps the old value of every key that is set until `release`. */
+  snapshot(): PendingState {
+    const snapshot = new PendingState(this.reader());
+    this.#snapshots.push(snapshot);
+    return snapshot;
+  }
+
+  release(snapshot: PendingState): void {
+    this.#snapshots = this.#snapshots.filter((other) => other !== snapshot);
+  }
+
+  /** Returns this state in the form of a store, on which another can be laid. */
+  reader(): StoreReader {
+    return {
+      get: (key) => this.get(key),
+      range: ({ prefix = '', after, limit }) => this.range(prefix, after, limit),
+    };
   }
 
   #fill(key: ByteString): void {

@@ -1,3 +1,4 @@
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { isError } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
 
@@ -55,6 +56,7 @@ export const REFUSED = {
   version: 'other-version',
   noTime: 'no-time',
   expired: 'expired',
+  limit: 'over-limit',
 } as const;
 
 /**
@@ -75,6 +77,18 @@ export function isRefusal(thrown: unknown): thrown is Refusal {
   return isError(thrown) && thrown.name === 'Refusal' && 'code' in thrown && isCode(thrown.code);
 }
 
-function isCode(code: unknown): code is string {
+/**
+ * Returns the message of what the rules threw, with its hint if it has one. Rules can throw any value, even one without
+ * a text.
+ */
+export function textOf(thrown: unknown): string {
+  if (!isError(thrown))
+    return typeof thrown === 'string' ? thrown : 'the rules threw a value that is no error';
+  return thrown instanceof QuorumcastError && thrown.hint !== ''
+    ? `${thrown.message}; ${thrown.hint}`
+    : thrown.message;
+}
+
+export function isCode(code: unknown): code is string {
   return typeof code === 'string' && /^[\w.-]{1,64}$/.test(code);
 }

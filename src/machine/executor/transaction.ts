@@ -5,7 +5,7 @@ import { decodeKey, encodeKey, type Key } from '../../proof/trie/key.ts';
 import { encodeValue } from '../../proof/trie/value.ts';
 import type { Before, PendingState } from './pending.ts';
 import type { Guard } from './platform.ts';
-import type { ReadLimits } from './revision.ts';
+import { FIRST_REVISION, type ReadLimits } from './revision.ts';
 import type { RangeOptions, StateEntry, StateView, Transaction } from './rules.ts';
 
 /** The maximum number of entries in one range, and of writes in one transaction. */
@@ -216,6 +216,40 @@ export class Session {
       );
     if (this.excess !== undefined) throw this.excess;
   }
+}
+
+/** Runs a local read. Other members cannot trigger one, so the wide limits of the first revision always apply. */
+export function readLocally<Value>(
+  state: PendingState,
+  guard: Guard,
+  call: (view: StateView) => Value,
+): Value {
+  const session = new Session(state, guard, FIRST_REVISION.limits, true);
+  try {
+    const value = call(session.view());
+    if (session.excess !== undefined) throw session.excess;
+    return value;
+  } finally {
+    session.close(true);
+  }
+}
+
+/** Decodes the `writes` of a session. The value of a deleted key is undefined. */
+export function writesIn(writes: string): [key: ByteString, value: string | undefined][] {
+  const found: [ByteString, string | undefined][] = [];
+  let at = 0;
+  const next = (): string => {
+    const start = writes.indexOf(':', at) + 1;
+    at = start + Number(writes.slice(at, start - 1));
+    return writes.slice(start, at);
+  };
+  while (at < writes.length) {
+    const key = next();
+    const isDeleted = writes[at] === '-';
+    if (isDeleted) at += 1;
+    found.push([key, isDeleted ? undefined : next()]);
+  }
+  return found;
 }
 
 export function isStackOverflow(thrown: unknown): boolean {

@@ -24,7 +24,7 @@ export const ROOMS: Readonly<Record<string, Layers>> = {
     ['platform'],
     ['membership'],
     ['transport', 'storage'],
-    ['lmdb', 'options', 'evidence'],
+    ['lmdb', 'options', 'evidence', 'rules'],
     ['logging', 'ports'],
   ],
   cluster: [],
@@ -89,6 +89,8 @@ function packageComplaint(path: string, specifier: string): string | undefined {
   if (WEB.test(path)) return `what runs in browsers does not import ${specifier}`;
   if (!isCore(path)) return undefined;
   if (specifier.startsWith('node:')) return `the core does not import ${specifier}`;
+  // The build writes this module, which only holds bytes.
+  if (specifier === '#rules-engine') return undefined;
   if (MAY_USE_PACKAGES.some((folder) => path.startsWith(`src/${folder}/`))) return undefined;
   return `in the core only ${MAY_USE_PACKAGES.join(', ')} may import a package: ${specifier}`;
 }

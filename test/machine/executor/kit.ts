@@ -1,7 +1,7 @@
 import { toHex } from '../../../src/base/bytes.ts';
 import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
 import { nativeHashBytes } from '../../../src/host/platform/sha256.ts';
-import { checkRules } from '../../../src/machine/executor/check-rules.ts';
+import { agreedVersion, checkRules } from '../../../src/machine/executor/check-rules.ts';
 import { Machine } from '../../../src/machine/executor/machine.ts';
 import { completeDraft } from '../../../src/node/record/entry-drafts.ts';
 import { encodeSealEntry } from '../../../src/proof/outcome.ts';
@@ -17,6 +17,13 @@ export const epochOf = (n: number, f = Math.floor((n - 1) / 3), number = 1) => (
   names: Array.from({ length: n }, (_, i) => `p${i}`),
 });
 
+/** Takes functions, loaded rules, or a list of loaded rules as versions from 1 on. */
+function checked(rules) {
+  if (!Array.isArray(rules) && rules?.engine === undefined) return checkRules(rules);
+  const versions = new Map([rules].flat().map((loaded, i) => [i + 1, agreedVersion(loaded)]));
+  return { name: 'state', versions, force: false, hasClients: false, warnings: [] };
+}
+
 /** A machine on a store in memory. It commits only when it is told to, so tests choose how far the store lags. */
 export class Member {
   readonly store = new MemoryStates(nativeHashBytes).open('state', { owner: 'test' });
@@ -30,7 +37,7 @@ export class Member {
 
   constructor(rules, options = {}) {
     this.#options = { store: this.store, platform: MACHINE_PLATFORM, self: 'p0', origin: 'test', ...options };
-    this.machine = new Machine({ ...this.#options, rules: checkRules(rules) });
+    this.machine = new Machine({ ...this.#options, rules: checked(rules) });
   }
 
   /** Migrates at once. A member that lacks its version takes nothing. */
@@ -89,7 +96,7 @@ export class Member {
   }
 
   open(rules) {
-    this.machine = new Machine({ ...this.#options, imported: undefined, rules: checkRules(rules) });
+    this.machine = new Machine({ ...this.#options, imported: undefined, rules: checked(rules) });
   }
 
   /** All keys and values of the rules. */

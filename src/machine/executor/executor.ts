@@ -1,0 +1,69 @@
+import type { Call, Verdict } from './leaves.ts';
+import type { ListedCommand } from './messages.ts';
+import type { Refusal } from './refusal.ts';
+import type { Cost } from './revision.ts';
+
+/** What the machine needs to know about one version of the rules. */
+export interface Settings {
+  readonly tickMs: number | undefined;
+  readonly clients: boolean;
+  readonly resetTime: boolean;
+  readonly hasTick: boolean;
+  readonly queries: readonly string[];
+}
+
+/** The result and cost of one call of the rules in a transaction. */
+export interface Transacted extends Verdict, Cost {
+  readonly thrown?: unknown;
+}
+
+/** The result for a command that the schema has rejected. */
+export interface Rejected {
+  /** Errors are costly to create, so only the member that submitted the command calls this. */
+  readonly refusal: () => Refusal;
+  readonly mayBeLocal: boolean;
+  readonly readWork: number;
+}
+
+/** The context of a command. */
+export interface Circumstances {
+  readonly call: Call;
+  /** Undefined if the rules have no agreed time. */
+  readonly now: number | undefined;
+  /** `context.id` hashes this text with a counter. */
+  readonly idPrefix: string;
+}
+
+/**
+ * Calls one version of rules with `transact`: `FunctionExecutor` as functions of this process, `SandboxExecutor` in
+ * the engine of agreed rules.
+ *
+ * A transaction keeps either all of its writes or none. An exception of the rules is part of its result, whereas a
+ * failure of the store or of the host is thrown. `command`, `tick` and `migrate` may also throw `Deferred`.
+ */
+export interface Executor {
+  readonly settings: Settings;
+  /** Whether the caller must activate the guard around transactions. Only then can a refusal be local. */
+  readonly needsGuard: boolean;
+  command(listed: ListedCommand, circumstances: Circumstances): Transacted | Rejected;
+  initial(): Transacted;
+  tick(now: number): Transacted;
+  /** `cursor` is the output of the step before. `state` is the plain object of the version before, if that had one. */
+  migrate(cursor: string, state: unknown): Transacted;
+  /** The query must exist. @throws what it throws */
+  query(name: string, args: readonly unknown[]): unknown;
+  /** The same, but the engine does not stall this thread. The answer is about the state at the time of the call. */
+  queryAsync(name: string, args: readonly unknown[]): Promise<unknown>;
+}
+
+/**
+ * Says that a call has gone to another thread, and has had no effect so far. Once `done` has resolved, the same call
+ * must be made again, and then gives its result. `done` never rejects.
+ */
+export class Deferred {
+  readonly done: Promise<void>;
+
+  constructor(done: Promise<void>) {
+    this.done = done;
+  }
+}

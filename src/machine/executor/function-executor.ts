@@ -1,0 +1,196 @@
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import { encodeValue } from '../../proof/trie/value.ts';
+import { type Parts, silence } from './applied.ts';
+import { SYNCHRONOUS_HINT } from './check-rules.ts';
+import type { Circumstances, Executor, Rejected, Settings, Transacted } from './executor.ts';
+import { readText } from './flat-json.ts';
+import type { Call } from './leaves.ts';
+import { ID_DIGITS, type ListedCommand } from './messages.ts';
+import { isRefusal, REFUSED, Refusal, textOf } from './refusal.ts';
+import type { Cost, Cut } from './revision.ts';
+import type { TransactContext, Transaction, TransactRules } from './rules.ts';
+import { isStackOverflow, readLocally, Session } from './transaction.ts';
+
+/** What `validate` of a Standard Schema returns. */
+interface Validated {
+  readonly value?: unknown;
+  readonly issues?: readonly {
+    readonly message: string;
+    readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
+  }[];
+  /** The exception that `validate` threw. This field is not part of Standard Schema. */
+  readonly thrown?: unknown;
+}
+
+class Context implements TransactContext {
+  readonly from: string;
+  readonly client: string | undefined;
+  readonly via: string | undefined;
+  readonly index: number;
+  readonly id: () => string;
+  readonly log: Parts['log'];
+  readonly #now: number | undefined;
+
+  constructor({ from, index, signed }: Call, now: number | undefined, id: () => string, log: Parts['log']) {
+    // Rules that authorize by `from` must never mistake a client for the member that relayed its command.
+    this.from = signed?.client ?? from;
+    this.client = signed?.client;
+    this.via = signed && from;
+    this.index = index;
+    this.id = id;
+    this.log = log;
+    this.#now = now;
+  }
+
+  get now(): number {
+    if (this.#now !== undefined) return this.#now;
+    throw new QuorumcastError('ERR_USAGE', 'these rules have no agreed time', {
+      hint: 'add `tickMs: 1000` to them, and the members tell each other their clocks',
+    });
+  }
+}
+
+/** Calls rules that a program has passed to `replicate`, as functions of this process. */
+export class FunctionExecutor implements Executor {
+  readonly settings: Settings;
+  readonly needsGuard = true;
+  readonly #rules: TransactRules;
+  readonly #parts: Parts;
+
+  constructor(rules: TransactRules, tickMs: number | undefined, parts: Parts) {
+    this.settings = {
+      tickMs,
+      clients: rules.clients === true,
+      resetTime: rules.resetTime === true,
+      hasTick: rules.onTick !== undefined,
+      queries: Object.keys(rules.queries ?? {}),
+    };
+    this.#rules = rules;
+    this.#parts = parts;
+  }
+
+  command({ command }: ListedCommand, { call, now, idPrefix }: Circumstances): Transacted | Rejected {
+    const { guard } = this.#parts.platform;
+    const { objections } = guard;
+    const { value, issues, thrown } = this.#validate(command);
+    const hasObjected = guard.objections !== objections;
+    if (issues !== undefined)
+      return {
+        refusal: () => invalid(issues),
+        mayBeLocal: hasObjected || isStackOverflow(thrown),
+        readWork: 0,
+      };
+    const context = new Context(call, now, this.#ids(idPrefix), this.#parts.log);
+    const done = this.#run((tx) => this.#rules.transact(tx, value, context));
+    return hasObjected && !done.accepted ? { ...done, mayBeLocal: true } : done;
+  }
+
+  initial(): Transacted {
+    return this.#run((tx) => this.#rules.initial?.(tx));
+  }
+
+  tick(now: number): Transacted {
+    return this.#run((tx) => this.#rules.onTick?.(tx, now, { log: this.#parts.log }));
+  }
+
+  migrate(cursor: string, state: unknown): Transacted {
+    return this.#run((tx) => this.#rules.migrate?.(tx, readText(cursor), { state, log: this.#parts.log }));
+  }
+
+  query(name: string, args: readonly unknown[]): unknown {
+    const { state, platform } = this.#parts;
+    return readLocally(state, platform.guard, (view) =>
+      this.#rules.queries?.[name]?.(view, ...(args as never[])),
+    );
+  }
+
+  async queryAsync(name: string, args: readonly unknown[]): Promise<unknown> {
+    return this.query(name, args);
+  }
+
+  /**
+   * Calls a function of the rules in a transaction. The writes are kept only if the function returns undefined or a
+   * value that the state could hold.
+   */
+  #run(call: (tx: Transaction) => unknown): Transacted {
+    const { state, platform, revision } = this.#parts;
+    const { guard } = platform;
+    const { objections } = guard;
+    const session = new Session(state, guard, revision().limits, this.#rules.fractions === true);
+    let output: string;
+    try {
+      const result = call(session.tx());
+      if (silence(result))
+        throw new Refusal(REFUSED.async, `the rules returned a promise; ${SYNCHRONOUS_HINT}`);
+      if (session.excess !== undefined) throw session.excess;
+      output = result === undefined ? '' : resultJson(result);
+    } catch (caught) {
+      session.close(false);
+      const thrown = session.excess ?? caught;
+      const code = isRefusal(thrown) ? thrown.code : REFUSED.exception;
+      const cutBy = cutOf(session, thrown) ?? (session.isFull ? 'limit' : undefined);
+      const { work, readWork } = this.#costOf(session, cutBy);
+      return {
+        accepted: false,
+        output: code,
+        writes: '',
+        work,
+        readWork,
+        thrown,
+        mayBeLocal: cutBy === 'stack' || cutBy === 'stack-in-tx' || guard.objections !== objections,
+      };
+    }
+    session.close(true);
+    const { work, readWork } = this.#costOf(session, cutOf(session, undefined));
+    return { accepted: true, output, writes: session.writes, work, readWork };
+  }
+
+  #costOf(measured: Cost, cutBy: Cut | undefined): Cost {
+    return cutBy === undefined ? measured : this.#parts.revision().costOf(measured, cutBy);
+  }
+
+  #validate(command: unknown): Validated {
+    const schema = this.#rules.command;
+    if (schema === undefined) return { value: command };
+    try {
+      const validated = schema['~standard'].validate(command);
+      if (!silence(validated)) return validated as Validated;
+      return { issues: [{ message: `the schema is asynchronous, or has thrown; ${SYNCHRONOUS_HINT}` }] };
+    } catch (error) {
+      return { issues: [{ message: textOf(error) }], thrown: error };
+    }
+  }
+
+  #ids(prefix: string): () => string {
+    let count = 0;
+    return () => {
+      count += 1;
+      return this.#parts.platform.hexDigest(`${prefix}${count}`).slice(0, ID_DIGITS);
+    };
+  }
+}
+
+/**
+ * Returns why a call was cut short, if it was. A stack overflow that the rules caught is detected too if it happened in
+ * a method of `tx`, where their stack is deepest.
+ */
+function cutOf(session: Session, thrown: unknown): Cut | undefined {
+  if (session.excess !== undefined) return 'limit';
+  if (isStackOverflow(session.lastThrown)) return 'stack-in-tx';
+  return isStackOverflow(thrown) ? 'stack' : undefined;
+}
+
+function resultJson(result: unknown): string {
+  try {
+    return encodeValue(result);
+  } catch (cause) {
+    throw new TypeError(`the result does not fit: ${reasonOf(cause)}`, { cause });
+  }
+}
+
+function invalid(issues: NonNullable<Validated['issues']>): Refusal {
+  const [{ message = 'it does not fit the schema', path = [] } = {}] = issues;
+  const steps = path.map((step) => `.${String(typeof step === 'object' ? step.key : step)}`);
+  return new Refusal(REFUSED.invalid, `command${steps.join('')}: ${message}`, { cause: issues });
+}

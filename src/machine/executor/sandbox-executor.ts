@@ -1,0 +1,169 @@
+import { assert } from '../../base/assert.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { reasonOf } from '../../base/reason.ts';
+import type { Execution, LoadedRules, RulesCall, RulesState } from '../../node/loaded-rules.ts';
+import type { Parts } from './applied.ts';
+import { type Circumstances, Deferred, type Executor, type Rejected, type Transacted } from './executor.ts';
+import { readText } from './flat-json.ts';
+import type { ListedCommand } from './messages.ts';
+import { Refusal } from './refusal.ts';
+import { writesIn } from './transaction.ts';
+
+/** The base cost of a command covers this much fuel, which is more than a transfer takes. */
+const FREE_FUEL = 16_384;
+/** Further fuel adds to its sender's debt at this rate, at which it takes about as long as other work. */
+const FUEL_PER_WORK = 8;
+/** At most this many queries of a machine run in a thread or wait for it. */
+const LONG_QUERIES_MAX = 16;
+
+/**
+ * Calls agreed rules in their engine. The engine only reads the state, and this class applies the writes of a call that
+ * has returned. A call that takes long goes to a thread, and the machine does nothing else until it has the result.
+ */
+export class SandboxExecutor implements Executor {
+  readonly settings: LoadedRules;
+  readonly needsGuard = false;
+  readonly #parts: Parts;
+  readonly #state: RulesState;
+  /** The call that has gone to a thread. `result` is set once the thread has answered. */
+  #deferred: { readonly text: string; result?: () => Execution } | undefined;
+  #longQueries = 0;
+
+  constructor(rules: LoadedRules, parts: Parts) {
+    this.settings = rules;
+    this.#parts = parts;
+    this.#state = parts.state.reader();
+  }
+
+  command({ json }: ListedCommand, { call, now, idPrefix }: Circumstances): Transacted | Rejected {
+    const { from, index, signed } = call;
+    // Rules that authorize by `from` must never mistake a client for the member that relayed its command.
+    const sender = signed === undefined ? [from, null, null] : [signed.client, signed.client, from];
+    const text = `["command",${json},${JSON.stringify([...sender, index, now]).slice(1)}`;
+    const execution = this.#execute(text, this.settings.limits.commandFuel, idPrefix);
+    const done = this.#settle(execution);
+    if (execution.ending !== 'invalid') return done;
+    return { refusal: () => done.thrown as Refusal, mayBeLocal: false, readWork: done.readWork };
+  }
+
+  initial(): Transacted {
+    return this.#settle(this.settings.initial);
+  }
+
+  tick(now: number): Transacted {
+    return this.#settle(this.#execute(`["tick",${now}]`, this.settings.limits.tickFuel));
+  }
+
+  migrate(cursor: string): Transacted {
+    const text = cursor === '' ? '["migrate"]' : `["migrate",${cursor}]`;
+    return this.#settle(this.#execute(text, this.settings.limits.migrationFuel));
+  }
+
+  query(name: string, args: readonly unknown[]): unknown {
+    return this.#answerOf(this.settings.execute(this.#queryCall(name, args), this.#state));
+  }
+
+  async queryAsync(name: string, args: readonly unknown[]): Promise<unknown> {
+    const call = this.#queryCall(name, args);
+    return this.#answerOf(this.settings.attempt(call, this.#state) ?? (await this.#queryInThread(call)));
+  }
+
+  async #queryInThread(call: RulesCall): Promise<Execution> {
+    const { name, state, signal } = this.#parts;
+    if (this.#longQueries === LONG_QUERIES_MAX)
+      throw new QuorumcastError(
+        'ERR_BACKLOG_FULL',
+        `${LONG_QUERIES_MAX} long queries of "${name}" are waiting`,
+        {
+          hint: 'ask again later, or let the query read less',
+          retryable: true,
+        },
+      );
+    const snapshot = state.snapshot();
+    this.#longQueries += 1;
+    try {
+      return await this.settings.executeInThread(call, snapshot.reader(), signal);
+    } catch (cause) {
+      if (!signal.aborted) throw cause;
+      throw new QuorumcastError(
+        'ERR_NOT_READY',
+        `the state of "${name}" was closed or replaced during the query`,
+        {
+          hint: 'ask again',
+          retryable: true,
+        },
+      );
+    } finally {
+      this.#longQueries -= 1;
+      state.release(snapshot);
+    }
+  }
+
+  /** Each argument is in a list of its own, which is empty for undefined. */
+  #queryCall(name: string, args: readonly unknown[]): RulesCall {
+    try {
+      const text = JSON.stringify(['query', name, args.map((arg) => (arg === undefined ? [] : [arg]))]);
+      return { isQuery: true, text, fuel: this.settings.limits.queryFuel, idPrefix: '' };
+    } catch (cause) {
+      throw new QuorumcastError('ERR_USAGE', `the arguments of the query are not JSON: ${reasonOf(cause)}`, {
+        hint: 'agreed rules get copies of objects, lists, texts, numbers, true, false and null',
+        cause,
+      });
+    }
+  }
+
+  #answerOf(execution: Execution): unknown {
+    if (execution.ending === 'returned') return readText(execution.output);
+    throw this.#refusalOf(execution);
+  }
+
+  #execute(text: string, fuel: number, idPrefix = ''): Execution {
+    const earlier = this.#deferred;
+    if (earlier !== undefined) {
+      assert(
+        earlier.text === text && earlier.result !== undefined,
+        'a deferred call is awaited and repeated',
+      );
+      this.#deferred = undefined;
+      return earlier.result();
+    }
+    const call = { isQuery: false, text, fuel, idPrefix };
+    const execution = this.settings.attempt(call, this.#state);
+    if (execution !== undefined) return execution;
+    const deferred: { readonly text: string; result?: () => Execution } = { text };
+    this.#deferred = deferred;
+    throw new Deferred(
+      this.settings.executeInThread(call, this.#state, this.#parts.signal).then(
+        (late) => {
+          deferred.result = () => late;
+        },
+        (error: unknown) => {
+          deferred.result = () => {
+            throw error;
+          };
+        },
+      ),
+    );
+  }
+
+  /** Carries out what a call has done, and prices it. */
+  #settle(execution: Execution): Transacted {
+    const { state, log, revision } = this.#parts;
+    const { ending, output, writes, logged, fuel } = execution;
+    for (const [key, value] of writesIn(writes)) state.set(key, value);
+    if (logged !== undefined) {
+      for (const line of logged.lines) log(line);
+      // The buffer is full by now, and only counts these.
+      for (let i = 0; i < logged.dropped; i += 1) log('');
+    }
+    const cost = execution.isCut ? revision().costOf(execution, 'limit') : execution;
+    const readWork = cost.readWork + Math.floor(Math.max(0, fuel - FREE_FUEL) / FUEL_PER_WORK);
+    const accepted = ending === 'returned';
+    const thrown = accepted ? undefined : this.#refusalOf(execution);
+    return { accepted, output, writes, work: cost.work, readWork, thrown };
+  }
+
+  #refusalOf(execution: Execution): Refusal {
+    return new Refusal(execution.output, this.settings.explain(execution));
+  }
+}

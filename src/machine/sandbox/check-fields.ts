@@ -1,0 +1,47 @@
+import type { LoadedRules } from '../../node/loaded-rules.ts';
+import { checkRules } from '../executor/check-rules.ts';
+import type { RulesWarning } from '../executor/steps.ts';
+
+/** What the prelude says about the value of a field. */
+interface Outline {
+  readonly source?: string;
+  readonly isSchema?: true;
+  readonly value?: unknown;
+}
+
+type Outlines = readonly (readonly [name: string, outline: Outline])[];
+
+/**
+ * Looks for misspelt fields as `replicate` does. Such advice may improve with each release, so it is for those who build
+ * rules, and no part of the verdict on which members agree.
+ * @throws QuorumcastError ERR_USAGE
+ */
+export function checkLoadedFields(rules: LoadedRules): readonly RulesWarning[] {
+  const call = { isQuery: true, text: '["outline"]', fuel: 1_000_000_000, idPrefix: '' };
+  const { ending, output } = rules.execute(call, { get: () => undefined, range: () => [] });
+  if (ending !== 'returned') return [];
+  const [fields, queries]: [Outlines, Outlines] = JSON.parse(output);
+  const { migrate, ...standIn } = { transact: () => undefined, ...standInsFor(fields) } as Record<
+    string,
+    unknown
+  >;
+  if (standIn['queries'] !== undefined) standIn['queries'] = standInsFor(queries);
+  // The file does not say which version it is. Only in version 1 would `migrate` be a mistake.
+  if (migrate === undefined) return checkRules(standIn).warnings;
+  const { warnings } = checkRules({ versions: { 2: { ...standIn, migrate } } });
+  return warnings.map((warning) => ({
+    ...warning,
+    message: warning.message.replace('version 2', 'the rules'),
+  }));
+}
+
+function standInsFor(outlines: Outlines): Record<string, unknown> {
+  return Object.fromEntries(outlines.map(([name, outline]) => [name, standInFor(outline)]));
+}
+
+function standInFor(outline: Outline): unknown {
+  const { source, isSchema, value } = outline;
+  if (isSchema) return { '~standard': { validate: () => undefined } };
+  if (source !== undefined) return Object.assign(() => undefined, { toString: () => source });
+  return value;
+}

@@ -1,0 +1,172 @@
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Execution, RulesCall, RulesState } from '../../node/loaded-rules.ts';
+import { StateInputError } from '../../proof/trie/errors.ts';
+import type { Key } from '../../proof/trie/key.ts';
+import { encodeValue } from '../../proof/trie/value.ts';
+import { LogBuffer } from '../executor/log-buffer.ts';
+import { PendingState } from '../executor/pending.ts';
+import type { Guard } from '../executor/platform.ts';
+import { isCode, REFUSED, textOf } from '../executor/refusal.ts';
+import type { ReadLimits } from '../executor/revision.ts';
+import type { RangeOptions, Transaction } from '../executor/rules.ts';
+import { Session } from '../executor/transaction.ts';
+import { type Halt, type Host, halt, type Instance, type Thrown } from './instance.ts';
+
+const MIB = 1_048_576;
+const READ_LIMITS: ReadLimits = {
+  reads: 200_000,
+  length: 64 * MIB,
+  rangeLength: 64 * MIB,
+  rangeParts: 4_000_000,
+};
+const ID_DIGITS = 32;
+const MESSAGE_LENGTH_MAX = 4_096;
+/** Nothing that a guard would forbid exists in the engine. */
+const NO_GUARD: Guard = { during: (run) => run(), lifted: false, objections: 0 };
+
+/** What `execute` needs besides a call and a state. */
+export interface Sandbox {
+  readonly instance: Instance;
+  readonly allowsFractions: boolean;
+  /** Returns the SHA-256 of a text in hexadecimal. */
+  readonly hexDigest: (text: string) => string;
+}
+
+type Ending = Pick<Execution, 'ending' | 'output' | 'message' | 'stack'>;
+
+/**
+ * Executes one call of the rules. It reads `state`, and leaves that and the engine unchanged. So a call can be abandoned
+ * at any point and repeated anywhere, with the same result.
+ * @throws what the state throws, and a RangeError if the host's own stack is exhausted
+ */
+export function execute(sandbox: Sandbox, call: RulesCall, state: RulesState): Execution {
+  const session = new Session(new PendingState(state), NO_GUARD, READ_LIMITS, sandbox.allowsFractions);
+  const host = new CallHost(session.tx(), call, sandbox.hexDigest);
+  const ran = sandbox.instance.run(call.text, call.fuel, host.answer);
+  session.close(true);
+  const { ending, output, message, stack } =
+    ran.halt === undefined && session.excess !== undefined
+      ? threw(textOf(session.excess), host.ending?.stack ?? '')
+      : ((ran.halt === undefined ? host.ending : undefined) ?? halted(ran.halt ?? 'fault', call.fuel));
+  const hasReturned = ending === 'returned';
+  return {
+    ending,
+    output,
+    message,
+    stack,
+    writes: hasReturned ? session.writes : '',
+    work: session.work,
+    readWork: session.readWork,
+    isCut: session.excess !== undefined || (session.isFull && !hasReturned),
+    fuel: ran.fuel,
+    logged: host.logged.take(),
+  };
+}
+
+/** Says in words why the engine was stopped. */
+export function haltText(why: Halt, fuel: number): string {
+  if (why === 'fuel')
+    return `the rules have used up their fuel of ${fuel}; look for a loop that does not end`;
+  if (why === 'memory') return 'the rules have used up their memory; work on less data at a time';
+  if (why === 'stack') return 'the rules have used up their stack; look for a recursion that does not end';
+  return 'the engine cannot execute this; please report it';
+}
+
+function halted(why: Halt, fuel: number): Ending {
+  return { ending: 'refused', output: REFUSED.limit, message: haltText(why, fuel), stack: '' };
+}
+
+function threw(message: string, stack: string): Ending {
+  return { ending: 'threw', output: REFUSED.exception, message, stack };
+}
+
+/**
+ * Answers the prelude during one call, and notes how the call ends. Nothing that comes from the engine is trusted.
+ *
+ * Rules can catch the errors of `tx` and store their messages. These messages are therefore part of engine 1.
+ */
+class CallHost {
+  readonly logged = new LogBuffer();
+  ending: Ending | undefined;
+  readonly #tx: Transaction;
+  readonly #call: RulesCall;
+  readonly #hexDigest: Sandbox['hexDigest'];
+  #ids = 0;
+
+  constructor(tx: Transaction, call: RulesCall, hexDigest: Sandbox['hexDigest']) {
+    this.#tx = tx;
+    this.#call = call;
+    this.#hexDigest = hexDigest;
+  }
+
+  readonly answer: Host = (name, self, args) => {
+    try {
+      return this.#answer(name, self, args);
+    } catch (error) {
+      if (error instanceof StateInputError) return thrown(error.reason, error.message, '');
+      if (error instanceof QuorumcastError && error.code === 'ERR_USAGE')
+        return thrown(null, error.message, error.hint);
+      throw error;
+    }
+  };
+
+  #answer(...[name, self, args]: Parameters<Host>): string | undefined {
+    const tx = this.#tx;
+    const key = args as unknown as Key;
+    switch (name) {
+      case 'get':
+        return JSON.stringify(tx.get(key));
+      case 'range':
+        return JSON.stringify(tx.range(rangeOptions(args)));
+      case 'put':
+        return void tx.put(key, self);
+      case 'putJson':
+        return void tx.put(key, parsed(self));
+      case 'remove':
+        return void tx.delete(key);
+      case 'id':
+        this.#ids += 1;
+        return this.#hexDigest(`${this.#call.idPrefix}${this.#ids}`).slice(0, ID_DIGITS);
+      case 'log':
+        return void this.logged.log(args[0]);
+      case 'done':
+        return this.#return(args[0]);
+      case 'doneJson':
+        return this.#return(parsed(args[0]));
+      case 'fail':
+        return this.#fail(args);
+    }
+  }
+
+  /** The result of a query is JSON already, and is not limited like a value. */
+  #return(result: unknown): undefined {
+    const output = result === undefined ? '' : this.#call.isQuery ? String(result) : encodeValue(result);
+    this.ending = { ending: 'returned', output, message: '', stack: '' };
+  }
+
+  #fail([how, text, detail]: unknown[]): undefined {
+    const message = String(text).slice(0, MESSAGE_LENGTH_MAX);
+    if (how === 'invalid') this.ending = { ending: how, output: REFUSED.invalid, message, stack: '' };
+    else if (how === 'refused' && isCode(detail))
+      this.ending = { ending: how, output: detail, message, stack: '' };
+    else this.ending = threw(message, String(detail).slice(0, MESSAGE_LENGTH_MAX));
+  }
+}
+
+function thrown(reason: string | null, message: string, hint: string): Thrown {
+  return { call: JSON.stringify(['error', reason, message, hint]) };
+}
+
+function rangeOptions([unknown, limit, hasAfter, prefixLength, ...parts]: unknown[]): RangeOptions {
+  const prefix = parts.splice(0, Number(prefixLength));
+  const options = { prefix, after: hasAfter === true ? parts : undefined, limit };
+  return (unknown === undefined ? options : { [String(unknown)]: true }) as RangeOptions;
+}
+
+function parsed(json: unknown): unknown {
+  try {
+    return JSON.parse(String(json));
+  } catch {
+    return halt('fault');
+  }
+}

@@ -1,0 +1,129 @@
+import type { Exports, Memory } from './quickjs.ts';
+import { newMemory } from './quickjs.ts';
+
+const PAGE = 65_536;
+const MIB = 1_048_576;
+/** The meter marks each block of this size to which the engine stores. */
+const BLOCK = 512;
+/** A store that begins in one block may reach this far into the next. */
+const OVERHANG = 8;
+/** The engine's stack grows down from here, and its heap up. */
+export const STACK_TOP = 5_333_088;
+/** The engine's static data lies below this address, and its stack above. */
+const STACK_LOW = 131_072;
+/** The module demands a memory of at least this size. */
+const BYTES_MIN = 16 * MIB;
+/** The heap grows in steps of this size. */
+const STEP = 4 * PAGE;
+
+/**
+ * The memory of one engine, which can be put back to an image at the cost of what was written since.
+ *
+ * The memory has three parts: the engine's own, the image, and one mark for each block that the engine may write at
+ * present. The marks end with the memory, so a store to any other place traps when it sets its mark. Not even a bug in
+ * the engine can therefore leave something behind that `reset` does not remove.
+ *
+ * Create a heap, instantiate the engine on `memory`, and call `attach`.
+ */
+export class Heap {
+  readonly memory: Memory;
+  readonly bytes: Uint8Array;
+  readonly words: Int32Array;
+  /** The engine may use the addresses below this one. */
+  readonly #limit: number;
+  readonly #imageAt: number;
+  readonly #image: Uint8Array;
+  #exports: Exports | undefined;
+  /** The engine may write to the addresses below this one without asking. */
+  #size = 0;
+  #marksAt = 0;
+
+  constructor(memoryMiB: number, image: Uint8Array = new Uint8Array(0)) {
+    this.#limit = roundUp(STACK_TOP, STEP) + memoryMiB * MIB;
+    this.#imageAt = this.#limit + PAGE;
+    this.#image = image;
+    const bytes = this.#imageAt + image.length + PAGE + this.#limit / BLOCK;
+    this.memory = newMemory(roundUp(Math.max(bytes, BYTES_MIN), PAGE) / PAGE);
+    this.bytes = new Uint8Array(this.memory.buffer);
+    this.words = new Int32Array(this.memory.buffer);
+  }
+
+  attach(exports: Exports): void {
+    this.#exports = exports;
+    if (this.#image.length > 0) for (const at of [0, this.#imageAt]) copyImage(this.#image, this.bytes, at);
+    this.#resize(this.#firstSize);
+  }
+
+  get #firstSize(): number {
+    return roundUp(Math.max(this.#image.length, STACK_TOP), STEP);
+  }
+
+  /** Lets the engine use the addresses below `end`. Returns false if that is beyond the limit. */
+  grow(end: number): boolean {
+    if (end > this.#limit) return false;
+    const from = this.#marksAt;
+    this.#resize(Math.max(this.#size, roundUp(end, STEP)));
+    this.bytes.copyWithin(this.#marksAt, from).fill(0, this.#marksAt + this.bytes.length - from);
+    return true;
+  }
+
+  /** Marks bytes that the host is about to write. Returns false if the engine could not write there itself. */
+  mark(at: number, length: number): boolean {
+    if (at <= 0 || at + length > this.#size) return false;
+    const last = this.#marksAt + Math.floor((at + length - 1) / BLOCK);
+    for (let mark = this.#marksAt + Math.floor(at / BLOCK); mark <= last; mark += 1) this.bytes[mark] = 1;
+    return true;
+  }
+
+  /** Undoes every write since the image was taken. */
+  reset(): void {
+    const { bytes, words } = this;
+    const marksAt = this.#marksAt;
+    for (let word = marksAt >> 2; word < words.length; word += 4) {
+      const any =
+        (words[word] as number) |
+        (words[word + 1] as number) |
+        (words[word + 2] as number) |
+        (words[word + 3] as number);
+      if (any === 0) continue;
+      for (let mark = word << 2, end = mark + 16; mark < end; mark += 1) {
+        if (bytes[mark] === 0) continue;
+        const first = mark;
+        for (; bytes[mark] === 1; mark += 1) bytes[mark] = 0;
+        this.#restore((first - marksAt) * BLOCK, (mark - marksAt) * BLOCK + OVERHANG);
+      }
+    }
+    if (this.#size !== this.#firstSize) this.#resize(this.#firstSize);
+  }
+
+  /** Copies the engine's part of the memory, without its stack. `allocate` returns zeros. */
+  takeImage(allocate: (length: number) => Uint8Array): Uint8Array {
+    const image = allocate(this.#size);
+    copyImage(this.bytes.subarray(0, this.#size), image, 0);
+    return image;
+  }
+
+  #restore(from: number, to: number): void {
+    const imaged = Math.min(to, this.#image.length);
+    if (from < imaged) this.bytes.copyWithin(from, this.#imageAt + from, this.#imageAt + imaged);
+    if (to > imaged) this.bytes.fill(0, Math.max(from, imaged), to);
+  }
+
+  #resize(size: number): void {
+    const { pages, marks } = this.#exports as Exports;
+    this.#size = size;
+    this.#marksAt = this.bytes.length - size / BLOCK;
+    pages.value = size / PAGE;
+    marks.value = this.#marksAt;
+  }
+}
+
+/** Leaves out the stack, whose pages then need no physical memory. */
+function copyImage(from: Uint8Array, to: Uint8Array, at: number): void {
+  to.set(from.subarray(0, STACK_LOW), at);
+  to.set(from.subarray(STACK_TOP), at + STACK_TOP);
+}
+
+function roundUp(n: number, step: number): number {
+  return Math.ceil(n / step) * step;
+}

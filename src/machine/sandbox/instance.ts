@@ -1,0 +1,296 @@
+import { Heap, STACK_TOP } from './heap.ts';
+import { HOST_FUNCTIONS, type HostFunction, PRELUDE, QUERY_RESULT_MAX } from './prelude.ts';
+import {
+  COLLECTION_THRESHOLD_AT,
+  CONTENT_AT,
+  type CompiledEngine,
+  EVALUATE_STRICTLY,
+  type Exports,
+  FLOAT_BIAS,
+  instantiate,
+  isTrap,
+  LENGTH_AT,
+  type Pointer,
+  TAG,
+  VALUE_BYTES,
+} from './quickjs.ts';
+
+declare const TextEncoder: new () => { encode(text: string): Uint8Array };
+
+/** The name under which the code of the rules appears in the engine's stack traces. */
+export const SCRIPT_NAME = 'agreed-rules.js';
+
+/** The meter's estimate of the host's stack that a call may use, in bytes. Node has 984 KiB. */
+const DEPTH = 524_288;
+/** The fuel for each call of the host, besides one for each character in either direction. */
+const HOST_CALL_FUEL = 400;
+/** Longer texts are cut when they leave the engine. No text of this length is a valid key, value or result. */
+const TEXT_MAX = QUERY_RESULT_MAX + 1;
+/** QuickJS balances a rope before it is this deep. */
+const ROPE_DEPTH_MAX = 100;
+/** Stands for any value of the engine that is not null, undefined, a boolean, a number or a string. */
+const OPAQUE = Object.freeze({});
+
+/** Why the engine was stopped in the middle of a call. `fault` is a bug in it, which all members meet alike. */
+export type Halt = 'fuel' | 'memory' | 'stack' | 'fault';
+
+/** Ends the call at once. The rules cannot catch it. */
+export class Halted {
+  readonly halt: Halt;
+
+  constructor(halt: Halt) {
+    this.halt = halt;
+  }
+}
+
+/** Makes a function of the host throw in the engine. `call` is the JSON from which the prelude builds the error. */
+export interface Thrown {
+  readonly call: string;
+}
+
+/** Answers the prelude's calls. An exception passes through the engine to the caller of `run`. */
+export type Host = (name: HostFunction, self: unknown, args: unknown[]) => string | Thrown | undefined;
+
+/** The memory of an engine that has loaded rules, and the addresses that are needed to call it. */
+export interface Image {
+  readonly memoryMiB: number;
+  readonly bytes: Uint8Array;
+  readonly context: Pointer;
+  readonly entry: Pointer;
+  readonly args: Pointer;
+}
+
+/** How a call has ended. */
+export interface Ran {
+  readonly halt: Halt | undefined;
+  readonly fuel: number;
+}
+
+const encoder = new TextEncoder();
+const float = new DataView(new ArrayBuffer(8));
+
+/**
+ * One QuickJS in WebAssembly, with its memory.
+ *
+ * To load rules, create an instance without an image, and call `boot`, `call` as often as needed, and `takeImage`. To
+ * execute them, create an instance from that image and call `run`. Every `run` starts from the same bytes, so its
+ * outcome and its fuel depend only on the image, the text and the answers of the host.
+ */
+export class Instance {
+  readonly #memoryMiB: number;
+  readonly #heap: Heap;
+  readonly #engine: Exports;
+  readonly #undefined: Pointer;
+  #runtime: Pointer = 0;
+  #context: Pointer;
+  #entry: Pointer;
+  /** Room for the arguments of a call. */
+  #args: Pointer;
+  #host: Host | undefined;
+
+  constructor(engine: CompiledEngine, from: Image | { readonly memoryMiB: number }) {
+    const image = 'bytes' in from ? from : undefined;
+    const heap = new Heap(from.memoryMiB, image?.bytes);
+    this.#memoryMiB = from.memoryMiB;
+    this.#heap = heap;
+    this.#engine = instantiate(engine, {
+      memory: heap.memory,
+      grow: (end) => heap.grow(end) || halt('memory'),
+      clear: (at, bytes) => this.#claim(at, bytes).fill(0, at, at + bytes),
+      call: (id, self, count, args) => this.#answer(id, self, count, args),
+      abort: () => halt('fault'),
+    });
+    heap.attach(this.#engine);
+    this.#undefined = this.#engine.getUndefined();
+    this.#context = image?.context ?? 0;
+    this.#entry = image?.entry ?? 0;
+    this.#args = image?.args ?? 0;
+  }
+
+  /** Starts the engine, and evaluates the prelude and the code. An exception of the code reaches the host as `fail`. */
+  boot(code: string, fuel: number, host: Host): Ran {
+    const engine = this.#engine;
+    return this.#metered(fuel, host, () => {
+      engine.start();
+      this.#runtime = engine.newRuntime();
+      // The meter limits the stack. QuickJS would throw an exception, which rules could catch.
+      engine.setMaxStackSize(this.#runtime, 0);
+      this.#context = engine.newContext(this.#runtime, 0);
+      this.#args = engine.malloc(4 * HOST_FUNCTIONS.length);
+      const functions = HOST_FUNCTIONS.map((name, id) =>
+        engine.newFunction(this.#context, this.#write(name), 0, 0, id),
+      );
+      this.#entry = this.#invoke(this.#evaluate(PRELUDE, 'engine.js'), functions);
+      const thrown = engine.thrownBy(this.#context, this.#evaluate(code, SCRIPT_NAME));
+      if (thrown !== 0) this.#invoke(this.#entry, [this.#undefined, thrown]);
+    });
+  }
+
+  /** Calls the prelude, and keeps what that does to the memory. `text` is JSON. */
+  call(text: string, fuel: number, host: Host): Ran {
+    return this.#metered(fuel, host, () => this.#invoke(this.#entry, [this.#string(text)]));
+  }
+
+  /** Calls the prelude, and then puts the memory back. */
+  run(text: string, fuel: number, host: Host): Ran {
+    try {
+      return this.call(text, fuel, host);
+    } finally {
+      this.#heap.reset();
+    }
+  }
+
+  /** Makes the next `call` collect garbage. An image that was about to do so would repeat the work in every `run`. */
+  collectSoon(): void {
+    this.#heap.words[(this.#runtime + COLLECTION_THRESHOLD_AT) >> 2] = 0;
+  }
+
+  takeImage(allocate: (length: number) => Uint8Array): Image {
+    const bytes = this.#heap.takeImage(allocate);
+    return {
+      memoryMiB: this.#memoryMiB,
+      bytes,
+      context: this.#context,
+      entry: this.#entry,
+      args: this.#args,
+    };
+  }
+
+  #metered(given: number, host: Host, run: () => void): Ran {
+    const { fuel, depth, stack } = this.#engine;
+    this.#host = host;
+    fuel.value = given;
+    depth.value = DEPTH;
+    stack.value = STACK_TOP;
+    try {
+      run();
+      return { halt: undefined, fuel: given - fuel.value };
+    } catch (thrown) {
+      if (!(thrown instanceof Halted || isTrap(thrown))) throw thrown;
+      if (fuel.value < 0) return { halt: 'fuel', fuel: given };
+      const trap = depth.value < 0 ? 'stack' : 'fault';
+      return { halt: thrown instanceof Halted ? thrown.halt : trap, fuel: given - fuel.value };
+    } finally {
+      this.#host = undefined;
+    }
+  }
+
+  #answer(id: number, self: Pointer, count: number, at: Pointer): Pointer {
+    const name = HOST_FUNCTIONS[id] ?? halt('fault');
+    let cost = HOST_CALL_FUEL + count + this.#lengthOf(self);
+    for (let i = 0; i < count; i += 1) cost += this.#lengthOf(at + i * VALUE_BYTES);
+    this.#spend(cost);
+    const args: unknown[] = [];
+    for (let i = 0; i < count; i += 1) args.push(this.#read(at + i * VALUE_BYTES));
+    const answer = (this.#host as Host)(name, this.#read(self), args);
+    if (answer === undefined) return 0;
+    if (typeof answer === 'string') return this.#string(answer);
+    return this.#engine.throw(this.#context, this.#invoke(this.#entry, [this.#string(answer.call)]));
+  }
+
+  #spend(amount: number): void {
+    const { fuel } = this.#engine;
+    const left = fuel.value - amount;
+    fuel.value = Math.max(left, -1);
+    if (left < 0) halt('fuel');
+  }
+
+  #evaluate(code: string, file: string): Pointer {
+    const at = this.#write(code);
+    const { length } = encoder.encode(code);
+    const value = this.#engine.evaluate(this.#context, at, length, this.#write(file), 0, EVALUATE_STRICTLY);
+    this.#engine.free(at);
+    return value;
+  }
+
+  #invoke(callee: Pointer, args: readonly Pointer[]): Pointer {
+    this.#claim(this.#args, 4 * args.length);
+    for (let i = 0; i < args.length; i += 1) this.#heap.words[(this.#args >> 2) + i] = args[i] as Pointer;
+    return this.#engine.call(this.#context, callee, this.#undefined, args.length, this.#args);
+  }
+
+  #string(text: string): Pointer {
+    const at = this.#write(text);
+    const value = this.#engine.newString(this.#context, at);
+    this.#engine.free(at);
+    return value;
+  }
+
+  /** Copies a text into newly allocated memory, as UTF-8 with a final zero. */
+  #write(text: string): Pointer {
+    this.#spend(text.length);
+    const encoded = text.length < 256 && isAscii(text) ? undefined : encoder.encode(text);
+    const { length } = encoded ?? text;
+    const at = this.#engine.malloc(length + 1);
+    const bytes = this.#claim(at, length + 1);
+    if (encoded !== undefined) bytes.set(encoded, at);
+    else for (let i = 0; i < length; i += 1) bytes[at + i] = text.charCodeAt(i);
+    bytes[at + length] = 0;
+    return at;
+  }
+
+  /** Prepares a write of the host to the engine's memory. */
+  #claim(at: Pointer, length: number): Uint8Array {
+    return this.#heap.mark(at, length) ? this.#heap.bytes : halt('fault');
+  }
+
+  #word(at: Pointer): number {
+    return this.#heap.words[at >> 2] ?? halt('fault');
+  }
+
+  /** The number of characters that `#read` takes from this value. */
+  #lengthOf(value: Pointer): number {
+    const tag = this.#word(value + 4);
+    if (tag !== TAG.string && tag !== TAG.rope) return 0;
+    return Math.min(this.#word(this.#word(value) + LENGTH_AT) & 0x7fff_ffff, TEXT_MAX);
+  }
+
+  /** Reads a value straight from the memory, which is several times faster than asking the engine. */
+  #read(value: Pointer): unknown {
+    const low = this.#word(value);
+    const tag = this.#word(value + 4);
+    if (tag === TAG.integer) return low;
+    if (tag === TAG.string || tag === TAG.rope) return this.#text(value, this.#lengthOf(value), 0);
+    if (tag === TAG.undefined) return undefined;
+    if (tag === TAG.boolean) return low !== 0;
+    if (tag === TAG.null) return null;
+    if (tag >= TAG.first && tag <= TAG.last) return OPAQUE;
+    float.setInt32(0, tag + FLOAT_BIAS);
+    float.setInt32(4, low);
+    return float.getFloat64(0);
+  }
+
+  /** Reads the first `length` characters of a string or a rope. */
+  #text(value: Pointer, length: number, depth: number): string {
+    if (length === 0) return '';
+    const content = this.#word(value) + CONTENT_AT;
+    if (this.#word(value + 4) === TAG.rope) {
+      if (depth === ROPE_DEPTH_MAX) halt('fault');
+      const left = Math.min(length, this.#lengthOf(content));
+      return (
+        this.#text(content, left, depth + 1) + this.#text(content + VALUE_BYTES, length - left, depth + 1)
+      );
+    }
+    const { bytes } = this.#heap;
+    const isWide = this.#word(this.#word(value) + LENGTH_AT) < 0;
+    let text = '';
+    for (let done = 0; done < length; done += 4_096) {
+      const units = new Array<number>(Math.min(4_096, length - done));
+      for (let i = 0; i < units.length; i += 1) {
+        const at = content + (isWide ? 2 : 1) * (done + i);
+        units[i] = (bytes[at] as number) | (isWide ? (bytes[at + 1] as number) << 8 : 0);
+      }
+      text += String.fromCharCode.apply(undefined, units);
+    }
+    return text;
+  }
+}
+
+export function halt(why: Halt): never {
+  throw new Halted(why);
+}
+
+function isAscii(text: string): boolean {
+  for (let i = 0; i < text.length; i += 1) if (text.charCodeAt(i) > 0x7f) return false;
+  return true;
+}

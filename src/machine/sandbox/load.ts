@@ -1,0 +1,108 @@
+// Importing this module loads the engine. Code that every member runs imports it only when rules are agreed.
+import { engineBytes } from '#rules-engine';
+import { assert } from '../../base/assert.ts';
+import { toHex } from '../../base/bytes.ts';
+import { portableSha256, type Sha256 } from '../../base/crypto/digest.ts';
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Signal } from '../../base/signal.ts';
+import { encodeUtf8 } from '../../base/utf8.ts';
+import type { Execution, LoadedRules, Loading, RulesCall, RulesState } from '../../node/loaded-rules.ts';
+import { execute, type Sandbox } from './execution.ts';
+import { Instance } from './instance.ts';
+import { type Program, prepare, type Source } from './program.ts';
+import { type CompiledEngine, compileEngine } from './quickjs.ts';
+import { decodeRulesFile, LaterRulesError, type RulesFile, rulesDigest } from './rules-file.ts';
+import { executeSlice } from './slice.ts';
+import { withPlace } from './source-map.ts';
+
+const MESSAGE_LENGTH_MAX = 4_096;
+
+/** Does the long work of the engine beside the main thread. */
+export interface RulesThreads {
+  prepare(engine: CompiledEngine, source: Source): Promise<Program | string>;
+  execute(job: ThreadCall, state: RulesState, signal: Signal): Promise<Execution>;
+}
+
+/** All that a thread needs to execute a call, except for the state. */
+export interface ThreadCall extends Pick<Program, 'image'> {
+  readonly engine: CompiledEngine;
+  readonly digest: string;
+  readonly allowsFractions: boolean;
+  readonly call: RulesCall;
+}
+
+let compiled: CompiledEngine | undefined;
+
+function engine(): CompiledEngine {
+  compiled ??= compileEngine(engineBytes());
+  return compiled;
+}
+
+/**
+ * Loads a rules file on this thread, on which all its calls will run too.
+ * @throws if this host cannot judge the file
+ */
+export function loadRulesNow(bytes: Uint8Array, sha256: Sha256 = portableSha256): Loading {
+  const file = fileOf(bytes, sha256);
+  if (file instanceof QuorumcastError) return { failure: file };
+  const allocate = (length: number): Uint8Array => new Uint8Array(length);
+  const program = prepare(file, { engine: engine(), hexDigest: hexDigestWith(sha256), allocate });
+  return loadingOf(program, file, rulesDigest(bytes, sha256), sha256, undefined);
+}
+
+/** The same without stalling this thread, neither now nor in a call. */
+export async function loadRulesBeside(
+  threads: RulesThreads,
+  bytes: Uint8Array,
+  sha256: Sha256,
+): Promise<Loading> {
+  const file = fileOf(bytes, sha256);
+  if (file instanceof QuorumcastError) return { failure: file };
+  const program = await threads.prepare(engine(), file);
+  return loadingOf(program, file, rulesDigest(bytes, sha256), sha256, threads);
+}
+
+function fileOf(bytes: Uint8Array, sha256: Sha256): RulesFile | QuorumcastError {
+  try {
+    return decodeRulesFile(bytes, sha256);
+  } catch (error) {
+    if (error instanceof QuorumcastError && !(error instanceof LaterRulesError)) return error;
+    throw error;
+  }
+}
+
+function hexDigestWith(sha256: Sha256): Sandbox['hexDigest'] {
+  return (text) => toHex(sha256(encodeUtf8(text)));
+}
+
+function loadingOf(
+  program: Program | string,
+  file: RulesFile,
+  digest: string,
+  sha256: Sha256,
+  threads: RulesThreads | undefined,
+): Loading {
+  if (typeof program === 'string') {
+    const message = `the rules do not load: ${program.slice(0, MESSAGE_LENGTH_MAX)}`;
+    return { failure: new QuorumcastError('ERR_USAGE', message, { hint: 'fix them, and build them again' }) };
+  }
+  const { image, settings, initial, places } = program;
+  const allowsFractions = settings.fractions;
+  const instance = new Instance(engine(), image);
+  const sandbox: Sandbox = { instance, allowsFractions, hexDigest: hexDigestWith(sha256) };
+  const rules: LoadedRules = {
+    ...settings,
+    digest,
+    engine: file.engine,
+    limits: file.limits,
+    initial,
+    execute: (call, state) => execute(sandbox, call, state),
+    attempt: (call, state) => (threads === undefined ? execute : executeSlice)(sandbox, call, state),
+    executeInThread: (call, state, signal) => {
+      assert(threads !== undefined, 'without threads no attempt is given up');
+      return threads.execute({ engine: engine(), digest, image, allowsFractions, call }, state, signal);
+    },
+    explain: ({ message, stack }) => withPlace(message, stack, places),
+  };
+  return { rules };
+}

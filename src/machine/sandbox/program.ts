@@ -1,0 +1,89 @@
+import type { Execution, RulesLimits, RulesSettings, RulesState } from '../../node/loaded-rules.ts';
+import { execute, haltText, type Sandbox } from './execution.ts';
+import { type Host, type Image, Instance, type Ran } from './instance.ts';
+import type { CompiledEngine } from './quickjs.ts';
+import { type Places, placesOf, withPlace } from './source-map.ts';
+
+/** The fuel for each stage of loading. Zod takes 25 million. */
+const LOAD_FUEL = 500_000_000;
+const QUERIES_MAX = 1_000;
+const EMPTY: RulesState = { get: () => undefined, range: () => [] };
+
+/** What is needed to load rules. */
+export interface Source {
+  readonly code: string;
+  readonly sourceMap: string;
+  readonly limits: RulesLimits;
+}
+
+/** Loaded rules as plain data, which can pass between threads. */
+export interface Program {
+  readonly image: Image;
+  readonly settings: RulesSettings;
+  readonly initial: Execution;
+  readonly places: Places;
+}
+
+/** What `prepare` needs of its thread. */
+export interface Workshop {
+  readonly engine: CompiledEngine;
+  readonly hexDigest: Sandbox['hexDigest'];
+  /** Returns zeros, for the image. */
+  readonly allocate: (length: number) => Uint8Array;
+}
+
+/** Evaluates the code of rules, checks their form, and runs `initial`. Returns the program, or why there is none. */
+export function prepare(source: Source, { engine, hexDigest, allocate }: Workshop): Program | string {
+  const places = placesOf(source.sourceMap);
+  let loader = new Loader(engine, source, places);
+  if (loader.failure !== undefined) return loader.failure;
+  // Warming runs the schema on values that it may not be made for, and only saves time.
+  if (!loader.call('warm')) loader = new Loader(engine, source, places);
+  loader.instance.collectSoon();
+  if (!loader.call('collect')) return loader.failure as string;
+  const { settings } = loader;
+  if (settings.queries.length > QUERIES_MAX) return `rules have at most ${QUERIES_MAX} queries`;
+  const image = loader.instance.takeImage(allocate);
+  const sandbox = { instance: new Instance(engine, image), allowsFractions: settings.fractions, hexDigest };
+  const call = { isQuery: false, text: '["initial"]', fuel: source.limits.migrationFuel, idPrefix: '' };
+  const initial = execute(sandbox, call, EMPTY);
+  if (initial.ending !== 'returned')
+    return withPlace(`\`initial\`: ${initial.message}`, initial.stack, places);
+  if (initial.output !== '') return '`initial` returns a value; it writes the state by `tx.put`';
+  return { image, settings, initial, places };
+}
+
+/** An engine that evaluates the code and reads its settings as soon as it is made. */
+class Loader {
+  readonly instance: Instance;
+  readonly settings: RulesSettings;
+  failure: string | undefined;
+  readonly #places: Places;
+  #results: unknown[] = [];
+
+  constructor(engine: CompiledEngine, { code, limits }: Source, places: Places) {
+    this.#places = places;
+    this.instance = new Instance(engine, { memoryMiB: limits.memoryMiB });
+    if (this.#check(this.instance.boot(code, LOAD_FUEL, this.#answer))) this.call('settings');
+    const [name, tickMs, ...rest] = this.#results;
+    const [clients, resetTime, fractions, hasInitial, hasTick, hasMigrate] = rest.splice(0, 6);
+    const flags = { clients, resetTime, fractions, hasInitial, hasTick, hasMigrate };
+    this.settings = { name, tickMs, ...flags, queries: rest.map(String) } as RulesSettings;
+  }
+
+  /** Returns whether all has gone well so far. */
+  call(name: string): boolean {
+    return this.#check(this.instance.call(JSON.stringify([name]), LOAD_FUEL, this.#answer));
+  }
+
+  #check({ halt }: Ran): boolean {
+    if (halt !== undefined) this.failure = haltText(halt, LOAD_FUEL);
+    return this.failure === undefined;
+  }
+
+  readonly #answer: Host = (name, _self, args) => {
+    if (name === 'done') this.#results = args;
+    if (name === 'fail') this.failure = withPlace(String(args[1]), String(args[2]), this.#places);
+    return undefined;
+  };
+}

@@ -1,0 +1,52 @@
+// Bounds the work that agreed rules cause on the main thread. None of these numbers affects an outcome.
+import type { Execution, RulesCall, RulesState } from '../../node/loaded-rules.ts';
+import { isStackOverflow } from '../executor/transaction.ts';
+import { execute, type Sandbox } from './execution.ts';
+
+/** A few milliseconds, or about fifty transfers. */
+const SLICE_FUEL = 400_000;
+/** What the ranges of a slice may read. A single `get` is bounded by the fuel that it costs. */
+const SLICE_ENTRIES = 2_048;
+const SLICE_LENGTH = 1_048_576;
+/** The main thread reads at most this many entries of a range at once. They have at most 4 MiB. */
+export const PAGE_ENTRIES = 64;
+
+type Range = Parameters<RulesState['range']>[0];
+type Entries = ReturnType<RulesState['range']>;
+
+/** Thrown through the engine when the ranges of a slice have read enough. */
+const SLICE_IS_OVER = Symbol('the slice is over');
+
+/** Executes a call if that takes little time. Otherwise returns undefined. */
+export function executeSlice(sandbox: Sandbox, call: RulesCall, state: RulesState): Execution | undefined {
+  let entries = 0;
+  let length = 0;
+  const readPage = (page: Range): Entries => {
+    const found = state.range(page);
+    entries += found.length;
+    for (const [key, value] of found) length += key.length + value.length;
+    if (entries > SLICE_ENTRIES || length > SLICE_LENGTH) throw SLICE_IS_OVER;
+    return found;
+  };
+  const limited: RulesState = { get: (key) => state.get(key), range: (range) => inPages(range, readPage) };
+  const fuel = Math.min(call.fuel, SLICE_FUEL);
+  try {
+    const execution = execute(sandbox, { ...call, fuel }, limited);
+    return fuel < call.fuel && execution.fuel === fuel ? undefined : execution;
+  } catch (thrown) {
+    // This thread may have been given a small stack, or be deep in it. The other has enough.
+    if (thrown === SLICE_IS_OVER || isStackOverflow(thrown)) return undefined;
+    throw thrown;
+  }
+}
+
+/** Reads a range in pieces of `PAGE_ENTRIES`. */
+export function inPages(range: Range, readPage: (page: Range) => Entries): Entries {
+  const entries: Entries[number][] = [];
+  for (;;) {
+    const limit = Math.min(PAGE_ENTRIES, range.limit - entries.length);
+    const page = readPage({ ...range, after: entries.at(-1)?.[0] ?? range.after, limit });
+    entries.push(...page);
+    if (page.length < limit || entries.length === range.limit) return entries;
+  }
+}

@@ -1,0 +1,78 @@
+import { SCRIPT_NAME } from './instance.ts';
+
+const BASE64 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
+/** A row is a line and a column of the code, the number of a source, and a line and a column of that, all from 0. */
+const ROW = 5;
+const FRAME = new RegExp(`${SCRIPT_NAME}:(\\d+):(\\d+)`, 'g');
+const SOURCE_LENGTH_MAX = 200;
+
+/** A source map, decoded. It only decorates messages, so one that is not valid counts as empty. */
+export interface Places {
+  readonly sources: readonly string[];
+  /** In the order of the code. */
+  readonly rows: Int32Array;
+}
+
+/** Decodes a source map of version 3. [ECMA-426] */
+export function placesOf(sourceMap: string): Places {
+  try {
+    const { sources, mappings } = JSON.parse(sourceMap);
+    return { sources: sources.map(String), rows: Int32Array.from(rowsOf(mappings)) };
+  } catch {
+    return { sources: [], rows: new Int32Array(0) };
+  }
+}
+
+function* rowsOf(mappings: string): Generator<number> {
+  const fields = [0, 0, 0, 0];
+  for (const [line, segments] of mappings.split(';').entries()) {
+    fields[0] = 0;
+    for (const segment of segments.split(',')) {
+      const steps = numbersIn(segment).slice(0, fields.length);
+      for (const [i, step] of steps.entries()) fields[i] = (fields[i] as number) + step;
+      if (steps.length === fields.length) yield* [line, ...fields];
+    }
+  }
+}
+
+/** Each digit holds five bits, lowest first, and says whether more follow. The lowest bit of a number is its sign. */
+function numbersIn(segment: string): number[] {
+  const numbers: number[] = [];
+  let value = 0;
+  let shift = 0;
+  for (const character of segment) {
+    const digit = BASE64.indexOf(character);
+    value |= (digit & 31) << shift;
+    shift += 5;
+    if (digit >= 32) continue;
+    numbers.push(value & 1 ? -(value >>> 1) : value >>> 1);
+    value = 0;
+    shift = 0;
+  }
+  return numbers;
+}
+
+/** Appends to a message the innermost place of a stack trace that is not in a library, or else the innermost. */
+export function withPlace(message: string, stack: string, places: Places): string {
+  let innermost: string | undefined;
+  for (const [frame, line, column] of stack.matchAll(FRAME)) {
+    const place = placeAt(places, Number(line) - 1, Number(column) - 1);
+    if (place !== undefined && !place.includes('node_modules/')) return `${message} (${place})`;
+    innermost ??= place ?? frame;
+  }
+  return innermost === undefined ? message : `${message} (${innermost})`;
+}
+
+function placeAt({ sources, rows }: Places, line: number, column: number): string | undefined {
+  const cell = (row: number, field: number): number => rows[row * ROW + field] ?? -1;
+  let after = 0;
+  for (let high = rows.length / ROW; after < high; ) {
+    const middle = (after + high) >>> 1;
+    if (cell(middle, 0) < line || (cell(middle, 0) === line && cell(middle, 1) <= column)) after = middle + 1;
+    else high = middle;
+  }
+  // A line may begin with indentation, which has no row.
+  const row = cell(after - 1, 0) === line ? after - 1 : after;
+  const source = cell(row, 0) === line ? sources[cell(row, 2)] : undefined;
+  return source && `${source.slice(-SOURCE_LENGTH_MAX)}:${cell(row, 3) + 1}:${cell(row, 4) + 1}`;
+}
