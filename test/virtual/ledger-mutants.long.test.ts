@@ -59,7 +59,7 @@ const MUTANTS = [
   {
     name: 'members do not state their seals before an epoch ends',
     file: 'machine/replica.js',
-    find: 'this.#keeper?.state();',
+    find: 'this.#applying?.keeper?.state();',
     replace: ';',
     plan: HALF,
     checker: /^progress: .* p4 .*"state":"fetching"/,
