@@ -39,17 +39,17 @@ test.each([
     await scene.submit(0, command(1));
     await scene.trim([0]);
     const next = scene.next();
-    await scene.done(scene.node(0).changeEpoch(next));
+    await scene.settle(scene.node(0).changeEpoch(next));
     await scene.until(() => scene.ids.every((id) => scene.node(id).cluster.epoch === 2));
     await scene.submit(0, command(2));
-    await scene.run(11_000);
+    await scene.pass(11_000);
     // The record is saved every ten seconds, and a state with each seal.
     let ordered = 0;
     while (ordered <= decodeNote(scene.node(0).record.log.note).certified.size) {
       await scene.submit(0, command(3));
       ordered = scene.status(0).index;
       await scene.until(() => scene.status(0).seal.index >= ordered);
-      await scene.run(500);
+      await scene.pass(500);
     }
     const { seal } = scene.status(0);
     scene.servers[0].kill('after', power);
@@ -60,7 +60,7 @@ test.each([
     expect(backup.end.size).toBeGreaterThan(backup.checkpoint.size);
     expect(backup.definition.epoch).toBe(2);
     expect(toHex(backup.end.root)).toBe(
-      toHex(await scene.done(scene.node(1).record.log.rootAt(backup.end.size))),
+      toHex(await scene.settle(scene.node(1).record.log.rootAt(backup.end.size))),
     );
     // Retention has deleted the first ones.
     expect(payloads).toBeLessThan(backup.end.size);

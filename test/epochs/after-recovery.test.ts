@@ -65,7 +65,7 @@ test('after a recovery all that was kept can be read, and cursors of what was lo
   for (const name of next.names)
     next.tamper.set(name, (bytes, to, late) =>
       to === 'q' && bytes[FRAME_HEADER_BYTES - 1] === FRAME_KIND.channel
-        ? void next.later(500, () => late(bytes))
+        ? void next.clock.after(500, () => late(bytes))
         : bytes,
     );
   await next.replace('p3', 'q');

@@ -36,7 +36,7 @@ describe('a member that joins', () => {
     for (const [name, asks] of Object.entries(lies))
       stage.bendAnswers(name, (part, ask, send) => {
         if (name !== 'p0')
-          return void stage.later(name === 'p1' ? 100 : 300, () =>
+          return void stage.clock.after(name === 'p1' ? 100 : 300, () =>
             send(asks.includes(ask) ? flipped(part) : part),
           );
         return asks.includes(ask) ? flipped(part) : part;
@@ -63,11 +63,11 @@ describe('a member that joins', () => {
       if (part.at > 0) return undefined;
       dribbled += 1;
       for (let at = 0; at < 100; at += 1)
-        stage.later(3_000 * at, () => send({ ...part, at, bytes: part.bytes.subarray(at, at + 1) }));
+        stage.clock.after(3_000 * at, () => send({ ...part, at, bytes: part.bytes.subarray(at, at + 1) }));
       return undefined;
     });
     for (const name of ['p1', 'p2'])
-      stage.bendAnswers(name, (part, _, send) => void stage.later(200, () => send(part)));
+      stage.bendAnswers(name, (part, _, send) => void stage.clock.after(200, () => send(part)));
     await stage.replace('p3', 'q');
     await stage.until(() => missingAt(stage, 'q') === 0, 15_000);
     expect(dribbled).toBe(1);

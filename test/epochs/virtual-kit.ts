@@ -1,27 +1,19 @@
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { channelFrame, channelMessageIn } from '../../src/base/codec/channel-frame.ts';
 import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../src/base/codec/frame.ts';
-import { Prng } from '../../src/base/prng.ts';
 import { answerFrame, answerIn, questionIn } from '../../src/cluster/sync/history-messages.ts';
 import { approveCluster } from '../../src/host/membership/definition/approvals.ts';
 import { serializeClusterDefinition } from '../../src/host/membership/definition/definition.ts';
 import { initCluster } from '../../src/host/membership/definition/init.ts';
 import { nextCluster } from '../../src/host/membership/definition/next.ts';
 import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../src/host/membership/identity/card.ts';
 import { Identity } from '../../src/host/membership/identity/identity.ts';
 import { nativeSha256 } from '../../src/host/platform/sha256.ts';
-import { VirtualNetwork } from '../../src/lab/campaigns/network.ts';
-import { VirtualServer } from '../../src/lab/campaigns/server.ts';
-import { VirtualTimers } from '../../src/lab/virtual-ports/timers.ts';
+import { cardOf, VirtualCluster } from '../../src/lab/campaigns/cluster.ts';
+import type { VirtualServer } from '../../src/lab/campaigns/server.ts';
 import { followEpochs, verifyReceipt } from '../../src/verify.ts';
 
-const STEP_MS = 5;
-const DIAL_MS = 100;
-
 /** An ordered cluster of whole nodes in virtual time, whose scenario a test scripts. */
-export class VirtualEpochs {
-  nowMs = 0;
+export class VirtualEpochs extends VirtualCluster {
   /** The definitions so far, the newest last. */
   readonly definitions = [];
   /** What the members logged: `{ by, event, ...fields }`. */
@@ -30,23 +22,13 @@ export class VirtualEpochs {
   readonly tamper = new Map();
   /** By member: the version of the wire that its peers see, if it is not the newest. */
   readonly wireVersions = new Map();
-  /** Runs before every step of the servers. */
-  onStep = () => undefined;
-  readonly #prng: Prng;
-  readonly #network: VirtualNetwork;
-  readonly #timers = new VirtualTimers(() => this.nowMs);
   readonly #members = new Map();
   /** By member: watches the frames of channels that it gets. */
   readonly #onFrame = new Map();
 
   /** With `record: false` the cards are those of an earlier release. */
   constructor(n: number, { seed = 1, record = true, limits = {}, ordered = true } = {}) {
-    this.#prng = new Prng(seed);
-    this.#network = new VirtualNetwork(
-      this.#prng,
-      () => this.nowMs,
-      () => undefined,
-    );
+    super({ seed, stepMs: 5, dialMs: 100 });
     const names = Array.from({ length: n }, (_, at) => `p${at}`);
     const cards = names.map((name) => this.card(name, record));
     const first = initCluster(cards, { name: 'stage', ordered, limits });
@@ -63,9 +45,9 @@ export class VirtualEpochs {
 
   #member(name: string) {
     if (!this.#members.has(name)) {
-      const network = { portOf: () => this.#linksOf(name), unplug: () => this.#network.unplug(name) };
-      const server = new VirtualServer(name, this.#prng, network, () => this.nowMs);
-      this.#members.set(name, { server, key: new Identity(name, this.#prng.bytes(32)) });
+      const network = { portOf: () => this.#linksOf(name), unplug: () => this.network.unplug(name) };
+      const server = this.addServer(name, network);
+      this.#members.set(name, { server, key: new Identity(name, this.prng.bytes(32)) });
     }
     return this.#members.get(name);
   }
@@ -79,7 +61,7 @@ export class VirtualEpochs {
         };
         const onUp = (peer, version) =>
           events.onUp(peer, this.wireVersions.get(cluster.member(peer).name) ?? version);
-        const links = this.#network.portOf(name).open(cluster, { ...events, onUp, receiver: { frame } });
+        const links = this.network.portOf(name).open(cluster, { ...events, onUp, receiver: { frame } });
         const send = links.send.bind(links);
         links.send = (peer, bytes) => {
           const tamper = this.tamper.get(name);
@@ -105,8 +87,7 @@ export class VirtualEpochs {
   }
 
   card(name: string, record = true) {
-    const card = makeCard(this.key(name), [`${name}.invalid:7400`]);
-    return record ? card : { ...card, recordKey: undefined, recordKeySignature: undefined };
+    return cardOf(this.key(name), record);
   }
 
   /** The file of a member; undefined if there is none. */
@@ -229,47 +210,9 @@ export class VirtualEpochs {
     return this.logged.filter((line) => line.event === event && (by === undefined || line.by === by));
   }
 
-  /** Moves time until the promise is settled. */
-  async settle(promise, patienceMs = undefined) {
-    let isSettled = false;
-    const settled = () => {
-      isSettled = true;
-    };
-    promise.then(settled, settled);
-    await this.until(() => isSettled, patienceMs);
-    return promise;
-  }
-
-  /** Runs it after so much virtual time. */
-  later(ms: number, run: () => void) {
-    this.#timers.after(ms, run);
-  }
-
-  pass(ms: number) {
-    const untilMs = this.nowMs + ms;
-    return this.until(() => this.nowMs >= untilMs, ms + STEP_MS);
-  }
-
-  async until(holds: () => boolean, patienceMs = 60_000) {
-    const untilMs = this.nowMs + patienceMs;
-    while (!holds()) {
-      if (this.nowMs > untilMs) throw new Error(`in vain: ${holds}\n${this.#describe()}`);
-      if (this.nowMs % DIAL_MS === 0) this.#network.dial();
-      this.#network.deliver();
-      this.#timers.fire();
-      this.onStep();
-      for (const { server } of this.#members.values()) server.step();
-      await nextTurn();
-      this.nowMs += STEP_MS;
-    }
-  }
-
-  #describe(): string {
-    const states = [...this.#members].map(
-      ([name, { server }]) => `${name}: ${server.node?.state} ${server.node?.status().reasons}`,
-    );
+  describe(): string {
     const lines = this.logged.filter(({ event }) => !event.startsWith('peer.')).slice(-20);
-    return [...states, ...lines.map((line) => JSON.stringify(line))].join('\n');
+    return [super.describe(), ...lines.map((line) => JSON.stringify(line))].join('\n');
   }
 }
 

@@ -7,7 +7,6 @@ import type { VirtualEpochs } from './virtual-kit.ts';
 
 /** Lets a future member ask `at` for its admission, as `run --join` does. Resolves to the complete definition. */
 export function knock(cluster: VirtualEpochs, at: string, options) {
-  const clock = { nowMs: () => cluster.nowMs, after: (ms, run) => cluster.later(ms, run) };
   const visit = async (question) => {
     const answer = cluster
       .node(at)
@@ -15,7 +14,7 @@ export function knock(cluster: VirtualEpochs, at: string, options) {
     if (answer === undefined) throw new QuorumcastError('ERR_UNREACHABLE', 'away', { retryable: true });
     return options.bend?.(answer) ?? answer;
   };
-  const admitted = admit({ member: at, ...options }, { clock, visit });
+  const admitted = admit({ member: at, ...options }, { clock: cluster.clock, visit });
   admitted.catch(() => undefined);
   return admitted;
 }

@@ -49,7 +49,7 @@ describe('rivals that all have enough votes', () => {
           writesLeft.set(name, writesLeft.get(name) - 1);
           if (writesLeft.get(name) !== -1) continue;
           cluster.kill(name);
-          cluster.later(prng.below(500), () => cluster.start(name));
+          cluster.clock.after(prng.below(500), () => cluster.start(name));
         }
       };
       await cluster.until(() => names.every((name) => cluster.node(name)?.cluster.epoch === 2));

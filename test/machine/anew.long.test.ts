@@ -29,14 +29,14 @@ test('members that have voted and then fetch a state cannot be used to begin it 
   }
   const votes = votesIn(scene);
   const begun = [1, 2].map((id) => scene.begin(id, counter()));
-  await scene.run(5_000);
+  await scene.pass(5_000);
   expect(votes.get('p1')).toBe(votes.get('p2'));
   isLost = (_, frame) => frame.includes('pieces/');
   await scene.until(() => [1, 2].every((id) => scene.status(id).waitsFor[0].code === 'pieces'));
   await scene.note(3, { vote: votes.get('p1') });
-  await scene.run(1_000);
+  await scene.pass(1_000);
   isLost = () => false;
-  await scene.done(Promise.all(begun));
+  await scene.settle(Promise.all(begun));
   expect(await scene.submit(0, 1)).toBe(6);
   await scene.sync(scene.correct);
   expect(scene.correct.map((id) => scene.machines[id].state.total)).toEqual([6, 6, 6]);
@@ -52,10 +52,10 @@ async function afterCrashOfVoter() {
   const votes = votesIn(scene, (vote) => isHelping && scene.node(3).broadcast(text(vote)));
   const begun = scene.begin(0, counter());
   scene.begin(1, counter()).catch(() => undefined);
-  await scene.run(5_000);
+  await scene.pass(5_000);
   scene.servers[1].kill('before', true);
   await scene.note(3, { vote: votes.get('p1') });
-  await scene.done(begun);
+  await scene.settle(begun);
   await scene.submit(0, 5);
   isHelping = true;
   return scene;
@@ -64,9 +64,9 @@ async function afterCrashOfVoter() {
 test('a voter that crashes finds the beginning again, however much was ordered since', async () => {
   const scene = await afterCrashOfVoter();
   const empty = Array.from({ length: 2_100 }, () => new Uint8Array(0));
-  for (const _ of [1, 2]) await scene.done(scene.node(3).broadcastMany(empty, { waitFor: 'ordered' }));
+  for (const _ of [1, 2]) await scene.settle(scene.node(3).broadcastMany(empty, { waitFor: 'ordered' }));
   await scene.start([1]);
-  await scene.run(2_000);
+  await scene.pass(2_000);
   await scene.replicate([1, 2], counter());
   expect([await scene.submit(1, 1), await scene.submit(2, 1), await scene.submit(0, 1)]).toEqual([6, 7, 8]);
 });
@@ -78,15 +78,15 @@ test('a voter whose log has lost the beginning does not vote for a second, until
   await scene.trim([0, 1]);
   scene.impersonate(3, ({ asks }) => (asks ? HAS_NONE : undefined));
   const begun = [1, 2].map((id) => scene.begin(id, counter()));
-  await scene.run(10_000);
+  await scene.pass(10_000);
   expect(await scene.submit(0, 1)).toBe(6);
   expect(scene.status(1)).toMatchObject({ state: 'fetching', waitsFor: [{ members: ['p0'] }] });
-  await scene.done(scene.machines[0].close());
-  await scene.run(3_000);
+  await scene.settle(scene.machines[0].close());
+  await scene.pass(3_000);
   expect(scene.status(1).state).toBe('fetching');
   const { send } = scene.impersonate(0, () => undefined);
-  await scene.run(100);
+  await scene.pass(100);
   for (const peer of ['p1', 'p2']) send(peer, HAS_NONE);
-  await scene.done(Promise.all(begun));
+  await scene.settle(Promise.all(begun));
   expect(await scene.submit(1, 1)).toBe(1);
 });

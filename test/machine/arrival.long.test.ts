@@ -10,7 +10,7 @@ test('a member that returns after the logs have moved on fetches the state, and 
   const accounts = Array.from({ length: 500 }, (_, i) =>
     scene.machines[0].submit({ to: `a${i}`, amount: i }),
   );
-  await scene.done(Promise.all(accounts));
+  await scene.settle(Promise.all(accounts));
   await scene.trim([0, 1, 2]);
   scene.launch(3);
   await scene.until(() => scene.node(3) !== undefined);
@@ -23,10 +23,10 @@ test('a member that returns after the logs have moved on fetches the state, and 
   await scene.replicate([3], bank(), { onProgress });
   const back = scene.machines[3];
   const command = { to: 'ann', amount: 10 };
-  const early = await scene.done(back.submit(command, { idempotencyKey: 'k' }).catch((error) => error));
+  const early = await scene.settle(back.submit(command, { idempotencyKey: 'k' }).catch((error) => error));
   expect(early).toMatchObject({ code: 'ERR_RETENTION', definite: false });
-  expect(await scene.done(Promise.all(during))).toEqual([2, undefined]);
-  const { receipt, result } = await scene.done(back.submitWithReceipt(command, { idempotencyKey: 'k' }));
+  expect(await scene.settle(Promise.all(during))).toEqual([2, undefined]);
+  const { receipt, result } = await scene.settle(back.submitWithReceipt(command, { idempotencyKey: 'k' }));
   expect(verifyOutcome(receipt, { ...scene.trust, command, result })).toMatchObject({ repeated: true });
   expect([back.query('balance', 'ann'), back.query('balance', 'a499')]).toEqual([11, 499]);
   // It is `starting` while it applies what was ordered after the seal that it has fetched.
@@ -43,18 +43,18 @@ test.each([4, 5, 6, 7, 10])(
       format: 1,
       control: { kind: 'note', text: '{"propose":"anew"}' },
     });
-    scene.each = () => {
+    scene.onStep = () => {
       if (scene.nowMs % 200 === 0) for (const id of scene.liars) void scene.node(id).broadcast(propose);
     };
     const begun = [];
     for (const id of scene.correct) {
       // Each submits as soon as it can, so a second beginning would lose a command.
       begun.push(scene.begin(id, counter()).then(() => scene.machines[id].submit(1)));
-      await scene.run(300);
+      await scene.pass(300);
       if (id === 0)
         expect(scene.status(0)).toMatchObject({ state: 'fetching', waitsFor: [{ code: 'state' }] });
     }
-    await scene.done(Promise.all(begun));
+    await scene.settle(Promise.all(begun));
     await scene.sync(scene.correct);
     for (const id of scene.correct) expect(scene.machines[id].state.total).toBe(scene.correct.length);
     await scene.certified(scene.correct);
@@ -85,22 +85,22 @@ test('a liar can neither make a newcomer begin a machine anew, nor give it a sta
     kind === 'want' ? { kind: 'offers', offers: [offer, offer] } : undefined,
   );
   const begun = scene.begin(2, counter());
-  await scene.run(4_000);
+  await scene.pass(4_000);
   const proposal = await scene.note(3, { propose: 'anew' });
-  await scene.run(2_000);
+  await scene.pass(2_000);
   const read = scene.node(3).ordered({ from: `o${proposal}` });
   const said = [];
   for (let index = proposal; index < scene.ordered(); index += 1)
-    said.push((await scene.done(read.next())).value.json());
+    said.push((await scene.settle(read.next())).value.json());
   expect(said.map(({ control }) => control.text)).toContain(`{"vote":${proposal}}`);
   for (const _ of [1, 2, 3]) await scene.note(3, { vote: proposal });
-  await scene.run(5_000);
+  await scene.pass(5_000);
   expect(scene.status(2)).toMatchObject({
     state: 'fetching',
     waitsFor: [{ code: 'state', members: ['p0', 'p1'] }],
   });
   areHoldersHeard = true;
-  await scene.done(begun);
+  await scene.settle(begun);
   expect(scene.machines[2].state).toEqual({ total: 5 });
 });
 
@@ -108,10 +108,10 @@ test('a member that demands seals without end gets few', async () => {
   const scene = await Scene.open();
   await scene.replicate(scene.correct, counter());
   const liar = scene.impersonate(3, () => undefined);
-  scene.each = () => {
+  scene.onStep = () => {
     for (const id of scene.correct) liar.send(`p${id}`, { kind: 'want', fresh: true });
   };
-  await scene.run(30_000);
+  await scene.pass(30_000);
   expect(scene.ordered()).toBeGreaterThan(0);
   expect(scene.ordered()).toBeLessThanOrEqual(3 * 9);
 });
@@ -137,7 +137,7 @@ test.each([
     await scene.replicate([0], rules);
     await scene.submit(0, command);
     await scene.trim(scene.ids);
-    await scene.done(scene.machines[0].close());
+    await scene.settle(scene.machines[0].close());
     scene.stop([0]);
     await scene.replicate([1, 2, 3], rules);
     await scene.submit(1, command);
@@ -146,7 +146,7 @@ test.each([
     await scene.trim([0]);
     const stored = () => scene.node(0).ports.storage.openState('state', { owner: 'cluster scene' });
     await expect(scene.replicate([0], rules)).rejects.toMatchObject({ code: 'ERR_DIVERGED' });
-    const store = await scene.done(stored());
+    const store = await scene.settle(stored());
     expect([store.partial, JSON.parse(store.meta).log.base]).toEqual([false, 0]);
   },
 );
@@ -156,7 +156,7 @@ test('members say when the outcome log of another one begins elsewhere', async (
   await scene.replicate(scene.correct, counter());
   await scene.submit(0, 5);
   scene.impersonate(3, () => undefined, 7);
-  await scene.run(1_000);
+  await scene.pass(1_000);
   expect(scene.status(0)).toMatchObject({ ready: true, waitsFor: [{ code: 'differing', members: ['p3'] }] });
 });
 
@@ -174,13 +174,13 @@ test.each([4, 7])(
       const index = await command();
       const file = { quorumcast: 'state', version: 1, index, commands: total, state: { total }, keys: [] };
       const { files } = scene.node(id).ports.storage;
-      if (id < n - 1) await scene.done(files.write('state.state.json', JSON.stringify(file)));
+      if (id < n - 1) await scene.settle(files.write('state.state.json', JSON.stringify(file)));
       await command();
       await scene.replicate([id], counter());
       total += 1;
       expect(await scene.submit(id, 1)).toBe(total);
       if (id === 0) expect(scene.status(0)).toMatchObject({ ready: true, waitsFor: [{ code: 'beginning' }] });
-      await scene.run(3_000);
+      await scene.pass(3_000);
     }
     await scene.sync();
     await scene.certified(scene.ids);
@@ -198,21 +198,21 @@ test('a state that is gone at all members is begun anew only when their operator
   await scene.replicate(scene.ids, counter());
   await scene.submit(0, 5);
   await scene.trim(scene.ids);
-  await scene.done(Promise.all(scene.machines.map((machine) => machine.close())));
+  await scene.settle(Promise.all(scene.machines.map((machine) => machine.close())));
   for (const { disk } of scene.servers)
     for (const path of [...disk.names.keys()]) if (path.includes('state.state')) disk.point(path, undefined);
   const waiting = new AbortController();
   const starts = Promise.allSettled(
     scene.ids.map((id) => scene.begin(id, counter(), { signal: waiting.signal })),
   );
-  await scene.run(10_000);
+  await scene.pass(10_000);
   expect(scene.status(0)).toMatchObject({
     state: 'fetching',
     reasons: [expect.stringContaining('consumers delete state-state')],
   });
   waiting.abort();
-  await scene.done(starts);
-  await scene.done(Promise.all(scene.ids.map((id) => scene.node(id).deleteConsumer('state-state'))));
+  await scene.settle(starts);
+  await scene.settle(Promise.all(scene.ids.map((id) => scene.node(id).deleteConsumer('state-state'))));
   await scene.replicate(scene.ids, counter());
   expect(await scene.submit(1, 1)).toBe(1);
 });
@@ -221,7 +221,7 @@ test('a holder that has lost its place takes a later outcome log only once f+1 p
   const scene = await Scene.open();
   await scene.replicate([0], counter());
   await scene.submit(0, 5);
-  await scene.done(scene.machines[0].close());
+  await scene.settle(scene.machines[0].close());
   scene.stop([0]);
   await scene.trim([1, 2, 3]);
   await scene.start([0]);
@@ -235,10 +235,10 @@ test('a holder that has lost its place takes a later outcome log only once f+1 p
   const waitAfter = async (...said) => {
     for (const [at, began] of said.entries())
       peers[at].send('p0', { kind: 'hello', runtime: '0.0.0', base: 7, began });
-    await scene.run(3_000);
+    await scene.pass(3_000);
     return scene.status(0).waitsFor[0].code;
   };
-  await scene.run(1_000);
+  await scene.pass(1_000);
   expect(await waitAfter('anew', undefined)).toBe('state');
   expect(await waitAfter('unknown', undefined)).toBe('state');
   expect(await waitAfter(undefined, undefined)).toBe('pieces');

@@ -13,7 +13,7 @@ const PAY = { to: 'bob', amount: 30 };
 async function opened() {
   const scene = await Scene.open();
   await scene.replicate(scene.correct, ledger());
-  const seal = await scene.done(scene.machines[0].clients.seal({ time: 1 }));
+  const seal = await scene.settle(scene.machines[0].clients.seal({ time: 1 }));
   const relay = (signed, options = { reuseReceipt: true }) =>
     scene.machines[0].clients.relay(signed, options);
   return { scene, seal, relay, ann: newClient() };
@@ -28,14 +28,14 @@ test('a repetition joins the waiting command or gets its entry, also after the f
   impatient.abort();
   expect(await first).toMatchObject({ code: 'ERR_ABORTED', definite: false });
   expect(scene.status(0).pending).toBe(1);
-  const joined = await scene.done(Promise.all([relay(signed), relay(signed)]));
-  const outcomes = [...joined, await scene.done(relay(signed))];
+  const joined = await scene.settle(Promise.all([relay(signed), relay(signed)]));
+  const outcomes = [...joined, await scene.settle(relay(signed))];
   expect(new Set(outcomes.map(({ index }) => index)).size).toBe(1);
   for (const { receipt, refused, message } of outcomes) {
     expect([refused, message]).toEqual(['no-funds', 'there is not enough']);
     expect(verifyOutcome(receipt, { ...scene.trust, ...signed, refused }).repeated).toBe(false);
   }
-  await expect(scene.done(relay({ ...signed, signature: '00'.repeat(64) }))).rejects.toMatchObject({
+  await expect(scene.settle(relay({ ...signed, signature: '00'.repeat(64) }))).rejects.toMatchObject({
     code: 'ERR_USAGE',
   });
 });
@@ -43,8 +43,8 @@ test('a repetition joins the waiting command or gets its entry, also after the f
 test('by default one repetition is ordered, so that its receipt is marked, and no further one', async () => {
   const { scene, seal, relay, ann } = await opened();
   const signed = ann.sign(seal, PAY);
-  const outcomes = await scene.done(Promise.all([1, 2, 3].map(() => relay(signed, {}))));
-  outcomes.push(await scene.done(relay(signed, {})));
+  const outcomes = await scene.settle(Promise.all([1, 2, 3].map(() => relay(signed, {}))));
+  outcomes.push(await scene.settle(relay(signed, {})));
   const verified = outcomes.map(({ receipt, result }) =>
     verifyOutcome(receipt, { ...scene.trust, ...signed, result }),
   );
@@ -55,11 +55,11 @@ test('by default one repetition is ordered, so that its receipt is marked, and n
 test('a command that was turned away is ordered again only after a pause', async () => {
   const { scene, seal, relay, ann } = await opened();
   const ahead = ann.sign(seal, PAY, { version: 2 });
-  const attempt = () => scene.done(relay(ahead).catch((error) => error));
+  const attempt = () => scene.settle(relay(ahead).catch((error) => error));
   const first = await attempt();
   expect(first.code).toBe('ERR_NOT_READY');
   expect(await attempt()).toBe(first);
-  await scene.run(7_000);
+  await scene.pass(7_000);
   expect(await attempt()).not.toBe(first);
 });
 
@@ -82,7 +82,7 @@ test.each([
   const { scene, seal } = await opened();
   const sealsIn = async (ms) => {
     const before = scene.status(0).outcomes.size;
-    await scene.run(ms);
+    await scene.pass(ms);
     return scene.status(0).outcomes.size - before;
   };
   const idle = await sealsIn(10_000);
@@ -101,10 +101,10 @@ test('a reader who asks before the member has applied its command gets a seal wi
   const { scene, seal, relay, ann } = await opened();
   const { clock } = scene.node(1).ports;
   // The next seal by the clock is then five seconds away.
-  await scene.done(scene.machines[1].clients.seal({ time: seal.now + 5_000 }));
+  await scene.settle(scene.machines[1].clients.seal({ time: seal.now + 5_000 }));
   const [index, beganMs] = [scene.machines[1].index + 1, clock.nowMs()];
   const reading = scene.machines[1].clients.seal({ index });
-  await scene.done(Promise.all([reading, relay(ann.sign(seal, PAY))]));
+  await scene.settle(Promise.all([reading, relay(ann.sign(seal, PAY))]));
   // Unasked, members wait a second between the round of the command and that of their asks.
   expect(clock.nowMs() - beganMs).toBeLessThan(1_400);
 });

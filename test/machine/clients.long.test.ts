@@ -14,14 +14,14 @@ const PAY = { to: 'bob', amount: 30 };
 async function opened(options = {}, rules = ledger()) {
   const scene = await Scene.open(options);
   await scene.replicate(scene.correct, rules);
-  const seal = () => scene.done(scene.machines[0].clients.seal({ time: 1 }));
+  const seal = () => scene.settle(scene.machines[0].clients.seal({ time: 1 }));
   return {
     scene,
     ann: newClient(),
     seal: await seal(),
-    relay: (id, signed) => scene.done(scene.machines[id].clients.relay(signed)),
+    relay: (id, signed) => scene.settle(scene.machines[id].clients.relay(signed)),
     lie: (...payloads) =>
-      scene.done(scene.node(scene.liars[0]).broadcastMany(payloads, { waitFor: 'ordered' })),
+      scene.settle(scene.node(scene.liars[0]).broadcastMany(payloads, { waitFor: 'ordered' })),
   };
 }
 
@@ -73,13 +73,13 @@ test.each([4, 5, 6, 7, 10])(
       expect(
         reasonOf(() => verifyOutcome(outcome.receipt, { ...scene.trust, ...signed, result, ...other })),
       ).toBe('other-payload');
-    const own = await scene.done(scene.machines[0].submitWithReceipt(PAY));
+    const own = await scene.settle(scene.machines[0].submitWithReceipt(PAY));
     expect(
       reasonOf(() => verifyOutcome(own.receipt, { ...scene.trust, ...signed, result: own.result })),
     ).toBe('other-payload');
     expect(reasonOf(() => verifySeal(own.receipt, scene.trust))).toBe('malformed');
 
-    const proven = await scene.done(
+    const proven = await scene.settle(
       scene.machines[2].clients.prove(['balance', ann.key], { index: outcome.index }),
     );
     expect([proven.value, verifyValue(proven, scene.trust).index >= outcome.index]).toEqual([70, true]);
@@ -93,12 +93,12 @@ test('a command that a relay holds back expires, and the client gets the proof t
   const { scene, ann, seal, relay, lie } = await opened({}, ledger({ tickMs: 5_000 }));
   const held = ann.sign(seal, PAY, { expires: seal.now + 1_000 });
   // An idle machine shows its time too.
-  const later = await scene.done(scene.machines[1].clients.seal({ time: held.expires + 1 }));
+  const later = await scene.settle(scene.machines[1].clients.seal({ time: held.expires + 1 }));
   expect(verifySeal(later.receipt, scene.trust).now).toBeGreaterThan(held.expires);
   await lie(relayed([held]));
   const { receipt } = await relay(0, held);
   expect(verifyOutcome(receipt, { ...scene.trust, ...held, refused: 'expired' }).from).toBe(ann.key);
-  await scene.run(COMMAND_GRACE_MS);
+  await scene.pass(COMMAND_GRACE_MS);
   await lie(relayed([held]));
   await expect(relay(0, held)).rejects.toMatchObject({ code: 'ERR_RETENTION', definite: false });
   expect(scene.machines[0].list()).toEqual([]);
@@ -110,7 +110,7 @@ test('ids outlast a loss of power, a full disk and a transfer of the state', asy
     ann.sign(seal, { to: 'bob', amount: 1 }, { expires: seal.now + 600_000 }),
   );
   const relayAll = async (id, some = commands) =>
-    (await scene.done(Promise.all(some.map((one) => scene.machines[id].clients.relay(one))))).map(
+    (await scene.settle(Promise.all(some.map((one) => scene.machines[id].clients.relay(one))))).map(
       ({ result }) => result.left,
     );
   const lefts = commands.map((_, at) => 99 - at);
@@ -185,12 +185,12 @@ test('a machine that is begun anew takes no command that was signed for another 
   const scene = await Scene.open();
   await scene.trim(scene.ids);
   await scene.replicate(scene.correct, ledger());
-  const seal = await scene.done(scene.machines[0].clients.seal({ time: 1 }));
+  const seal = await scene.settle(scene.machines[0].clients.seal({ time: 1 }));
   const ann = newClient();
   const former = ann.sign({ ...seal, log: seal.log.replace(/@\d+$/, '') }, PAY);
   expect(former.log).not.toBe(seal.log);
-  await scene.done(scene.node(3).broadcast(relayed([former]), { waitFor: 'ordered' }));
-  expect((await scene.done(scene.machines[1].clients.relay(ann.sign(seal, PAY)))).result.left).toBe(70);
+  await scene.settle(scene.node(3).broadcast(relayed([former]), { waitFor: 'ordered' }));
+  expect((await scene.settle(scene.machines[1].clients.relay(ann.sign(seal, PAY)))).result.left).toBe(70);
 });
 
 test('false signatures cost less than their bytes would as true ones, and a relay verifies its own commands once', async () => {
@@ -218,23 +218,23 @@ test('clients wait for a quorum with their rules, and the status says for whom',
   const scene = await Scene.open();
   await scene.replicate(scene.ids, (id) => ledger({ clients: id < 2 }));
   await scene.submit(0, PAY);
-  const seal = await scene.done(scene.machines[0].clients.seal({ index: scene.machines[0].index }));
+  const seal = await scene.settle(scene.machines[0].clients.seal({ index: scene.machines[0].index }));
   const signed = newClient().sign(seal, PAY);
-  await expect(scene.done(scene.machines[0].clients.relay(signed))).rejects.toMatchObject({
+  await expect(scene.settle(scene.machines[0].clients.relay(signed))).rejects.toMatchObject({
     code: 'ERR_NOT_READY',
   });
-  await scene.done(scene.node(1).broadcast(relayed([signed]), { waitFor: 'ordered' }));
-  await scene.run(3_000);
+  await scene.settle(scene.node(1).broadcast(relayed([signed]), { waitFor: 'ordered' }));
+  await scene.pass(3_000);
   expect(scene.status(0)).toMatchObject({
     state: 'running',
     waitsFor: [{ code: 'clients', members: ['p2', 'p3'] }],
   });
 
-  await scene.done(scene.machines[2].close());
+  await scene.settle(scene.machines[2].close());
   await scene.replicate([2], ledger());
   await scene.until(() => scene.status(3).state === 'stopped' && scene.status(0).clients !== undefined);
   expect(scene.machines[3].failed.hint).toContain('clients: true');
-  expect((await scene.done(scene.machines[0].clients.relay(signed))).result).toMatchObject({
+  expect((await scene.settle(scene.machines[0].clients.relay(signed))).result).toMatchObject({
     left: 70,
     via: 'p0',
   });

@@ -107,10 +107,10 @@ test('status, doctor, log and metrics name a wrong clock and a failing `onTick`,
   const { wallMs } = clock;
   clock.wallMs = () => wallMs() + 5 * HOUR;
   // A machine that runs would hold back the jump for a minute.
-  await scene.done(scene.machines[3].close());
+  await scene.settle(scene.machines[3].close());
   await scene.replicate([3], rules);
   await scene.submit(0, true);
-  await scene.run(3_000);
+  await scene.pass(3_000);
   const status = scene.status(0);
   expect(status).toMatchObject({
     ready: true,
@@ -128,6 +128,6 @@ test('status, doctor, log and metrics name a wrong clock and a failing `onTick`,
 
   clock.wallMs = wallMs;
   await scene.submit(0, false);
-  await scene.run(3_000);
+  await scene.pass(3_000);
   expect(scene.status(0).waitsFor).toEqual([]);
 });

@@ -70,8 +70,8 @@ test('a list of expensive commands is applied whole, once and in its order, and 
   const synced = scene.machines[0].sync().then(() => scene.machines[0].get(['count', 'p0']));
   await scene.until(() => ran.length > 0);
   await scene.submit(1, 0);
-  expect(await scene.done(Promise.all(results))).toEqual(commands.map((_, i) => i + 1));
-  expect(await scene.done(synced)).toBe(600);
+  expect(await scene.settle(Promise.all(results))).toEqual(commands.map((_, i) => i + 1));
+  expect(await scene.settle(synced)).toBe(600);
   expect(ran.indexOf('p1')).toBeLessThan(20);
   await scene.certified(scene.ids);
 });

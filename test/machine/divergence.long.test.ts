@@ -6,9 +6,9 @@ const FALSE_ROOT = Buffer.alloc(32, 1).toString('base64');
 /** Submits some commands, of which one makes broken members differ. Returns its index. */
 async function pay(scene, form) {
   const command = (amount, to = 'ann') => (form === counter ? amount : { to, amount });
-  await scene.done(Promise.all(Array.from({ length: 40 }, () => scene.machines[0].submit(command(1)))));
+  await scene.settle(Promise.all(Array.from({ length: 40 }, () => scene.machines[0].submit(command(1)))));
   const index = scene.ordered() + 1;
-  const [, ...rest] = await scene.done(
+  const [, ...rest] = await scene.settle(
     Promise.allSettled(
       [command(7, 'bob'), command(1), command(1)].map((one) => scene.machines[0].submit(one)),
     ),
@@ -65,7 +65,7 @@ test('a member that differs again and again gives up repairing, says how to go o
     );
   }
   await scene.submit(0, 7);
-  await scene.run(20_000);
+  await scene.pass(20_000);
   expect(scene.status(3)).toMatchObject({ state: 'diverged', repairs: 3, waitsFor: [{ code: 'operator' }] });
   expect(scene.status(0)).toMatchObject({
     state: 'running',
@@ -100,7 +100,7 @@ test.each([
   await scene.replicate(scene.ids, rules);
   const index = await pay(scene, counter);
   await located(scene, scene.ids);
-  await scene.run(2_000);
+  await scene.pass(2_000);
   const states = scene.machines.map(({ state }) => ({ ...state }));
   scene.stop(scene.ids);
   await scene.start(scene.ids);
@@ -109,9 +109,9 @@ test.each([
     expect(scene.status(id)).toMatchObject({ state: 'diverged', divergence: { index, at: 'command', keys } });
     expect(scene.machines[id].failed.hint).toMatch(/^keep every state/);
   }
-  await scene.run(10_000);
+  await scene.pass(10_000);
   const ordered = scene.ordered();
-  await scene.run(70_000);
+  await scene.pass(70_000);
   expect(scene.machines.map(({ state }) => state)).toEqual(states);
   expect(scene.ids.map((id) => scene.status(id).state)).toEqual(scene.ids.map(() => 'diverged'));
   // Where all differ, one seal at which that shows is enough.
@@ -123,7 +123,7 @@ test('two against two ends when an operator gives one member the state of the ot
   await scene.replicate(scene.ids, (id) => counter(id >> 1));
   await pay(scene, counter);
   await located(scene, scene.ids);
-  for (const id of [0, 2]) await scene.done(scene.machines[id].close());
+  for (const id of [0, 2]) await scene.settle(scene.machines[id].close());
   const [from, to] = [scene.servers[0].disk, scene.servers[2].disk];
   const [path, file] = [...from.names].find(([name]) => name.includes('state.state'));
   const copy = new file.constructor();
@@ -146,16 +146,16 @@ test('false roots stop nobody, also those of one liar in each of two epochs', as
   await scene.replicate([0, 1], counter());
   const first = scene.impersonate(3, lie);
   await scene.submit(0, 1);
-  await scene.run(4_000);
+  await scene.pass(4_000);
   expect(scene.status(0).waitsFor).toMatchObject([{ code: 'differing', members: ['p3'] }]);
   first.close();
   const next = scene.next();
-  await scene.done(Promise.all(scene.ids.map((id) => scene.node(id).changeEpoch(next))));
+  await scene.settle(Promise.all(scene.ids.map((id) => scene.node(id).changeEpoch(next))));
   await scene.until(() => scene.ids.every((id) => scene.node(id).cluster.epoch === 2));
   lies = 0;
   scene.impersonate(2, lie);
   await scene.submit(0, 1);
-  await scene.run(6_000);
+  await scene.pass(6_000);
   expect(lies).toBeGreaterThan(0);
   expect(scene.status(0).waitsFor).toMatchObject([{ code: 'differing', members: ['p2'] }]);
   expect(scene.states.slice(0, 2)).toEqual([['running'], ['running']]);

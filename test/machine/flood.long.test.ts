@@ -110,19 +110,19 @@ test('a replica whose commits hang keeps its log whatever the retention, holds b
   };
   await scene.replicate([0], counter());
   const filler = Array.from({ length: 100 }, () => new Uint8Array(8_000));
-  await scene.done(node.broadcastMany(filler, { waitFor: 'ordered' }));
+  await scene.settle(node.broadcastMany(filler, { waitFor: 'ordered' }));
   const calls = [];
-  scene.each = () => {
+  scene.onStep = () => {
     if (scene.nowMs % 100 === 0) calls.push(scene.machines[0].submit(1));
   };
   await scene.until(() => scene.status(0).state === 'lagging');
   const ordered = scene.ordered();
-  await scene.run(15_000);
+  await scene.pass(15_000);
   expect(node.status().order).toMatchObject({ first: 1, ordered });
   expect(scene.status(0)).toMatchObject({ ready: false, waitsFor: [{ code: 'backlog' }] });
-  scene.each = () => undefined;
+  scene.onStep = () => undefined;
   release();
-  expect((await scene.done(Promise.all(calls))).at(-1)).toBe(calls.length);
+  expect((await scene.settle(Promise.all(calls))).at(-1)).toBe(calls.length);
   await scene.until(() => node.status().order.first > 1);
   expect(scene.states[0]).toEqual(['running', 'lagging', 'running']);
 });

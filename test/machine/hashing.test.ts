@@ -30,14 +30,14 @@ test('members with slow threads and without any have one outcome log, through se
   const jobs = [withThread(scene.node(0), 20), withThread(scene.node(1), 700)];
   await scene.replicate(scene.ids, bank());
   for (let round = 0; round < 6; round += 1) {
-    await scene.done(Promise.all(scene.machines.map((machine, id) => pay(machine, 30 + 70 * id))));
-    if (round % 2 === 0) await scene.done(scene.machines[3].prove(['balance', '0']));
+    await scene.settle(Promise.all(scene.machines.map((machine, id) => pay(machine, 30 + 70 * id))));
+    if (round % 2 === 0) await scene.settle(scene.machines[3].prove(['balance', '0']));
   }
   scene.servers[1].kill('before', true);
   await scene.start([1]);
   withThread(scene.node(1), 100);
   await scene.replicate([1], bank());
-  await scene.done(pay(scene.machines[1], 600));
+  await scene.settle(pay(scene.machines[1], 600));
   await scene.certified(scene.ids);
   expect(Math.min(...jobs.map((done) => done()))).toBeGreaterThan(2);
   expect(scene.ids.map((id) => scene.status(id).divergence)).toEqual(Array(4).fill(undefined));
@@ -50,13 +50,13 @@ test('a receipt waits for the hashes of its entry, and not for a seal', async ()
   const [machine] = scene.machines;
   while (jobs() < 3) {
     const command = { to: 'ann', amount: 1 };
-    const [outcome] = await scene.done(
+    const [outcome] = await scene.settle(
       Promise.all([machine.submitWithReceipt(command), pay(machine, 99)]),
       900,
     );
     expect(verifyOutcome(outcome.receipt, { ...scene.trust, command, result: 1 }).index).toBe(outcome.index);
-    await scene.done(pay(machine, 100));
-    expect(await scene.done(machine.receipt(machine.index, { position: 0 }), 900)).toContain('tlog-proof');
+    await scene.settle(pay(machine, 100));
+    expect(await scene.settle(machine.receipt(machine.index, { position: 0 }), 900)).toContain('tlog-proof');
   }
 });
 
@@ -66,7 +66,7 @@ test('a member offers the same sizes for cosigning, however far its thread is be
   onTestFinished(() => offer.mockRestore());
   withThread(scene.node(0), 3_000);
   await scene.replicate(scene.ids, bank());
-  for (let round = 0; round < 8; round += 1) await scene.done(pay(scene.machines[2], 100));
+  for (let round = 0; round < 8; round += 1) await scene.settle(pay(scene.machines[2], 100));
   await scene.certified(scene.ids);
   const sizes = offer.mock.calls.flatMap(([size], i) =>
     offer.mock.contexts[i].origin.includes('/state/') ? size : [],

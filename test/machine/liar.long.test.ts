@@ -10,7 +10,7 @@ async function notesAfter(scene, after: number) {
   const read = scene.node(0).ordered({ from: `o${after}` });
   const notes = [];
   for (let index = after + 1; index <= scene.ordered(); index += 1) {
-    const { value } = await scene.done(read.next());
+    const { value } = await scene.settle(read.next());
     const text = value.json().control?.text;
     if (text !== undefined) notes.push({ index, from: value.senderName, ...JSON.parse(text) });
   }
@@ -26,18 +26,18 @@ test('a liar cannot complete an old vote once its voters have fetched the state'
   const hidden = [1, 2].map((id) => scene.node(id).channels);
   for (const own of hidden) own.take = () => true;
   const begun = [1, 2].map((id) => scene.begin(id, counter()));
-  await scene.run(5_000);
+  await scene.pass(5_000);
   const votes = (await notesAfter(scene, before)).filter(({ vote }) => vote !== undefined).slice(-2);
   expect([votes.map(({ from }) => from).sort(), votes[0].vote]).toEqual([['p1', 'p2'], votes[1].vote]);
   for (const own of hidden) delete own.take;
-  await scene.done(Promise.all(begun));
-  await scene.run(1_000);
+  await scene.settle(Promise.all(begun));
+  await scene.pass(1_000);
   await scene.note(3, { vote: votes[0].vote });
-  await scene.run(2_000);
+  await scene.pass(2_000);
   expect(scene.correct.map((id) => scene.status(id).state)).toEqual(['running', 'running', 'running']);
   expect(await scene.submit(0, 1)).toBe(6);
   const ordered = scene.ordered();
-  await scene.run(15_000);
+  await scene.pass(15_000);
   expect(scene.ordered() - ordered).toBeLessThanOrEqual(4);
 });
 
@@ -46,20 +46,20 @@ test('a member that is upgraded late proposes no new outcome log, whatever a lia
   const upgrade = async (id) => {
     const index = await scene.say(0, { command: 0 });
     const file = { quorumcast: 'state', version: 1, index, commands: 0, state: { total: 0 }, keys: [] };
-    await scene.done(scene.node(id).ports.storage.files.write('state.state.json', JSON.stringify(file)));
+    await scene.settle(scene.node(id).ports.storage.files.write('state.state.json', JSON.stringify(file)));
     await scene.replicate([id], counter());
-    await scene.run(3_000);
+    await scene.pass(3_000);
   };
   for (const id of [0, 1, 3]) await upgrade(id);
-  const { index } = await scene.done(scene.machines[0].submitWithReceipt(0));
-  await scene.done(scene.machines[3].close());
+  const { index } = await scene.settle(scene.machines[0].submitWithReceipt(0));
+  await scene.settle(scene.machines[3].close());
   const hello = { kind: 'hello', runtime: '0.0.0', isImported: true };
   scene.impersonate(3, ({ kind }) => (kind === 'hello' ? hello : undefined));
   const before = scene.ordered();
   await upgrade(2);
   await scene.certified(scene.correct);
   expect((await notesAfter(scene, before)).filter(({ propose }) => propose !== undefined)).toEqual([]);
-  await scene.done(scene.machines[0].receipt(index));
+  await scene.settle(scene.machines[0].receipt(index));
 });
 
 test('a member without a data directory gets the state while a flood turns its log over', async () => {
@@ -101,15 +101,15 @@ test('a flood during a migration holds the member back before it fills the disk'
   };
   await scene.replicate([0], { versions: { 1: { transact }, 2: { transact, migrate } } });
   await scene.until(() => scene.status(0).state === 'waiting');
-  await scene.done(node.broadcast('other traffic', { waitFor: 'ordered' }));
+  await scene.settle(node.broadcast('other traffic', { waitFor: 'ordered' }));
   const ordered = scene.ordered();
   expect(node.machines.deliveredBytes).toBeGreaterThan('other traffic'.length);
   node.machines.delivered(GIB, 1);
   const held = node.broadcast('more', { waitFor: 'ordered' });
-  await scene.run(2_000);
+  await scene.pass(2_000);
   expect(scene.ordered()).toBe(ordered);
   isOver = true;
-  await scene.done(held);
+  await scene.settle(held);
 });
 
 test('a fetch that a flood outruns lets go of the log, and ends all the same', async () => {
@@ -122,14 +122,14 @@ test('a fetch that a flood outruns lets go of the log, and ends all the same', a
   channels.take = (from, frame) => Buffer.from(frame).includes('pieces/state') || take(from, frame);
   const begun = scene.begin(2, counter());
   await scene.until(() => scene.status(2)?.waitsFor[0]?.code === 'pieces');
-  await scene.done(scene.node(3).broadcast('flood', { waitFor: 'ordered' }));
-  await scene.run(7_000);
+  await scene.settle(scene.node(3).broadcast('flood', { waitFor: 'ordered' }));
+  await scene.pass(7_000);
   expect(machines.pinned).toBe(scene.status(0).seal.index);
   machines.delivered(GIB, 1);
   expect(machines.pinned).toBe(scene.ordered());
   await scene.trim([2]);
   delete channels.take;
-  await scene.done(begun);
+  await scene.settle(begun);
   expect(scene.machines[2].state).toEqual({ total: 5 });
 });
 
@@ -163,13 +163,13 @@ test('a liar that says that a carried state began anew cannot stop a member that
   const upgrade = async (id) => {
     const index = await scene.say(0, { command: 0 });
     const file = { quorumcast: 'state', version: 1, index, commands: 0, state: { total: 0 }, keys: [] };
-    await scene.done(scene.node(id).ports.storage.files.write('state.state.json', JSON.stringify(file)));
+    await scene.settle(scene.node(id).ports.storage.files.write('state.state.json', JSON.stringify(file)));
     await scene.replicate([id], counter());
-    await scene.run(3_000);
+    await scene.pass(3_000);
   };
   await scene.trim([2]);
   for (const id of [0, 3]) await upgrade(id);
-  await scene.done(scene.machines[3].close());
+  await scene.settle(scene.machines[3].close());
   const hello = { kind: 'hello', runtime: '0.0.0', base: scene.status(0).outcomes.base, began: 'anew' };
   scene.impersonate(3, ({ asks }) => (asks ? hello : undefined));
   // Only p0 tells p2 that the state was carried over.

@@ -7,7 +7,7 @@ test('what a holder of base 5 concludes from two peers with another base', async
   const scene = await Scene.open();
   const peers = new Peers(scene.node(0), 'state', '0.0.0', () => undefined);
   const others = [1, 2].map((id) => scene.impersonate(id, () => undefined));
-  await scene.run(200);
+  await scene.pass(200);
   const CASES = [
     // The base, what each peer says, whether the machine is a plain object, and the conclusion.
     [9, [undefined, undefined], true, { began: undefined, continues: true, stops: false }],
@@ -22,7 +22,7 @@ test('what a holder of base 5 concludes from two peers with another base', async
   for (const [base, said, mayBeImported, expected] of CASES) {
     for (const [at, began] of said.entries())
       others[at].send('p0', { kind: 'hello', runtime: '0.0.0', base, began });
-    await scene.run(100);
+    await scene.pass(100);
     const state = { base: 5, mayBeImported };
     expect({
       began: beganAt(base, peers, 1),

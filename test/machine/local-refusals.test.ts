@@ -43,7 +43,7 @@ test.each([[[3]], [[2, 3]]])(
     const scene = await Scene.open();
     await scene.replicate(scene.ids, (id) => sum(logging.includes(id)));
     const submit = () => scene.machines[3].submit(10, { idempotencyKey: 'key' }).catch((error) => error);
-    const errors = await scene.done(Promise.all([submit(), submit()]));
+    const errors = await scene.settle(Promise.all([submit(), submit()]));
     expect(errors).toMatchObject(Array(2).fill({ code: 'ERR_DIVERGED', definite: false }));
   },
 );
@@ -80,6 +80,6 @@ test('refusals need no quorum again once one has confirmed the objection of the 
     },
   });
   await expect(scene.submit(0, true)).rejects.toMatchObject({ code: 'exception', definite: true });
-  await scene.done(Promise.all(scene.machines.slice(1).map((machine) => machine.close())));
+  await scene.settle(Promise.all(scene.machines.slice(1).map((machine) => machine.close())));
   await expect(scene.submit(0, false)).rejects.toMatchObject({ code: 'mine', definite: true });
 });

@@ -46,11 +46,11 @@ async function oneHolder() {
   scene.stop([0]);
   await scene.start([0], keeping(ALL));
   await scene.replicate([0, 1], bank());
-  await scene.done(
+  await scene.settle(
     Promise.all(Array.from({ length: 40 }, (_, i) => scene.machines[0].submit({ to: `a${i}`, amount: 1 }))),
   );
-  await scene.run(3_000);
-  await scene.done(scene.machines[1].close());
+  await scene.pass(3_000);
+  await scene.settle(scene.machines[1].close());
   await scene.submit(0, { to: 'a0', amount: 10 });
   await scene.trim([2]);
   return scene;
@@ -60,7 +60,7 @@ test('one holder gives its last signed seal after a crash, and the messages sinc
   const scene = await oneHolder();
   const { seal } = scene.status(0);
   await scene.until(() => scene.status(0).saved > seal.index);
-  await scene.run(1_200);
+  await scene.pass(1_200);
   scene.stop([0]);
   await scene.start([0], keeping(ALL));
   await scene.replicate([0], bank());
@@ -71,7 +71,7 @@ test('one holder gives its last signed seal after a crash, and the messages sinc
   await scene.replicate([2], bank());
   expect(['a0', 'a39'].map((name) => scene.machines[2].query('balance', name))).toEqual([11, 1]);
   await scene.submit(2, { to: 'a0', amount: 1 });
-  await scene.run(3_000);
+  await scene.pass(3_000);
   expect(scene.status(2)).toMatchObject({ state: 'running', repairs: 0, seal: scene.status(0).seal });
 });
 
@@ -92,21 +92,21 @@ test('a proof counts only whole and unchanged, and a liar with a true one cannot
   ];
   let told = 0;
   answer(scene.node(3), () => [lies[told++] ?? proof]);
-  await scene.done(scene.machines[0].close());
+  await scene.settle(scene.machines[0].close());
   // Proofs are not checked during the first second, so the first lies are told twice.
   lies.unshift(...lies.slice(0, 5));
   const begun = scene.begin(2, bank());
   const waits = new Set();
-  scene.each = () => told > 0 && told <= lies.length && waits.add(waitOf(scene.node(2)));
+  scene.onStep = () => told > 0 && told <= lies.length && waits.add(waitOf(scene.node(2)));
   await scene.until(() => waitOf(scene.node(2)) === 'pieces');
   expect([told > lies.length, [...waits]]).toEqual([true, ['state']]);
-  await scene.done(Promise.all([begun, scene.begin(0, bank())]));
+  await scene.settle(Promise.all([begun, scene.begin(0, bank())]));
   expect(scene.machines[2].query('balance', 'a0')).toBe(11);
 });
 
 test('a member whose seal nobody can continue lets its log move on, and says what it lacks', async () => {
   const scene = await oneHolder();
-  await scene.done(scene.machines[0].close());
+  await scene.settle(scene.machines[0].close());
   scene.stop([0]);
   await scene.start([0], keeping(131_072));
   await scene.replicate([0], bank());
@@ -122,11 +122,11 @@ test('an idle machine is sealed again before other traffic has pushed its last s
   const scene = await Scene.open();
   await scene.replicate([0, 1], bank());
   await scene.submit(0, { to: 'ann', amount: 1 });
-  await scene.run(3_000);
+  await scene.pass(3_000);
   await scene.trim([0]);
   expect(scene.status(0).seal.index).toBeGreaterThan(scene.node(0).status().order.first);
   const ordered = scene.ordered();
-  await scene.run(10_000);
+  await scene.pass(10_000);
   expect(scene.ordered()).toBe(ordered);
 });
 
@@ -210,8 +210,8 @@ test('newcomers hear the proof of one holder before they vote with a liar to beg
   await scene.trim([1, 2]);
   await scene.replicate([0, 3], bank());
   await scene.submit(0, { to: 'ann', amount: 5 });
-  await scene.run(3_000);
-  await scene.done(scene.machines[3].close());
+  await scene.pass(3_000);
+  await scene.settle(scene.machines[3].close());
   let votes = 0;
   void (async () => {
     for await (const { payload } of scene.node(3).ordered({ from: 'now' }))
@@ -224,11 +224,11 @@ test('newcomers hear the proof of one holder before they vote with a liar to beg
 test('the proof of a beginning that f+1 peers have left behind does not count', async () => {
   const scene = await oneHolder();
   const proof = await proofOf(scene, scene.node(3), 'p0');
-  await scene.done(scene.machines[0].close());
+  await scene.settle(scene.machines[0].close());
   const later = [0, 1].map((id) => scene.impersonate(id, () => undefined, scene.ordered()));
   answer(scene.node(3), () => [proof]);
   scene.begin(2, bank()).catch(() => undefined);
-  await scene.run(5_000);
+  await scene.pass(5_000);
   expect(waitOf(scene.node(2))).toBe('state');
   later[0].send('p2', { kind: 'hello', runtime: '0.0.0' });
   await scene.until(() => waitOf(scene.node(2)) === 'pieces', 5_000);
@@ -240,12 +240,12 @@ test('a member that has left its seal for a later one that only a liar proves co
   await scene.start([0], keeping(ALL));
   await scene.replicate([0, 3], bank());
   await scene.submit(0, { to: 'ann', amount: 1 });
-  await scene.run(3_000);
+  await scene.pass(3_000);
   lose(scene.node(0), (from, frame) => from === 'p3' && frame.includes('outcomes/'));
   await scene.submit(0, { to: 'ann', amount: 1 });
-  await scene.run(3_000);
+  await scene.pass(3_000);
   const later = await proofOf(scene, scene.node(1), 'p3');
-  await scene.done(scene.machines[3].close());
+  await scene.settle(scene.machines[3].close());
   await scene.trim([2]);
   let isCutOff = true;
   const recorded = scene.node(2).recorded.bind(scene.node(2));
@@ -255,6 +255,6 @@ test('a member that has left its seal for a later one that only a liar proves co
   answer(scene.node(3), () => [later]);
   await scene.until(() => scene.status(2).state === 'fetching');
   isCutOff = false;
-  await scene.done(begun, 20_000);
+  await scene.settle(begun, 20_000);
   expect(scene.machines[2].query('balance', 'ann')).toBe(2);
 });

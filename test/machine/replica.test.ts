@@ -14,27 +14,29 @@ test('outcomes, values and absence are proven offline, and an idle cluster falls
     { to: 'ann', amount: 5 },
     { to: 'ann', amount: -1 },
   ];
-  const [paid, refused] = await scene.done(Promise.all(commands.map((one) => first.submitWithReceipt(one))));
+  const [paid, refused] = await scene.settle(
+    Promise.all(commands.map((one) => first.submitWithReceipt(one))),
+  );
   expect([paid.result, refused.refused, refused.index]).toEqual([5, 'negative', paid.index]);
   for (const { receipt, index, ...claim } of [paid, refused])
     expect(verifyOutcome(receipt, { ...scene.trust, ...claim })).toMatchObject({ index, from: 'p0' });
-  const later = await scene.done(second.receipt(paid.index, { position: 1 }));
+  const later = await scene.settle(second.receipt(paid.index, { position: 1 }));
   expect(() =>
     verifyOutcome(later, { ...scene.trust, command: commands[1], refused: 'negative' }),
   ).not.toThrow();
-  await expect(scene.done(second.receipt(paid.index, { position: 2 }))).rejects.toMatchObject({
+  await expect(scene.settle(second.receipt(paid.index, { position: 2 }))).rejects.toMatchObject({
     code: 'ERR_NOT_FOUND',
   });
 
-  const [ann, bob] = await scene.done(
+  const [ann, bob] = await scene.settle(
     Promise.all(['ann', 'bob'].map((name) => second.prove(['balance', name]))),
   );
   expect([ann.value, bob.value]).toEqual([5, undefined]);
   for (const proven of [ann, bob]) expect(verifyValue(proven, scene.trust).index).toBeGreaterThan(paid.index);
   expect(second.list({ prefix: ['balance'] })).toEqual([{ key: ['balance', 'ann'], value: 5 }]);
-  expect(await scene.done(first.diff('p1'))).toMatchObject({ keys: [], complete: true });
+  expect(await scene.settle(first.diff('p1'))).toMatchObject({ keys: [], complete: true });
 
-  await scene.run(3_000);
+  await scene.pass(3_000);
   let frames = 0;
   const { channels } = scene.node(0);
   const take = channels.take.bind(channels);
@@ -43,7 +45,7 @@ test('outcomes, values and absence are proven offline, and an idle cluster falls
     return take(...frame);
   };
   const ordered = scene.ordered();
-  await scene.run(12_000);
+  await scene.pass(12_000);
   expect([scene.ordered(), frames]).toEqual([ordered, 0]);
   expect(scene.status(0)).toMatchObject({
     state: 'running',
@@ -78,8 +80,8 @@ test('closing a node saves its machines, and says which calls had no effect', as
   await scene.submit(0, 1);
   scene.stop([1, 2]);
   const sent = machine.submit(1).catch((error) => error);
-  await scene.run(100);
-  await scene.done(scene.node(0).close());
+  await scene.pass(100);
+  await scene.settle(scene.node(0).close());
   expect(await sent).toMatchObject({ code: 'ERR_CLOSED', definite: false });
   await expect(machine.submit(1)).rejects.toMatchObject({ code: 'ERR_CLOSED', definite: true });
   expect(scene.states[0]).toEqual(['running', 'closed']);
@@ -117,12 +119,12 @@ test('a machine waits while its disk is full, says so, and goes on', async () =>
 test('a state of another order is refused, in the new form and as the file of an earlier release', async () => {
   const [scene, other] = [await Scene.open({ n: 1 }), await Scene.open({ n: 1, seed: 2 })];
   const file = { quorumcast: 'state', version: 1, index: 20, commands: 20, state: { total: 20 }, keys: [] };
-  await other.done(other.node(0).ports.storage.files.write('state.state.json', JSON.stringify(file)));
+  await other.settle(other.node(0).ports.storage.files.write('state.state.json', JSON.stringify(file)));
   const refusal = { code: 'ERR_DATA_DIR', message: expect.stringContaining('another cluster') };
   await expect(other.replicate([0], counter())).rejects.toMatchObject(refusal);
   await scene.replicate([0], counter());
   await scene.submit(0, 1);
-  await scene.done(scene.machines[0].close());
+  await scene.settle(scene.machines[0].close());
   for (const [path, copy] of scene.servers[0].disk.names)
     if (path.includes('state.state')) other.servers[0].disk.point(path, copy);
   await expect(other.replicate([0], counter())).rejects.toMatchObject(refusal);
@@ -159,7 +161,7 @@ test('a test cluster moves its time for ticks and proofs, and one refused messag
   const calls = ['a', 'b'.repeat(9_000), 'cc'].map((text) =>
     scene.machines[0].submit(text).catch(({ code }) => code),
   );
-  expect(await scene.done(Promise.all(calls))).toEqual([1, 'ERR_PAYLOAD_TOO_LARGE', 2]);
+  expect(await scene.settle(Promise.all(calls))).toEqual([1, 'ERR_PAYLOAD_TOO_LARGE', 2]);
 });
 
 test('the warning about a command that failed halfway comes before a program can exit on its refusal', async () => {

@@ -12,7 +12,7 @@ test('a member that loses power as it confirms a command starts with it again, w
       if (scene.ids.filter((id) => member.held(id).open > 0).length > 2) undecided += 1;
       for (const server of scene.servers) server.kill('before', true);
     });
-    await scene.done(stopped);
+    await scene.settle(stopped);
     await scene.start([0]);
     await scene.replicate([0], bank());
     expect(scene.machines[0].query('balance', 'ann')).toBe(total);
@@ -36,20 +36,20 @@ test('a member that has lost a round in a crash does not start before it has the
       for (const server of scene.servers) server.kill('before', true);
       return scene.machines[0].index;
     });
-    const confirmed = await scene.done(stopped);
+    const confirmed = await scene.settle(stopped);
     await scene.start([0]);
     const balance = scene.begin(0, bank()).then(() => scene.machines[0].query('balance', 'ann'));
     if (scene.ordered() < confirmed) {
       lost += 1;
-      await scene.run(15_000);
+      await scene.pass(15_000);
       expect(scene.status(0)).toMatchObject({
         state: 'waiting',
         reasons: [expect.stringContaining('quorum')],
       });
     }
     await scene.start([1, 2, 3]);
-    expect(await scene.done(balance)).toBe(total);
-    await scene.done(scene.machines[0].close());
+    expect(await scene.settle(balance)).toBe(total);
+    await scene.settle(scene.machines[0].close());
   }
   expect(lost).toBe(1);
 });
@@ -63,7 +63,7 @@ async function withUnordered(send, isNearlyOrdered) {
     const isThere = () =>
       node.status().order.waiting > 0 && node.current.orderer.mayHaveLostRound === isNearlyOrdered;
     send(scene).catch(() => undefined);
-    while (!isThere() && scene.ordered() === 0) await scene.run(10);
+    while (!isThere() && scene.ordered() === 0) await scene.pass(10);
     for (const server of scene.servers) server.kill('after', false);
     await scene.start([0]);
     const { orderer } = scene.node(0).current;

@@ -97,19 +97,19 @@ test('the start of the wait is saved with the state', async () => {
     await scene.sync(scene.correct);
   };
   await start(0);
-  await scene.run(1_000);
+  await scene.pass(1_000);
   // Ten minutes pass at once: running through them would take seconds.
   for (const id of scene.correct) {
     const { clock } = scene.node(id).ports;
     const { nowMs } = clock;
     clock.nowMs = () => nowMs() + 600_000;
   }
-  await scene.run(1_000);
+  await scene.pass(1_000);
   await scene.submit(0, 200_001);
   await scene.stop(scene.correct);
   await scene.start(scene.correct);
   await start(WEEK_MS);
-  await scene.run(1_000);
+  await scene.pass(1_000);
   await expect(scene.submit(0, 200_001)).rejects.toMatchObject({ code: 'exception' });
 });
 
@@ -132,7 +132,7 @@ test('a machine takes up the limits when its last member is upgraded', async () 
   await scene.sync();
   await scene.submit(0, 200_001);
   upgradeTo(WIRE_VERSION_MAX);
-  await scene.run(1_000);
+  await scene.pass(1_000);
   await expect(scene.submit(0, 200_001)).rejects.toMatchObject({ code: 'exception' });
   await scene.certified(scene.ids);
 });

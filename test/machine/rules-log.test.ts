@@ -57,8 +57,8 @@ test('lines reach the log of the member at a bounded rate, outside the guard, an
       for (let i = 0; i < count; i += 1) log(`line ${i}`);
     },
   });
-  await scene.done(Promise.all([1, 2, 3].map((id) => scene.machines[id].submit(150))));
-  await scene.run(1_000);
+  await scene.settle(Promise.all([1, 2, 3].map((id) => scene.machines[id].submit(150))));
+  await scene.pass(1_000);
   expect(lines[0]).toMatchObject({ machine: 'state', index: expect.any(Number), text: 'line 0' });
   expect(lines.length).toBeLessThan(125);
   await scene.submit(0, 1);

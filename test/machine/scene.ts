@@ -41,17 +41,6 @@ export class Scene extends Servers {
     return { cluster: serializeClusterDefinition(this.cluster), machine: 'state' };
   }
 
-  /** Lets time pass until the promise is settled. */
-  async done(promise, patienceMs = 60_000) {
-    let isSettled = false;
-    const settle = () => {
-      isSettled = true;
-    };
-    promise.then(settle, settle);
-    await this.until(() => isSettled, patienceMs);
-    return promise;
-  }
-
   /** Calls `replicate` at one member. The promise settles while time passes. */
   async begin(id, rules, options = {}) {
     this.states[id] = [];
@@ -62,15 +51,15 @@ export class Scene extends Servers {
   /** `rules` may be a function of the member. */
   replicate(ids, rules, options = {}) {
     const begun = ids.map((id) => this.begin(id, typeof rules === 'function' ? rules(id) : rules, options));
-    return this.done(Promise.all(begun));
+    return this.settle(Promise.all(begun));
   }
 
   submit(id, command, options = {}) {
-    return this.done(this.machines[id].submit(command, options));
+    return this.settle(this.machines[id].submit(command, options));
   }
 
   sync(ids = this.ids) {
-    return this.done(Promise.all(ids.map((id) => this.machines[id].sync())));
+    return this.settle(Promise.all(ids.map((id) => this.machines[id].sync())));
   }
 
   status(id) {
@@ -86,16 +75,16 @@ export class Scene extends Servers {
     const beyond = this.ordered(ids[0]) + 2;
     const filler = Array.from({ length: 16 }, () => new Uint8Array(8_000));
     while (ids.some((id) => this.node(id).status().order.first <= beyond)) {
-      await this.done(this.node(ids[0]).broadcastMany(filler, { waitFor: 'ordered' }));
-      await this.run(4_000);
+      await this.settle(this.node(ids[0]).broadcastMany(filler, { waitFor: 'ordered' }));
+      await this.pass(4_000);
     }
   }
 
   /** Broadcasts a message of the plain machine `state`, as a liar or an earlier release would. */
   async say(id, fields) {
     const text = JSON.stringify({ machine: 'state', ...fields });
-    const sent = await this.done(this.node(id).broadcast(text, { waitFor: 'ordered' }));
-    return (await this.done(sent.ordered())).index;
+    const sent = await this.settle(this.node(id).broadcast(text, { waitFor: 'ordered' }));
+    return (await this.settle(sent.ordered())).index;
   }
 
   note(id, note) {

@@ -7,7 +7,7 @@ test('no member signs a seal before the record up to its index, so a quorum that
   const signed = scene.ids.map(() => []);
   for (let round = 0; round < 5; round += 1) {
     // Members hurry for some seconds after a start.
-    await scene.run(5_000 + 30 * round);
+    await scene.pass(5_000 + 30 * round);
     const before = scene.status(0).seal?.index ?? 0;
     await scene.submit(0, { to: 'ann', amount: 1 });
     const waiting = new Set(scene.ids);

@@ -26,14 +26,14 @@ test('a save between two seals, which other traffic can cause without a pause, h
   const scene = await Scene.open();
   const committing = scene.ids.map((id) => slowDown(scene.node(id)));
   await scene.replicate(scene.ids, bank());
-  await scene.done(scene.node(3).broadcast('no command', { waitFor: 'ordered' }));
+  await scene.settle(scene.node(3).broadcast('no command', { waitFor: 'ordered' }));
   await scene.until(() => committing.every((isCommitting) => isCommitting()));
   await scene.submit(0, { to: 'ann', amount: 1 });
   const before = scene.ordered();
   const proof = scene.machines[0].prove(['balance', 'ann']);
-  await scene.run(COMMIT_MS / 6);
+  await scene.pass(COMMIT_MS / 6);
   expect(scene.ordered()).toBeGreaterThanOrEqual(before + 2);
-  expect((await scene.done(proof)).value).toBe(1);
+  expect((await scene.settle(proof)).value).toBe(1);
 });
 
 test('proofs that wait for a slow commit line up no seals behind it, so commands go on', async () => {
@@ -42,7 +42,7 @@ test('proofs that wait for a slow commit line up no seals behind it, so commands
   await scene.replicate(scene.ids, bank());
   await scene.submit(0, { to: 'ann', amount: 1 });
   const proofs = Promise.all(scene.machines.map((machine) => machine.prove(['balance', 'ann'])));
-  await scene.run(COMMIT_MS / 2);
-  expect(await scene.done(scene.machines[1].submit({ to: 'bob', amount: 2 }), 1_000)).toBe(2);
-  expect(await scene.done(proofs)).toHaveLength(4);
+  await scene.pass(COMMIT_MS / 2);
+  expect(await scene.settle(scene.machines[1].submit({ to: 'bob', amount: 2 }), 1_000)).toBe(2);
+  expect(await scene.settle(proofs)).toHaveLength(4);
 });

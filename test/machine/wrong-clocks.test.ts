@@ -42,10 +42,10 @@ test('all clocks are a year ahead for three seconds, and the agreed time goes on
   const scene = await Scene.open();
   await scene.replicate(scene.ids, CLOCK);
   const correct = setAhead(scene, scene.ids, YEAR_MS);
-  await scene.run(3_000);
+  await scene.pass(3_000);
   expect(Math.abs((await scene.submit(0, 0)) - scene.nowMs)).toBeLessThan(2_000);
   correct();
-  await scene.run(2_000);
+  await scene.pass(2_000);
   expect(Math.abs((await scene.submit(0, 0)) - scene.nowMs)).toBeLessThan(2_000);
 });
 
@@ -53,9 +53,9 @@ test('members that start a year later have that time at once, and `resetTime` br
   const scene = await Scene.open();
   const rarely = { ...CLOCK, tickMs: 86_400_000 };
   const restart = async (rules) => {
-    await scene.done(Promise.all(scene.machines.map((machine) => machine.close())));
+    await scene.settle(Promise.all(scene.machines.map((machine) => machine.close())));
     await scene.replicate(scene.ids, rules);
-    await scene.run(1_000);
+    await scene.pass(1_000);
   };
   await restart(rarely);
   const correct = setAhead(scene, scene.ids, YEAR_MS);

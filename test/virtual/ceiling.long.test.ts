@@ -38,7 +38,7 @@ async function standing(options = {}, liar = UNBRIDLED) {
 describe('while the order stands', () => {
   test('in version 3 a liar fills the logs', async () => {
     const { scene, liar, vouching } = await standing({ orderVersion: 3 });
-    scene.each = () => scene.offer(liar, LONG);
+    scene.onStep = () => scene.offer(liar, LONG);
     await scene.until(() => scene.logBytes(0) > 5 * vouching.bytes);
   });
 
@@ -46,20 +46,20 @@ describe('while the order stands', () => {
     'logs stop growing, also over restarts, and all is ordered once the absent member returns (n=%i)',
     async (n) => {
       const { scene, present, away, liar, vouching } = await standing({ n });
-      scene.each = () => {
+      scene.onStep = () => {
         for (const id of [0, liar]) scene.offer(id, LONG);
       };
       await scene.until(() => scene.instances(0, liar) * LONG >= vouching.bytes);
-      await scene.run(1_000);
+      await scene.pass(1_000);
       const reached = [scene.instances(0, 0), scene.instances(0, liar)];
       expect(reached[1] * LONG).toBeLessThan(vouching.bytes + 2 * LIMITS.bytesPerSender);
       scene.stop(present);
       await scene.start(present);
-      await scene.run(2_500);
+      await scene.pass(2_500);
       expect([scene.instances(0, 0), scene.instances(0, liar)]).toEqual(reached);
       expect(scene.node(0).status().order.round).toBe(1);
 
-      scene.each = nothing;
+      scene.onStep = nothing;
       const sent = [0, liar].reduce((sum, id) => sum + scene.node(id).current.member.lastSeq, 0);
       await scene.start(away);
       await scene.until(() => scene.correct.every((id) => orderedAt(scene, id) === sent));
@@ -69,8 +69,8 @@ describe('while the order stands', () => {
   test('a correct sender that closes gets out the messages that wait', async () => {
     const { scene, present } = await standing();
     const { member } = scene.node(0).current;
-    scene.each = () => scene.offer(0, LONG);
-    await scene.run(2_000);
+    scene.onStep = () => scene.offer(0, LONG);
+    await scene.pass(2_000);
     expect(member.pending.messages).toBe(2);
     scene.node(0).current.end(scene.next().digest);
     await scene.until(() =>
@@ -91,11 +91,11 @@ describe('while the order stands', () => {
       member.mark({ round: 1, seen: [0, 0, 1e6, 0], decided: 0, ordered: 0 });
       return member.flush();
     });
-    scene.each = () => {
+    scene.onStep = () => {
       for (let i = 0; i < 16; i += 1) driver.call(markOnce);
     };
     await scene.until(() => scene.instances(0, liar) >= vouching.instances);
-    await scene.run(2_500);
+    await scene.pass(2_500);
     expect(scene.instances(0, liar)).toBe(vouching.instances);
   });
 
@@ -109,7 +109,7 @@ describe('while the order stands', () => {
     const { scene, liar, vouching } = await standing({ n: 7 }, { ...UNBRIDLED, participant });
     // One at a time, or the byte budget would keep the long ones out.
     const { member } = scene.node(liar).current;
-    scene.each = () => member.lastSeq === scene.instances(0, liar) && scene.offer(liar, 1);
+    scene.onStep = () => member.lastSeq === scene.instances(0, liar) && scene.offer(liar, 1);
     await scene.until(() => scene.instances(0, liar) * LONG > 3 * vouching.bytes);
     expect(scene.logBytes(0)).toBeGreaterThan(vouching.bytes);
     expect(scene.logBytes(0)).toBeLessThan(2 * vouching.bytes);
@@ -125,7 +125,7 @@ describe('while the order stands', () => {
         engine.agreementRunner.propose(`value-${topic}`, new Uint8Array(1_024));
       }
       driver.wake();
-      await scene.run(3_000);
+      await scene.pass(3_000);
       return scene.node(0).current.store.position;
     };
     const before = scene.node(0).current.store.position;
@@ -153,14 +153,14 @@ describe.each([
     await scene.start(present);
     await scene.start(scene.liars, { ...UNBRIDLED, participant: (member) => bending(member, shy) });
     scene.offer(0, 1);
-    await scene.run(200);
+    await scene.pass(200);
     // Members tell the liars nothing beyond the first window, so those speak without hearing.
     const [hasher, payload] = [new PayloadHasher(nativeSha256, digest), encodeBatch([new Uint8Array(LONG)])];
     const say = (from, instance, body) => {
       const message = { kind: 'instance', sender, instance, body };
       scene.node(from).current.driver.call(() => scene.correct.map((to) => ({ kind: 'send', to, message })));
     };
-    scene.each = () => {
+    scene.onStep = () => {
       if (scene.nowMs % 50 > 0 || scene.node(0) === undefined) return;
       const instance = scene.instances(0, sender) + 1;
       say(sender, instance, { kind: 'initial', payload });
@@ -179,14 +179,14 @@ describe.each([
     const { scene, present, away, vouching, liar } = await unreported(n, isOwn);
     const delivered = (id) => scene.node(id).current.store.messageCount(liar);
     await scene.until(() => delivered(0) * LONG >= vouching.bytes - LONG);
-    await scene.run(1_000);
+    await scene.pass(1_000);
     scene.stop(present);
     await scene.start(present);
-    await scene.run(1_000);
+    await scene.pass(1_000);
     expect(delivered(0) * LONG).toBeLessThan(vouching.bytes + 2 * LIMITS.bytesPerSender);
     await scene.start([away]);
     await scene.until(() => delivered(0) * LONG > 2 * vouching.bytes, 5_000);
-    scene.each = nothing;
+    scene.onStep = nothing;
     await scene.until(() => delivered(away) === delivered(0));
   });
 });
@@ -210,8 +210,8 @@ describe.each([
     for (const id of correct) hearClosing(scene.node(id), 'closed', liars);
     await scene.until(() => correct.every((id) => scene.node(0).current.member.streams()[id].ended));
     const { driver, member } = scene.node(liar).current;
-    scene.each = () => member.pending.messages === 0 && driver.submit(new Uint8Array(bytes));
-    await scene.run(2_000);
+    scene.onStep = () => member.pending.messages === 0 && driver.submit(new Uint8Array(bytes));
+    await scene.pass(2_000);
     const reached = scene.instances(0, liar);
     expect(reached).toBeGreaterThan(0);
     expect(reached * bytes).toBeLessThanOrEqual(
@@ -220,7 +220,7 @@ describe.each([
     for (let restarts = 0; restarts < 2; restarts += 1) {
       scene.stop(correct);
       await scene.start(correct);
-      await scene.run(2_000);
+      await scene.pass(2_000);
     }
     expect(scene.instances(0, liar)).toBe(reached);
   });

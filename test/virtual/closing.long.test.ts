@@ -57,17 +57,17 @@ async function change(n, seed) {
     else servers[id].kill(how, prng.chance(1, 2));
   };
   const during = (ms, lie) => {
-    scene.each = () => {
+    scene.onStep = () => {
       for (const id of correct) strike(id);
       for (const id of correct) operate(id);
       lie();
     };
-    return scene.run(ms);
+    return scene.pass(ms);
   };
 
   await during(1_500, () => scene.offer(prng.pick(liars), 8_000));
   expect(correct.some((id) => scene.node(id)?.current.member.isEnding)).toBe(false);
-  scene.each = () => correct.forEach(operate);
+  scene.onStep = () => correct.forEach(operate);
   await scene.until(() =>
     liars.every(
       (id) => scene.node(id).current.member.lastSeq === scene.node(id).current.store.messageCount(id),
@@ -80,7 +80,7 @@ async function change(n, seed) {
   });
   for (const end of ends) end();
   await during(1_000, nothing);
-  scene.each = () => correct.forEach(operate);
+  scene.onStep = () => correct.forEach(operate);
   await scene.until(() =>
     correct.every((id) => scene.node(id)?.cluster.epoch === 2 && scene.node(id).state === 'ready'),
   );

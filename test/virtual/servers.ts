@@ -1,17 +1,12 @@
-import { nextTick } from 'node:process';
-import { Prng } from '../../src/base/prng.ts';
 import { approveCluster } from '../../src/host/membership/definition/approvals.ts';
 import { initCluster } from '../../src/host/membership/definition/init.ts';
 import { nextCluster } from '../../src/host/membership/definition/next.ts';
 import { signCluster } from '../../src/host/membership/definition/signatures.ts';
-import { makeCard } from '../../src/host/membership/identity/card.ts';
 import { Identity } from '../../src/host/membership/identity/identity.ts';
-import { VirtualNetwork } from '../../src/lab/campaigns/network.ts';
-import { VirtualServer } from '../../src/lab/campaigns/server.ts';
+import { cardOf, VirtualCluster } from '../../src/lab/campaigns/cluster.ts';
 import { ORDER_VERSION } from '../../src/protocol/order/total-order.ts';
 import { withOrderVersion } from '../node/kit.ts';
 
-const STEP_MS = 10;
 const DIAL_MS = 200;
 export const LIMITS = { window: 8, payloadBytes: 8_192, bytesPerSender: 16_384 };
 const SIZES = {
@@ -20,22 +15,15 @@ const SIZES = {
 };
 
 /** Whole nodes with their files in virtual time, for scripted scenes. The last f are meant to lie. */
-export class Servers {
-  nowMs = 0;
-  /** Called before each step. */
-  each = () => undefined;
-  #prng;
-  #network;
+export class Servers extends VirtualCluster {
   #keys;
 
   /** `orderVersion` 0 makes a cluster without one order. */
   constructor({ n = 4, orderVersion = ORDER_VERSION, limits = LIMITS, seed = 1 } = {}) {
-    this.#prng = new Prng(seed);
-    const nowMs = () => this.nowMs;
-    this.#network = new VirtualNetwork(this.#prng, nowMs, () => undefined);
-    this.#keys = Array.from({ length: n }, (_, id) => new Identity(`p${id}`, this.#prng.bytes(32)));
-    this.servers = this.#keys.map(({ name }) => new VirtualServer(name, this.#prng, this.#network, nowMs));
-    const cards = this.#keys.map((key) => makeCard(key, [`${key.name}.invalid:7400`]));
+    super({ seed, stepMs: 10, dialMs: DIAL_MS, checkMs: 50, patienceMs: 120_000 });
+    this.#keys = Array.from({ length: n }, (_, id) => new Identity(`p${id}`, this.prng.bytes(32)));
+    for (const { name } of this.#keys) this.addServer(name);
+    const cards = this.#keys.map((key) => cardOf(key));
     const made = initCluster(cards, { name: 'scene', ordered: orderVersion > 0, limits });
     const isOld = orderVersion > 0 && orderVersion < ORDER_VERSION;
     this.cluster = this.#keys.reduce(signCluster, isOld ? withOrderVersion(made, orderVersion) : made);
@@ -64,26 +52,11 @@ export class Servers {
   async start(ids, internals = {}, more = {}) {
     const started = ids.map((id) => this.launch(id, internals, more));
     await Promise.all([...started, this.until(() => ids.every((id) => this.node(id) !== undefined))]);
-    await this.run(2 * DIAL_MS);
+    await this.pass(2 * DIAL_MS);
   }
 
   stop(ids) {
     for (const id of ids) this.servers[id].kill('after', false);
-  }
-
-  async run(ms) {
-    for (const endMs = this.nowMs + ms; this.nowMs < endMs; this.nowMs += STEP_MS) {
-      this.each();
-      if (this.nowMs % DIAL_MS === 0) this.#network.dial();
-      this.#network.deliver();
-      for (const server of this.servers) server.step();
-      await new Promise((resolve) => nextTick(resolve));
-    }
-  }
-
-  async until(isDone, patienceMs = 120_000) {
-    for (const endMs = this.nowMs + patienceMs; !isDone(); await this.run(5 * STEP_MS))
-      if (this.nowMs > endMs) throw new Error(`it never came true: ${isDone}`);
   }
 
   /** Hands a message to a member, unless too many wait there. */

@@ -3,12 +3,23 @@ import { startNode } from '../../cluster/create-node.ts';
 import type { ClusterNode, NodeInternals } from '../../cluster/epochs/internals.ts';
 import type { NodeOptions } from '../../host/options/api.ts';
 import type { NodeClock } from '../../node/clock.ts';
-import { type CrashWay, type DiskCalls, VirtualDisk } from '../virtual/disk.ts';
+import { CRASH_WAYS, type CrashWay, type DiskCalls, VirtualDisk } from '../virtual/disk.ts';
 import { VirtualTimers } from '../virtual-ports/timers.ts';
 import type { VirtualNetwork } from './network.ts';
 
 /** Calls that a disk carries out in one step at most. */
 const DISK_CALLS_MAX = 3;
+/** A disk that is made full stays so for this long, unless the caller says otherwise. */
+const FULL_MS = 1_200;
+
+/** The ways in which a write can fail. */
+export const FAULTS = [...CRASH_WAYS, 'EIO', 'ENOSPC', 'full disk'] as const;
+export type Fault = (typeof FAULTS)[number];
+
+/** The errors with which a node may stop when its disk fails. */
+export const DISK_ERRORS: readonly unknown[] = ['ERR_STORAGE_FAILED', 'ERR_DATA_DIR'];
+
+type Network = Pick<VirtualNetwork, 'portOf' | 'unplug'>;
 
 /** One process of a server, as its program sees it. */
 export interface ServerProcess {
@@ -33,12 +44,12 @@ export class VirtualServer {
   /** Called before each call that changes the disk. It returns true if it has ended or failed that call. */
   onWrite: ((path: string) => boolean) | undefined;
   readonly #prng: Prng;
-  readonly #network: VirtualNetwork;
+  readonly #network: Network;
   readonly #nowMs: () => number;
   #running: Running | undefined;
   #fullUntilMs = 0;
 
-  constructor(name: string, prng: Prng, network: VirtualNetwork, nowMs: () => number) {
+  constructor(name: string, prng: Prng, network: Network, nowMs: () => number) {
     this.name = name;
     this.disk = new VirtualDisk(prng, { writesDurably: prng.chance(1, 2) });
     this.#prng = prng;
@@ -119,6 +130,13 @@ export class VirtualServer {
   /** The present call to the disk fails. */
   failWrite(code: 'EIO' | 'ENOSPC'): void {
     this.#running?.calls.fail(code);
+  }
+
+  /** Lets the present call to the disk fail in this way. Every second crash also loses the power. */
+  fail(fault: Fault, fullMs: () => number = () => FULL_MS): void {
+    if (fault === 'full disk') this.fill(fullMs());
+    else if (fault === 'EIO' || fault === 'ENOSPC') this.failWrite(fault);
+    else this.kill(fault, this.#prng.chance(1, 2));
   }
 
   /** Ends the process in its present call to the disk. With the `power` goes what was not synced. */

@@ -8,23 +8,18 @@ import { Identity } from '../../../host/membership/identity/identity.ts';
 import type { Logger } from '../../../host/options/api.ts';
 import type { TransactRules } from '../../../machine/executor/rules.ts';
 import { Node } from '../../../node/node.ts';
+import type { VirtualCluster } from '../cluster.ts';
 import type { Auditor } from '../ledger/auditor.ts';
 import type { Strike } from '../ledger/plan.ts';
-import type { VirtualNetwork } from '../network.ts';
-import { type ServerProcess, VirtualServer } from '../server.ts';
+import { DISK_ERRORS, type ServerProcess, type VirtualServer } from '../server.ts';
 
 const ALL = Number.POSITIVE_INFINITY;
 const SIZES = { segmentBytes: 65_536, retention: { bytes: ALL, messages: 8, ageMs: ALL, laggardBytes: 0 } };
-/** A disk that is struck full stays so for this long. */
-const FULL_MS = 1_200;
-/** The errors with which a node may stop when its disk fails. */
-const OF_THE_DISK: readonly unknown[] = ['ERR_STORAGE_FAILED', 'ERR_DATA_DIR'];
 
 /** What all members of a run share. */
 export interface World {
   readonly prng: Prng;
-  readonly network: VirtualNetwork;
-  readonly nowMs: () => number;
+  readonly cluster: VirtualCluster;
   readonly auditor: Auditor;
   readonly log: ((line: string) => void) | undefined;
 }
@@ -57,7 +52,7 @@ export class EpochMember {
     this.name = name;
     this.lies = lies;
     this.identity = new Identity(name, world.prng.bytes(32));
-    this.server = new VirtualServer(name, world.prng, world.network, world.nowMs);
+    this.server = world.cluster.addServer(name);
   }
 
   /** Undefined until its node has begun an epoch. */
@@ -92,9 +87,7 @@ export class EpochMember {
       if (++writes !== write) return false;
       this.#say(`fault at ${path}: ${fault}`);
       onStruck();
-      if (fault === 'full disk') server.fill(FULL_MS);
-      else if (fault === 'EIO' || fault === 'ENOSPC') server.failWrite(fault);
-      else server.kill(fault, this.#world.prng.chance(1, 2));
+      server.fail(fault);
       return true;
     };
   }
@@ -171,13 +164,13 @@ export class EpochMember {
     const code = error instanceof QuorumcastError ? error.code : undefined;
     // The report of the node follows, and has the cause.
     if (code === 'ERR_CLOSED' && this.server.node?.state === 'closed') return;
-    if (error !== undefined && !this.isOut && !OF_THE_DISK.includes(code))
+    if (error !== undefined && !this.isOut && !DISK_ERRORS.includes(code))
       this.#world.auditor.report(`errors: ${this.name} ends with ${code ?? 'an error'}: ${reasonOf(error)}`);
     this.#say(`ends: ${reasonOf(error)}`);
     this.server.kill('before', false);
   }
 
   #say(text: string): void {
-    this.#world.log?.(`${this.#world.nowMs()} ${this.name} ${text}`);
+    this.#world.log?.(`${this.#world.cluster.nowMs} ${this.name} ${text}`);
   }
 }

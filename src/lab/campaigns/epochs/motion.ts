@@ -4,8 +4,7 @@ import { reasonOf } from '../../../base/reason.ts';
 import { admit } from '../../../cluster/votes/admission.ts';
 import type { ClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import { type NextClusterOptions, nextCluster } from '../../../host/membership/definition/next.ts';
-import { type Card, makeCard } from '../../../host/membership/identity/card.ts';
-import type { NodeClock } from '../../../node/clock.ts';
+import { cardOf } from '../cluster.ts';
 import type { EpochMember, World } from './member.ts';
 
 /** The reasons for which a ballot may fail: its proposal has lost or is not known yet, or the node or its disk is away. */
@@ -19,7 +18,6 @@ const EXPECTED: readonly unknown[] = [
 
 export interface MotionOptions {
   readonly world: World;
-  readonly clock: NodeClock;
   readonly present: ClusterDefinition;
   readonly changes: Omit<NextClusterOptions, 'cards'>;
   /** The first one proposes it, unless the newcomer `isLost`. */
@@ -27,10 +25,6 @@ export interface MotionOptions {
   readonly newcomer?: EpochMember | undefined;
   /** The newcomer has the name of a member that has lost its disk, and asks for the change itself. */
   readonly isLost?: boolean;
-}
-
-export function cardOf({ identity, name }: EpochMember): Card {
-  return makeCard(identity, [`${name}.invalid:7400`]);
 }
 
 /** One proposal, and the operators who want it. They repeat their commands until the epoch is over. */
@@ -49,7 +43,11 @@ export class Motion {
     this.options = options;
     // The list is given, so that the digest is known before anybody proposes. The request of a lost member has none.
     const named = isLost === true ? {} : { machines: ['state'] };
-    this.#changes = { ...changes, ...named, cards: newcomer === undefined ? [] : [cardOf(newcomer)] };
+    this.#changes = {
+      ...changes,
+      ...named,
+      cards: newcomer === undefined ? [] : [cardOf(newcomer.identity)],
+    };
     this.digest = toHex(nextCluster(present, this.#changes).digest);
   }
 
@@ -80,7 +78,8 @@ export class Motion {
   #knock(newcomer: EpochMember): void {
     if (this.#isKnocking) return;
     this.#isKnocking = true;
-    const { world, clock, present, voters, isLost = false } = this.options;
+    const { world, present, voters, isLost = false } = this.options;
+    const { clock } = world.cluster;
     const { identity } = newcomer;
     const [host] = voters as readonly [EpochMember];
     const visit = async (question: Uint8Array): Promise<Uint8Array> => {
@@ -97,7 +96,7 @@ export class Motion {
       (error: unknown) => {
         this.#isKnocking = false;
         if (!newcomer.isOut)
-          world.log?.(`${world.nowMs()} ${newcomer.name} is not admitted: ${reasonOf(error)}`);
+          world.log?.(`${clock.nowMs()} ${newcomer.name} is not admitted: ${reasonOf(error)}`);
         if (error instanceof QuorumcastError && error.code === 'ERR_UNVERIFIED')
           world.auditor.report(
             `evidence: ${newcomer.name} does not believe ${host.name}: ${reasonOf(error)}`,

@@ -1,9 +1,7 @@
-import { nextTick } from 'node:process';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fromHex, toHex } from '../../../base/bytes.ts';
 import { channelFrame, channelMessageIn } from '../../../base/codec/channel-frame.ts';
 import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../base/codec/frame.ts';
-import { Prng } from '../../../base/prng.ts';
+import type { Prng } from '../../../base/prng.ts';
 import { reasonOf } from '../../../base/reason.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../base/utf8.ts';
 import {
@@ -14,14 +12,12 @@ import { initCluster } from '../../../host/membership/definition/init.ts';
 import { signCluster } from '../../../host/membership/definition/signatures.ts';
 import { nativeSha256 } from '../../../host/platform/sha256.ts';
 import { allowReserved, decisionMessage } from '../../../node/calls/reserved.ts';
-import type { NodeClock } from '../../../node/clock.ts';
 import { followEpochs, verifyReceipt } from '../../../proof/portable.ts';
-import { VirtualTimers } from '../../virtual-ports/timers.ts';
+import { cardOf, VirtualCluster } from '../cluster.ts';
 import { Auditor } from '../ledger/auditor.ts';
-import { FAULTS } from '../ledger/plan.ts';
-import { VirtualNetwork } from '../network.ts';
+import { FAULTS } from '../server.ts';
 import { EpochMember, type World } from './member.ts';
-import { cardOf, Motion, type MotionOptions } from './motion.ts';
+import { Motion, type MotionOptions } from './motion.ts';
 
 const STEP_MS = 10;
 /** Members dial this often, and operators look at their servers. */
@@ -78,7 +74,6 @@ export function runEpochs(options: EpochsOptions): Promise<EpochsResult> {
 class EpochsRun {
   readonly #options: EpochsOptions;
   readonly #world: World;
-  readonly #timers = new VirtualTimers(() => this.#nowMs);
   readonly #first: ClusterDefinition;
   /** It is never removed, so it has all epochs on its disk. */
   readonly #elder: EpochMember;
@@ -91,21 +86,19 @@ class EpochsRun {
   #ghosts: { readonly member: EpochMember; readonly epoch: number }[] = [];
   #motions: Motion[] = [];
   #isLying = false;
-  #nowMs = 0;
   #names = 0;
   #commands = 0;
   #write = 1;
 
   constructor(options: EpochsOptions) {
     const { seed, log, f = 1 } = options;
-    const prng = new Prng(seed);
-    const nowMs = (): number => this.#nowMs;
-    const network = new VirtualNetwork(prng, nowMs, () => undefined, this.#bend);
+    const cluster = new VirtualCluster({ seed, stepMs: STEP_MS, dialMs: LOOK_MS, bend: this.#bend });
     this.#options = options;
-    this.#world = { prng, network, nowMs, auditor: new Auditor(), log };
+    this.#world = { prng: cluster.prng, cluster, auditor: new Auditor(), log };
     this.#members = Array.from({ length: 3 * f + 1 }, (_, at) => this.#newMember(at === 1));
     this.#elder = this.#members[0] as EpochMember;
-    const unsigned = initCluster(this.#members.map(cardOf), { name: 'years', ordered: true });
+    const cards = this.#members.map(({ identity }) => cardOf(identity));
+    const unsigned = initCluster(cards, { name: 'years', ordered: true });
     this.#first = this.#members.reduce((all, { identity }) => signCluster(all, identity), unsigned);
     this.#present = this.#first;
     for (const member of this.#members) member.file = this.#first;
@@ -122,6 +115,10 @@ class EpochsRun {
     const proposals = this.#motions.map(({ digest }) => digest);
     return falseVotes(frame, toHex(this.#present.digest), proposals, this.#world.prng);
   };
+
+  get #nowMs(): number {
+    return this.#world.cluster.nowMs;
+  }
 
   get #liar(): EpochMember {
     return this.#members.find(({ lies }) => lies) as EpochMember;
@@ -208,7 +205,7 @@ class EpochsRun {
     const { n, f } = this.#present.committee;
     const [one, other] = [this.#limit(1 + (number % 2)), this.#limit(3 + (number % 2))];
     const gone = { givenUp: [chosen.name], without: [chosen.name] };
-    const plans: Omit<MotionOptions, 'world' | 'clock' | 'present' | 'voters'>[] =
+    const plans: Omit<MotionOptions, 'world' | 'present' | 'voters'>[] =
       kind === 'away'
         ? [gone, { ...gone, ...other }].map((changes) => ({ changes, newcomer: this.#newMember() }))
         : kind === 'lost disk'
@@ -241,11 +238,8 @@ class EpochsRun {
     return { limits: { payloadBytes: 65_536 + 1_024 * step + (this.#present.epoch % 512) } };
   }
 
-  #motion(options: Omit<MotionOptions, 'world' | 'clock' | 'present'>): Motion {
-    const { after, every } = this.#timers;
-    const { nowMs } = this.#world;
-    const clock: NodeClock = { nowMs, wallMs: nowMs, soon: (run) => void after(0, run), after, every };
-    return new Motion({ ...options, world: this.#world, clock, present: this.#present });
+  #motion(options: Omit<MotionOptions, 'world' | 'present'>): Motion {
+    return new Motion({ ...options, world: this.#world, present: this.#present });
   }
 
   /** The liar calls the vote for a proposal, whatever its votes. */
@@ -404,9 +398,9 @@ class EpochsRun {
   }
 
   async #until(what: string, isDone: () => boolean): Promise<void> {
-    const { auditor, network } = this.#world;
+    const { auditor, cluster } = this.#world;
     let everybody = this.#everybody();
-    for (const untilMs = this.#nowMs + PATIENCE_MS; this.#isWell; this.#nowMs += STEP_MS) {
+    for (const untilMs = this.#nowMs + PATIENCE_MS; this.#isWell; ) {
       if (this.#nowMs % LOOK_MS === 0) {
         this.#judgeMembers();
         if (isDone()) return;
@@ -416,13 +410,8 @@ class EpochsRun {
             `progress: in vain for ${what}: ${everybody.map((one) => one.describe()).join(' | ')}`,
           );
         for (const one of [...everybody, ...this.#motions]) one.look();
-        network.dial();
       }
-      network.deliver();
-      this.#timers.fire();
-      for (const { server } of everybody) server.step();
-      // All code that can run does so before time moves. Now and then the process gets to hear Ctrl-C.
-      await (this.#nowMs % 1_000 === 0 ? nextTurn() : new Promise((resolve) => nextTick(resolve)));
+      await cluster.step(everybody.map(({ server }) => server));
     }
   }
 

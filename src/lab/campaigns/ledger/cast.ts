@@ -4,8 +4,8 @@ import type { ClusterDefinition } from '../../../host/membership/definition/defi
 import { initCluster } from '../../../host/membership/definition/init.ts';
 import { nextCluster } from '../../../host/membership/definition/next.ts';
 import { signCluster } from '../../../host/membership/definition/signatures.ts';
-import { type Card, makeCard } from '../../../host/membership/identity/card.ts';
 import { Identity } from '../../../host/membership/identity/identity.ts';
+import { cardOf } from '../cluster.ts';
 import { type LedgerPlan, namesMachine } from './plan.ts';
 
 /** One member of a run. */
@@ -59,11 +59,4 @@ export function castOf(plan: LedgerPlan, prng: Prng): Cast {
   const signed = [...staying, ...joining].reduce(sign, unsigned);
   const approving = keysOf(({ joins, lies }) => !joins && !lies);
   return { roles, first, next: approving.reduce((next, key) => approveCluster(first, next, key), signed) };
-}
-
-/** A card without a record key is that of an earlier release. */
-function cardOf(key: Identity, hasRecordKey: boolean): Card {
-  const card = makeCard(key, [`${key.name}.invalid:7400`]);
-  const { name, publicKey, addresses, signature } = card;
-  return hasRecordKey ? card : { name, publicKey, addresses, signature };
 }

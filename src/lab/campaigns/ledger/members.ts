@@ -17,8 +17,8 @@ import { ADVERSARIES, type AdversaryName } from '../../simulator/adversary/adver
 import { CRASH_WAYS } from '../../virtual/disk.ts';
 import { falseRoots } from '../../virtual/false-roots.ts';
 import { RecordChecker } from '../../virtual/record-checker.ts';
-import type { VirtualNetwork } from '../network.ts';
-import { type ServerProcess, VirtualServer } from '../server.ts';
+import type { VirtualCluster } from '../cluster.ts';
+import { DISK_ERRORS, type Fault, type ServerProcess, type VirtualServer } from '../server.ts';
 import type { Auditor } from './auditor.ts';
 import type { Cast, Role } from './cast.ts';
 import { booksOf, Customer, MEMO, type Session } from './customer.ts';
@@ -30,12 +30,8 @@ import { ledgerRules, type Observer, TICK_MS } from './rules.ts';
 const ALL = Number.POSITIVE_INFINITY;
 const SEGMENT_BYTES = 65_536;
 const WAIT_MS = 200;
-/** A disk that is struck full stays so for this long. */
-const FULL_MS = 1_200;
 /** A liar offers its seals this often to a member that fetches. */
 const RUSH_MS = 10;
-/** The errors with which a node may stop when its disk fails. */
-const OF_THE_DISK: readonly unknown[] = ['ERR_STORAGE_FAILED', 'ERR_DATA_DIR'];
 /** Faults are so many times as likely while a member fetches or migrates, which takes few writes. */
 const RARE_WRITES_FACTOR = 8;
 /** By topic: what one process may send to one liar at once, and in each millisecond. */
@@ -53,7 +49,7 @@ export interface Stage {
   readonly plan: LedgerPlan;
   readonly cast: Cast;
   readonly prng: Prng;
-  readonly network: VirtualNetwork;
+  readonly cluster: VirtualCluster;
   readonly nowMs: () => number;
   /** The time that the plan speaks of. It is negative until members may start the machine. */
   readonly planMs: () => number;
@@ -82,7 +78,7 @@ abstract class Member {
 
   constructor(stage: Stage, role: Role) {
     this.name = role.identity.name;
-    this.server = new VirtualServer(this.name, stage.prng, stage.network, stage.nowMs);
+    this.server = stage.cluster.addServer(this.name);
     this.stage = stage;
     this.role = role;
     this.accounts = stage.cast.roles.map(({ identity }) => identity.name);
@@ -127,13 +123,13 @@ export class LyingMember extends Member {
 
   constructor(stage: Stage, role: Role) {
     super(stage, role);
-    const { plan, prng, network, auditor } = stage;
+    const { plan, prng, cluster, auditor } = stage;
     this.liar = new MachineLiar({
       lies: plan.lies,
       hides: plan.hides,
       prng,
       rules: checkRules(this.#rules(true)),
-      inject: (frame, to) => network.inject(frame, this.name, to),
+      inject: (frame, to) => cluster.network.inject(frame, this.name, to),
       onLie: (lie) => auditor.note(lie),
     });
   }
@@ -457,18 +453,16 @@ export class CorrectMember extends Member {
     if (!path.startsWith(`/${this.name}/state.`) || this.stage.isEnding()) return false;
     this.stage.auditor.note('write of the struck machine');
     if (++this.#machineWrites !== write) return false;
-    this.#fail(fault, () => FULL_MS);
+    this.#fail(fault);
     return true;
   }
 
-  #fail(how: Strike['fault'], fullMs: () => number): void {
-    const { prng, auditor } = this.stage;
+  #fail(how: Fault, fullMs?: () => number): void {
+    const { auditor } = this.stage;
     auditor.note(how);
     if (this.#waitsFor('pieces')) auditor.note('fault in a fetch');
     this.stage.log?.(`${this.stage.nowMs()} ${this.name} fault: ${how}`);
-    if (how === 'full disk') this.server.fill(fullMs());
-    else if (how === 'EIO' || how === 'ENOSPC') this.server.failWrite(how);
-    else this.server.kill(how, prng.chance(1, 2));
+    this.server.fail(how, fullMs);
   }
 
   /** The log may drop what a machine has acknowledged, so that must be committed. */
@@ -515,7 +509,7 @@ export class CorrectMember extends Member {
     // The others have not waited for this member's program.
     const isLacking = code === 'ERR_USAGE' && plan.force && plan.upgrade !== 'none' && !life.isUpgraded;
     if (isLacking) auditor.note('version lacking');
-    else if (!OF_THE_DISK.includes(code))
+    else if (!DISK_ERRORS.includes(code))
       auditor.report(`errors: ${this.name} ends with ${code ?? 'an error'}: ${reasonOf(error)}`);
     this.stage.log?.(`${this.stage.nowMs()} ${this.name} ends: ${reasonOf(error)}`);
     this.server.kill('before', false);

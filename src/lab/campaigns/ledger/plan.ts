@@ -1,5 +1,5 @@
 import { Prng } from '../../../base/prng.ts';
-import { CRASH_WAYS } from '../../virtual/disk.ts';
+import type { Fault } from '../server.ts';
 
 /** What a liar does to its answers on the channels of a machine. */
 const BENDS = [
@@ -25,15 +25,12 @@ const BROADCASTS = [
 export const LIES = [...BENDS, ...CHANNEL_FLOODS, ...BROADCASTS] as const;
 export type Lie = (typeof LIES)[number];
 
-/** How a write can go wrong. */
-export const FAULTS = [...CRASH_WAYS, 'EIO', 'ENOSPC', 'full disk'] as const;
-
 /** One fault at a chosen place. */
 export interface Strike {
   readonly member: string;
   /** It hits this call of those that change the files of the member's machine. They count from 1. */
   readonly write: number;
-  readonly fault: (typeof FAULTS)[number];
+  readonly fault: Fault;
 }
 
 /** All that is decided before a run of the ledger. */

@@ -1,13 +1,10 @@
 import { createHash } from 'node:crypto';
-import { nextTick } from 'node:process';
-import { setImmediate as nextTurn } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { channelFrame, channelMessageIn } from '../../../base/codec/channel-frame.ts';
 import { FRAME_HEADER_BYTES, FRAME_KIND } from '../../../base/codec/frame.ts';
-import { Prng } from '../../../base/prng.ts';
 import { nativeSha256 } from '../../../host/platform/sha256.ts';
 import { RecordChecker } from '../../virtual/record-checker.ts';
-import { VirtualNetwork } from '../network.ts';
+import { VirtualCluster } from '../cluster.ts';
 import { Auditor } from './auditor.ts';
 import { castOf } from './cast.ts';
 import { booksOf } from './customer.ts';
@@ -85,31 +82,31 @@ class LedgerRun {
   readonly #members: ReadonlyMap<string, CorrectMember | LyingMember>;
   readonly #hash = createHash('sha256');
   readonly #patienceMs: number;
-  #nowMs = 0;
   #isEnding = false;
   /** When members were allowed to start the machine. */
   #beganMs: number | undefined;
 
   constructor({ seed, log, patienceMs = PATIENCE_MS, ...fixed }: LedgerOptions) {
     this.#patienceMs = patienceMs;
-    const prng = new Prng(seed);
+    const cluster = new VirtualCluster({
+      seed,
+      stepMs: STEP_MS,
+      dialMs: LOOK_MS,
+      onSend: (bytes) => this.#hash.update(`${nowMs()}`).update(bytes),
+      bend: (bytes, from, to) => this.#bend(bytes, from, to),
+    });
+    const { prng } = cluster;
+    const nowMs = (): number => cluster.nowMs;
     const plan = ledgerPlan(seed, fixed);
-    const nowMs = (): number => this.#nowMs;
     const auditor = new Auditor();
     const cast = castOf(plan, prng);
-    const network = new VirtualNetwork(
-      prng,
-      nowMs,
-      (bytes) => this.#hash.update(`${nowMs()}`).update(bytes),
-      (bytes, from, to) => this.#bend(bytes, from, to),
-    );
     const record = new RecordChecker((member, violation) => auditor.report(`${violation}, at ${member}`));
-    const planMs = (): number => (this.#beganMs === undefined ? -1 : this.#nowMs - this.#beganMs);
+    const planMs = (): number => (this.#beganMs === undefined ? -1 : nowMs() - this.#beganMs);
     const shared = {
       plan,
       cast,
       prng,
-      network,
+      cluster,
       nowMs,
       planMs,
       isEnding: () => this.#isEnding,
@@ -129,7 +126,7 @@ class LedgerRun {
   }
 
   async run(): Promise<LedgerResult> {
-    const { auditor, plan } = this.#stage;
+    const { auditor, plan, cluster } = this.#stage;
     const correct = this.#last;
     await this.#runUntil('the payments', () => correct.every(({ isDone }) => isDone));
     this.#isEnding = true;
@@ -148,30 +145,25 @@ class LedgerRun {
       for (const [path, file] of server.disk.names) this.#hash.update(path).update(file.content.whole());
     }
     const { violations, seen } = auditor;
-    return { violations: [...violations], fingerprint: this.#hash.digest('hex'), ms: this.#nowMs, seen };
+    return { violations: [...violations], fingerprint: this.#hash.digest('hex'), ms: cluster.nowMs, seen };
   }
 
   async #runUntil(what: string, isDone: () => boolean): Promise<void> {
-    const { plan, auditor, network, operator } = this.#stage;
+    const { plan, auditor, cluster, operator } = this.#stage;
     while (auditor.violations.size === 0) {
-      if (this.#nowMs % LOOK_MS === 0) {
+      if (cluster.nowMs % LOOK_MS === 0) {
         if (isDone()) return;
         if (!plan.startsLate || this.#correct.every(({ isTrimmed }) => isTrimmed))
-          this.#beganMs ??= this.#nowMs;
-        if (this.#nowMs >= this.#patienceMs)
+          this.#beganMs ??= cluster.nowMs;
+        if (cluster.nowMs >= this.#patienceMs)
           auditor.report(
             `progress: in vain for ${what}: ${this.#correct.map((member) => member.describe()).join(' | ')}`,
           );
         operator.look();
         for (const member of this.#members.values()) member.look();
-        network.dial();
       }
       operator.step();
-      network.deliver();
-      for (const member of this.#members.values()) member.step();
-      // All code that can run does so before time moves. Now and then the process gets to hear Ctrl-C.
-      await (this.#nowMs % 1_000 === 0 ? nextTurn() : new Promise((resolve) => nextTick(resolve)));
-      this.#nowMs += STEP_MS;
+      await cluster.step(this.#members.values());
     }
   }
 

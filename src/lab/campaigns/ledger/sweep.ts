@@ -1,4 +1,5 @@
-import { FAULTS, type LedgerPlan, type Strike } from './plan.ts';
+import { FAULTS } from '../server.ts';
+import type { LedgerPlan, Strike } from './plan.ts';
 import { type LedgerOptions, runLedger } from './run.ts';
 
 const CALM = {
