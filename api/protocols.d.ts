@@ -518,8 +518,6 @@ interface Bracha87View {
         readonly value: Bit;
     }[];
 }
-type Step = 1 | 2 | 3;
-type StepValue = 0 | 1 | 2 | 3;
 declare function shortSteps(committee: Committee, self: NodeId): StepBroadcastFactory<ShortMessage>;
 
 // protocol/agreement/bracha87/message
@@ -561,6 +559,10 @@ interface StepView {
     readonly unjustified: readonly NodeId[];
     readonly missing: readonly NodeId[];
 }
+
+// protocol/agreement/bracha87/steps
+type Step = 1 | 2 | 3;
+type StepValue = 0 | 1 | 2 | 3;
 
 // protocol/agreement/mmr/binary-agreement
 type Outs = Effects<AgreementMessage, Decision>;
@@ -877,13 +879,6 @@ type Toss = CoinInstance;
 declare const decodePurse: typeof decodeCoinShares;
 declare const encodePurse: typeof encodeCoinShares;
 
-// protocol/member/coding
-interface MemberCoding {
-    readonly product?: GaloisProduct;
-    readonly membersMin?: number;
-    readonly bytesMin?: number;
-}
-
 // protocol/member/effect
 type MemberEffect =
 {
@@ -1041,6 +1036,25 @@ declare class Member {
     skip(sender: NodeId, nextSeq: number): readonly MemberEffect[];
 }
 type DeliveredDigest = (sender: NodeId, instance: number) => Digest | undefined;
+interface StreamStatus {
+    readonly sender: NodeId;
+    readonly base: number;
+    readonly nextSeq: number;
+    readonly ended: Uint8Array | undefined;
+    readonly ends: readonly Uint8Array[];
+    readonly holdsUpEnd?: boolean;
+    readonly broken: boolean;
+    readonly open: number;
+    readonly openSinceTick: number | undefined;
+    readonly bytesHeld: number;
+    readonly droppedOutsideWindow: number;
+    readonly droppedOverBudget: number;
+    readonly behind: number;
+    readonly beyond: boolean;
+    readonly canSkipTo: number | undefined;
+}
+
+// protocol/member/options
 interface Candidate {
     readonly sender: NodeId;
     readonly payload: Uint8Array;
@@ -1077,22 +1091,10 @@ interface MemberMemory {
         readonly said: readonly InstanceMessage[];
     }[];
 }
-interface StreamStatus {
-    readonly sender: NodeId;
-    readonly base: number;
-    readonly nextSeq: number;
-    readonly ended: Uint8Array | undefined;
-    readonly ends: readonly Uint8Array[];
-    readonly holdsUpEnd?: boolean;
-    readonly broken: boolean;
-    readonly open: number;
-    readonly openSinceTick: number | undefined;
-    readonly bytesHeld: number;
-    readonly droppedOutsideWindow: number;
-    readonly droppedOverBudget: number;
-    readonly behind: number;
-    readonly beyond: boolean;
-    readonly canSkipTo: number | undefined;
+interface MemberCoding {
+    readonly product?: GaloisProduct;
+    readonly membersMin?: number;
+    readonly bytesMin?: number;
 }
 
 // protocol/protocol

@@ -543,210 +543,6 @@ interface AgreementResult {
 declare const ROUNDS_LIMIT = 60;
 declare function runAgreement(maker: AgreementMaker, scenario: AgreementScenario, tell?: (line: () => string) => void): AgreementResult;
 
-// lab/simulator/campaign/campaign
-interface Campaign {
-    readonly summary: string;
-    readonly reaches: readonly RarePath[];
-    readonly draw: (seed: number, fixed?: Partial<Scenario>) => Scenario;
-}
-declare const CAMPAIGNS: {
-    readonly calm: {
-        readonly summary: 'no faulty members, no failures, any message may come next';
-        readonly reaches: readonly ["ready by amplification", "delivered before the initial came", "delivered early", "payload pulled"];
-        readonly draw: (seed: number, fixed?: Partial<Scenario> | undefined) => Scenario;
-    };
-    readonly schedules: Campaign;
-    readonly liars: Campaign;
-    readonly equivocation: Campaign;
-    readonly hindrance: Campaign;
-    readonly uneven: Campaign;
-    readonly crashes: Campaign;
-    readonly tight: Campaign;
-    readonly away: Campaign;
-    readonly behind: Campaign;
-    readonly mixed: Campaign;
-    readonly coded: Campaign;
-};
-type CampaignName = keyof typeof CAMPAIGNS;
-declare function runScenario(scenario: Scenario, options: Omit<RunOptions, 'scenario' | 'attacker' | 'mind'>): RunResult;
-
-// lab/simulator/campaign/preset
-interface Preset {
-    readonly summary: string;
-    readonly campaign: CampaignName;
-    readonly fixed: Partial<Scenario>;
-    readonly mutant: string;
-    readonly seed: number;
-    readonly verdict: PropertyName | 'holds';
-}
-declare const PRESETS: {
-    readonly 'one-liar': {
-        readonly summary: 'four members, one of which does several things at once that it must not';
-        readonly campaign: 'equivocation';
-        readonly fixed: {
-            readonly n?: number;
-            readonly f?: number;
-            readonly form?: import("../../../protocols.ts").BroadcastForm;
-            readonly limits?: import("../../../protocols.ts").Limits;
-            readonly seed?: number;
-            readonly schedule?: import("../world/scenario.ts").ScheduleName;
-            readonly chaos?: import("../world/scenario.ts").Chaos;
-            readonly faulty?: readonly number[];
-            readonly broadcasts?: number;
-            readonly senders?: readonly number[];
-            readonly messageBytes?: number;
-            readonly keeps?: number;
-            readonly coded?: boolean;
-            readonly adversary: 'mixed';
-        };
-        readonly mutant: '';
-        readonly seed: 1;
-        readonly verdict: 'holds';
-    };
-    readonly 'half-and-half': {
-        readonly summary: 'one payload to some, another to the rest: all deliver the same one, or none delivers any';
-        readonly campaign: 'equivocation';
-        readonly fixed: Partial<Scenario>;
-        readonly mutant: '';
-        readonly seed: 1;
-        readonly verdict: 'holds';
-    };
-    readonly 'three-way-split': {
-        readonly summary: 'another payload to each member: no member may deliver any of them';
-        readonly campaign: 'equivocation';
-        readonly fixed: {
-            readonly n?: number;
-            readonly f?: number;
-            readonly form?: import("../../../protocols.ts").BroadcastForm;
-            readonly limits?: import("../../../protocols.ts").Limits;
-            readonly seed?: number;
-            readonly schedule?: import("../world/scenario.ts").ScheduleName;
-            readonly chaos?: import("../world/scenario.ts").Chaos;
-            readonly faulty?: readonly number[];
-            readonly broadcasts?: number;
-            readonly senders?: readonly number[];
-            readonly messageBytes?: number;
-            readonly keeps?: number;
-            readonly coded?: boolean;
-            readonly adversary: 'equivocate-each';
-        };
-        readonly mutant: '';
-        readonly seed: 1;
-        readonly verdict: 'holds';
-    };
-    readonly 'no-amplification': {
-        readonly summary: 'READYs make no member READY in time: why Bracha has a second threshold';
-        readonly campaign: 'equivocation';
-        readonly fixed: Partial<Scenario>;
-        readonly mutant: 'amplify-at-deliver';
-        readonly seed: 4;
-        readonly verdict: 'totality';
-    };
-    readonly 'echo-only': {
-        readonly summary: 'a quorum of ECHOs delivers: why there is a READY at all';
-        readonly campaign: 'equivocation';
-        readonly fixed: Partial<Scenario>;
-        readonly mutant: 'echo-only';
-        readonly seed: 1;
-        readonly verdict: 'totality';
-    };
-    readonly 'deliver-at-f-plus-1': {
-        readonly summary: 'f+1 READYs deliver: the liar alone can make a difference between two members';
-        readonly campaign: 'equivocation';
-        readonly fixed: Partial<Scenario>;
-        readonly mutant: 'deliver-minus-1';
-        readonly seed: 5;
-        readonly verdict: 'totality';
-    };
-    readonly 'echo-quorum-too-small': {
-        readonly summary: 'two ECHOs of four: READYs for two payloads, and neither gets enough';
-        readonly campaign: 'equivocation';
-        readonly fixed: Partial<Scenario>;
-        readonly mutant: 'echo-minus-1';
-        readonly seed: 3;
-        readonly verdict: 'totality';
-    };
-    readonly 'amplify-at-f': {
-        readonly summary: 'the liar alone makes correct members READY';
-        readonly campaign: 'equivocation';
-        readonly fixed: {
-            readonly n?: number;
-            readonly f?: number;
-            readonly form?: import("../../../protocols.ts").BroadcastForm;
-            readonly limits?: import("../../../protocols.ts").Limits;
-            readonly seed?: number;
-            readonly schedule?: import("../world/scenario.ts").ScheduleName;
-            readonly chaos?: import("../world/scenario.ts").Chaos;
-            readonly faulty?: readonly number[];
-            readonly broadcasts?: number;
-            readonly senders?: readonly number[];
-            readonly messageBytes?: number;
-            readonly keeps?: number;
-            readonly coded?: boolean;
-            readonly adversary: 'premature-ready';
-        };
-        readonly mutant: 'amplify-minus-1';
-        readonly seed: 1;
-        readonly verdict: 'validity';
-    };
-    readonly 'two-liars-of-four': {
-        readonly summary: 'more liars than f: correct members deliver different payloads, and nothing was promised';
-        readonly campaign: 'equivocation';
-        readonly fixed: {
-            readonly n?: number;
-            readonly f?: number;
-            readonly form?: import("../../../protocols.ts").BroadcastForm;
-            readonly limits?: import("../../../protocols.ts").Limits;
-            readonly seed?: number;
-            readonly schedule?: import("../world/scenario.ts").ScheduleName;
-            readonly chaos?: import("../world/scenario.ts").Chaos;
-            readonly adversary?: string;
-            readonly broadcasts?: number;
-            readonly senders?: readonly number[];
-            readonly messageBytes?: number;
-            readonly keeps?: number;
-            readonly coded?: boolean;
-            readonly faulty: readonly [2, 3];
-        };
-        readonly mutant: '';
-        readonly seed: 1;
-        readonly verdict: 'agreement';
-    };
-    readonly 'five-sized-as-four': {
-        readonly summary: 'the echo quorum 2f+1 of n = 3f+1 with five members: two quorums need not meet';
-        readonly campaign: 'equivocation';
-        readonly fixed: {
-            readonly f?: number;
-            readonly form?: import("../../../protocols.ts").BroadcastForm;
-            readonly limits?: import("../../../protocols.ts").Limits;
-            readonly seed?: number;
-            readonly schedule?: import("../world/scenario.ts").ScheduleName;
-            readonly chaos?: import("../world/scenario.ts").Chaos;
-            readonly adversary?: string;
-            readonly broadcasts?: number;
-            readonly senders?: readonly number[];
-            readonly messageBytes?: number;
-            readonly keeps?: number;
-            readonly coded?: boolean;
-            readonly n: 5;
-            readonly faulty: readonly [4];
-        };
-        readonly mutant: 'echo-2f-plus-1';
-        readonly seed: 1;
-        readonly verdict: 'agreement';
-    };
-};
-type PresetName = keyof typeof PRESETS;
-declare const RARE_PATHS: readonly ['ready by amplification', 'echo on votes', 'delivered before the initial came', 'delivered early', 'delivered on dones', 'payload pulled', 'range fetched', 'sent again over a new link', 'instance beyond the first window', 'batch of several messages', 'crash before the sync', 'crash with a torn group', 'crash after the sync', 'sync that failed', 'full disk', 'still full after a restart', 'restart', 'equivocation seen', 'equivocation proven', 'wrong payload seen', 'malformed payload refused', 'flood beyond the window seen', 'instances skipped', 'nothing delivered', 'wrong shard seen'];
-type RarePath = (typeof RARE_PATHS)[number];
-declare class RareCounter {
-    #private;
-    readonly counts: Record<RarePath, number>;
-    constructor(scenario: Scenario, counts?: Record<RarePath, number>);
-    see(event: TraceEvent): void;
-}
-declare function noCounts(): Record<RarePath, number>;
-
 // lab/simulator/checker/checker
 type Finding = 'holds' | 'violated' | 'undecided';
 interface About {
@@ -1022,6 +818,20 @@ interface Explored extends ExplorationResult {
     readonly symmetries: number;
 }
 declare function explore(options: ExploreOptions): Explored;
+
+// lab/simulator/explorer/known
+interface KnownExploration {
+    readonly name: string;
+    readonly options: ExploreOptions;
+    readonly states: number;
+    readonly transitions: number;
+    readonly depth: number;
+    readonly long: boolean;
+}
+declare const EXPLORATIONS: readonly KnownExploration[];
+declare function countedExplorations(n: number): readonly ExploreOptions[];
+
+// lab/simulator/explorer/search
 interface Model {
     readonly words: number;
     start(emit: (state: Uint32Array) => void): void;
@@ -1051,19 +861,9 @@ interface ExplorationResult {
     readonly complete: boolean;
 }
 declare function search(model: Model, options?: SearchOptions): ExplorationResult;
-type ExploredMessages = 'votes' | 'all';
 
-// lab/simulator/explorer/known
-interface KnownExploration {
-    readonly name: string;
-    readonly options: ExploreOptions;
-    readonly states: number;
-    readonly transitions: number;
-    readonly depth: number;
-    readonly long: boolean;
-}
-declare const EXPLORATIONS: readonly KnownExploration[];
-declare function countedExplorations(n: number): readonly ExploreOptions[];
+// lab/simulator/explorer/setup
+type ExploredMessages = 'votes' | 'all';
 
 // lab/simulator/host
 interface Sent {
@@ -1159,6 +959,212 @@ declare class Network {
     tick(): void;
     settle(quiet?: number, steps?: number): boolean;
 }
+
+// lab/simulator/scenarios/campaign
+interface Campaign {
+    readonly summary: string;
+    readonly reaches: readonly RarePath[];
+    readonly draw: (seed: number, fixed?: Partial<Scenario>) => Scenario;
+}
+declare const CAMPAIGNS: {
+    readonly calm: {
+        readonly summary: 'no faulty members, no failures, any message may come next';
+        readonly reaches: readonly ["ready by amplification", "delivered before the initial came", "delivered early", "payload pulled"];
+        readonly draw: (seed: number, fixed?: Partial<Scenario> | undefined) => Scenario;
+    };
+    readonly schedules: Campaign;
+    readonly liars: Campaign;
+    readonly equivocation: Campaign;
+    readonly hindrance: Campaign;
+    readonly uneven: Campaign;
+    readonly crashes: Campaign;
+    readonly tight: Campaign;
+    readonly away: Campaign;
+    readonly behind: Campaign;
+    readonly mixed: Campaign;
+    readonly coded: Campaign;
+};
+type CampaignName = keyof typeof CAMPAIGNS;
+declare function runScenario(scenario: Scenario, options: Omit<RunOptions, 'scenario' | 'attacker' | 'mind'>): RunResult;
+
+// lab/simulator/scenarios/preset
+interface Preset {
+    readonly summary: string;
+    readonly campaign: CampaignName;
+    readonly fixed: Partial<Scenario>;
+    readonly mutant: string;
+    readonly seed: number;
+    readonly verdict: PropertyName | 'holds';
+}
+declare const PRESETS: {
+    readonly 'one-liar': {
+        readonly summary: 'four members, one of which does several things at once that it must not';
+        readonly campaign: 'equivocation';
+        readonly fixed: {
+            readonly n?: number;
+            readonly f?: number;
+            readonly form?: import("../../../protocols.ts").BroadcastForm;
+            readonly limits?: import("../../../protocols.ts").Limits;
+            readonly seed?: number;
+            readonly schedule?: import("../world/scenario.ts").ScheduleName;
+            readonly chaos?: import("../world/scenario.ts").Chaos;
+            readonly faulty?: readonly number[];
+            readonly broadcasts?: number;
+            readonly senders?: readonly number[];
+            readonly messageBytes?: number;
+            readonly keeps?: number;
+            readonly coded?: boolean;
+            readonly adversary: 'mixed';
+        };
+        readonly mutant: '';
+        readonly seed: 1;
+        readonly verdict: 'holds';
+    };
+    readonly 'half-and-half': {
+        readonly summary: 'one payload to some, another to the rest: all deliver the same one, or none delivers any';
+        readonly campaign: 'equivocation';
+        readonly fixed: Partial<Scenario>;
+        readonly mutant: '';
+        readonly seed: 1;
+        readonly verdict: 'holds';
+    };
+    readonly 'three-way-split': {
+        readonly summary: 'another payload to each member: no member may deliver any of them';
+        readonly campaign: 'equivocation';
+        readonly fixed: {
+            readonly n?: number;
+            readonly f?: number;
+            readonly form?: import("../../../protocols.ts").BroadcastForm;
+            readonly limits?: import("../../../protocols.ts").Limits;
+            readonly seed?: number;
+            readonly schedule?: import("../world/scenario.ts").ScheduleName;
+            readonly chaos?: import("../world/scenario.ts").Chaos;
+            readonly faulty?: readonly number[];
+            readonly broadcasts?: number;
+            readonly senders?: readonly number[];
+            readonly messageBytes?: number;
+            readonly keeps?: number;
+            readonly coded?: boolean;
+            readonly adversary: 'equivocate-each';
+        };
+        readonly mutant: '';
+        readonly seed: 1;
+        readonly verdict: 'holds';
+    };
+    readonly 'no-amplification': {
+        readonly summary: 'READYs make no member READY in time: why Bracha has a second threshold';
+        readonly campaign: 'equivocation';
+        readonly fixed: Partial<Scenario>;
+        readonly mutant: 'amplify-at-deliver';
+        readonly seed: 4;
+        readonly verdict: 'totality';
+    };
+    readonly 'echo-only': {
+        readonly summary: 'a quorum of ECHOs delivers: why there is a READY at all';
+        readonly campaign: 'equivocation';
+        readonly fixed: Partial<Scenario>;
+        readonly mutant: 'echo-only';
+        readonly seed: 1;
+        readonly verdict: 'totality';
+    };
+    readonly 'deliver-at-f-plus-1': {
+        readonly summary: 'f+1 READYs deliver: the liar alone can make a difference between two members';
+        readonly campaign: 'equivocation';
+        readonly fixed: Partial<Scenario>;
+        readonly mutant: 'deliver-minus-1';
+        readonly seed: 5;
+        readonly verdict: 'totality';
+    };
+    readonly 'echo-quorum-too-small': {
+        readonly summary: 'two ECHOs of four: READYs for two payloads, and neither gets enough';
+        readonly campaign: 'equivocation';
+        readonly fixed: Partial<Scenario>;
+        readonly mutant: 'echo-minus-1';
+        readonly seed: 3;
+        readonly verdict: 'totality';
+    };
+    readonly 'amplify-at-f': {
+        readonly summary: 'the liar alone makes correct members READY';
+        readonly campaign: 'equivocation';
+        readonly fixed: {
+            readonly n?: number;
+            readonly f?: number;
+            readonly form?: import("../../../protocols.ts").BroadcastForm;
+            readonly limits?: import("../../../protocols.ts").Limits;
+            readonly seed?: number;
+            readonly schedule?: import("../world/scenario.ts").ScheduleName;
+            readonly chaos?: import("../world/scenario.ts").Chaos;
+            readonly faulty?: readonly number[];
+            readonly broadcasts?: number;
+            readonly senders?: readonly number[];
+            readonly messageBytes?: number;
+            readonly keeps?: number;
+            readonly coded?: boolean;
+            readonly adversary: 'premature-ready';
+        };
+        readonly mutant: 'amplify-minus-1';
+        readonly seed: 1;
+        readonly verdict: 'validity';
+    };
+    readonly 'two-liars-of-four': {
+        readonly summary: 'more liars than f: correct members deliver different payloads, and nothing was promised';
+        readonly campaign: 'equivocation';
+        readonly fixed: {
+            readonly n?: number;
+            readonly f?: number;
+            readonly form?: import("../../../protocols.ts").BroadcastForm;
+            readonly limits?: import("../../../protocols.ts").Limits;
+            readonly seed?: number;
+            readonly schedule?: import("../world/scenario.ts").ScheduleName;
+            readonly chaos?: import("../world/scenario.ts").Chaos;
+            readonly adversary?: string;
+            readonly broadcasts?: number;
+            readonly senders?: readonly number[];
+            readonly messageBytes?: number;
+            readonly keeps?: number;
+            readonly coded?: boolean;
+            readonly faulty: readonly [2, 3];
+        };
+        readonly mutant: '';
+        readonly seed: 1;
+        readonly verdict: 'agreement';
+    };
+    readonly 'five-sized-as-four': {
+        readonly summary: 'the echo quorum 2f+1 of n = 3f+1 with five members: two quorums need not meet';
+        readonly campaign: 'equivocation';
+        readonly fixed: {
+            readonly f?: number;
+            readonly form?: import("../../../protocols.ts").BroadcastForm;
+            readonly limits?: import("../../../protocols.ts").Limits;
+            readonly seed?: number;
+            readonly schedule?: import("../world/scenario.ts").ScheduleName;
+            readonly chaos?: import("../world/scenario.ts").Chaos;
+            readonly adversary?: string;
+            readonly broadcasts?: number;
+            readonly senders?: readonly number[];
+            readonly messageBytes?: number;
+            readonly keeps?: number;
+            readonly coded?: boolean;
+            readonly n: 5;
+            readonly faulty: readonly [4];
+        };
+        readonly mutant: 'echo-2f-plus-1';
+        readonly seed: 1;
+        readonly verdict: 'agreement';
+    };
+};
+type PresetName = keyof typeof PRESETS;
+
+// lab/simulator/scenarios/rare-paths
+declare const RARE_PATHS: readonly ['ready by amplification', 'echo on votes', 'delivered before the initial came', 'delivered early', 'delivered on dones', 'payload pulled', 'range fetched', 'sent again over a new link', 'instance beyond the first window', 'batch of several messages', 'crash before the sync', 'crash with a torn group', 'crash after the sync', 'sync that failed', 'full disk', 'still full after a restart', 'restart', 'equivocation seen', 'equivocation proven', 'wrong payload seen', 'malformed payload refused', 'flood beyond the window seen', 'instances skipped', 'nothing delivered', 'wrong shard seen'];
+type RarePath = (typeof RARE_PATHS)[number];
+declare class RareCounter {
+    #private;
+    readonly counts: Record<RarePath, number>;
+    constructor(scenario: Scenario, counts?: Record<RarePath, number>);
+    see(event: TraceEvent): void;
+}
+declare function noCounts(): Record<RarePath, number>;
 
 // lab/simulator/shrink/narrate
 declare function narrate(scenario: Scenario, events: readonly TraceEvent[], verdict: Verdict): readonly string[];
@@ -1675,8 +1681,6 @@ interface Bracha87View {
         readonly value: Bit;
     }[];
 }
-type Step = 1 | 2 | 3;
-type StepValue = 0 | 1 | 2 | 3;
 
 // protocol/agreement/bracha87/step-validator
 interface StepView {
@@ -1687,6 +1691,10 @@ interface StepView {
     readonly unjustified: readonly NodeId[];
     readonly missing: readonly NodeId[];
 }
+
+// protocol/agreement/bracha87/steps
+type Step = 1 | 2 | 3;
+type StepValue = 0 | 1 | 2 | 3;
 
 // protocol/agreement/mmr/binary-agreement
 type Waiting = 'proposal'
@@ -1809,6 +1817,16 @@ declare class Agreements {
     named(topic: string): readonly Subject[];
     list(): readonly Subject[];
 }
+interface AgreementMemory {
+    readonly open: readonly (Subject & {
+        readonly stated: readonly Uint8Array[];
+    })[];
+    readonly settled: readonly (Subject & {
+        readonly decision: TopicDecision;
+    })[];
+}
+
+// protocol/member/agreements/effect
 type TopicValue = Bit | Uint8Array;
 interface TopicDecision {
     readonly value: TopicValue;
@@ -1840,14 +1858,6 @@ type AgreementEffect =
     readonly accused: NodeId;
     readonly code: FaultCode;
 };
-interface AgreementMemory {
-    readonly open: readonly (Subject & {
-        readonly stated: readonly Uint8Array[];
-    })[];
-    readonly settled: readonly (Subject & {
-        readonly decision: TopicDecision;
-    })[];
-}
 
 // protocol/member/agreements/forms
 interface FormOptions {
@@ -1873,13 +1883,6 @@ type TopicState = {
     readonly view: ValueAgreementView;
     readonly agreements: readonly (Bracha87View | MmrView)[];
 };
-
-// protocol/member/coding
-interface MemberCoding {
-    readonly product?: GaloisProduct;
-    readonly membersMin?: number;
-    readonly bytesMin?: number;
-}
 
 // protocol/member/effect
 type MemberEffect =
@@ -2041,6 +2044,25 @@ type DeliveredDigest = (sender: NodeId, instance: number) => Digest | undefined;
 type Participant = Pick<Member, 'restore' | 'handle' | 'submit' | 'linkUp' | 'linkDown' | 'tick' | 'flush'> & Partial<Pick<Member, 'vote' | 'submitMany'>> & {
     durable?(): void;
 };
+interface StreamStatus {
+    readonly sender: NodeId;
+    readonly base: number;
+    readonly nextSeq: number;
+    readonly ended: Uint8Array | undefined;
+    readonly ends: readonly Uint8Array[];
+    readonly holdsUpEnd?: boolean;
+    readonly broken: boolean;
+    readonly open: number;
+    readonly openSinceTick: number | undefined;
+    readonly bytesHeld: number;
+    readonly droppedOutsideWindow: number;
+    readonly droppedOverBudget: number;
+    readonly behind: number;
+    readonly beyond: boolean;
+    readonly canSkipTo: number | undefined;
+}
+
+// protocol/member/options
 interface Candidate {
     readonly sender: NodeId;
     readonly payload: Uint8Array;
@@ -2077,22 +2099,10 @@ interface MemberMemory {
         readonly said: readonly InstanceMessage[];
     }[];
 }
-interface StreamStatus {
-    readonly sender: NodeId;
-    readonly base: number;
-    readonly nextSeq: number;
-    readonly ended: Uint8Array | undefined;
-    readonly ends: readonly Uint8Array[];
-    readonly holdsUpEnd?: boolean;
-    readonly broken: boolean;
-    readonly open: number;
-    readonly openSinceTick: number | undefined;
-    readonly bytesHeld: number;
-    readonly droppedOutsideWindow: number;
-    readonly droppedOverBudget: number;
-    readonly behind: number;
-    readonly beyond: boolean;
-    readonly canSkipTo: number | undefined;
+interface MemberCoding {
+    readonly product?: GaloisProduct;
+    readonly membersMin?: number;
+    readonly bytesMin?: number;
 }
 
 // protocol/order/total-order

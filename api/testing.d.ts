@@ -954,13 +954,6 @@ interface CoinId extends CoinScope {
     readonly round: number;
 }
 
-// protocol/member/coding
-interface MemberCoding {
-    readonly product?: GaloisProduct;
-    readonly membersMin?: number;
-    readonly bytesMin?: number;
-}
-
 // protocol/member/effect
 type MemberEffect =
 {
@@ -1121,6 +1114,25 @@ type DeliveredDigest = (sender: NodeId, instance: number) => Digest | undefined;
 type Participant = Pick<Member, 'restore' | 'handle' | 'submit' | 'linkUp' | 'linkDown' | 'tick' | 'flush'> & Partial<Pick<Member, 'vote' | 'submitMany'>> & {
     durable?(): void;
 };
+interface StreamStatus {
+    readonly sender: NodeId;
+    readonly base: number;
+    readonly nextSeq: number;
+    readonly ended: Uint8Array | undefined;
+    readonly ends: readonly Uint8Array[];
+    readonly holdsUpEnd?: boolean;
+    readonly broken: boolean;
+    readonly open: number;
+    readonly openSinceTick: number | undefined;
+    readonly bytesHeld: number;
+    readonly droppedOutsideWindow: number;
+    readonly droppedOverBudget: number;
+    readonly behind: number;
+    readonly beyond: boolean;
+    readonly canSkipTo: number | undefined;
+}
+
+// protocol/member/options
 interface Candidate {
     readonly sender: NodeId;
     readonly payload: Uint8Array;
@@ -1157,22 +1169,10 @@ interface MemberMemory {
         readonly said: readonly InstanceMessage[];
     }[];
 }
-interface StreamStatus {
-    readonly sender: NodeId;
-    readonly base: number;
-    readonly nextSeq: number;
-    readonly ended: Uint8Array | undefined;
-    readonly ends: readonly Uint8Array[];
-    readonly holdsUpEnd?: boolean;
-    readonly broken: boolean;
-    readonly open: number;
-    readonly openSinceTick: number | undefined;
-    readonly bytesHeld: number;
-    readonly droppedOutsideWindow: number;
-    readonly droppedOverBudget: number;
-    readonly behind: number;
-    readonly beyond: boolean;
-    readonly canSkipTo: number | undefined;
+interface MemberCoding {
+    readonly product?: GaloisProduct;
+    readonly membersMin?: number;
+    readonly bytesMin?: number;
 }
 
 // protocol/protocol

@@ -30,8 +30,6 @@ export {
   type Bracha87View,
   PHASES_AHEAD,
   PHASES_MAX,
-  type Step,
-  type StepValue,
   shortSteps,
 } from './protocol/agreement/bracha87/consensus.ts';
 export type {
@@ -40,6 +38,7 @@ export type {
   StepBroadcastFactory,
 } from './protocol/agreement/bracha87/message.ts';
 export type { StepView } from './protocol/agreement/bracha87/step-validator.ts';
+export type { Step, StepValue } from './protocol/agreement/bracha87/steps.ts';
 export {
   AHEAD_ROUNDS,
   BinaryAgreement,
@@ -82,13 +81,8 @@ export { LocalCoin } from './protocol/coin/local.ts';
 export type { AgreementView } from './protocol/legacy/agreement.ts';
 export { decodePurse, encodePurse, type Purse, type Toss } from './protocol/legacy/coin.ts';
 export type { MemberEffect } from './protocol/member/effect.ts';
-export {
-  type Candidate,
-  Member,
-  type MemberMemory,
-  type MemberOptions,
-  type StreamStatus,
-} from './protocol/member/member.ts';
+export { Member, type StreamStatus } from './protocol/member/member.ts';
+export type { Candidate, MemberMemory, MemberOptions } from './protocol/member/options.ts';
 export {
   type Effect,
   type Effects,

@@ -24,21 +24,6 @@ export {
   runAgreement,
 } from './lab/simulator/agreement/run.ts';
 export {
-  CAMPAIGNS,
-  type Campaign,
-  type CampaignName,
-  runScenario,
-} from './lab/simulator/campaign/campaign.ts';
-export {
-  noCounts,
-  PRESETS,
-  type Preset,
-  type PresetName,
-  RARE_PATHS,
-  RareCounter,
-  type RarePath,
-} from './lab/simulator/campaign/preset.ts';
-export {
   type CheckContext,
   Checker,
   type Finding,
@@ -52,19 +37,21 @@ export { type Delivered, type Durable, isDurable, SimulatedDisk } from './lab/si
 export type { NodeDecision, RunDecision, Strike } from './lab/simulator/event.ts';
 export { type CrashPoint, type MessageLabel, TRACE_VERSION, type TraceEvent } from './lab/simulator/event.ts';
 export {
-  type ExplorationResult,
-  type ExplorationViolation,
   type Explored,
-  type ExploredMessages,
   type ExploreOptions,
   type ExploreProgress,
   explore,
+} from './lab/simulator/explorer/explore.ts';
+export { countedExplorations, EXPLORATIONS, type KnownExploration } from './lab/simulator/explorer/known.ts';
+export {
+  type ExplorationResult,
+  type ExplorationViolation,
   type Model,
   type SearchOptions,
   type SearchProgress,
   search,
-} from './lab/simulator/explorer/explore.ts';
-export { countedExplorations, EXPLORATIONS, type KnownExploration } from './lab/simulator/explorer/known.ts';
+} from './lab/simulator/explorer/search.ts';
+export type { ExploredMessages } from './lab/simulator/explorer/setup.ts';
 export { Host, type HostOptions, type Sent, type Turn } from './lab/simulator/host.ts';
 export {
   type Bend,
@@ -83,6 +70,14 @@ export { MUTANTS } from './lab/simulator/mutants/all.ts';
 export { KILLS, type Kill } from './lab/simulator/mutants/kills.ts';
 export type { Mutant } from './lab/simulator/mutants/mutant.ts';
 export { Network, type Observer } from './lab/simulator/network.ts';
+export {
+  CAMPAIGNS,
+  type Campaign,
+  type CampaignName,
+  runScenario,
+} from './lab/simulator/scenarios/campaign.ts';
+export { PRESETS, type Preset, type PresetName } from './lab/simulator/scenarios/preset.ts';
+export { noCounts, RARE_PATHS, RareCounter, type RarePath } from './lab/simulator/scenarios/rare-paths.ts';
 export { narrate } from './lab/simulator/shrink/narrate.ts';
 export { ddmin, type ShrinkingRun, type Shrunk, shrink, shrinking } from './lab/simulator/shrink/shrink.ts';
 export { STRATEGIES, type Strategy } from './lab/simulator/strategies/all.ts';

@@ -1,10 +1,11 @@
 import { Command, CommanderError } from 'commander';
 import { closestMatch } from 'leven';
 import { visible } from '../base/visible.ts';
-import type { Cli, CommandModule } from './cli.ts';
+import type { Cli } from './cli.ts';
 import { type CommandError, describeError, usage } from './command-error.ts';
 import { EXIT, type ExitCode, exitCodeOf } from './exit.ts';
 import { clientCommands } from './surface/client.ts';
+import type { LoadCommand } from './surface/load-command.ts';
 import { memberCommands } from './surface/member.ts';
 import { toolCommands } from './surface/tools.ts';
 import { cut, type Input, type Output, Terminal } from './terminal.ts';
@@ -17,11 +18,6 @@ export interface CliEnvironment {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
 }
-
-/** Creates the action of a command, which loads its file when it is called. */
-export type LoadCommand = <Options extends object>(
-  load: () => Promise<CommandModule<Options>>,
-) => (...args: unknown[]) => Promise<void>;
 
 /** Options that every command takes, before or after its name. */
 interface GlobalOptions {

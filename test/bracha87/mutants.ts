@@ -14,8 +14,8 @@ export interface AgreementMutant {
 }
 
 const QUORUM = 'base/committee/quorum.js';
-const STEPS = 'protocol/agreement/bracha87/consensus.js';
-const VALIDATION = 'protocol/agreement/bracha87/consensus.js';
+const STEPS = 'protocol/agreement/bracha87/steps.js';
+const VALIDATION = 'protocol/agreement/bracha87/steps.js';
 const VALIDATOR = 'protocol/agreement/bracha87/step-validator.js';
 const CONSENSUS = 'protocol/agreement/bracha87/consensus.js';
 const SHORT = 'protocol/broadcast/short.js';

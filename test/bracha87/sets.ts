@@ -8,7 +8,7 @@ import {
   type Counts,
   type StepValue,
   total,
-} from '../../src/protocol/agreement/bracha87/consensus.ts';
+} from '../../src/protocol/agreement/bracha87/steps.ts';
 
 /** The closed forms of what is valid. */
 export type Validation = typeof validation;

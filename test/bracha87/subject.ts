@@ -6,8 +6,9 @@ import {
   decodeBracha87,
   encodeBracha87,
 } from '../../src/protocol/agreement/bracha87/codec.ts';
-import type { Bracha87, Step } from '../../src/protocol/agreement/bracha87/consensus.ts';
+import type { Bracha87 } from '../../src/protocol/agreement/bracha87/consensus.ts';
 import * as agreement from '../../src/protocol/agreement/bracha87/consensus.ts';
+import type { Step } from '../../src/protocol/agreement/bracha87/steps.ts';
 import type { Decision } from '../../src/protocol/agreement/output.ts';
 import type { TrialProperty, TrialSubject } from '../../src/simulator.ts';
 

@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest';
 import type { Bit } from '../../src/base/bit.ts';
 import { Committee } from '../../src/base/committee/committee.ts';
 import { faultyMax } from '../../src/base/committee/quorum.ts';
-import * as validation from '../../src/protocol/agreement/bracha87/consensus.ts';
+import * as validation from '../../src/protocol/agreement/bracha87/steps.ts';
 import {
   afterStep1,
   afterStep2,
   afterStep3,
   bitOf,
   isFlagged,
-} from '../../src/protocol/agreement/bracha87/consensus.ts';
+} from '../../src/protocol/agreement/bracha87/steps.ts';
 import { BITS, counts, disagreement, fillings } from './sets.ts';
 
 const { validInNextStep1, validInStep2, validInStep3 } = validation;

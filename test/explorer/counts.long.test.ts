@@ -3,7 +3,8 @@ import { Committee } from '../../src/base/committee/committee.ts';
 import { faultyMax } from '../../src/base/committee/quorum.ts';
 import { copyMutant, type SimulatorModule } from '../../src/lab/sim/mutant.ts';
 import type { SkipRules } from '../../src/lab/simulator/explorer/counts/skip-rules.ts';
-import { countModelOf, settingOf } from '../../src/lab/simulator/explorer/explore.ts';
+import { countModelOf } from '../../src/lab/simulator/explorer/explore.ts';
+import { settingOf } from '../../src/lab/simulator/explorer/setup.ts';
 import { rulesOf } from '../../src/protocol/broadcast/rules.ts';
 import { countedExplorations, explore, search } from '../../src/simulator.ts';
 

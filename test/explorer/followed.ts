@@ -1,13 +1,13 @@
 import { Committee } from '../../src/base/committee/committee.ts';
 import type { CountModel } from '../../src/lab/simulator/explorer/counts/count-model.ts';
 import { DROPPED, SKIPPED } from '../../src/lab/simulator/explorer/counts/skip-rules.ts';
+import { countModelOf } from '../../src/lab/simulator/explorer/explore.ts';
+import { bitsOf, labelBit } from '../../src/lab/simulator/explorer/member-replay.ts';
 import {
-  countModelOf,
   type ExplorationSetup,
   type ExploredKind,
   settingOf,
-} from '../../src/lab/simulator/explorer/explore.ts';
-import { bitsOf, labelBit } from '../../src/lab/simulator/explorer/member-replay.ts';
+} from '../../src/lab/simulator/explorer/setup.ts';
 import { type Rules, rulesOf } from '../../src/protocol/broadcast/rules.ts';
 import { CODED_MEMBERS_MIN } from '../../src/protocol/member/coding.ts';
 import type { Scenario, TraceEvent } from '../../src/simulator.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Prng } from '../../src/base/prng.ts';
-import { NO_STATE, StateTable } from '../../src/lab/simulator/explorer/explore.ts';
+import { NO_STATE, StateTable } from '../../src/lab/simulator/explorer/search.ts';
 
 /** States of this many words, each word one of a few, so that most come again and some are zeros only. */
 function drawn(prng: Prng, width: number, count: number): Uint32Array {

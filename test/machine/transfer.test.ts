@@ -25,20 +25,20 @@ describe('a fetch', () => {
         const [ours, theirs] = [contentsOf([...common, ...more.slice(1)]), contentsOf([...more, ...common])];
         for (const key of [...theirs.keys()].filter((k) => k.startsWith('a'))) theirs.delete(key);
         const world = new TransferWorld();
-        const [giver, taker] = [await world.add('giver', theirs), await world.add('taker', ours)];
-        const { root } = giver.store;
+        const [server, client] = [await world.add('server', theirs), await world.add('client', ours)];
+        const { root } = server.store;
         const listed = await world.finish(
-          taker.transfer.diff({ root, peers: ['giver'], base: taker.store, limit: 1e4 }),
+          client.transfer.diff({ root, peers: ['server'], base: client.store, limit: 1e4 }),
         );
         const keys = [...new Set([...ours.keys(), ...theirs.keys()])]
           .sort()
           .map((key) => ({ key, ours: ours.get(key), theirs: theirs.get(key) }))
           .filter((difference) => difference.ours !== difference.theirs);
         expect(listed).toEqual({ keys, complete: true });
-        expectContents(taker.store, ours);
-        await world.finish(taker.transfer.fetch(stateOf(giver)));
-        expectContents(taker.store, theirs);
-        expect([taker.store.meta, taker.store.partial]).toEqual(['the seal', false]);
+        expectContents(client.store, ours);
+        await world.finish(client.transfer.fetch(stateOf(server)));
+        expectContents(client.store, theirs);
+        expect([client.store.meta, client.store.partial]).toEqual(['the seal', false]);
       }),
       { numRuns: runs(100) },
     );
@@ -48,74 +48,74 @@ describe('a fetch', () => {
     const world = new TransferWorld();
     const contents = accounts(5_000);
     const [a] = [await world.add('a', contents), await world.add('b', contents)];
-    const taker = await world.add('taker');
+    const client = await world.add('client');
     const progress = [];
     await world.finish(
-      taker.transfer.fetch({ ...stateOf(a, ['a', 'b']), onProgress: (p) => progress.push(p) }),
+      client.transfer.fetch({ ...stateOf(a, ['a', 'b']), onProgress: (p) => progress.push(p) }),
     );
     expect(progress.length).toBeGreaterThan(3);
     expect(progress.at(-1)).toMatchObject({ keys: 5_000, keysTotal: 5_000, peer: 'a' });
     expect(world.given('b')).toBe(0);
 
     const surplus = Array.from({ length: 4_500 }, (_, i) => [encodeKey(['other', i]), '1']);
-    await taker.store.commit(new Map([[account(7), '99'], [account(4_000), undefined], ...surplus]), '');
-    const listing = taker.transfer.diff({ root: a.store.root, peers: ['a'], base: taker.store, limit: 3 });
+    await client.store.commit(new Map([[account(7), '99'], [account(4_000), undefined], ...surplus]), '');
+    const listing = client.transfer.diff({ root: a.store.root, peers: ['a'], base: client.store, limit: 3 });
     expect(await world.finish(listing)).toMatchObject({ keys: { length: 3 }, complete: false });
-    await world.finish(taker.transfer.fetch(stateOf(a, ['b'])));
-    expect(taker.store.root).toEqual(a.store.root);
+    await world.finish(client.transfer.fetch(stateOf(a, ['b'])));
+    expect(client.store.root).toEqual(a.store.root);
     expect(world.given('b')).toBeLessThan(world.given('a') / 2);
   });
 
   it('carries a bucket of the longest values', async () => {
     const world = new TransferWorld();
-    const giver = await world.add('giver', accounts(32, 'é'.repeat(32_768)));
-    const taker = await world.add('taker');
-    await world.finish(taker.transfer.fetch(stateOf(giver)));
-    expect(taker.store.root).toEqual(giver.store.root);
+    const server = await world.add('server', accounts(32, 'é'.repeat(32_768)));
+    const client = await world.add('client');
+    await world.finish(client.transfer.fetch(stateOf(server)));
+    expect(client.store.root).toEqual(server.store.root);
   });
 
   it('marks a half-fetched store, and goes on with it in the next process', async () => {
     const world = new TransferWorld();
-    const giver = await world.add('giver', large(250));
-    const taker = await world.add('taker');
+    const server = await world.add('server', large(250));
+    const client = await world.add('client');
     const abort = new AbortController();
-    const onProgress = () => taker.store.size > 0 && abort.abort();
-    const first = taker.transfer.fetch({ ...stateOf(giver), signal: abort.signal, onProgress });
+    const onProgress = () => client.store.size > 0 && abort.abort();
+    const first = client.transfer.fetch({ ...stateOf(server), signal: abort.signal, onProgress });
     await expect(world.finish(first)).rejects.toMatchObject({ code: 'ERR_ABORTED' });
-    expect(taker.store.partial).toBe(true);
-    const lacking = 250 - taker.store.size;
-    taker.restart();
+    expect(client.store.partial).toBe(true);
+    const lacking = 250 - client.store.size;
+    client.restart();
     let bytes = 0;
-    await world.finish(taker.transfer.fetch({ ...stateOf(giver), onProgress: (p) => ({ bytes } = p) }));
-    expect([taker.store.root, taker.store.partial]).toEqual([giver.store.root, false]);
+    await world.finish(client.transfer.fetch({ ...stateOf(server), onProgress: (p) => ({ bytes } = p) }));
+    expect([client.store.root, client.store.partial]).toEqual([server.store.root, false]);
     expect(Math.floor(bytes / 20_000)).toBe(lacking);
     expect(world.faults).toEqual([]);
   });
 
   it('asks again over a new link, without waiting', async () => {
     const world = new TransferWorld();
-    const [giver, taker] = [await world.add('giver', large(40)), await world.add('taker')];
-    giver.isCut = true;
-    const fetching = taker.transfer.fetch(stateOf(giver));
+    const [server, client] = [await world.add('server', large(40)), await world.add('client')];
+    server.isCut = true;
+    const fetching = client.transfer.fetch(stateOf(server));
     await world.advance(100);
-    giver.isCut = false;
-    world.link(giver, taker);
+    server.isCut = false;
+    world.link(server, client);
     await world.finish(fetching, 1_000);
   });
 
   it('follows on to a newer seal when the old one is gone', async () => {
     const world = new TransferWorld();
-    const [giver, taker] = [await world.add('giver', large(100)), await world.add('taker')];
+    const [server, client] = [await world.add('server', large(100)), await world.add('client')];
     const onProgress = ({ keys }) => {
-      if (keys < 40 || giver.store.size > 100) return;
-      giver.restart();
-      world.link(giver, taker);
-      void giver.seal(new Map([[account(100), '1']]));
+      if (keys < 40 || server.store.size > 100) return;
+      server.restart();
+      world.link(server, client);
+      void server.seal(new Map([[account(100), '1']]));
     };
-    const reached = await world.finish(taker.transfer.fetch({ ...stateOf(giver), onProgress }));
-    expect([taker.store.size, reached.root]).toEqual([101, giver.store.root]);
+    const reached = await world.finish(client.transfer.fetch({ ...stateOf(server), onProgress }));
+    expect([client.store.size, reached.root]).toEqual([101, server.store.root]);
     expect(world.sent.some(({ kind }) => kind === 'gone')).toBe(true);
-    expect(world.given('giver')).toBeLessThan(1.5 * 100 * 20_000);
+    expect(world.given('server')).toBeLessThan(1.5 * 100 * 20_000);
   });
 
   it('ends although every key changes many times meanwhile, and although the only link is slow', async () => {
@@ -125,31 +125,31 @@ describe('a fetch', () => {
       freeMs = Math.max(freeMs, world.nowMs) + (message.bytes?.length ?? 0) / 50;
       world.clock.after(freeMs - world.nowMs, () => send(message));
     };
-    const giver = await world.add('giver', accounts(200, 'x'.repeat(5_000)), atFiftyKilobytesASecond);
-    const taker = await world.add('taker');
+    const server = await world.add('server', accounts(200, 'x'.repeat(5_000)), atFiftyKilobytesASecond);
+    const client = await world.add('client');
     let seals = 0;
     const load = () => {
       seals += 1;
-      void giver.seal(accounts(200, `${seals}`.padEnd(5_000)));
+      void server.seal(accounts(200, `${seals}`.padEnd(5_000)));
       world.clock.after(4_000, load);
     };
     load();
-    const reached = await world.finish(taker.transfer.fetch(stateOf(giver)), 300_000);
-    expect(taker.store.root).toEqual(reached.root);
-    expect(seals - Number(taker.store.get(account(0)))).toBeGreaterThan(3);
+    const reached = await world.finish(client.transfer.fetch(stateOf(server)), 300_000);
+    expect(client.store.root).toEqual(reached.root);
+    expect(seals - Number(client.store.get(account(0)))).toBeGreaterThan(3);
   });
 
   it('waits for a seal and a peer, and ends when the transfer is closed', async () => {
     const world = new TransferWorld();
-    const taker = await world.add('taker');
-    const fetching = taker.transfer.fetch({ target: () => undefined }).catch((error) => error.code);
+    const client = await world.add('client');
+    const fetching = client.transfer.fetch({ target: () => undefined }).catch((error) => error.code);
     await world.advance(1_000);
-    taker.transfer.close();
+    client.transfer.close();
     expect(await fetching).toBe('ERR_CLOSED');
   });
 });
 
-describe('a lying giver', () => {
+describe('a lying server', () => {
   const whole = (message, bytes) => ({ ...message, offset: 0, length: bytes.length, bytes });
   const isEntries = ({ bytes }) => bytes?.startsWith('\x03');
   const lies = {
@@ -205,9 +205,9 @@ describe('a lying giver', () => {
     const world = new TransferWorld();
     const contents = accounts(70, 'x'.repeat(2_000));
     await world.add('liar', contents, lie(world));
-    const [honest, taker] = [await world.add('honest', contents), await world.add('taker')];
-    await world.finish(taker.transfer.fetch(stateOf(honest, ['liar', 'honest'])), 5_000);
-    expectContents(taker.store, contents);
+    const [honest, client] = [await world.add('honest', contents), await world.add('client')];
+    await world.finish(client.transfer.fetch(stateOf(honest, ['liar', 'honest'])), 5_000);
+    expectContents(client.store, contents);
     expect(world.given('honest')).toBeGreaterThan(0);
     expect([...new Set(world.faults)]).toEqual(fault === undefined ? [] : [`liar: ${fault}`]);
   });
@@ -227,12 +227,12 @@ describe('a lying giver', () => {
       }
       return send({ kind: 'gone', id: message.id });
     });
-    const taker = await world.add('taker');
-    await world.finish(taker.transfer.fetch(stateOf(honest, ['liar', 'honest'])), 10_000);
-    expect([version, taker.store.root]).toEqual([1, honest.store.root]);
+    const client = await world.add('client');
+    await world.finish(client.transfer.fetch(stateOf(honest, ['liar', 'honest'])), 10_000);
+    expect([version, client.store.root]).toEqual([1, honest.store.root]);
   });
 
-  it('that keeps the taker waiting until the others have dropped a seal is not the first for the next', async () => {
+  it('that keeps the client waiting until the others have dropped a seal is not the first for the next', async () => {
     const world = new TransferWorld();
     const honest = await world.add('honest', accounts(10));
     await world.add('liar', accounts(10), ({ id }, send) =>
@@ -244,14 +244,14 @@ describe('a lying giver', () => {
       world.clock.after(150, seal);
     };
     seal();
-    const taker = await world.add('taker');
-    await world.finish(taker.transfer.fetch(stateOf(honest, ['liar', 'honest'])), 10_000);
+    const client = await world.add('client');
+    await world.finish(client.transfer.fetch(stateOf(honest, ['liar', 'honest'])), 10_000);
     const asked = world.sent.filter(({ kind }) => kind === 'ask').map(({ to }) => to);
-    expect([taker.store.size, asked]).toEqual([10, ['liar', 'honest']]);
+    expect([client.store.size, asked]).toEqual([10, ['liar', 'honest']]);
   });
 });
 
-describe('a correct giver', () => {
+describe('a correct server', () => {
   it('that was slow once is asked again, although a liar stays just fast enough and brings about new seals', async () => {
     const world = new TransferWorld();
     const honest = await world.add(
@@ -267,9 +267,9 @@ describe('a correct giver', () => {
       world.clock.after(200, seal);
     };
     seal();
-    const taker = await world.add('taker');
-    await world.finish(taker.transfer.fetch(stateOf(honest, ['honest', 'liar'])), 20_000);
-    expect(taker.store.size).toBe(10);
+    const client = await world.add('client');
+    await world.finish(client.transfer.fetch(stateOf(honest, ['honest', 'liar'])), 20_000);
+    expect(client.store.size).toBe(10);
   });
 
   it('keeps its turn in a deep trie, where each level takes a round trip', async () => {
@@ -278,11 +278,11 @@ describe('a correct giver', () => {
       encodeKey(['a'.repeat(i >> 1) + 'bq'[i % 2]]),
       'x'.repeat(4_000),
     ]);
-    const giver = await world.add('giver', new Map(levels), (message, send) =>
+    const server = await world.add('server', new Map(levels), (message, send) =>
       world.clock.after(120, () => send(message)),
     );
-    const taker = await world.add('taker');
-    await world.finish(taker.transfer.fetch(stateOf(giver)));
+    const client = await world.add('client');
+    await world.finish(client.transfer.fetch(stateOf(server)));
     expect([world.nowMs > 10_000, world.sent.filter(({ kind }) => kind === 'done').length]).toEqual([
       true,
       1,
@@ -292,23 +292,23 @@ describe('a correct giver', () => {
   it('that has sent one false piece is reported, and asked again', async () => {
     const world = new TransferWorld();
     let parts = 0;
-    const giver = await world.add('giver', accounts(10), (m, send) =>
+    const server = await world.add('server', accounts(10), (m, send) =>
       send(parts++ === 0 ? { ...m, bytes: `${m.bytes.slice(0, -1)}y` } : m),
     );
-    const taker = await world.add('taker');
-    await world.finish(taker.transfer.fetch(stateOf(giver)), 1_000);
-    expect([taker.store.size, world.faults]).toEqual([10, ['giver: false-piece']]);
+    const client = await world.add('client');
+    await world.finish(client.transfer.fetch(stateOf(server)), 1_000);
+    expect([client.store.size, world.faults]).toEqual([10, ['server: false-piece']]);
   });
 
   it('that loses its link loses its turn, however much patience it has earned', async () => {
     const world = new TransferWorld();
     await world.add('silent', accounts(10), () => undefined);
-    const [other, taker] = [await world.add('other', accounts(10)), await world.add('taker')];
+    const [other, client] = [await world.add('other', accounts(10)), await world.add('client')];
     const peers = ['silent'];
-    const fetching = taker.transfer.fetch(stateOf(other, peers));
+    const fetching = client.transfer.fetch(stateOf(other, peers));
     await world.advance(50_000);
     peers.push('other');
-    taker.channels.linkDown('silent');
+    client.channels.linkDown('silent');
     await world.finish(fetching, 4_000);
   });
 });
@@ -347,20 +347,20 @@ describe('a comparison with a root that a liar has chosen', () => {
     await world.add('liar', undefined, ({ id }, send) => {
       for (const part of partsOf(id, told.shift() ?? '', 60_000)) send(part);
     });
-    const taker = await world.add('taker', accounts(3));
+    const client = await world.add('client', accounts(3));
     const root = fromByteString(hashOf(top));
-    const listing = taker.transfer.diff({ root, peers: ['liar'], base: taker.store, limit: 10 });
+    const listing = client.transfer.diff({ root, peers: ['liar'], base: client.store, limit: 10 });
     expect(await world.finish(listing)).toMatchObject({ complete: false });
     const asked = world.sent.filter(({ kind }) => kind === 'ask').length;
     expect([world.faults, asked]).toEqual([['liar: false-piece'], lower === undefined ? 1 : 3]);
   });
 });
 
-describe('a giver', () => {
+describe('a server', () => {
   /** Asks for the whole state, `count` times every `everyMs`. */
   function pester(world, asker, root, count, everyMs) {
     for (let i = 0; i < count; i += 1)
-      asker.send('giver', { kind: 'ask', root: toByteString(root), path: '' });
+      asker.send('server', { kind: 'ask', root: toByteString(root), path: '' });
     world.clock.after(everyMs, () => pester(world, asker, root, count, everyMs));
   }
 
@@ -369,35 +369,35 @@ describe('a giver', () => {
     const key = (length, end) => encodeKey(['a'.repeat(length) + end]);
     const levels = Array.from({ length: 200 }, (_, i) => [key(i >> 1, 'bq'[i % 2]), '1']);
     const long = [0, 1, 2].map((end) => [key(100, end), JSON.stringify('x'.repeat(60_000))]);
-    const giver = await world.add('giver', new Map([...levels, ...long]));
-    const taker = await world.add('taker');
-    await world.finish(taker.transfer.fetch(stateOf(giver)), 2_000);
-    expect(taker.store.root).toEqual(giver.store.root);
+    const server = await world.add('server', new Map([...levels, ...long]));
+    const client = await world.add('client');
+    await world.finish(client.transfer.fetch(stateOf(server)), 2_000);
+    expect(client.store.root).toEqual(server.store.root);
   });
 
   it('gives a greedy asker its allowance and then little, and serves another meanwhile', async () => {
     const world = new TransferWorld();
-    const giver = await world.add('giver', large(20));
-    const [greedy, taker] = [await world.add('greedy'), await world.add('taker')];
-    pester(world, greedy, giver.store.root, 50, 1_000);
+    const server = await world.add('server', large(20));
+    const [greedy, client] = [await world.add('greedy'), await world.add('client')];
+    pester(world, greedy, server.store.root, 50, 1_000);
     await world.advance(1_000);
-    expect(world.given('giver')).toBeLessThan(5e6);
-    await world.finish(taker.transfer.fetch(stateOf(giver)), 300);
+    expect(world.given('server')).toBeLessThan(5e6);
+    await world.finish(client.transfer.fetch(stateOf(server)), 300);
     await world.advance(5_000);
-    const before = world.given('giver', 'greedy');
+    const before = world.given('server', 'greedy');
     await world.advance(10_000);
-    expect(world.given('giver', 'greedy') - before).toBeLessThan(3e6);
+    expect(world.given('server', 'greedy') - before).toBeLessThan(3e6);
   });
 
   it('spends at most a quarter of its time on short answers that take long', async () => {
     const world = new TransferWorld();
     let workedMs = 0;
-    const giver = await world.add('giver', accounts(3), (message, send) => {
+    const server = await world.add('server', accounts(3), (message, send) => {
       world.nowMs += 10;
       workedMs += 10;
       send(message);
     });
-    pester(world, await world.add('asker'), giver.store.root, 30, 100);
+    pester(world, await world.add('asker'), server.store.root, 30, 100);
     await world.advance(1_000);
     expect(workedMs).toBeGreaterThan(100);
     expect(workedMs).toBeLessThan(280);
@@ -405,24 +405,24 @@ describe('a giver', () => {
 
   it('sends nothing into a full link, and keeps few questions meanwhile', async () => {
     const world = new TransferWorld();
-    const [giver, asker] = [await world.add('giver', accounts(3)), await world.add('asker')];
-    giver.queuedBytes = 1e6;
-    pester(world, asker, giver.store.root, 200, 1e6);
+    const [server, asker] = [await world.add('server', accounts(3)), await world.add('asker')];
+    server.queuedBytes = 1e6;
+    pester(world, asker, server.store.root, 200, 1e6);
     await world.advance(100);
-    expect(world.given('giver')).toBe(0);
-    giver.queuedBytes = 0;
+    expect(world.given('server')).toBe(0);
+    server.queuedBytes = 0;
     await world.advance(1_000);
     expect(world.sent.filter(({ kind }) => kind === 'part')).toHaveLength(32);
   });
 
   it('keeps few views, for a bounded time, and one for each asker', async () => {
     const world = new TransferWorld();
-    const [giver, asker] = [await world.add('giver'), await world.add('asker')];
+    const [server, asker] = [await world.add('server'), await world.add('asker')];
     const roots = [];
-    const held = () => roots.flatMap((root, i) => (giver.transfer.offered(root) === undefined ? [] : [i]));
-    for (let i = 0; i < 20; i += 1) roots.push(await giver.seal(accounts(1, `${i}`)));
+    const held = () => roots.flatMap((root, i) => (server.transfer.offered(root) === undefined ? [] : [i]));
+    for (let i = 0; i < 20; i += 1) roots.push(await server.seal(accounts(1, `${i}`)));
     expect(held()).toHaveLength(16);
-    const view = giver.transfer.offered(roots[4]);
+    const view = server.transfer.offered(roots[4]);
     for (const i of [5, 6, 7]) pester(world, asker, roots[i], 1, 20_000);
     await world.advance(7_000);
     expect(held()).toEqual([7, 17, 18, 19]);
@@ -435,26 +435,26 @@ describe('a giver', () => {
 
   it('holds the seal that it keeps for any time, until it keeps another', async () => {
     const world = new TransferWorld();
-    const giver = await world.add('giver');
-    const kept = await giver.seal(accounts(1, 'kept'));
-    giver.transfer.keep(kept);
-    for (let i = 0; i < 20; i += 1) await giver.seal(accounts(1, `${i}`));
+    const server = await world.add('server');
+    const kept = await server.seal(accounts(1, 'kept'));
+    server.transfer.keep(kept);
+    for (let i = 0; i < 20; i += 1) await server.seal(accounts(1, `${i}`));
     await world.advance(3_600_000);
-    expect(giver.transfer.offered(kept).get(account(0))).toBe('kept');
-    giver.transfer.keep(giver.store.root);
-    expect(giver.transfer.offered(kept)).toBeUndefined();
+    expect(server.transfer.offered(kept).get(account(0))).toBe('kept');
+    server.transfer.keep(server.store.root);
+    expect(server.transfer.offered(kept)).toBeUndefined();
   });
 
   it('survives any bytes', async () => {
     const world = new TransferWorld();
-    const [giver, asker] = [await world.add('giver', accounts(100)), await world.add('asker')];
-    const root = toByteString(giver.store.root);
+    const [server, asker] = [await world.add('server', accounts(100)), await world.add('asker')];
+    const root = toByteString(server.store.root);
     for (const path of ['', '.', '0', '01.', '0130', 'f'.repeat(1_024)])
-      asker.send('giver', { kind: 'ask', root, path });
+      asker.send('server', { kind: 'ask', root, path });
     await world.advance(100);
     expect([world.faults, world.sent.filter(({ kind }) => kind === 'part').length]).toEqual([[], 6]);
-    for (const path of ['..', 'g', '0'.repeat(1_025)]) asker.send('giver', { kind: 'ask', root, path });
-    for (const bytes of [[1], [1, 1], [1, 9], [2, 1]]) asker.send('giver', Uint8Array.from(bytes));
+    for (const path of ['..', 'g', '0'.repeat(1_025)]) asker.send('server', { kind: 'ask', root, path });
+    for (const bytes of [[1], [1, 1], [1, 9], [2, 1]]) asker.send('server', Uint8Array.from(bytes));
     await world.advance(100);
     expect(world.faults).toEqual(Array(6).fill('asker: malformed-transfer'));
   });

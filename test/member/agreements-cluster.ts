@@ -12,15 +12,17 @@ import { asDigest, type Digest, portableSha256 } from '../../src/base/crypto/dig
 import { Prng } from '../../src/base/prng.ts';
 import { InFlightMessages } from '../../src/lab/simulator/world/in-flight-messages.ts';
 import {
-  type AgreementEffect,
   type AgreementParticipant,
   Agreements,
   type AgreementsOptions,
   keyOf,
-  type Subject,
-  type TopicDecision,
-  type TopicValue,
 } from '../../src/protocol/member/agreements/agreements.ts';
+import type {
+  AgreementEffect,
+  Subject,
+  TopicDecision,
+  TopicValue,
+} from '../../src/protocol/member/agreements/effect.ts';
 import { aboutBytes } from '../../src/protocol/member/agreements/forms.ts';
 import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator.ts';
 import { PredictableCoin } from '../../src/testing.ts';

@@ -3,11 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { AGREEMENT_FORMS } from '../../src/base/codec/agreement-frame.ts';
 import { Committee } from '../../src/base/committee/committee.ts';
 import { faultyMax } from '../../src/base/committee/quorum.ts';
-import {
-  Agreements,
-  type AgreementsOptions,
-  type TopicValue,
-} from '../../src/protocol/member/agreements/agreements.ts';
+import { Agreements, type AgreementsOptions } from '../../src/protocol/member/agreements/agreements.ts';
+import type { TopicValue } from '../../src/protocol/member/agreements/effect.ts';
 import { AGREEMENT_LIARS, type AgreementLiarName } from '../../src/simulator.ts';
 import { PredictableCoin } from '../../src/testing.ts';
 import { runs } from '../kit/runs.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { WIRE_VERSION_MAX } from '../../src/base/codec/frame.ts';
 import { Committee } from '../../src/base/committee/committee.ts';
 import { StreamHashes } from '../../src/node/log/stream-hashes.ts';
-import { PeerState } from '../../src/protocol/member/member.ts';
+import { PeerState } from '../../src/protocol/member/peer-state.ts';
 import { ProvenDigests } from '../../src/protocol/member/proven-digests.ts';
 
 const COUNT = 30_000;

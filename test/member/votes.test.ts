@@ -7,7 +7,8 @@ import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
 import { faultyMax } from '../../src/base/committee/quorum.ts';
 import { type Digest, PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import type { MemberEffect } from '../../src/protocol/member/effect.ts';
-import { Member, type MemberOptions } from '../../src/protocol/member/member.ts';
+import { Member } from '../../src/protocol/member/member.ts';
+import type { MemberOptions } from '../../src/protocol/member/options.ts';
 import { runs } from '../kit/runs.ts';
 
 const hasher = new PayloadHasher(portableSha256, new Uint8Array(32));

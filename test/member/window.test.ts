@@ -5,7 +5,8 @@ import { Committee, type NodeId } from '../../src/base/committee/committee.ts';
 import { LIMITS_DEFAULT, type Limits } from '../../src/base/committee/limits.ts';
 import { PayloadHasher, portableSha256 } from '../../src/base/crypto/digest.ts';
 import type { MemberEffect } from '../../src/protocol/member/effect.ts';
-import { Member, type MemberOptions } from '../../src/protocol/member/member.ts';
+import { Member } from '../../src/protocol/member/member.ts';
+import type { MemberOptions } from '../../src/protocol/member/options.ts';
 import { Host } from '../../src/simulator.ts';
 
 const committee = new Committee(4, 1);

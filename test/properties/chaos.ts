@@ -4,7 +4,8 @@ import type { Committee, NodeId } from '../../src/base/committee/committee.ts';
 import type { PayloadHasher } from '../../src/base/crypto/digest.ts';
 import type { Prng } from '../../src/base/prng.ts';
 import type { MemberEffect } from '../../src/protocol/member/effect.ts';
-import type { Member, MemberMemory, Participant } from '../../src/protocol/member/member.ts';
+import type { Member, Participant } from '../../src/protocol/member/member.ts';
+import type { MemberMemory } from '../../src/protocol/member/options.ts';
 
 /** What a chaotic member works with. */
 export interface ChaosOptions {

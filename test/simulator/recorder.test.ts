@@ -8,7 +8,8 @@ import { LIMITS_DEFAULT } from '../../src/base/committee/limits.ts';
 import { PayloadHasher } from '../../src/base/crypto/digest.ts';
 import { nativeSha256 } from '../../src/host/platform/sha256.ts';
 import { type RecordedCluster, Recorder } from '../../src/lab/sim/recorder.ts';
-import { Member, type MemberOptions } from '../../src/protocol/member/member.ts';
+import { Member } from '../../src/protocol/member/member.ts';
+import type { MemberOptions } from '../../src/protocol/member/options.ts';
 import { checkTraces, Host, Network, parseTrace, type Trace, type TraceEvent } from '../../src/simulator.ts';
 
 const CLUSTER: RecordedCluster = {

@@ -5,7 +5,7 @@ import type { FileStore } from '../../src/host/storage/file-store.ts';
 import { openMemoryStore } from '../../src/host/storage/memory-store.ts';
 import { KEEP_ALL } from '../../src/host/storage/retention.ts';
 import type { Store, StoreRecord } from '../../src/node/log/store.ts';
-import type { TopicDecision } from '../../src/protocol/member/agreements/agreements.ts';
+import type { TopicDecision } from '../../src/protocol/member/agreements/effect.ts';
 import { HASTY_DISK } from './images.ts';
 import { COMMITTEE, openStore, payloadOf, SELF, sha256, temporaryDirectory } from './kit.ts';
 

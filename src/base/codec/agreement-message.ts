@@ -23,8 +23,6 @@ export type AgreementMessage =
 
 /** Longest share of any coin, bytes. */
 export const SHARE_BYTES_MAX = 96;
-/** The last round that has a number. */
-export const ROUND_MAX = 0xffff_ffff;
 
 /** Kind and round. */
 const HEAD_BYTES = 5;

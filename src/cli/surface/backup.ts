@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
-import type { LoadCommand } from '../program.ts';
 import { duration } from '../values.ts';
-import { jsonHelp } from './member.ts';
-import { reach } from './options.ts';
+import type { LoadCommand } from './load-command.ts';
+import { jsonHelp, reach } from './options.ts';
 
 const CONTENTS =
   '"origin","epoch","size","unsigned","index","states":[{"machine","index","root","keys","certified","outcomes"}],"lacking"';

@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
-import type { LoadCommand } from '../program.ts';
-import { jsonHelp } from './member.ts';
-import { reach } from './options.ts';
+import type { LoadCommand } from './load-command.ts';
+import { jsonHelp, reach } from './options.ts';
 
 const URL_HELP = 'postgres://USER@HOST/DATABASE; PGPASSWORD or ~/.pgpass can hold the password';
 const WAITING =

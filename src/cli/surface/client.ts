@@ -1,10 +1,9 @@
 import { type Command, Option } from 'commander';
-import type { LoadCommand } from '../program.ts';
 import { bytes, duration, integer, since } from '../values.ts';
 import { backupCommands } from './backup.ts';
 import { bridgeCommands } from './bridges.ts';
-import { jsonHelp } from './member.ts';
-import { collect, reach } from './options.ts';
+import type { LoadCommand } from './load-command.ts';
+import { collect, jsonHelp, reach } from './options.ts';
 import { recordCommands } from './record.ts';
 import { stateCommands } from './state.ts';
 

@@ -1,8 +1,8 @@
 import { type Command, Option } from 'commander';
-import type { LoadCommand } from '../program.ts';
 import { duration, integer } from '../values.ts';
 import { changeOptions, limitOptions } from './definition.ts';
-import { collect, needed, reach } from './options.ts';
+import type { LoadCommand } from './load-command.ts';
+import { collect, jsonHelp, needed, reach } from './options.ts';
 import { settingOptions } from './settings.ts';
 import { voteCommands } from './votes.ts';
 
@@ -280,8 +280,3 @@ function run(program: Command, lazily: LoadCommand): void {
 
 const CLUSTER_SHAPE =
   '{"name","epoch","digest","shortDigest","n","f","broadcast","limits","quorums","members":[],"signed":[],"missing":[],"invalid":[]}';
-
-/** The description of `--json` output under a command's help. */
-export function jsonHelp(shape: string): string {
-  return `\nWith --json: ${shape}`;
-}

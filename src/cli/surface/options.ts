@@ -51,3 +51,8 @@ export function beginningOption(): Option {
   const help = 'the index after which that machine must have begun; default: any';
   return new Option('--beginning <index>', help).argParser(integer(0, Number.MAX_SAFE_INTEGER));
 }
+
+/** The description of `--json` output under a command's help. */
+export function jsonHelp(shape: string): string {
+  return `\nWith --json: ${shape}`;
+}

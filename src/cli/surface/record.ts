@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
-import type { LoadCommand } from '../program.ts';
 import { duration } from '../values.ts';
-import { jsonHelp } from './member.ts';
-import { beginningOption, reach, trusting } from './options.ts';
+import type { LoadCommand } from './load-command.ts';
+import { beginningOption, jsonHelp, reach, trusting } from './options.ts';
 
 /** `quorumcast verify`. */
 export function verifyCommand(program: Command, lazily: LoadCommand): void {

@@ -1,7 +1,7 @@
 import { Argument, type Command, Option } from 'commander';
-import type { LoadCommand } from '../program.ts';
 import { integer } from '../values.ts';
-import { jsonHelp } from './member.ts';
+import type { LoadCommand } from './load-command.ts';
+import { jsonHelp } from './options.ts';
 
 /** Commands of the laboratory: whole members in virtual time, with faulty ones, crashes and mutants. */
 export function simCommands(program: Command, lazily: LoadCommand): void {

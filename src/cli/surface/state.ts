@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
-import type { LoadCommand } from '../program.ts';
 import { duration, integer } from '../values.ts';
-import { jsonHelp } from './member.ts';
-import { beginningOption, reach, trusting } from './options.ts';
+import type { LoadCommand } from './load-command.ts';
+import { beginningOption, jsonHelp, reach, trusting } from './options.ts';
 
 const WORDS =
   'A word is a text, unless it is a number, true, false or null, or begins with a quote or a bracket.';

@@ -1,8 +1,7 @@
 import { Argument, type Command, Option } from 'commander';
-import type { LoadCommand } from '../program.ts';
 import { duration, integer, localPort } from '../values.ts';
-import { jsonHelp } from './member.ts';
-import { collect } from './options.ts';
+import type { LoadCommand } from './load-command.ts';
+import { collect, jsonHelp } from './options.ts';
 import { verifyCommand } from './record.ts';
 import { settingOptions } from './settings.ts';
 import { simCommands } from './sim.ts';
@@ -68,7 +67,7 @@ function demo(program: Command, lazily: LoadCommand): void {
       'after',
       jsonHelp('{"event":"member",…} each, at last {"event":"verdict","ledger":"holds",…}'),
     )
-    .action(lazily(() => import('../../lab/demo/ledger/ledger.ts')));
+    .action(lazily(() => import('../../lab/demo/ledger.ts')));
   command
     .command('agree')
     .summary('watch members agree on 0 or 1 while some of them lie')

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
-import type { LoadCommand } from '../program.ts';
 import { duration } from '../values.ts';
 import { changeOptions } from './definition.ts';
+import type { LoadCommand } from './load-command.ts';
 import { collect, needed, reach } from './options.ts';
 
 const PROPOSAL =

@@ -3,6 +3,7 @@ import type { StoreRecord } from '../../node/log/store.ts';
 import { nativeSha256 } from '../platform/sha256.ts';
 import {
   bodyOffset,
+  CHAIN_BYTES,
   COMMIT_BYTES,
   checksumAt,
   HEAD_BYTES,
@@ -15,7 +16,6 @@ import {
   writeHead,
   writePlace,
 } from './record.ts';
-import { CHAIN_BYTES } from './segment.ts';
 
 /** A group begins with a small buffer, and the next ones are longer, up to this. */
 const CHUNK_BYTES_MIN = 4_096;

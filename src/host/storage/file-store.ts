@@ -23,7 +23,7 @@ import {
 import { PayloadReader } from './payload-reader.ts';
 import { RecentGroups } from './recent-groups.ts';
 import { payloadOffset, type RecordFormat } from './record.ts';
-import { KEEP_ALL, type LogState, type Retention, type RetentionNotice } from './retention.ts';
+import { KEEP_ALL, type Retention } from './retention.ts';
 import { newSalt } from './salt.ts';
 import { FORMAT_VERSIONS, type LogIdentity, recordFormat, Segment } from './segment.ts';
 import { Trimmer } from './trimmer.ts';
@@ -432,34 +432,5 @@ export class FileStore extends IndexedStore implements Store {
       },
     );
     return this.#failed;
-  }
-}
-
-/** Tells, once each time, of consumers that hold back what would be dropped, and of those that are passed over. */
-export class SlowConsumers {
-  readonly #tell: (notice: RetentionNotice) => void;
-  readonly #holding = new Set<string>();
-
-  constructor(tell: (notice: RetentionNotice) => void) {
-    this.#tell = tell;
-  }
-
-  /** `drop` segments go now; `heldBack` more would. */
-  look(log: LogState, drop: number, heldBack: number, retention: Retention): void {
-    const { segments, bytes, deliveredCount, consumers } = log;
-    const dropped = segments[drop]?.watermark.deliveredCount ?? 0;
-    const due = segments[drop + heldBack]?.watermark.deliveredCount ?? 0;
-    const bytesLeft = Math.max(0, retention.bytes + retention.laggardBytes - bytes);
-    for (const [consumer, number] of consumers) {
-      if (drop > 0 && number < dropped) {
-        const lost = dropped - Math.max(number, segments[0]?.watermark.deliveredCount ?? 0);
-        this.#tell({ kind: 'consumer-passed-over', consumer, lost });
-      }
-      if (heldBack === 0 || number >= due) this.#holding.delete(consumer);
-      else if (!this.#holding.has(consumer)) {
-        this.#holding.add(consumer);
-        this.#tell({ kind: 'consumer-holds-back', consumer, lag: deliveredCount - number, bytes: bytesLeft });
-      }
-    }
   }
 }

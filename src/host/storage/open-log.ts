@@ -8,16 +8,10 @@ import type { LogSummary } from '../../node/log/log-summary.ts';
 import { QuorumcastError } from '../platform/errors.ts';
 import type { Disk, HeldDirectory } from './disk.ts';
 import { encodeSummary } from './log-summary.ts';
+import { CHAIN_BYTES } from './record.ts';
 import { type LogEnd, type Owner, recover } from './recovery.ts';
 import type { RetentionNotice } from './retention.ts';
-import {
-  CHAIN_BYTES,
-  FORMAT_VERSION,
-  listSegments,
-  removeTrimmed,
-  removeUnfinished,
-  Segment,
-} from './segment.ts';
+import { FORMAT_VERSION, listSegments, removeTrimmed, removeUnfinished, Segment } from './segment.ts';
 
 /** Findings that an operator should know. */
 export type StoreNotice =

@@ -15,7 +15,6 @@ import { runningHashBytes } from '../../base/crypto/running-hash.ts';
 import type { StoreRecord } from '../../node/log/store.ts';
 import type { Statement } from '../../protocol/member/effect.ts';
 import { crc32, crc32On } from './crc32.ts';
-import { CHAIN_BYTES } from './segment.ts';
 import { topicValue, valueBytes } from './topics.ts';
 
 /** Bytes before a record's body: sentinel u32, CRC u32, length u32, sequence u64, place u32, kind u8. */
@@ -87,6 +86,8 @@ export const LONG_PAYLOAD_BYTES = 16_384;
 
 const STATEMENTS: readonly Statement[] = ['initial', 'echo', 'ready'];
 
+/** Bytes of a link of the chain: the front half of a SHA-256. */
+export const CHAIN_BYTES = 16;
 /** Bytes of a `commit`. */
 export const COMMIT_BYTES = HEAD_BYTES + CHAIN_BYTES;
 

@@ -9,6 +9,7 @@ import { nativeSha256 } from '../platform/sha256.ts';
 import { crc32 } from './crc32.ts';
 import type { Disk } from './disk.ts';
 import type { RecordFormat } from './record.ts';
+import { CHAIN_BYTES } from './record.ts';
 
 const NAME = /^log-([0-9a-f]{16})\.qcl$/;
 const UNFINISHED = /^log-[0-9a-f]{16}\.qcl\.new$/;
@@ -204,9 +205,6 @@ export const FORMAT_VERSION = FORMAT_VERSIONS.runningHashes;
 
 /** Bytes before a segment's first record. */
 export const HEADER_BYTES = 96;
-
-/** Bytes of a link of the chain: the front half of a SHA-256. */
-export const CHAIN_BYTES = 16;
 
 /** As PNG's: "qclog", then bytes that text conversion would change. */
 const MAGIC = Uint8Array.of(0x71, 0x63, 0x6c, 0x6f, 0x67, 0x0d, 0x0a, 0x1a);

@@ -9,7 +9,8 @@ import {
 } from '../../base/codec/agreement-frame.ts';
 import type { ByteReader } from '../../base/codec/byte-reader.ts';
 import type { ByteWriter } from '../../base/codec/byte-writer.ts';
-import type { AgreementMemory, Subject, TopicValue } from '../../protocol/member/agreements/agreements.ts';
+import type { AgreementMemory } from '../../protocol/member/agreements/agreements.ts';
+import type { Subject, TopicValue } from '../../protocol/member/agreements/effect.ts';
 
 /** Writes what `readTopics` reads; nothing if there is nothing to tell, unless something `follows`. */
 export function writeTopics(writer: ByteWriter, { open, settled }: AgreementMemory, follows = false): void {

@@ -2,9 +2,9 @@ import type { NodeId } from '../../base/committee/committee.ts';
 import { codeOf, isError } from '../../base/realm.ts';
 import type { LogIndex, Watermark } from '../../node/log/log-index.ts';
 import type { Disk } from './disk.ts';
-import { SlowConsumers } from './file-store.ts';
 import type { StoreNotice } from './open-log.ts';
 import type { PayloadReader } from './payload-reader.ts';
+import type { RetentionNotice } from './retention.ts';
 import { type LogState, planDrop, type Retention, type SegmentInfo } from './retention.ts';
 import { removeTrimmed, TRIMMED_ENDING } from './segment.ts';
 
@@ -187,5 +187,34 @@ export class Trimmer {
       await removeTrimmed(dir, this.#leftovers, disk);
     }
     this.#leftovers = [];
+  }
+}
+
+/** Tells, once each time, of consumers that hold back what would be dropped, and of those that are passed over. */
+export class SlowConsumers {
+  readonly #tell: (notice: RetentionNotice) => void;
+  readonly #holding = new Set<string>();
+
+  constructor(tell: (notice: RetentionNotice) => void) {
+    this.#tell = tell;
+  }
+
+  /** `drop` segments go now; `heldBack` more would. */
+  look(log: LogState, drop: number, heldBack: number, retention: Retention): void {
+    const { segments, bytes, deliveredCount, consumers } = log;
+    const dropped = segments[drop]?.watermark.deliveredCount ?? 0;
+    const due = segments[drop + heldBack]?.watermark.deliveredCount ?? 0;
+    const bytesLeft = Math.max(0, retention.bytes + retention.laggardBytes - bytes);
+    for (const [consumer, number] of consumers) {
+      if (drop > 0 && number < dropped) {
+        const lost = dropped - Math.max(number, segments[0]?.watermark.deliveredCount ?? 0);
+        this.#tell({ kind: 'consumer-passed-over', consumer, lost });
+      }
+      if (heldBack === 0 || number >= due) this.#holding.delete(consumer);
+      else if (!this.#holding.has(consumer)) {
+        this.#holding.add(consumer);
+        this.#tell({ kind: 'consumer-holds-back', consumer, lag: deliveredCount - number, bytes: bytesLeft });
+      }
+    }
   }
 }

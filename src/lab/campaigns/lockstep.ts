@@ -1,22 +1,21 @@
 import type { Bit } from '../../base/bit.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import { Prng } from '../../base/prng.ts';
-import {
-  afterStep1,
-  afterStep2,
-  afterStep3,
-  Bracha87,
-  type Bracha87Options,
-  bitOf,
-  STEPS,
-  type StepValue,
-  valuesOf,
-} from '../../protocol/agreement/bracha87/consensus.ts';
+import { Bracha87, type Bracha87Options } from '../../protocol/agreement/bracha87/consensus.ts';
 import type {
   Bracha87Message,
   StepBroadcast,
   StepBroadcastFactory,
 } from '../../protocol/agreement/bracha87/message.ts';
+import {
+  afterStep1,
+  afterStep2,
+  afterStep3,
+  bitOf,
+  STEPS,
+  type StepValue,
+  valuesOf,
+} from '../../protocol/agreement/bracha87/steps.ts';
 import type { Decision } from '../../protocol/agreement/output.ts';
 import { type Effects, NOTHING } from '../../protocol/protocol.ts';
 

@@ -19,9 +19,9 @@ import type { ReplicatedKeys } from '../../machine/types.ts';
 import type { Member, Participant } from '../../protocol/member/member.ts';
 import { ADVERSARIES, type AdversaryName } from '../simulator/adversary/adversaries.ts';
 import { AGREEMENT_LIARS } from '../simulator/adversary/agreement-liars.ts';
-import { AgreementStory, type PhaseStory } from './agree.ts';
-import { asDelivered, type Books, firstReceipt, ledgerAt, type PaymentReceipt } from './ledger/books.ts';
-import type { Accounts, Payment } from './ledger/rules.ts';
+import { AgreementStory, type PhaseStory } from './agreement-story.ts';
+import { asDelivered, type Books, firstReceipt, ledgerAt, type PaymentReceipt } from './ledger-books.ts';
+import type { Accounts, Payment } from './ledger-rules.ts';
 import type { Command, MemberFiles, MemberSetup, Reply } from './protocol.ts';
 
 /** Most latencies that are kept: the latest ones. */

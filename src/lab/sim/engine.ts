@@ -1,6 +1,6 @@
 import { nativeSha256 } from '../../host/platform/sha256.ts';
-import type { CampaignName } from '../simulator/campaign/campaign.ts';
 import type { PropertyName } from '../simulator/checker/checker.ts';
+import type { CampaignName } from '../simulator/scenarios/campaign.ts';
 import type { Shrunk } from '../simulator/shrink/shrink.ts';
 import type { RunResult } from '../simulator/world/run.ts';
 import type { RunOptions } from '../simulator/world/run-members.ts';

@@ -1,8 +1,8 @@
 import { faultyMax } from '../../base/committee/quorum.ts';
 import { usage } from '../../cli/command-error.ts';
-import { CAMPAIGNS, type CampaignName } from '../simulator/campaign/campaign.ts';
-import { PRESETS, type Preset } from '../simulator/campaign/preset.ts';
 import type { RunDecision } from '../simulator/event.ts';
+import { CAMPAIGNS, type CampaignName } from '../simulator/scenarios/campaign.ts';
+import { PRESETS, type Preset } from '../simulator/scenarios/preset.ts';
 import { STRATEGIES } from '../simulator/strategies/all.ts';
 import { type SimulatedHeader, simulatedHeader } from '../simulator/trace/parse.ts';
 import {

@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import { CAMPAIGNS } from '../simulator/campaign/campaign.ts';
-import { noCounts, RARE_PATHS, type RarePath } from '../simulator/campaign/preset.ts';
+import { CAMPAIGNS } from '../simulator/scenarios/campaign.ts';
+import { noCounts, RARE_PATHS, type RarePath } from '../simulator/scenarios/rare-paths.ts';
 import { type BatchResult, type Failure, RECORDED_EVERY, type Seeds, type WorkerData } from './worker.ts';
 
 /** Workers always run the built program. */

@@ -1,5 +1,5 @@
 import { parentPort, workerData } from 'node:worker_threads';
-import type { RarePath } from '../simulator/campaign/preset.ts';
+import type { RarePath } from '../simulator/scenarios/rare-paths.ts';
 import { type Drawing, drawn, type Engine, importEngine } from './engine.ts';
 
 /** The task of a worker. */

@@ -8,7 +8,7 @@ import {
   type RecallEffect,
 } from '../../node/engine/catch-up-server.ts';
 import { storedOf } from '../../protocol/member/coding.ts';
-import type { MemberOptions } from '../../protocol/member/member.ts';
+import type { MemberOptions } from '../../protocol/member/options.ts';
 import type { SimulatedDisk } from './disk.ts';
 
 type CatchUpStore = CatchUpServerOptions['store'];

@@ -3,7 +3,7 @@ import type { InstanceMessage } from '../../base/codec/message.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import type { Digest } from '../../base/crypto/digest.ts';
 import type { MemberEffect, Statement } from '../../protocol/member/effect.ts';
-import type { MemberMemory } from '../../protocol/member/member.ts';
+import type { MemberMemory } from '../../protocol/member/options.ts';
 import { hexOf } from './digest-hex.ts';
 
 /** The durable effects of a member. */

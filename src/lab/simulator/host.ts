@@ -7,7 +7,8 @@ import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import type { Limits } from '../../base/committee/limits.ts';
 import { StreamHashes } from '../../node/log/stream-hashes.ts';
 import type { MemberEffect } from '../../protocol/member/effect.ts';
-import { Member, type MemberOptions, type Participant } from '../../protocol/member/member.ts';
+import { Member, type Participant } from '../../protocol/member/member.ts';
+import type { MemberOptions } from '../../protocol/member/options.ts';
 import { type Delivered, isDurable, SimulatedDisk } from './disk.ts';
 import { DiskAnswers } from './disk-answers.ts';
 

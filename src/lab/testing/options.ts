@@ -8,7 +8,7 @@ import { suggestName } from '../../node/calls/events.ts';
 import type { MemberInfo } from '../../node/calls/members.ts';
 import type { EpochDefinition } from '../../node/engine/assemble.ts';
 import type { BroadcastForm } from '../../protocol/broadcast/rules.ts';
-import type { Candidate } from '../../protocol/member/member.ts';
+import type { Candidate } from '../../protocol/member/options.ts';
 import { ORDER_VERSION } from '../../protocol/order/total-order.ts';
 import { ADVERSARIES, type AdversaryName } from '../simulator/adversary/adversaries.ts';
 import { testRecord } from './record-keys.ts';

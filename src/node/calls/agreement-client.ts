@@ -3,7 +3,6 @@ import { VALUE_BYTES_MAX } from '../../base/codec/agreement-frame.ts';
 import { QuorumcastError, UsageError } from '../../base/quorumcast-error.ts';
 import { isBytes } from '../../base/realm.ts';
 import {
-  type AgreementEffect,
   type AgreementMemory,
   type Agreements,
   checkTopic,
@@ -11,20 +10,20 @@ import {
   OWN_TOPICS_MAX,
   OWN_VALUES_MAX,
   SETTLED_TOPICS_MAX,
-  type Subject,
   sameValue,
-  type TopicValue,
 } from '../../protocol/member/agreements/agreements.ts';
+import type { AgreementEffect, Subject, TopicValue } from '../../protocol/member/agreements/effect.ts';
 import { LOCAL_VALUE_MEMBERS_MAX } from '../../protocol/member/agreements/forms.ts';
 import type {
   AgreeingNode,
+  AgreementContext,
   AgreementCounts,
   AgreementValue,
   AgreementView,
   AgreeOptions,
   AnyAgreement,
 } from './agreement.ts';
-import { type AgreementContext, agreementOf, agreementView, shownValue } from './explain.ts';
+import { agreementOf, agreementView, shownValue } from './explain.ts';
 import { bytesOfText } from './text.ts';
 import { abortError, ignoreUnhandledClose, withSignal } from './wait.ts';
 

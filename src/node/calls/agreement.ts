@@ -1,7 +1,6 @@
 import type { NodeId } from '../../base/committee/committee.ts';
 import type { Signal } from '../../base/signal.ts';
 import type { TopicState } from '../../protocol/member/agreements/machine.ts';
-import type { AgreementContext } from './explain.ts';
 
 /** A yes-or-no value of an agreement. */
 export type AgreementValue = 0 | 1;
@@ -167,4 +166,12 @@ function common(view: Extract<BitState, { readonly kind: 'common-bit' }>['view']
 
 function people(ids: readonly NodeId[], { name, isUp }: AgreementContext): string {
   return ids.map((id) => `${name(id)} (${isUp(id) ? 'connected' : 'away'})`).join(', ');
+}
+
+/** Context of an explanation. */
+export interface AgreementContext {
+  readonly self: NodeId;
+  readonly name: (id: NodeId) => string;
+  readonly isUp: (id: NodeId) => boolean;
+  readonly tickMs: number;
 }

@@ -1,5 +1,5 @@
 import { isError } from '../../base/realm.ts';
-import type { Candidate } from '../../protocol/member/member.ts';
+import type { Candidate } from '../../protocol/member/options.ts';
 
 /** Hears of the first mistake in a check. */
 type OnMisuse = (message: string, cause: unknown) => void;

@@ -1,9 +1,11 @@
 import { bytesEqual, toHex } from '../../base/bytes.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
-import type { TopicDecision, TopicValue, TopicView } from '../../protocol/member/agreements/agreements.ts';
+import type { TopicView } from '../../protocol/member/agreements/agreements.ts';
+import type { TopicDecision, TopicValue } from '../../protocol/member/agreements/effect.ts';
 import type { TopicState } from '../../protocol/member/agreements/machine.ts';
 import { durationText } from '../../protocol/member/explain.ts';
+import type { AgreementContext } from './agreement.ts';
 import {
   type AgreementProposal,
   type AgreementView,
@@ -11,14 +13,6 @@ import {
   type BitState,
   progressOf,
 } from './agreement.ts';
-
-/** Context of an explanation. */
-export interface AgreementContext {
-  readonly self: NodeId;
-  readonly name: (id: NodeId) => string;
-  readonly isUp: (id: NodeId) => boolean;
-  readonly tickMs: number;
-}
 
 /** One agreement for people and programs. `decision`: once it is durable. */
 export function agreementView(

@@ -4,7 +4,6 @@ import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import { onAbort, type Signal } from '../../base/signal.ts';
 import { durationText } from '../../protocol/member/explain.ts';
 import type { NodeEvents, NodeState, NodeStatus, PeerLimit, PeerView } from './node.ts';
-import { STALLED_MS } from './status.ts';
 import { abortError, Condition } from './wait.ts';
 
 /** The hint for a log that does not match what the member sent. */
@@ -352,3 +351,6 @@ export function violationWarning(peer: string, limit: PeerLimit): NodeEvents['wa
     hint: 'other peers are not affected; docs/reference/limits.md lists the limits; ask the operators of that member for the cause',
   };
 }
+
+/** A stream whose lowest open instance has waited for longer counts as stalled. */
+export const STALLED_MS = 5_000;

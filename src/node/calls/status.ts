@@ -10,15 +10,13 @@ import {
 } from '../../protocol/member/explain.ts';
 import type { Member } from '../../protocol/member/member.ts';
 import type { OpenInstance } from '../../protocol/stream/stream.ts';
-import { type LimitViolations, slowReasons, violationText } from './health.ts';
+import { type LimitViolations, STALLED_MS, slowReasons, violationText } from './health.ts';
 import type { NodeLog } from './log.ts';
 import type { MemberInfo, Members } from './members.ts';
 import type { ClusterInfo, InstanceRef, InstanceView, NodeStatus, PeerView } from './node.ts';
 
 /** Milliseconds between two ticks of the member. */
 export const TICK_MS = 50;
-/** A stream whose lowest open instance has waited for longer counts as stalled. */
-export const STALLED_MS = 5_000;
 
 /** The link to a peer, as it is now. */
 export interface LinkState {

@@ -5,11 +5,8 @@ import {
   type TopicMessage,
 } from '../../base/codec/agreement-frame.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
-import type {
-  AgreementEffect,
-  AgreementParticipant,
-  TopicValue,
-} from '../../protocol/member/agreements/agreements.ts';
+import type { AgreementParticipant } from '../../protocol/member/agreements/agreements.ts';
+import type { AgreementEffect, TopicValue } from '../../protocol/member/agreements/effect.ts';
 import { SYNC } from '../../protocol/member/agreements/topic.ts';
 import type { Store } from '../log/store.ts';
 

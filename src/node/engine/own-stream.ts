@@ -4,7 +4,7 @@ import type { MemberMessage } from '../../base/codec/message.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { DIGEST_BYTES, type Digest } from '../../base/crypto/digest.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
-import type { MemberMemory } from '../../protocol/member/member.ts';
+import type { MemberMemory } from '../../protocol/member/options.ts';
 import { STALE_LOG_HINT } from '../calls/health.ts';
 
 /**

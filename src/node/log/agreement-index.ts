@@ -4,10 +4,9 @@ import {
   type AgreementMemory,
   keyOf,
   SETTLED_TOPICS_MAX,
-  type Subject,
   sameValue,
-  type TopicDecision,
 } from '../../protocol/member/agreements/agreements.ts';
+import type { Subject, TopicDecision } from '../../protocol/member/agreements/effect.ts';
 import { aboutBytes } from '../../protocol/member/agreements/forms.ts';
 import type { StoreRecord } from './store.ts';
 

@@ -1,8 +1,8 @@
 import { bytesEqual } from '../../base/bytes.ts';
 import type { InstanceMessage } from '../../base/codec/message.ts';
 import type { Digest } from '../../base/crypto/digest.ts';
+import { asDigest } from '../../base/crypto/digest.ts';
 import type { Statement } from '../../protocol/member/effect.ts';
-import { copied } from './log-index.ts';
 
 /** This member's statements in an undelivered instance, in order. Digests are copies. */
 export class InstanceStatements implements Iterable<readonly [Statement, Digest]> {
@@ -100,4 +100,9 @@ export function repeated(
     messages.push({ kind, digest });
   }
   return messages;
+}
+
+/** Digests in records may be views of network buffers, whose `slice` makes no copy. */
+export function copied(digest: Digest): Digest {
+  return asDigest(new Uint8Array(digest)) ?? digest;
 }

@@ -1,13 +1,13 @@
 import { assert } from '../../base/assert.ts';
 import { bytesEqual } from '../../base/bytes.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
-import { asDigest, type Digest } from '../../base/crypto/digest.ts';
+import type { Digest } from '../../base/crypto/digest.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { Statement } from '../../protocol/member/effect.ts';
 import { type Gap, NAME_BYTES_MAX } from '../calls/log.ts';
 import { AgreementIndex } from './agreement-index.ts';
-import { InstanceStatements, repeated } from './instance-statements.ts';
+import { copied, InstanceStatements, repeated } from './instance-statements.ts';
 import { hasSkips, type LogSummary } from './log-summary.ts';
 import { Column, DELIVERED, OPEN, PayloadTable } from './payload-table.ts';
 import type { StoreMemory, StoreRecord, StreamMemory } from './store.ts';
@@ -492,11 +492,6 @@ export function checkName(name: string): void {
   }
   // A lone surrogate has no UTF-8: what is read back would be another name.
   if (/\p{Surrogate}/u.test(name)) throw new UsageError('a key or consumer name is well-formed text');
-}
-
-/** Digests in records may be views of network buffers, whose `slice` makes no copy. */
-export function copied(digest: Digest): Digest {
-  return asDigest(new Uint8Array(digest)) ?? digest;
 }
 
 /** The numbers of this member's next instance and of its first message. */

@@ -42,7 +42,7 @@ export interface Entry extends Leaf {
 /** A piece that has been checked. */
 export type Piece = { readonly children: readonly Located[] } | { readonly entries: readonly Entry[] };
 
-/** A piece that a giver has made. */
+/** A piece as the serving member makes it. */
 export interface MadePiece {
   readonly bytes: ByteString;
   /** This also counts what was read and then left out. */

@@ -18,7 +18,7 @@ import type { NodeId } from '../../base/committee/committee.ts';
 import type { Limits } from '../../base/committee/limits.ts';
 import { SIGNATURE_BYTES } from '../../base/crypto/digest.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
-import type { MemberMemory } from './member.ts';
+import type { MemberMemory } from './options.ts';
 import type { BatchSigner } from './proof.ts';
 
 /**

@@ -7,7 +7,7 @@ import { copyDigest, DIGEST_BYTES, type Digest, type PayloadHasher } from '../..
 import type { Stream, StreamSink } from '../stream/stream.ts';
 import type { Stored } from './coding.ts';
 import type { MemberEffect } from './effect.ts';
-import type { PeerState } from './member.ts';
+import type { PeerState } from './peer-state.ts';
 import { ProvenDigests } from './proven-digests.ts';
 
 /** Up to this many missing payloads, or a window of them, are requested individually. */

@@ -6,11 +6,10 @@ import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import type { Limits } from '../../base/committee/limits.ts';
 import { DIGEST_BYTES, type Digest } from '../../base/crypto/digest.ts';
 import { ErasureCode } from '../../base/crypto/erasure/code.ts';
-import type { GaloisProduct } from '../../base/crypto/erasure/portable.ts';
 import { proofHashes } from '../../base/crypto/merkle.ts';
 import { codingOf, decodingIn, ownShardIn } from '../broadcast/code-word.ts';
 import { earlyBytesMax, type StreamCoding } from '../stream/stream.ts';
-import type { MemberOptions } from './member.ts';
+import type { MemberCoding, MemberOptions } from './options.ts';
 
 /**
  * The smallest committee that accepts payloads in shards; the same at all members. In smaller ones a sender uploads at most
@@ -19,16 +18,6 @@ import type { MemberOptions } from './member.ts';
 export const CODED_MEMBERS_MIN = 7;
 /** The shortest payload that is sent in shards: the overhead of proofs and digests is small from here on. */
 export const CODED_BYTES_MIN = 65_536;
-
-/** Settings for payloads in shards. */
-export interface MemberCoding {
-  /** The multiplication of the erasure code. Default: plain JavaScript. */
-  readonly product?: GaloisProduct;
-  /** Default: `CODED_MEMBERS_MIN`. The same at every member. */
-  readonly membersMin?: number;
-  /** Default: `CODED_BYTES_MIN`. */
-  readonly bytesMin?: number;
-}
 
 /**
  * Most bytes of payloads and shards that a member holds for one sender: the budget, the lowest instance in excess of it, and

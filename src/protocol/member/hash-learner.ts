@@ -2,7 +2,7 @@ import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import type { Stream } from '../stream/stream.ts';
 import type { MemberEffect } from './effect.ts';
 import { HashPoll, vouchableBase } from './hash-poll.ts';
-import type { PeerState } from './member.ts';
+import type { PeerState } from './peer-state.ts';
 
 /** Ticks until the second request. The wait doubles up to a minute, since no peer may know the hash in this epoch. */
 const RETRY_TICKS = 10;

@@ -2,7 +2,7 @@ import { bytesEqual, copyBytes } from '../../base/bytes.ts';
 import { WIRE_VERSION_HASHES } from '../../base/codec/frame.ts';
 import type { Committee, NodeId } from '../../base/committee/committee.ts';
 import type { MemberEffect } from './effect.ts';
-import type { PeerState } from './member.ts';
+import type { PeerState } from './peer-state.ts';
 
 /** The answer of a member that does not know the requested hash or digests. */
 export const NO_HASH = { kind: 'hash', hash: new Uint8Array(0), digests: new Uint8Array(0) } as const;

@@ -1,22 +1,16 @@
 import { assert } from '../../base/assert.ts';
 import type { StreamClaim } from '../../base/codec/end.ts';
-import { WIRE_VERSION, WIRE_VERSION_CLOSING, WIRE_VERSION_RANGES } from '../../base/codec/frame.ts';
+import { WIRE_VERSION, WIRE_VERSION_CLOSING } from '../../base/codec/frame.ts';
 import type { VoteAt } from '../../base/codec/frame-cursor.ts';
 import type { EncodedMark } from '../../base/codec/mark.ts';
-import type {
-  ClosingMessage,
-  CodedMessage,
-  InstanceMessage,
-  MemberMessage,
-} from '../../base/codec/message.ts';
-import type { Committee, NodeId } from '../../base/committee/committee.ts';
+import type { ClosingMessage, CodedMessage, MemberMessage } from '../../base/codec/message.ts';
+import type { NodeId } from '../../base/committee/committee.ts';
 import type { Limits } from '../../base/committee/limits.ts';
-import type { Digest, PayloadHasher, Sign } from '../../base/crypto/digest.ts';
+import type { Digest } from '../../base/crypto/digest.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
-import { type BroadcastForm, rulesOf } from '../broadcast/rules.ts';
+import { rulesOf } from '../broadcast/rules.ts';
 import { NOTHING } from '../protocol.ts';
 import type { Boundary } from '../stream/boundary.ts';
-import type { SinceEnd } from '../stream/final-allowance.ts';
 import {
   type Fault,
   type Keep,
@@ -28,10 +22,12 @@ import {
 import { Batcher, endsSaid, lengthsInFlight } from './batcher.ts';
 import { CatchUp } from './catch-up.ts';
 import { Closing } from './closing.ts';
-import { type MemberCoding, storedOf, streamCodingOf } from './coding.ts';
+import { storedOf, streamCodingOf } from './coding.ts';
 import type { MemberEffect } from './effect.ts';
 import { HashLearner } from './hash-learner.ts';
 import { NO_HASH } from './hash-poll.ts';
+import type { MemberMemory, MemberOptions } from './options.ts';
+import { PeerState } from './peer-state.ts';
 import { batchSigner } from './proof.ts';
 import { type ResumePoint, SkipAhead } from './skip-ahead.ts';
 
@@ -757,45 +753,6 @@ function claimsFor(
   });
 }
 
-/** The state of a peer, and what was sent to it over the present link. */
-export class PeerState {
-  readonly id: NodeId;
-  /** Whether the link is up. */
-  up = false;
-  /** The highest version that both ends of the link support. */
-  wireVersion = WIRE_VERSION;
-  /** Whether its STATUS has arrived over the present link: before that, it gets only our STATUS. */
-  synced = false;
-  /**
-   * By sender: the highest base that it reported since its last resync request. It has durably delivered everything below.
-   */
-  readonly bases: number[];
-  /** The highest base that it ever reported for this member's own stream. */
-  reached = 1;
-  /** By sender: everything that it needs below this instance was sent over the present link. */
-  readonly horizon: number[];
-  /** The tick of the last complete repetition on its request. */
-  resyncedTick = Number.NEGATIVE_INFINITY;
-  /** It requested another repetition too soon: the bases from which it gets one at a later tick. */
-  repeatFrom: readonly number[] | undefined;
-
-  constructor(id: NodeId, committee: Committee) {
-    this.id = id;
-    this.bases = new Array<number>(committee.n).fill(1);
-    this.horizon = new Array<number>(committee.n).fill(1);
-  }
-
-  /** Whether it supports requests for ranges of delivered instances. */
-  get answersRanges(): boolean {
-    return this.wireVersion >= WIRE_VERSION_RANGES;
-  }
-
-  /** Whether to send it a statement about this instance now: it is in its window, and not delivered there. */
-  takes(sender: NodeId, instance: number): boolean {
-    return this.synced && instance < (this.horizon[sender] ?? 0) && instance >= (this.bases[sender] ?? 0);
-  }
-}
-
 /** Progress of this fraction of a limit is reported without waiting for a tick. */
 const SHARE = 4;
 
@@ -1015,67 +972,6 @@ export type Participant = Pick<
   'restore' | 'handle' | 'submit' | 'linkUp' | 'linkDown' | 'tick' | 'flush'
 > &
   Partial<Pick<Member, 'vote' | 'submitMany'>> & { durable?(): void };
-
-/** An application message, before this member vouches for it. */
-export interface Candidate {
-  readonly sender: NodeId;
-  /** Valid only during the call. */
-  readonly payload: Uint8Array;
-}
-
-/** Options of `Member`. */
-export interface MemberOptions {
-  readonly committee: Committee;
-  readonly self: NodeId;
-  readonly form: BroadcastForm;
-  readonly limits: Limits;
-  readonly hasher: PayloadHasher;
-  /** How large payloads are sent in shards. Default: from seven members and 64 KiB on, in plain JavaScript. */
-  readonly coding?: MemberCoding;
-  /** Signs this member's own batches, so that two of them for one instance prove equivocation. Default: unsigned. */
-  readonly sign?: Sign;
-  /** Members that this one has given up: their streams stall until `settle`. Default: none. */
-  readonly givenUp?: readonly NodeId[];
-  /**
-   * Delivers no END before `end` is called here. A log drops nothing from a delivered END on, so otherwise a faulty member that
-   * ends its stream early fills it. Default: false.
-   */
-  readonly defersEnds?: boolean;
-  /**
-   * Sends its END only once all members have closed their streams, and vouches for little after it. Otherwise a faulty member
-   * that withholds its END fills the log. Pass the wire version to `linkUp` with it. Default: false.
-   */
-  readonly endsTogether?: boolean;
-  /** With `endsTogether`, after a restart: what the log holds of a stream behind the first END. Default: nothing. */
-  readonly sinceEnd?: (sender: NodeId) => SinceEnd | undefined;
-  /** Whether the store lacks the running hash of this stream: the member then asks its peers for it. Default: never. */
-  readonly lacksHash?: (sender: NodeId) => boolean;
-  /** Whether to vouch for a message. Deterministic, the same at every member. Default: all. */
-  readonly validate?: (candidate: Candidate) => boolean;
-}
-
-/** State that a member restores from its store after a restart. */
-export interface MemberMemory {
-  /**
-   * By sender: the lowest undelivered instance and the number of its first message; the definitions named in its delivered
-   * ENDs, 32 bytes each. Length n.
-   */
-  readonly streams: readonly {
-    readonly base: number;
-    readonly nextSeq: number;
-    readonly ends?: readonly Uint8Array[] | undefined;
-    /** The `instance` of its last `skip`; missing if there was none. */
-    readonly skippedTo?: number | undefined;
-  }[];
-  /** The next instance and message of this member. */
-  readonly own: { readonly nextInstance: number; readonly nextSeq: number };
-  /** Undelivered instances in which it made a statement, as `Bracha.restore` takes them. */
-  readonly open: readonly {
-    readonly sender: NodeId;
-    readonly instance: number;
-    readonly said: readonly InstanceMessage[];
-  }[];
-}
 
 /** The state of one sender's stream at this member. */
 export interface StreamStatus {

@@ -10,7 +10,7 @@ import {
 } from '../../base/codec/batch.ts';
 import type { Digest, PayloadHasher, Verify } from '../../base/crypto/digest.ts';
 import { merkleTree, provenRoot } from '../../base/crypto/merkle.ts';
-import type { MemberOptions } from './member.ts';
+import type { MemberOptions } from './options.ts';
 
 /** One of two statements of a sender about one instance. */
 export interface SignedBatch {

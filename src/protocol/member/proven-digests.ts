@@ -7,7 +7,7 @@ import { HASH_BLOCK_INSTANCES, RunningHash } from '../../base/crypto/running-has
 import type { Stream } from '../stream/stream.ts';
 import type { MemberEffect } from './effect.ts';
 import { fetchHashOf, HashPoll, peersAt, vouchableBase, wrongHash } from './hash-poll.ts';
-import type { PeerState } from './member.ts';
+import type { PeerState } from './peer-state.ts';
 
 /** Ticks that a stream must be behind and stalled before its digests are proven. Usually DONEs arrive sooner. */
 const STALL_TICKS = 10;

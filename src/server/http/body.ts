@@ -1,57 +1,12 @@
 import type { IncomingMessage } from 'node:http';
 import { clearTimeout, setTimeout } from 'node:timers';
 import { JsonError, parseExactJson } from '../../base/json.ts';
-import { onAbort, type Signal } from '../../base/signal.ts';
+import { onAbort } from '../../base/signal.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
+import type { BodyLimits } from './body-budget.ts';
+import { requireUtf8 } from './fields.ts';
 import { HttpProblem } from './problem.ts';
 import type { HttpConnection } from './route.ts';
-
-/** Limits the memory of all request bodies together. */
-export class BodyBudget {
-  readonly #bytesMax: number;
-  readonly #timeoutMs: number;
-  #bytes = 0;
-
-  /** `timeoutMs`: how long receiving a body may take. */
-  constructor(bytesMax: number, timeoutMs: number) {
-    this.#bytesMax = bytesMax;
-    this.#timeoutMs = timeoutMs;
-  }
-
-  /** Opens a share for one request. Call `release` afterwards. */
-  open(): BodyShare {
-    let held = 0;
-    return {
-      timeoutMs: this.#timeoutMs,
-      take: (bytes) => {
-        if (this.#bytes > held && this.#bytes + bytes > this.#bytesMax) return false;
-        this.#bytes += bytes;
-        held += bytes;
-        return true;
-      },
-      release: () => {
-        this.#bytes -= held;
-        held = 0;
-      },
-    };
-  }
-}
-
-/** The limits under which one body is read. */
-export interface BodyLimits {
-  readonly timeoutMs: number;
-  /** Default: any number. */
-  readonly chunksMax?: number;
-  /** Fires if the memory is taken back. */
-  readonly revoked?: Signal;
-  /** False if there is no room for this many more bytes. */
-  take(bytes: number): boolean;
-}
-
-/** The part of a `BodyBudget` that one request uses. A single request always gets room. */
-export interface BodyShare extends BodyLimits {
-  release(): void;
-}
 
 /**
  * Reads the body of a request, and checks its length meanwhile. The chunks are copied into one buffer, since each of them takes
@@ -180,46 +135,4 @@ export function parseJson(
     const { message, cause } = error;
     throw new HttpProblem(400, `${what} ${message}`, cause === undefined ? {} : { hint, cause });
   }
-}
-
-const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
-/** Decodes UTF-8, keeping a byte order mark; undefined if the bytes are invalid. */
-export function requireUtf8(bytes: Uint8Array): string | undefined {
-  try {
-    return UTF8.decode(bytes);
-  } catch {
-    return undefined;
-  }
-}
-
-/** The size of one write to a socket: a client that reads this much is not stuck. */
-export const SLICE_BYTES = 65_536;
-
-/** Options of a sliced response. */
-export interface SlicedOptions {
-  readonly status?: number;
-  readonly headers: Readonly<Record<string, string>>;
-  /** Called with the number of bytes that are not sent yet. */
-  readonly left?: (bytes: number) => void;
-}
-
-/** A response with a complete body. Long ones are sent in slices. */
-export function sliced(
-  body: string | Buffer<ArrayBuffer>,
-  { status = 200, headers, left = () => undefined }: SlicedOptions,
-): Response {
-  // A code unit takes at most three bytes in UTF-8.
-  if (3 * body.length <= SLICE_BYTES) return new Response(body, { status, headers });
-  let rest = typeof body === 'string' ? Buffer.from(body) : body;
-  const all = { ...headers, 'Content-Length': String(rest.length) };
-  const stream = new ReadableStream<Uint8Array>({
-    pull(controller) {
-      left(rest.length);
-      if (rest.length === 0) return controller.close();
-      controller.enqueue(rest.subarray(0, SLICE_BYTES));
-      rest = rest.subarray(SLICE_BYTES);
-    },
-  });
-  return new Response(stream, { status, headers: all });
 }

@@ -3,7 +3,6 @@ import { agreementJson } from '../../host/options/agreement-json.ts';
 import type { NodeEvents, QuorumcastNode } from '../../host/options/api.ts';
 import { EVENT_KINDS } from '../../node/calls/events.ts';
 import { onSettled } from '../../node/calls/wait.ts';
-import { serverSentEvent } from './stream.ts';
 
 export type EventKind = keyof NodeEvents;
 
@@ -118,4 +117,10 @@ class EventQueue implements AsyncIterator<string> {
     this.end();
     return Promise.resolve({ done: true, value: undefined });
   }
+}
+
+/** One server-sent event. `data` becomes one line of JSON. */
+export function serverSentEvent(event: string, data: unknown, id?: string): string {
+  const identified = id === undefined ? '' : `id: ${id}\n`;
+  return `event: ${event}\n${identified}data: ${JSON.stringify(data)}\n\n`;
 }

@@ -1,5 +1,4 @@
 import * as v from 'valibot';
-import { requireUtf8 } from './body.ts';
 
 /** One parameter of a route: its parser and description. */
 export interface Field<Value> {
@@ -163,4 +162,15 @@ export function duration(description: string, maxMs: number, fallback: string): 
 
 function listed(words: readonly string[]): string {
   return `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`;
+}
+
+const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+/** Decodes UTF-8, keeping a byte order mark; undefined if the bytes are invalid. */
+export function requireUtf8(bytes: Uint8Array): string | undefined {
+  try {
+    return UTF8.decode(bytes);
+  } catch {
+    return undefined;
+  }
 }

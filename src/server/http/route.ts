@@ -5,14 +5,15 @@ import * as v from 'valibot';
 import type { Signal } from '../../base/signal.ts';
 import type { Logger, QuorumcastNode } from '../../host/options/api.ts';
 import type { NodeMetrics } from '../metrics/metrics.ts';
-import { type BodyBudget, sliced } from './body.ts';
+import type { BodyBudget } from './body-budget.ts';
 import type { EventHub } from './event-hub.ts';
 import type { Field, Fields, Values } from './fields.ts';
 import type { HttpLimits } from './limits.ts';
 import { HttpProblem, PROBLEM_TYPE } from './problem.ts';
 import type { ResponseBudget, ResponseShare } from './response-budget.ts';
 import type { JsonOf, SchemaName } from './schemas.ts';
-import type { Slots } from './server.ts';
+import { sliced } from './sliced.ts';
+import type { Slots } from './slots.ts';
 
 /** The context of all handlers. */
 export interface Api {

@@ -18,7 +18,7 @@ import type { NodeMetrics } from '../metrics/metrics.ts';
 import { SAMPLE_MS } from '../metrics/samples.ts';
 import { isToken } from '../token.ts';
 import { createApp, problemResponse } from './app.ts';
-import { BodyBudget } from './body.ts';
+import { BodyBudget } from './body-budget.ts';
 import { EventHub } from './event-hub.ts';
 import { FairPool, takePlace } from './fair-pool.ts';
 import { type GuardOptions, guard, TokenCheck } from './guard.ts';
@@ -28,6 +28,7 @@ import { rareWarnings } from './rare-warnings.ts';
 import { ResponseBudget } from './response-budget.ts';
 import type { Api } from './route.ts';
 import { ROUTES } from './routes/all.ts';
+import { Slots } from './slots.ts';
 
 /** A request has fewer headers than this. */
 const HEADERS_MAX = 100;
@@ -447,29 +448,4 @@ function rawProblem(problem: HttpProblem): string {
     'Connection: close',
   ];
   return `${lines.join('\r\n')}\r\n\r\n${body}`;
-}
-
-/** A limited number of slots. */
-export class Slots {
-  readonly #max: number;
-  #taken = 0;
-
-  constructor(max: number) {
-    this.#max = max;
-  }
-
-  get taken(): number {
-    return this.#taken;
-  }
-
-  /** Takes a slot, and returns a function that frees it; undefined if all are taken. */
-  take(): (() => void) | undefined {
-    if (this.#taken >= this.#max) return undefined;
-    this.#taken += 1;
-    let held = true;
-    return () => {
-      if (held) this.#taken -= 1;
-      held = false;
-    };
-  }
 }

@@ -4,10 +4,10 @@ import { types } from 'node:util';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
 import { isError } from '../../base/realm.ts';
 import { reasonOf } from '../../base/reason.ts';
-import { SLICE_BYTES, sliced } from './body.ts';
 import { HttpProblem } from './problem.ts';
 import type { HttpConnection } from './route.ts';
 import type { JsonOf, SchemaName } from './schemas.ts';
+import { SLICE_BYTES, sliced } from './sliced.ts';
 
 const JSON_TYPE = 'application/json';
 

@@ -1,10 +1,11 @@
 import { clearInterval, setInterval } from 'node:timers';
 import type { Delivery } from '../../host/options/api.ts';
 import { readerState } from '../../node/calls/deliveries.ts';
-import { SLICE_BYTES } from './body.ts';
 import { Deadline } from './deadline.ts';
+import { serverSentEvent } from './event-hub.ts';
 import { HttpProblem, problemOf } from './problem.ts';
 import type { HttpConnection } from './route.ts';
+import { SLICE_BYTES } from './sliced.ts';
 
 /** Upper bound of a delivery's length as JSON, relative to its own length: as text, in base64, and in UTF-8. */
 export const JSON_FACTOR = 4;
@@ -160,12 +161,6 @@ function tooManyStreams(): HttpProblem {
     retryable: true,
     headers: { 'Retry-After': '5' },
   });
-}
-
-/** One server-sent event. `data` becomes one line of JSON. */
-export function serverSentEvent(event: string, data: unknown, id?: string): string {
-  const identified = id === undefined ? '' : `id: ${id}\n`;
-  return `event: ${event}\n${identified}data: ${JSON.stringify(data)}\n\n`;
 }
 
 /** Options shared by all streams of server-sent events. */

@@ -2,7 +2,7 @@ import type { NodeId } from '../../base/committee/committee.ts';
 import type { Delivery, NodeStatus, OrderedDelivery, QuorumcastNode } from '../../host/options/api.ts';
 import { notBegun } from '../../host/platform/errors.ts';
 import { namedCursor } from '../../node/calls/cursors.ts';
-import { requireUtf8 } from './body.ts';
+import { requireUtf8 } from './fields.ts';
 import { HttpProblem } from './problem.ts';
 import type { JsonOf } from './schemas.ts';
 

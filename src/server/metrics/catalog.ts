@@ -1,32 +1,7 @@
-import type { Evidence, NodeStatus, OrderView, PeerView, RecordView } from '../../host/options/api.ts';
+import type { NodeStatus, OrderView, PeerView, RecordView } from '../../host/options/api.ts';
 import { MACHINES } from './machines.ts';
-import { PUBLIC, type PublicCounts } from './public.ts';
-
-/** The state of a node at one point in time. */
-export interface NodeReading {
-  readonly status: NodeStatus;
-  readonly peers: readonly PeerView[];
-  readonly evidence: readonly Evidence[];
-  readonly clients: PublicCounts;
-}
-
-/** One line of a metric. */
-export interface MetricSample {
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly value: number;
-}
-
-/** `counter`: it only grows. */
-export type MetricKind = 'gauge' | 'counter';
-
-/** A metric and the source of its values. */
-export interface MetricDefinition {
-  readonly name: string;
-  readonly help: string;
-  readonly kind: MetricKind;
-  readonly labels: readonly string[];
-  readonly read: (reading: NodeReading) => readonly MetricSample[];
-}
+import type { MetricDefinition, MetricKind, MetricSample, NodeReading } from './metric.ts';
+import { PUBLIC } from './public.ts';
 
 const one = (value: number): readonly MetricSample[] => [{ value }];
 

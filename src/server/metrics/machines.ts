@@ -1,5 +1,5 @@
 import { MACHINE_STATES, type MachineStatus } from '../../node/calls/machines.ts';
-import type { MetricDefinition, MetricSample } from './catalog.ts';
+import type { MetricDefinition, MetricSample } from './metric.ts';
 
 function perMachine(
   name: string,

@@ -1,6 +1,7 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from '#prom-client';
 import type { Evidence, NodeStatus, PeerView, QuorumcastNode } from '../../host/options/api.ts';
-import { CATALOG, type MetricKind, type MetricSample, type NodeReading } from './catalog.ts';
+import { CATALOG } from './catalog.ts';
+import type { MetricKind, MetricSample, NodeReading } from './metric.ts';
 import { publicCountsOf } from './public.ts';
 import { Samples } from './samples.ts';
 

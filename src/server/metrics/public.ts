@@ -1,15 +1,6 @@
 import type { QuorumcastNode } from '../../host/options/api.ts';
 import { nodeBehind } from '../../node/node.ts';
-import type { MetricDefinition, MetricKind } from './catalog.ts';
-
-/** What the public listeners of one node have done. */
-export interface PublicCounts {
-  /** By status. */
-  readonly requests: Map<number, number>;
-  readonly commands: { accepted: number; refused: number; failed: number };
-  readonly limited: { address: number; key: number; connections: number; total: number; memory: number };
-  connections: number;
-}
+import type { MetricDefinition, MetricKind, PublicCounts } from './metric.ts';
 
 const COUNTS = new WeakMap<object, PublicCounts>();
 

@@ -7,7 +7,8 @@ import { interruptSignal } from '../../../cli/interrupt.ts';
 import { StatusLine } from '../../../cli/progress.ts';
 import { formatDuration } from '../../../cli/terminal.ts';
 import { type BroadcastForm, type Rules, rulesOf } from '../../../protocol/broadcast/rules.ts';
-import type { Explored, ExploredMessages, ExploreProgress } from '../../simulator/explorer/explore.ts';
+import type { Explored, ExploreProgress } from '../../simulator/explorer/explore.ts';
+import type { ExploredMessages } from '../../simulator/explorer/setup.ts';
 import { exploreInThread } from '../explore.ts';
 import { simulatorUrl } from '../selection.ts';
 

@@ -1,10 +1,10 @@
 import type { Cli } from '../../../cli/cli.ts';
 import { EXIT, type ExitCode } from '../../../cli/exit.ts';
 import { table } from '../../../cli/terminal.ts';
-import { CAMPAIGNS } from '../../simulator/campaign/campaign.ts';
-import { PRESETS } from '../../simulator/campaign/preset.ts';
 import { MUTANTS } from '../../simulator/mutants/all.ts';
 import { KILLS } from '../../simulator/mutants/kills.ts';
+import { CAMPAIGNS } from '../../simulator/scenarios/campaign.ts';
+import { PRESETS } from '../../simulator/scenarios/preset.ts';
 import { STRATEGIES } from '../../simulator/strategies/all.ts';
 import { SCHEDULE_SUMMARIES, SCHEDULES } from '../../simulator/world/scenario.ts';
 

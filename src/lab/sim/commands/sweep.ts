@@ -3,7 +3,7 @@ import { EXIT, type ExitCode } from '../../../cli/exit.ts';
 import { interruptSignal } from '../../../cli/interrupt.ts';
 import { ProgressLine } from '../../../cli/progress.ts';
 import { formatDuration, table } from '../../../cli/terminal.ts';
-import { RARE_PATHS } from '../../simulator/campaign/preset.ts';
+import { RARE_PATHS } from '../../simulator/scenarios/rare-paths.ts';
 import { drawn } from '../engine.ts';
 import {
   engineOf,

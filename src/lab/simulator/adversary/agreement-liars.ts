@@ -1,9 +1,6 @@
 import type { NodeId } from '../../../base/committee/committee.ts';
-import type {
-  AgreementEffect,
-  AgreementParticipant,
-  Agreements,
-} from '../../../protocol/member/agreements/agreements.ts';
+import type { AgreementParticipant, Agreements } from '../../../protocol/member/agreements/agreements.ts';
+import type { AgreementEffect } from '../../../protocol/member/agreements/effect.ts';
 
 /** How a faulty member behaves in agreements. */
 export interface AgreementLiar {

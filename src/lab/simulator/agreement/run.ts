@@ -7,7 +7,7 @@ import type { Decision } from '../../../protocol/agreement/output.ts';
 import type { Coin } from '../../../protocol/coin/coin.ts';
 import type { Effects, Protocol } from '../../../protocol/protocol.ts';
 import { InFlightMessages } from '../world/in-flight-messages.ts';
-import { type AgreementScenario, babble, type Powers, Steering } from './plan.ts';
+import { type AgreementScenario, babble, type Powers, RoundHistory, Steering } from './plan.ts';
 
 /** A machine as the arena drives it. */
 export interface AgreementMachine extends Protocol<Bit, AgreementMessage, Decision> {
@@ -332,44 +332,4 @@ function tell(message: AgreementMessage): string {
   const head = `${message.kind.toUpperCase()}(${message.round}`;
   if (message.kind === 'conf') return `${head}, ${['', '{0}', '{1}', '{0,1}'][message.values]})`;
   return 'value' in message ? `${head}, ${message.value})` : `${head})`;
-}
-
-/** The messages of one member in one round, as the adversary sees them. */
-export interface RoundMessages {
-  estimate: Bit | undefined;
-  aux: Bit | undefined;
-  conf: number;
-  shared: boolean;
-}
-
-/** The messages of all correct members, for the adversary, which sees everything. */
-export class RoundHistory {
-  readonly #said: Map<number, RoundMessages>[];
-  /** Members that said DECIDE. */
-  readonly decided: boolean[];
-
-  constructor(n: number) {
-    this.#said = Array.from({ length: n }, () => new Map<number, RoundMessages>());
-    this.decided = Array.from({ length: n }, () => false);
-  }
-
-  note(from: NodeId, message: AgreementMessage): void {
-    if (message.kind === 'decide') {
-      this.decided[from] = true;
-      return;
-    }
-    const said = this.of(from, message.round);
-    if (message.kind === 'bval') said.estimate ??= message.value;
-    else if (message.kind === 'aux') said.aux = message.value;
-    else if (message.kind === 'conf') said.conf = message.values;
-    else said.shared = true;
-  }
-
-  of(from: NodeId, round: number): RoundMessages {
-    const known = this.#said[from]?.get(round);
-    if (known !== undefined) return known;
-    const said: RoundMessages = { estimate: undefined, aux: undefined, conf: 0, shared: false };
-    this.#said[from]?.set(round, said);
-    return said;
-  }
 }

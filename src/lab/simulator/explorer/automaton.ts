@@ -1,7 +1,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
-import type { ExplorationSetup, ExploredMessage } from './explore.ts';
 import { MemberReplay } from './member-replay.ts';
+import type { ExplorationSetup, ExploredMessage } from './setup.ts';
 
 /** A correct member as a table: what each message does to it in each state. State 0 is where it begins. */
 export interface Automaton {

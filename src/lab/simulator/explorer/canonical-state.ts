@@ -1,7 +1,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { Automaton } from './automaton.ts';
-import { type ExplorationSetup, KINDS } from './explore.ts';
 import { broken, labelBit, PROMISES } from './member-replay.ts';
+import { type ExplorationSetup, KINDS } from './setup.ts';
 
 /**
  * Finds the smallest renaming of a state, member by member. Of dozens of renamings it only considers those with the smallest

@@ -14,7 +14,7 @@ import {
   KINDS,
   messageOf,
   payloadOf,
-} from './explore.ts';
+} from './setup.ts';
 
 /**
  * One correct member: the real machine, driven as by a stream, which gets its own statements back immediately. `label` is

@@ -1,8 +1,8 @@
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { Automaton } from './automaton.ts';
-import type { ExplorationSetup, ExploredKind } from './explore.ts';
 import { bitsOf, broken, labelBit, PROMISES } from './member-replay.ts';
+import type { ExplorationSetup, ExploredKind } from './setup.ts';
 
 /** Stands in a signature for "stays in this very class". */
 const SAME = -1;

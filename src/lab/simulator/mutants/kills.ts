@@ -1,5 +1,5 @@
-import type { CampaignName } from '../campaign/campaign.ts';
 import type { PropertyName } from '../checker/checker.ts';
+import type { CampaignName } from '../scenarios/campaign.ts';
 
 /** A run that tells a mutant from the correct code, and how. */
 export interface Kill {

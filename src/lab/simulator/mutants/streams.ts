@@ -124,7 +124,7 @@ export const STREAM_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'said-to-synced-only-once',
-    file: 'protocol/member/member.js',
+    file: 'protocol/member/peer-state.js',
     find: 'return this.synced &&',
     replace: 'return false && this.synced &&',
     wrong: 'statements go out by resync only',

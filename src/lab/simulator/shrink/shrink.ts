@@ -1,8 +1,8 @@
 import { faultyMax } from '../../../base/committee/quorum.ts';
 import type { Sha256 } from '../../../base/crypto/digest.ts';
-import { runScenario } from '../campaign/campaign.ts';
 import type { PropertyName } from '../checker/checker.ts';
 import type { RunDecision, TraceEvent } from '../event.ts';
+import { runScenario } from '../scenarios/campaign.ts';
 import type { RunResult } from '../world/run.ts';
 import { CALM, type Scenario } from '../world/scenario.ts';
 

@@ -1,7 +1,8 @@
 import type { MemberMessage } from '../../../base/codec/message.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { MemberEffect } from '../../../protocol/member/effect.ts';
-import { Member, type MemberOptions, type Participant } from '../../../protocol/member/member.ts';
+import { Member, type Participant } from '../../../protocol/member/member.ts';
+import type { MemberOptions } from '../../../protocol/member/options.ts';
 import type { AttackerContext, AttackerFactory } from '../world/attacker.ts';
 
 /**

@@ -2,7 +2,7 @@ import { Committee, MEMBERS_MAX, type NodeId } from '../../../base/committee/com
 import { LIMITS_DEFAULT, type Limits } from '../../../base/committee/limits.ts';
 import { faultyMax } from '../../../base/committee/quorum.ts';
 import type { BroadcastForm } from '../../../protocol/broadcast/rules.ts';
-import type { MemberOptions } from '../../../protocol/member/member.ts';
+import type { MemberOptions } from '../../../protocol/member/options.ts';
 
 /** How the next message under way is chosen. */
 export const SCHEDULES = [

@@ -17,13 +17,14 @@ import { OwnBacklog } from '../backlog/own-backlog.ts';
 import { type Coroutine, parked, resultOf, run, wait } from '../coroutine.ts';
 import { Checkpoints, type OrderedCheckpoint, type OrderedCluster } from './checkpoints.ts';
 import { type DeferredMark, DeferredMarks } from './deferred-marks.ts';
-import { waitsOf } from './explain.ts';
 import { type Claim, Joining } from './joining.ts';
+import { FixedPatience } from './legacy/fixed-patience.ts';
 import type { OrderedInstance, OrderLog, OrderState } from './order-log.ts';
-import { FixedPatience, type Patience, RoundDeadline } from './patience.ts';
+import { type Patience, RoundDeadline } from './patience.ts';
 import { PeerReports } from './peer-reports.ts';
 import { Resuming } from './resuming.ts';
 import { Suspensions } from './suspensions.ts';
+import { waitsOf } from './waits.ts';
 
 type Delivered = Extract<MemberEffect, { readonly kind: 'deliver' }>;
 

@@ -1,11 +1,9 @@
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { TotalOrder } from '../../../protocol/order/total-order.ts';
 
-const TICK_MS = 50;
+export const TICK_MS = 50;
 /** Versions 1 and 2 wait this long for a connected leader. Version 3 does until it has timed a mark. */
-const LEADER_MS = 500;
-/** Versions 1 and 2 then wait this long for each instance that the leader expects. */
-const EXPECTED_MS = 100;
+export const LEADER_MS = 500;
 /** The wait doubles up to this length while rounds pass without a decision. */
 const LONGEST_MS = 256 * LEADER_MS;
 /** Version 3 times this many recent marks of this member, and goes by their upper quartile. */
@@ -32,38 +30,9 @@ export interface Patience {
 }
 
 /** Counts completed rounds only: an outage completes none, so the wait is not long after it. */
-function doubled(ms: number, order: TotalOrder, roundsPerDoubling: number): number {
+export function doubled(ms: number, order: TotalOrder, roundsPerDoubling: number): number {
   const passed = Math.max(0, order.round - order.decided.round - 1);
   return Math.min(ms * 2 ** Math.floor(passed / roundsPerDoubling), LONGEST_MS);
-}
-
-/** Versions 1 and 2 wait a fixed time, which begins anew for each awaited member. */
-export class FixedPatience implements Patience {
-  readonly #f: number;
-  #nowMs = 0;
-  #wait: { readonly round: number; readonly member: NodeId; readonly sinceMs: number } | undefined;
-
-  constructor(f: number) {
-    this.#f = f;
-  }
-
-  tick(): void {
-    this.#nowMs += TICK_MS;
-  }
-
-  observe(): void {}
-
-  said(): void {}
-
-  delivered(): void {}
-
-  isOver(order: TotalOrder, member: NodeId): boolean {
-    const { round } = order;
-    if (this.#wait?.round !== round || this.#wait.member !== member)
-      this.#wait = { round, member, sinceMs: this.#nowMs };
-    const ms = member === order.leader(round) ? doubled(LEADER_MS, order, 2 * this.#f + 1) : EXPECTED_MS;
-    return this.#nowMs - this.#wait.sinceMs >= ms;
-  }
 }
 
 /**

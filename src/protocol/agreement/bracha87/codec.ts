@@ -2,8 +2,8 @@ import { ByteReader, type Decoded, refuse } from '../../../base/codec/byte-reade
 import { ByteWriter } from '../../../base/codec/byte-writer.ts';
 import type { Committee } from '../../../base/committee/committee.ts';
 import type { ShortMessage } from '../../broadcast/short.ts';
-import { STEPS, type Step, valuesOf } from './consensus.ts';
 import type { Bracha87Message } from './message.ts';
+import { STEPS, type Step, valuesOf } from './steps.ts';
 
 /** Steps over `ShortBroadcast`, as encoded on the wire and in the log. */
 export type Bracha87WireMessage = Bracha87Message<ShortMessage>;

@@ -1,7 +1,7 @@
 import type { Bit } from '../../../base/bit.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { Protocol } from '../../protocol.ts';
-import type { Step } from './consensus.ts';
+import type { Step } from './steps.ts';
 
 /** Messages of one agreement. `Body`: the messages of one broadcast. */
 export type Bracha87Message<Body> =

@@ -1,8 +1,8 @@
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import type { Effects } from '../../protocol.ts';
-import { STEPS, type Step, valuesOf } from './consensus.ts';
 import type { Bracha87Message, StepBroadcast, StepBroadcastFactory } from './message.ts';
+import { STEPS, type Step, valuesOf } from './steps.ts';
 
 /** A broadcast and the phase, step and sender that it belongs to. */
 export interface BroadcastAt<Body> {

@@ -10,7 +10,7 @@ import {
   validInNextStep1,
   validInStep2,
   validInStep3,
-} from './consensus.ts';
+} from './steps.ts';
 
 /** The messages of one step by member, and the number of valid ones. 2n bytes and two counts. */
 class StepRecord {

@@ -1,4 +1,3 @@
-import type { Bit } from '../../../base/bit.ts';
 import { bytesEqual } from '../../../base/bytes.ts';
 import {
   AGREEMENT_FORMS,
@@ -9,7 +8,8 @@ import {
 import type { NodeId } from '../../../base/committee/committee.ts';
 import { UsageError } from '../../../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../../../base/utf8.ts';
-import { type FaultCode, NOTHING } from '../../protocol.ts';
+import { NOTHING } from '../../protocol.ts';
+import type { AgreementEffect, Subject, TopicDecision, TopicValue } from './effect.ts';
 import { canRun, decideMessage, type FormOptions } from './forms.ts';
 import type { TopicState } from './machine.ts';
 import { SYNC, Topic } from './topic.ts';
@@ -326,36 +326,6 @@ export function checkTopic(topic: string): void {
   if (length < 1 || length > TOPIC_BYTES_MAX)
     throw new UsageError(`a topic has 1 to ${TOPIC_BYTES_MAX} bytes of UTF-8, not ${length}`);
 }
-
-/** A proposal or decision: a bit, or bytes. */
-export type TopicValue = Bit | Uint8Array;
-
-/** The result of an agreement. */
-export interface TopicDecision {
-  readonly value: TopicValue;
-  /** The round or phase in which this member decided, from 1 on; 0 if it adopted the decision of others. */
-  readonly round: number;
-}
-
-/** Identifies an agreement in its cluster and epoch. */
-export interface Subject {
-  readonly topic: string;
-  readonly form: AgreementForm;
-}
-
-/**
- * Effects of the agreements of a member, to be carried out in order. `stated` and `settled` are durable before any `send` of
- * the same turn leaves and before the decision is reported.
- */
-export type AgreementEffect =
-  /** This member's binding statement about a topic, or a payload that the next one vouches for. */
-  | (Subject & { readonly kind: 'stated'; readonly statement: Uint8Array })
-  /** The decision is known here. Repeated after a restart. */
-  | (Subject & { readonly kind: 'decided'; readonly decision: TopicDecision; readonly again: boolean })
-  /** No peer needs the statements about the topic any more: only the decision must be kept. */
-  | (Subject & { readonly kind: 'settled'; readonly decision: TopicDecision })
-  | (Subject & { readonly kind: 'send'; readonly to: NodeId; readonly body: Uint8Array })
-  | { readonly kind: 'fault'; readonly accused: NodeId; readonly code: FaultCode };
 
 /** State that a member restores after a restart. */
 export interface AgreementMemory {

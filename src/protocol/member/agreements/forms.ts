@@ -38,7 +38,7 @@ import {
 } from '../../subset/codec.ts';
 import type { ValueMessage } from '../../subset/common-subset.ts';
 import { ValueAgreement, type ValueDecision } from '../../subset/value-agreement.ts';
-import type { TopicDecision, TopicValue } from './agreements.ts';
+import type { TopicDecision, TopicValue } from './effect.ts';
 import { type TopicMachine, WrappedMachine } from './machine.ts';
 
 /** The last phase that members begin. With random coins, agreements end long before. Part of the wire format. */

@@ -3,7 +3,7 @@ import type { Bracha87View } from '../../agreement/bracha87/consensus.ts';
 import type { BinaryAgreementView as MmrView } from '../../agreement/mmr/binary-agreement.ts';
 import { type Effects, lift, type Protocol } from '../../protocol.ts';
 import type { ValueAgreementView } from '../../subset/value-agreement.ts';
-import type { TopicDecision, TopicValue } from './agreements.ts';
+import type { TopicDecision, TopicValue } from './effect.ts';
 
 /** The state of one agreement, as its state machine reports it. */
 export type TopicState =

@@ -1,7 +1,7 @@
 import type { AgreementForm } from '../../../base/codec/agreement-frame.ts';
 import type { NodeId } from '../../../base/committee/committee.ts';
 import { type Effects, NOTHING } from '../../protocol.ts';
-import type { AgreementEffect, TopicDecision, TopicValue } from './agreements.ts';
+import type { AgreementEffect, TopicDecision, TopicValue } from './effect.ts';
 import { createTopicMachine, type FormOptions } from './forms.ts';
 import type { TopicMachine, TopicState } from './machine.ts';
 

@@ -5,7 +5,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Logger } from '../../../host/options/api.ts';
 import { monotonicMs } from '../../../host/platform/clock.ts';
 import type { SignedCommand } from '../../../proof/signed-command.ts';
-import type { PublicCounts } from '../../metrics/public.ts';
+import type { PublicCounts } from '../../metrics/metric.ts';
 import { FairPool } from '../fair-pool.ts';
 import { HttpProblem } from '../problem.ts';
 import { rareWarnings } from '../rare-warnings.ts';

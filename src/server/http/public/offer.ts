@@ -1,6 +1,6 @@
 // What the routes of the public listener share: the machines that it offers, and errors that tell strangers nothing of the member.
 import { type AnyMachine, machinesOf } from '../../../cluster/replicate.ts';
-import type { PublicCounts } from '../../metrics/public.ts';
+import type { PublicCounts } from '../../metrics/metric.ts';
 import { HttpProblem, problemOf } from '../problem.ts';
 import type { Api } from '../route.ts';
 import type { Gate } from './gate.ts';

@@ -10,9 +10,10 @@ import { QuorumcastError } from '../../../host/platform/errors.ts';
 import { cursorOf, namedCursor, numberOf, ownCursor, positionOf } from '../../../node/calls/cursors.ts';
 import { noOrder } from '../../../node/calls/publisher.ts';
 import { Deadline } from '../deadline.ts';
+import { serverSentEvent } from '../event-hub.ts';
 import { duration, optional, required, whole } from '../fields.ts';
 import { type HttpConnection, jsonResponse, respond, route } from '../route.ts';
-import { EVENT_STREAM, roomyReader, serverSentEvent, streamed } from '../stream.ts';
+import { EVENT_STREAM, roomyReader, streamed } from '../stream.ts';
 import { begunStatus, deliveryView, orderedView } from '../views.ts';
 
 const NDJSON = 'application/x-ndjson';

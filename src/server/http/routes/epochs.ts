@@ -3,7 +3,8 @@ import { parseClusterDefinition } from '../../../host/membership/definition/defi
 import type { QuorumcastNode } from '../../../host/options/api.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
 import { CLUSTER_BYTES_MAX } from '../../../proof/definition.ts';
-import { readJson, requireUtf8 } from '../body.ts';
+import { readJson } from '../body.ts';
+import { requireUtf8 } from '../fields.ts';
 import { HttpProblem } from '../problem.ts';
 import { type HttpConnection, jsonResponse, respond, route } from '../route.ts';
 

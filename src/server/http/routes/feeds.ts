@@ -11,11 +11,11 @@ import {
   type OrderPageHead,
   type StateChanges,
 } from '../../../node/calls/feed.ts';
-import { sliced } from '../body.ts';
 import { Deadline } from '../deadline.ts';
 import { duration, flag, optional, whole } from '../fields.ts';
 import { MACHINE, machineOf, within } from '../machine-access.ts';
 import { type HttpConnection, route } from '../route.ts';
+import { sliced } from '../sliced.ts';
 import { boundedJson, respondText } from '../state-json.ts';
 
 const BYTES = 'application/octet-stream';

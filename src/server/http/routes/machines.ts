@@ -3,12 +3,13 @@ import type { StateEntry } from '../../../machine/executor/rules.ts';
 import type { MachineStatus } from '../../../node/calls/machines.ts';
 import { encodeKey, type Key } from '../../../proof/trie/key.ts';
 import { VALUE_DEPTH_MAX } from '../../../proof/trie/value.ts';
-import { parseJson, sliced } from '../body.ts';
+import { parseJson } from '../body.ts';
 import { flag, optional, required, text, whole } from '../fields.ts';
 import { MACHINE, machineOf, NAME, problemOfRules, statusOf, TIMEOUT, within } from '../machine-access.ts';
 import { HttpProblem } from '../problem.ts';
 import { type Api, type HttpConnection, jsonResponse, respond, route } from '../route.ts';
 import type { JsonOf, SchemaName } from '../schemas.ts';
+import { sliced } from '../sliced.ts';
 import { respondRead } from '../state-json.ts';
 
 const ENTRIES_MAX = 1_000;

@@ -23,12 +23,12 @@ import {
 } from '../../../proof/layout.ts';
 import { formatPolicy } from '../../../proof/policy.ts';
 import { parseTilePath, TILE_WIDTH } from '../../../proof/tile.ts';
-import { sliced } from '../body.ts';
 import { Deadline } from '../deadline.ts';
 import { duration, required, whole } from '../fields.ts';
 import { within } from '../machine-access.ts';
 import { HttpProblem } from '../problem.ts';
 import { type Api, type HttpConnection, type ResponseKind, route } from '../route.ts';
+import { sliced } from '../sliced.ts';
 
 const TEXT = 'text/plain; charset=utf-8';
 const JSON_TYPE = 'application/json';

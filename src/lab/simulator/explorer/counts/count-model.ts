@@ -1,6 +1,8 @@
 import { assert } from '../../../../base/assert.ts';
-import type { ExplorationSetup, Model } from '../explore.ts';
 import { bitsOf, broken, labelBit } from '../member-replay.ts';
+import type { Model } from '../search.ts';
+import type { ExplorationSetup } from '../setup.ts';
+import type { CountStep } from './count-story.ts';
 import { CountStory } from './count-story.ts';
 import { type Cuts, cutValue, OPEN, OUT } from './cuts.ts';
 import { DROPPED, SKIPPED } from './skip-rules.ts';
@@ -19,19 +21,6 @@ export interface CountParts {
   readonly sender: Standings | undefined;
   /** Undefined if the sender is never given up. */
   readonly cuts: Cuts | undefined;
-}
-
-/** A member can make a move now. */
-export interface CountStep {
-  readonly move: Move;
-  /** The visible part of its state before and after. */
-  readonly before: number;
-  readonly after: number;
-  readonly isSender: boolean;
-  /** How much of what it needs has to come from liars, the sender not counted. */
-  readonly lies: number;
-  /** Whether it comes to make it in the end, whatever liars do: what correct members still tell is enough. */
-  readonly isOwed: boolean;
 }
 
 /**

@@ -1,10 +1,9 @@
-import { type ExplorationSetup, KINDS } from '../explore.ts';
 import { broken, labelBit, PROMISES } from '../member-replay.ts';
 import { describeActions, valueName } from '../minimise.ts';
-import type { CountStep } from './count-model.ts';
+import { type ExplorationSetup, KINDS } from '../setup.ts';
 import { cutValue, OUT } from './cuts.ts';
 import { DELIVERED, DROPPED, PAST, SKIPPED } from './skip-rules.ts';
-import type { Need } from './standings.ts';
+import type { Move, Need } from './standings.ts';
 
 /** Explains a path through the states of a search by counts. Only the sender has a name. */
 export class CountStory {
@@ -87,4 +86,17 @@ export class CountStory {
     }
     return '';
   }
+}
+
+/** A member can make a move now. */
+export interface CountStep {
+  readonly move: Move;
+  /** The visible part of its state before and after. */
+  readonly before: number;
+  readonly after: number;
+  readonly isSender: boolean;
+  /** How much of what it needs has to come from liars, the sender not counted. */
+  readonly lies: number;
+  /** Whether it comes to make it in the end, whatever liars do: what correct members still tell is enough. */
+  readonly isOwed: boolean;
 }

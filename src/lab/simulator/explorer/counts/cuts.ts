@@ -1,8 +1,8 @@
 import type { StreamClaim } from '../../../../base/codec/end.ts';
 import type { Digest } from '../../../../base/crypto/digest.ts';
 import { boundaryOf } from '../../../../protocol/stream/boundary.ts';
-import type { ExplorationSetup, ExploredKind } from '../explore.ts';
 import { labelBit } from '../member-replay.ts';
+import type { ExplorationSetup, ExploredKind } from '../setup.ts';
 import { GONE, PAST } from './skip-rules.ts';
 
 /** The sender was not given up. */

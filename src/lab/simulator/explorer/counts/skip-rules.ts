@@ -1,6 +1,6 @@
 import type { Committee } from '../../../../base/committee/committee.ts';
-import type { ExplorationSetup } from '../explore.ts';
 import { bitsOf, labelBit } from '../member-replay.ts';
+import type { ExplorationSetup } from '../setup.ts';
 import type { Need, Standings } from './standings.ts';
 
 // Additional bits of a label: what a member reports about a past instance.

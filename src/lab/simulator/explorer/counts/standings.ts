@@ -1,8 +1,8 @@
 import { assert } from '../../../../base/assert.ts';
 import type { NodeId } from '../../../../base/committee/committee.ts';
 import type { Durable } from '../../disk.ts';
-import type { ExplorationSetup, ExploredKind, ExploredMessage } from '../explore.ts';
 import { bitsOf, broken, labelBit, MemberReplay, PROMISES } from '../member-replay.ts';
+import type { ExplorationSetup, ExploredKind, ExploredMessage } from '../setup.ts';
 
 /** Something that has to be said or given before a member does something more. */
 export interface Need {

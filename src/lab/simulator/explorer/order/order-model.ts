@@ -1,6 +1,6 @@
 import type { Committee } from '../../../../base/committee/committee.ts';
 import type { Mark } from '../../../../protocol/order/total-order.ts';
-import type { Model } from '../explore.ts';
+import type { Model } from '../search.ts';
 import { brokenBy, closed, differenceOf } from './judge.ts';
 import { OrderReplica, type Streams } from './observer.ts';
 import { interchangeableMembers, renamed } from './renaming.ts';

@@ -1,15 +1,15 @@
-import type { Cli } from '../../../cli/cli.ts';
-import { type ClusterFolder, makeClusterFolder } from '../../../cli/cluster-folder.ts';
-import { EXIT, type ExitCode } from '../../../cli/exit.ts';
-import { interruptSignal } from '../../../cli/interrupt.ts';
-import { inTemporaryFolder } from '../../../cli/temporary-folder.ts';
-import { table } from '../../../cli/terminal.ts';
-import { serializeClusterDefinition } from '../../../host/membership/definition/definition.ts';
-import { orderLink } from '../../sim/studio-link.ts';
-import { MemberHandle, type Seen } from '../members.ts';
-import type { Books, PaymentReceipt } from './books.ts';
-import { showReceipts } from './receipts.ts';
-import { BEGINNING, type Payment } from './rules.ts';
+import type { Cli } from '../../cli/cli.ts';
+import { type ClusterFolder, makeClusterFolder } from '../../cli/cluster-folder.ts';
+import { EXIT, type ExitCode } from '../../cli/exit.ts';
+import { interruptSignal } from '../../cli/interrupt.ts';
+import { inTemporaryFolder } from '../../cli/temporary-folder.ts';
+import { table } from '../../cli/terminal.ts';
+import { serializeClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { orderLink } from '../sim/studio-link.ts';
+import type { Books, PaymentReceipt } from './ledger-books.ts';
+import { showReceipts } from './ledger-receipts.ts';
+import { BEGINNING, type Payment } from './ledger-rules.ts';
+import { MemberHandle, type Seen } from './members.ts';
 
 const MEMBERS = 4;
 const LIAR = 3;

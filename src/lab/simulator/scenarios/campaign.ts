@@ -5,7 +5,7 @@ import { COMMON_STRATEGIES, SHARDED_STRATEGIES, STRATEGIES } from '../strategies
 import type { RunResult } from '../world/run.ts';
 import { type RunOptions, run } from '../world/run-members.ts';
 import { CALM, type Chaos, SCHEDULES, type Scenario, SMALL_LIMITS, scenario } from '../world/scenario.ts';
-import type { RarePath } from './preset.ts';
+import type { RarePath } from './rare-paths.ts';
 
 /** A kind of run. Each seed draws a scenario of that kind; what is `fixed` is not drawn. */
 export interface Campaign {

@@ -1,11 +1,11 @@
-import type { Terminal } from '../../../cli/terminal.ts';
-import { nativeCrypto } from '../../../host/membership/identity/signature.ts';
-import { nativeSha256 } from '../../../host/platform/sha256.ts';
-import { decodeEntry, encodeEntry } from '../../../proof/entry.ts';
-import { ProofError } from '../../../proof/error.ts';
-import { formatReceipt, parseReceipt } from '../../../proof/receipt.ts';
-import { verifyReceiptWith } from '../../../proof/verify-receipt.ts';
-import type { PaymentReceipt } from './books.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import { nativeCrypto } from '../../host/membership/identity/signature.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { decodeEntry, encodeEntry } from '../../proof/entry.ts';
+import { ProofError } from '../../proof/error.ts';
+import { formatReceipt, parseReceipt } from '../../proof/receipt.ts';
+import { verifyReceiptWith } from '../../proof/verify-receipt.ts';
+import type { PaymentReceipt } from './ledger-books.ts';
 
 /** Checks a payment's receipt as an outsider would, and then a forgery of it. Returns whether both verdicts are right. */
 export function showReceipts(

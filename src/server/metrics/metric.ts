@@ -1,0 +1,36 @@
+import type { Evidence, NodeStatus, PeerView } from '../../host/options/api.ts';
+
+/** The state of a node at one point in time. */
+export interface NodeReading {
+  readonly status: NodeStatus;
+  readonly peers: readonly PeerView[];
+  readonly evidence: readonly Evidence[];
+  readonly clients: PublicCounts;
+}
+
+/** One line of a metric. */
+export interface MetricSample {
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly value: number;
+}
+
+/** `counter`: it only grows. */
+export type MetricKind = 'gauge' | 'counter';
+
+/** A metric and the source of its values. */
+export interface MetricDefinition {
+  readonly name: string;
+  readonly help: string;
+  readonly kind: MetricKind;
+  readonly labels: readonly string[];
+  readonly read: (reading: NodeReading) => readonly MetricSample[];
+}
+
+/** What the public listeners of one node have done. */
+export interface PublicCounts {
+  /** By status. */
+  readonly requests: Map<number, number>;
+  readonly commands: { accepted: number; refused: number; failed: number };
+  readonly limited: { address: number; key: number; connections: number; total: number; memory: number };
+  connections: number;
+}
