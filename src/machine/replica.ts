@@ -358,7 +358,7 @@ export class Replica implements HostedMachine {
     try {
       let next = await this.#open();
       while (!signal.aborted && this.node.state !== 'closed')
-        next = next.kind === 'apply' ? await this.#apply(next) : await this.#fetch(next);
+        next = next.kind === 'apply' ? await this.#applyOrder(next) : await this.#fetchState(next);
     } catch (cause) {
       const error = cause instanceof QuorumcastError ? cause : internal(this.name, cause);
       if (!signal.aborted) [this.#failed, this.#thrown] = [error, cause];
@@ -398,7 +398,7 @@ export class Replica implements HostedMachine {
    * Applies the order to one state, until that state must be replaced or the replica ends.
    * @throws the error that ends the replica
    */
-  async #apply(request: ApplyRequest): Promise<PhaseRequest> {
+  async #applyOrder(request: ApplyRequest): Promise<PhaseRequest> {
     const phase = await ApplyingPhase.open({
       ...this.#parts,
       request,
@@ -438,7 +438,7 @@ export class Replica implements HostedMachine {
   }
 
   /** Obtains a state: that of the peers, or the initial one if the members vote to begin the machine. */
-  async #fetch({ indexMin, isNewcomer, hadState, vote, isRepair }: FetchRequest): Promise<ApplyRequest> {
+  async #fetchState({ indexMin, isNewcomer, hadState, vote, isRepair }: FetchRequest): Promise<ApplyRequest> {
     const { node, name, messages, peers } = this.#parts;
     const sealStore = this.#sealStore as SealStore;
     const fetcher = new StateFetcher({
