@@ -1,4 +1,3 @@
-import { assert } from '../base/assert.ts';
 import { ClusterDefinition, loadClusterDefinition } from '../host/membership/definition/definition.ts';
 import { supersedes } from '../host/membership/definition/next.ts';
 import { requireMember, requireSignatures } from '../host/membership/definition/signatures.ts';
@@ -21,17 +20,13 @@ import { startFromBackup } from './backup/from-backup.ts';
 import type { BootstrapSession } from './epochs/bootstrap-session.ts';
 import type { ChangingNode } from './epochs/changing-node.ts';
 import type { EpochDirectory, EpochRecord } from './epochs/epoch-directory.ts';
+import { EpochEvidence } from './epochs/epoch-evidence.ts';
 import { EpochKeys } from './epochs/epoch-keys.ts';
-import {
-  EpochManager,
-  type EpochManagerOptions,
-  firstLogStart,
-  isSameDefinition,
-} from './epochs/epoch-manager.ts';
+import { EpochManager, firstLogStart, isSameDefinition } from './epochs/epoch-manager.ts';
 import { type ClusterNode, HOST, type Host, type NodeInternals } from './epochs/internals.ts';
 import { openAndRepair, refuseMissingFiles } from './epochs/missing-files.ts';
 import type { ClosedEpoch } from './epochs/multi-epoch-store.ts';
-import { PastLogStore } from './epochs/past-log-store.ts';
+import { PastLogStore, SHORT_LOG_BYTES } from './epochs/past-log-store.ts';
 import { alreadyJoined, givenUpError, refuseJoiningInMemory, usedBeforeRecovery } from './epochs/refusals.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
 import {
@@ -41,8 +36,12 @@ import {
   readStarts,
   saveStarts,
 } from './sync/history-download.ts';
-import type { RecordSync } from './sync/record-sync.ts';
-import type { Governance } from './votes/governance.ts';
+import { HistoryServer, type HistoryServerOptions } from './sync/history-server.ts';
+import { Archive } from './sync/record-archive.ts';
+import { RecordKeyExchange } from './sync/record-keys.ts';
+import { RecordServer } from './sync/record-server.ts';
+import { chainIn, RecordSync } from './sync/record-sync.ts';
+import { Governance } from './votes/governance.ts';
 
 const THREADS: Partial<NodePlatform> = { verifyInPool, hashInThread };
 /** Virtual time would not wait for a thread. */
@@ -88,8 +87,8 @@ export async function startNode(
   hooks: StartHooks = {},
 ): Promise<ClusterNode> {
   checkOptions(options);
-  const { dataDir = '.quorumcast', validate, validateValue, signal } = options;
-  const limits = limitsOf(options.limits);
+  const { dataDir = '.quorumcast', signal } = options;
+  limitsOf(options.limits);
   const logger = loggerOf(options);
   retentionOf(options.retention);
   if (options.listen !== undefined) requireAddress(options.listen);
@@ -115,29 +114,8 @@ export async function startNode(
   await directory?.renew();
 
   const pastLogs = directory && new PastLogStore(directory, name, logger);
-  let manager: EpochManager | undefined;
-  const node: ClusterNode = new Node({
-    ports: portsOf(options, internals, { host, keys, directory, pastLogs }, (key, question, network) =>
-      manager?.votes.visit(key, question, network),
-    ),
-    limits,
-    validate,
-    validateValue,
-    logger,
-    epochs: (self) => {
-      manager = new EpochManager(
-        self,
-        { options, internals, keys, directory, pastLogs, onEpoch: hooks.onEpoch },
-        now,
-      );
-      return manager;
-    },
-  });
-  assert(manager !== undefined, 'a node makes its epochs when it is made');
-  if (logger !== undefined)
-    node.addEventListener('agreement:decided', ({ detail }) =>
-      logger.info('agreement.decided', { ...agreementJson(detail) }),
-    );
+  const resources = { options, internals, host, keys, directory, pastLogs };
+  const { node, manager, votes, evidence, recordSync } = buildNode(resources, now, hooks);
   try {
     const isEmpty = place === undefined || place.joins || directory?.records.length === 0;
     await startFromBackup(options, { definition: now, name, directory, isEmpty }, node.ports.storage, host);
@@ -146,11 +124,11 @@ export async function startNode(
     else {
       const isNew = !(await directory.hasBegun(place.now));
       if (!place.joins || given.recovered !== undefined) await pastLogs.load(place.now);
-      for (const cluster of pastLogs.withProofs) await manager.loadPastEvidence(cluster);
+      for (const cluster of pastLogs.withProofs) await evidence.loadPast(cluster);
       if (place.joins && given.recovered !== undefined)
         await beginRecovered({ manager, directory, cluster: given, keys });
       else if (place.joins)
-        await join({ manager, node, directory, pastLogs, cluster: given, keys, options, hooks });
+        await join({ manager, node, recordSync, directory, pastLogs, cluster: given, keys, options, hooks });
       else await manager.begin(now, { next: place.next.at(-1)?.cluster });
       if (directory.records.length === 0) await directory.add(given);
       await pastLogs.begin(isNew);
@@ -162,7 +140,7 @@ export async function startNode(
     }
     refuseAborted(signal);
     if (manager.closing && node.state !== 'closed') throw closedWhileJoining();
-    await manager.ready();
+    await manager.ready(votes);
     if (signal !== undefined) node.closeOn(signal);
     return node;
   } catch (error) {
@@ -174,18 +152,114 @@ export async function startNode(
   }
 }
 
-/** Builds the real ports (clock, links, storage), except those that `internals` replaces. */
-function portsOf(
-  options: NodeOptions,
-  internals: NodeInternals,
-  {
-    host: { clock, random },
+/** What is checked and opened before a node is built. */
+interface Resources {
+  readonly options: NodeOptions;
+  readonly internals: NodeInternals;
+  readonly host: Host;
+  readonly keys: EpochKeys;
+  /** Undefined without a data directory, like `pastLogs`. */
+  readonly directory: EpochDirectory | undefined;
+  readonly pastLogs: PastLogStore | undefined;
+}
+
+/** A node, and those of its parts that `startNode` calls. */
+interface NodeParts {
+  readonly node: ClusterNode;
+  readonly manager: EpochManager;
+  readonly votes: Governance;
+  readonly evidence: EpochEvidence;
+  readonly recordSync: RecordSync;
+}
+
+/**
+ * Builds a node in the epoch `cluster` with all parts that outlive an epoch, and connects them. Each part is given those
+ * that were built before it. Nothing runs before `EpochManager.begin`.
+ */
+function buildNode(resources: Resources, cluster: ClusterDefinition, { onEpoch }: StartHooks): NodeParts {
+  const { options, internals, host, keys, directory, pastLogs } = resources;
+  const { validate, validateValue, historyFor = 'all', fromBackup, archive: folder = fromBackup } = options;
+  const logger = loggerOf(options);
+  const ports = portsOf(resources, (key, question, network) => votes.visit(key, question, network));
+  const node: ClusterNode = new Node({
+    ports,
+    limits: limitsOf(options.limits),
+    validate,
+    validateValue,
+    logger,
+  });
+  if (logger !== undefined)
+    node.addEventListener('agreement:decided', ({ detail }) =>
+      logger.info('agreement.decided', { ...agreementJson(detail) }),
+    );
+
+  const mayRead = (name: string): boolean =>
+    historyFor === 'all' || (historyFor !== 'none' && historyFor.includes(name));
+  const chain = chainIn(directory, logger);
+  const archive = folder === undefined ? undefined : new Archive(pathOf(folder), host.disk, logger);
+  const recordServer = new RecordServer(node, chain, mayRead, archive);
+  const history = new HistoryServer({
+    ...pastEpochsIn(resources),
+    clock: host.clock,
+    mayRead,
+    record: (asker, question) => recordServer.answer(asker, question),
+    placeOf: (number) => node.readers.order?.store.log.indexOf(number),
+    onError: (cause) => logger?.warn('history.unreadable', { cause }),
+  });
+  const recordSync = new RecordSync({ node, chain, server: history, archive, logger });
+  const recordKeys = new RecordKeyExchange({ channels: node.channels, files: ports.storage.files, logger });
+  const evidence = new EpochEvidence({
+    name: keys.present.name,
+    directory,
+    wallMs: host.clock.wallMs,
+    logger,
+  });
+
+  const manager = new EpochManager({
+    node,
+    cluster,
+    options,
+    internals,
     keys,
     directory,
     pastLogs,
-  }: Pick<EpochManagerOptions, 'keys' | 'directory' | 'pastLogs'> & { readonly host: Host },
-  onVisit: Governance['visit'],
-): Ports<ClusterDefinition> {
+    evidence,
+    history,
+    recordKeys,
+    recordSync,
+    onEpoch,
+  });
+  const votes: Governance = new Governance({ node, keys, epochs: manager, logger });
+  node.attach(manager, votes);
+  return { node, manager, votes, evidence, recordSync };
+}
+
+/** Lets the history server find the logs and definitions of past epochs by their digests. */
+function pastEpochsIn({
+  directory,
+  pastLogs,
+}: Resources): Pick<HistoryServerOptions, 'epoch' | 'definition'> {
+  const rowOf = (digest: string) => pastLogs?.rows.find((row) => row.digest === digest);
+  return {
+    epoch: (digest) => {
+      const row = rowOf(digest);
+      if (pastLogs === undefined || row === undefined) return undefined;
+      return {
+        unreadBytes: pastLogs.peek(row) ? 0 : Math.min(row.bytes, SHORT_LOG_BYTES),
+        open: () => pastLogs.open(row),
+      };
+    },
+    definition: (digest) => {
+      const row = rowOf(digest);
+      return row === undefined ? directory?.definition(digest) : pastLogs?.definitionOf(row);
+    },
+  };
+}
+
+/** Builds the real ports (clock, links, storage), except those that `internals` replaces. */
+function portsOf(resources: Resources, onVisit: Governance['visit']): Ports<ClusterDefinition> {
+  const { options, internals, keys, directory, pastLogs } = resources;
+  const { clock, random } = resources.host;
   const limits = limitsOf(options.limits);
   const logger = loggerOf(options);
   const links =
@@ -295,6 +369,7 @@ function foreign(dir: string, found: ClusterDefinition, given: ClusterDefinition
 interface Joining {
   readonly manager: EpochManager;
   readonly node: ClusterNode;
+  readonly recordSync: RecordSync;
   readonly directory: EpochDirectory;
   /** Receives the downloaded epochs. */
   readonly pastLogs: PastLogStore;
@@ -306,7 +381,7 @@ interface Joining {
 
 /** Learns where the streams, the order and the record begin, downloads earlier epochs if requested, then begins the epoch. */
 async function join(parts: Joining): Promise<void> {
-  const { manager, node, directory, pastLogs, cluster, keys, options, hooks } = parts;
+  const { manager, node, recordSync, directory, pastLogs, cluster, keys, options, hooks } = parts;
   const { host, dir } = directory;
   const identity = await keys.require(cluster);
   const self = requireMember(cluster, identity).id;
@@ -318,8 +393,7 @@ async function join(parts: Joining): Promise<void> {
     need: cluster.committee.quorums.adopt,
     hint: 'waiting for members of this epoch to report where its streams begin',
   });
-  const { recordSync } = manager;
-  recordSync?.beginEpoch(cluster, identity);
+  recordSync.beginEpoch(cluster, identity);
   const bootstrap = await manager.openBootstrap(record);
   const check = (): void => {
     refuseAborted(options.signal);
@@ -347,7 +421,7 @@ async function join(parts: Joining): Promise<void> {
       await pause(host.clock, ASK_MS);
     }
     if (wantsHistory) await saveStarts(dir, cluster, starts, host.disk);
-    for (let waitedMs = 0; recordSync !== undefined; waitedMs += HANDOVER_POLL_MS) {
+    for (let waitedMs = 0; cluster.ordered; waitedMs += HANDOVER_POLL_MS) {
       const lacks = await recordSync.prepareToJoin();
       check();
       if (lacks === undefined || mayLearnLater(cluster, bootstrap, recordSync, waitedMs)) break;
@@ -360,7 +434,7 @@ async function join(parts: Joining): Promise<void> {
     // because no peer may have them any more.
     for (
       let waitedMs = 0;
-      recordSync?.mayLackRecovery && waitedMs < HANDOVER_PATIENCE_MS;
+      recordSync.mayLackRecovery && waitedMs < HANDOVER_PATIENCE_MS;
       waitedMs += HANDOVER_POLL_MS
     ) {
       await pause(host.clock, HANDOVER_POLL_MS);

@@ -24,7 +24,6 @@ export interface Epochs<Definition extends EpochDefinition> {
   /** Whether the logs of past epochs fall under retention; undefined if they are kept although no setting says so. */
   readonly dropsPast: boolean | undefined;
   readonly pastEvidence: { readonly list: readonly Evidence[]; readonly total: number };
-  readonly votes: Votes;
   /** Returns the logs of all epochs as one store. The node calls it once, with the log of the first epoch that it runs. */
   reading(store: Store, cluster: Definition, notices: StorageNotices): Store;
   /** Makes this the present epoch of that store. */
@@ -42,6 +41,10 @@ export interface Epochs<Definition extends EpochDefinition> {
   explain(reasons: NodeStatus['reasons']): NodeStatus['reasons'];
   /** The link to a peer is up. */
   onUp(peer: NodeId, name: string, wireVersion: number): void;
+  /** A turn of the engine is durable, or a link has ended or was refused. Either may let a change advance. */
+  onProgress(): void;
+  /** The record lacks entries or an edge that only peers can supply. */
+  onRecordLacking(): void;
   /** A peer sent the file of a cluster definition. */
   onFile(peer: NodeId, body: Uint8Array): void;
   /** A peer requested data of a past epoch. The answer goes over `links`. */
@@ -61,6 +64,8 @@ export interface Votes {
   cast(ballot: object): Promise<void>;
   /** Answers somebody who is no member, and has proved this key. Undefined ends the connection. */
   visit(key: Uint8Array, question: Uint8Array, network: string): Uint8Array | undefined;
+  /** Begins no further step. Resolves when the last write has finished. It can be called again. */
+  stop(): Promise<void>;
 }
 
 /** The calls that a node can answer before it has a log. */

@@ -68,8 +68,6 @@ export interface NodeSetup<Definition extends EpochDefinition> extends Checks {
   readonly logger?: Logger | undefined;
   /** Default: a new one, without listeners. */
   readonly reporter?: EventReporter;
-  /** Makes the part that changes epochs. */
-  readonly epochs?: (node: Node<Definition>) => Epochs<Definition>;
   /** Called when the node stops by itself. */
   readonly onFatal?: (cause: unknown) => void;
 }
@@ -100,9 +98,10 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   readonly cosignings: Cosignings;
   readonly #setup: NodeSetup<Definition>;
   readonly #reporter: EventReporter;
-  readonly #epochs: Epochs<Definition> | undefined;
   readonly #pause: BroadcastPause;
   readonly #startedMs: number;
+  #epochs: Epochs<Definition> | undefined;
+  #votes: Votes | undefined;
   #readers: Readers | undefined;
   #record: Recorder | undefined;
   #current: RunningEpoch<Definition> | undefined;
@@ -143,7 +142,15 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
       barred: () => this.#epochs?.barred ?? false,
       pendingBytesMax: limits.pendingBytes,
     });
-    this.#epochs = setup.epochs?.(this);
+  }
+
+  /**
+   * Gives the node the parts that change its epoch. Call it before `begin`; without it the node stays in its first
+   * epoch. It is not part of the public interface.
+   */
+  attach(epochs: Epochs<Definition>, votes: Votes): void {
+    this.#epochs = epochs;
+    this.#votes = votes;
   }
 
   /**
@@ -279,6 +286,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
         keptEntries: ports.storage.files === undefined ? limits.backlogMessages : undefined,
         cosign: (options, certified) => this.cosignings.open('record', options, certified),
         warn: (warning) => this.#reporter.warn(warning),
+        onLacking: () => this.#epochs?.onRecordLacking(),
         onFatal: (cause) => this.#onFatal(cause),
       },
       start,
@@ -534,12 +542,12 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
 
   /** Undefined if the cluster has only one epoch. It is not part of the public interface. */
   get votes(): Votes | undefined {
-    return this.#epochs?.votes;
+    return this.#votes;
   }
 
   #requireVotes(): Votes {
-    if (this.#epochs === undefined) throw new UsageError('this cluster has only one epoch');
-    return this.#epochs.votes;
+    if (this.#votes === undefined) throw new UsageError('this cluster has only one epoch');
+    return this.#votes;
   }
 
   proposals(): ProposalsView {
@@ -621,7 +629,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   async close(options: { readonly timeoutMs?: number } = {}): Promise<CloseReport> {
     // Newer versions of Node warn about timers with an invalid time.
     const timeoutMs = Number(options.timeoutMs ?? CLOSE_MS) || 0;
-    const switching = this.#epochs?.stop()?.then(() => true);
+    const switching = this.#stopChanges()?.then(() => true);
     void this.#shutDown(undefined, timeoutMs, switching);
     if (switching === undefined || (await within(this.ports.clock, switching, timeoutMs, false)))
       return this.closed;
@@ -639,7 +647,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
   crash(): void {
     if (this.#isClosing) return;
     this.#isClosing = true;
-    void this.#epochs?.stop();
+    void this.#stopChanges();
     this.#pause.release();
     this.#endCalls('crashed');
     this.cosignings.close();
@@ -651,11 +659,17 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     this.#resolveClosed({ error: undefined, abandoned, clean: true });
   }
 
+  /** Stops the votes and the change of epoch. If a step of the change is under way, returns a promise of its end. */
+  #stopChanges(): Promise<void> | undefined {
+    void this.#votes?.stop();
+    return this.#epochs?.stop();
+  }
+
   #onFatal(cause: unknown): void {
     const error = cause instanceof QuorumcastError ? cause : internalError(cause);
     this.#setup.onFatal?.(cause);
     this.#reporter.failed(error, cause);
-    void this.#shutDown(error, CLOSE_MS, this.#epochs?.stop());
+    void this.#shutDown(error, CLOSE_MS, this.#stopChanges());
   }
 
   /** Never rejects. `switching` is a step towards the next epoch that is under way, and may still begin that epoch. */
@@ -693,6 +707,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     const abandoned = closed?.abandoned ?? 0;
     const clean = error === undefined && isSaved && closed?.clean !== false;
     if (this.hasBegun) logger?.info('node.closed', { abandoned, clean, error: error?.code });
+    if (this.#votes !== undefined) await this.#votes.stop();
     await this.#epochs?.close().catch((cause: unknown) => logger?.warn('node.close-failed', { cause }));
     release?.();
     this.#resolveClosed({ error, abandoned, clean });

@@ -265,6 +265,7 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
       keep: record && ((state) => record.keep(state)),
       isBraking: () => context.machines.isBraking,
       keyRecords: (firstSeq, count) => epoch.publisher.keyRecords(firstSeq, count),
+      onDurable: () => epochs?.onProgress(),
       onFile: (peer, body) => epochs?.onFile(peer, body),
       onHistory: (peer, body) => epochs?.onHistory(peer, body, links),
       onChannel: (peer, body) => context.channels.take(nameOf(peer), body),
@@ -307,12 +308,16 @@ export class RunningEpoch<Definition extends EpochDefinition = EpochDefinition> 
         driver.linkDown(peer);
         channels.linkDown(this.#nameOf(peer));
         reporter.disconnected(named(peer), reason, detail);
+        epochs?.onProgress();
         this.review();
       },
       receiver: driver,
       onPings: (peer) => this.#onExceeded(peer, 'pings'),
       onDrain: (peer) => driver.linkDrained(peer),
-      onRefused: (refusal) => this.#onRefused(refusal),
+      onRefused: (refusal) => {
+        this.#onRefused(refusal);
+        epochs?.onProgress();
+      },
     };
   }
 

@@ -16,6 +16,8 @@ export interface BootstrapSessionOptions {
   /** The node's channels, if they are to use these links. */
   readonly channels?: Channels | undefined;
   readonly onRefused: (refusal: LinkRefusal) => void;
+  /** Called when `present` or `begun` may have grown. */
+  readonly onProgress: () => void;
 }
 
 /**
@@ -136,7 +138,10 @@ export class BootstrapSession {
     if (!decoded.ok) return;
     // A peer that only asks may be joining, too.
     const speaks = decoded.value.some((message) => message.kind !== 'history' || message.body.kind !== 'ask');
-    if (speaks) this.begun.add(cluster.member(peer).name);
+    if (speaks) {
+      this.begun.add(cluster.member(peer).name);
+      this.#options.onProgress();
+    }
     for (const message of decoded.value) {
       if (message.kind !== 'history') continue;
       const counts = this.#counts[message.sender];
@@ -167,6 +172,7 @@ export class BootstrapSession {
     const { cluster, channels } = this.#options;
     const { name } = cluster.member(peer);
     this.present.add(name);
+    this.#options.onProgress();
     if (wireVersion < WIRE_VERSION_CHANNELS) {
       this.earlier.add(name);
       return;

@@ -3,13 +3,13 @@ import { WIRE_VERSION_LIMITS } from '../../base/codec/frame.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { PayloadHasher } from '../../base/crypto/digest.ts';
 import { isError } from '../../base/realm.ts';
-import { EvidenceBook, ProofFolder } from '../../host/evidence/evidence.ts';
+import type { EvidenceBook } from '../../host/evidence/evidence.ts';
 import { openCoin } from '../../host/membership/coin-share.ts';
 import { requireSuccessor } from '../../host/membership/definition/approvals.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
 import { changesLimits, supersedes } from '../../host/membership/definition/next.ts';
 import { requireMember, requireSignatures } from '../../host/membership/definition/signatures.ts';
-import type { Evidence, Logger, NodeOptions } from '../../host/options/api.ts';
+import type { Logger, NodeOptions } from '../../host/options/api.ts';
 import { loggerOf, pathOf } from '../../host/options/options.ts';
 import { passNotice, retentionOf, storeRetention } from '../../host/options/store-notices.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
@@ -18,8 +18,6 @@ import { nativeSha256, nativeSha256Begin } from '../../host/platform/sha256.ts';
 import type { StoreNotice } from '../../host/storage/open-log.ts';
 import type { RecoveryMark } from '../../node/calls/cursors.ts';
 import type { EpochLink, RecordedMessage, SignedRecordKey } from '../../node/calls/epochs.ts';
-import { noRecord } from '../../node/calls/record.ts';
-import type { Cancel } from '../../node/clock.ts';
 import type { AnswerLinks, Epochs } from '../../node/epochs.ts';
 import type { LogSummary } from '../../node/log/log-summary.ts';
 import type { Store } from '../../node/log/store.ts';
@@ -28,25 +26,22 @@ import type { EpochStart, RunningEpoch } from '../../node/running-epoch.ts';
 import { follows } from '../../proof/definition.ts';
 import { CODED_MEMBERS_MIN } from '../../protocol/member/coding.ts';
 import type { JoiningNode } from '../joining-node.ts';
-import { HistoryServer } from '../sync/history-server.ts';
-import { Archive } from '../sync/record-archive.ts';
-import { RecordKeyExchange } from '../sync/record-keys.ts';
-import { RecordServer } from '../sync/record-server.ts';
-import { chainIn, RecordSync } from '../sync/record-sync.ts';
-import { Governance } from '../votes/governance.ts';
+import type { HistoryServer } from '../sync/history-server.ts';
+import type { RecordKeyExchange } from '../sync/record-keys.ts';
+import type { RecordSync } from '../sync/record-sync.ts';
+import { Alarm } from './alarm.ts';
 import { BootstrapSession } from './bootstrap-session.ts';
 import type { EpochsView } from './changing-node.ts';
 import { DefinitionExchange, fileFrame } from './definition-exchange.ts';
 import type { EpochDirectory, EpochRecord } from './epoch-directory.ts';
+import type { EpochEvidence } from './epoch-evidence.ts';
 import type { EpochKeys } from './epoch-keys.ts';
 import { dueOf, EpochTransition } from './epoch-transition.ts';
-import { type ClusterNode, HOST, type NodeInternals } from './internals.ts';
+import type { ClusterNode, NodeInternals } from './internals.ts';
 import { MultiEpochStore } from './multi-epoch-store.ts';
-import { type PastLogStore, SHORT_LOG_BYTES } from './past-log-store.ts';
+import type { PastLogStore } from './past-log-store.ts';
 import { alreadySwitchingError, givenUpError, notUpgraded } from './refusals.ts';
 
-/** How often the progress of a change is checked. */
-const POLL_MS = 50;
 /** How long a node that has delivered everything waits for the others on its old links; also the delay after an error. */
 const WAIT_MS = 2_000;
 /**
@@ -57,14 +52,14 @@ const BOOTSTRAP_MS = 6_000;
 /** Replaces `WAIT_MS` if the node has delivered everything only for a definition that a later one has superseded. */
 const SUPERSEDED_WAIT_MS = 10_000;
 
-/** The most entries of evidence from past epochs that are kept in memory. */
-const PAST_EVIDENCE_MAX = 1_024;
-
 /** The reasons with which a peer that has already switched refuses a link. */
 const SWITCHED_REASONS: ReadonlySet<string | undefined> = new Set(['wrong-epoch', 'not-a-member']);
 
 /** Options of `EpochManager`. */
 export interface EpochManagerOptions {
+  readonly node: ClusterNode;
+  /** The definition in force at startup. */
+  readonly cluster: ClusterDefinition;
   readonly options: NodeOptions;
   readonly internals: NodeInternals;
   readonly keys: EpochKeys;
@@ -72,18 +67,29 @@ export interface EpochManagerOptions {
   readonly directory: EpochDirectory | undefined;
   /** The logs of past epochs; undefined without a data directory. */
   readonly pastLogs: PastLogStore | undefined;
+  readonly evidence: EpochEvidence;
+  readonly history: HistoryServer;
+  readonly recordKeys: RecordKeyExchange;
+  readonly recordSync: RecordSync;
   /** Called with the epoch that is about to begin here, or continues after a failed change. */
   readonly onEpoch?: ((cluster: ClusterDefinition) => void) | undefined;
 }
 
+/** Follows the epochs of a node. `Governance` does so, to hold one vote in each. */
+export interface EpochListener {
+  /** An epoch has begun, and is stored. */
+  beginEpoch(): Promise<void>;
+  /** `EpochManager.accepted` has changed within an epoch. */
+  onAccepted(): void;
+}
+
 /**
- * Moves a node from one epoch (one cluster definition) to the next. It also owns the parts that outlive an epoch: the
- * votes, the history server and the synchronisation of the record.
+ * Moves a node from one epoch (one cluster definition) to the next, and tells the parts that outlive an epoch.
  *
  * At startup, `startNode` calls `begin` for the present epoch, `startTransition` for each change that a restart
  * interrupted, and then `ready`. A change starts with `accept`, which stores the next definition and ends this member's
- * stream. A timer then runs `#step` until all correct members have delivered the whole epoch, and `#switch` begins the
- * next one. Shutdown is `stop`, then `close`.
+ * stream. From then on `#step` runs after each `onProgress`, and when one of its waits is over. Once all correct members
+ * have delivered the whole epoch, `#switch` begins the next one. Shutdown is `stop`, then `close`.
  *
  * A definition is durable before this member ends its stream for it. A pending definition is replaced only by one that
  * gives up more members, and by none once the switch has started. New broadcasts wait during a change (see `barred`).
@@ -91,22 +97,17 @@ export interface EpochManagerOptions {
 export class EpochManager implements Epochs<ClusterDefinition> {
   /** Represents the node while it waits for its first epoch to begin. */
   joining: JoiningNode | undefined;
-  /** Undefined until the cluster has an order. */
-  recordSync: RecordSync | undefined;
-  readonly #makeRecordSync: () => RecordSync;
   /** The members that, judging by their last link, run a release that refuses a change of limits. */
   readonly #outdated = new Set<string>();
-  readonly votes: Governance;
   readonly #node: ClusterNode;
-  readonly #pastEvidence: Evidence[] = [];
-  #forgottenEvidence = 0;
   /** The evidence of the present epoch. */
   #evidence: EvidenceBook | undefined;
   readonly #options: EpochManagerOptions;
   readonly #logger: Logger | undefined;
   readonly #exchange: DefinitionExchange;
-  readonly #recordKeys: RecordKeyExchange;
-  readonly #history: HistoryServer;
+  readonly #alarm: Alarm;
+  /** Undefined until `ready` has finished. No step runs before. */
+  #listener: EpochListener | undefined;
   #epochStore: MultiEpochStore | undefined;
   #cluster: ClusterDefinition;
   /** The possible transitions from the present epoch: each gives up more members than the one before. */
@@ -124,14 +125,15 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   /** Whether a switch is in progress: then no other one can begin. */
   #isSwitching = false;
   #runningStep: Promise<void> | undefined;
-  #stopPolling: Cancel | undefined;
+  /** Whether another step must follow the running one. */
+  #isStepDue = false;
   #trouble: string | undefined;
   #closing = false;
 
-  constructor(node: ClusterNode, options: EpochManagerOptions, cluster: ClusterDefinition) {
-    this.#node = node;
+  constructor(options: EpochManagerOptions) {
+    this.#node = options.node;
     this.#options = options;
-    this.#cluster = cluster;
+    this.#cluster = options.cluster;
     this.#logger = loggerOf(options.options);
     this.#exchange = new DefinitionExchange({
       cluster: () => this.#cluster,
@@ -139,56 +141,17 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       accept: (next) => this.accept(next, false),
       logger: this.#logger,
     });
-    this.votes = new Governance({
-      node,
-      keys: options.keys,
-      cluster: () => this.#cluster,
-      accepted: () => this.#accepted,
-      accept: (next) => this.accept(next, false),
-      logger: this.#logger,
-    });
-    this.#recordKeys = new RecordKeyExchange({
-      channels: node.channels,
-      files: node.ports.storage.files,
-      logger: this.#logger,
-    });
-    const { historyFor = 'all', fromBackup, archive = fromBackup } = options.options;
-    const mayRead = (name: string): boolean =>
-      historyFor === 'all' || (historyFor !== 'none' && historyFor.includes(name));
-    const chain = chainIn(options.directory, this.#logger);
-    const { disk = HOST.disk } = options.internals;
-    const folder = archive === undefined ? undefined : new Archive(pathOf(archive), disk, this.#logger);
-    const record = new RecordServer(node, chain, mayRead, folder);
-    const { pastLogs } = options;
-    const rowOf = (digest: string) => pastLogs?.rows.find((row) => row.digest === digest);
-    this.#history = new HistoryServer({
-      clock: node.ports.clock,
-      mayRead,
-      record: (asker, question) => record.answer(asker, question),
-      epoch: (digest) => {
-        const row = rowOf(digest);
-        if (pastLogs === undefined || row === undefined) return undefined;
-        return {
-          unreadBytes: pastLogs.peek(row) ? 0 : Math.min(row.bytes, SHORT_LOG_BYTES),
-          open: () => pastLogs.open(row),
-        };
-      },
-      definition: (digest) => {
-        const row = rowOf(digest);
-        return row === undefined ? options.directory?.definition(digest) : pastLogs?.definitionOf(row);
-      },
-      placeOf: (number) => node.readers.order?.store.log.indexOf(number),
-      onError: (cause) => this.#logger?.warn('history.unreadable', { cause }),
-    });
-    this.#makeRecordSync = () =>
-      new RecordSync({
-        node,
-        chain,
-        server: this.#history,
-        archive: folder,
-        logger: this.#logger,
-      });
-    if (cluster.ordered) this.recordSync = this.#makeRecordSync();
+    this.#alarm = new Alarm(options.node.ports.clock, () => this.#runStep());
+  }
+
+  /** The definition in force, also while the node joins. */
+  get cluster(): ClusterDefinition {
+    return this.#cluster;
+  }
+
+  /** The definition that the node is switching to. */
+  get accepted(): ClusterDefinition | undefined {
+    return this.#accepted;
   }
 
   reading(store: Store, cluster: ClusterDefinition, notices: StorageNotices): Store {
@@ -220,12 +183,20 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     this.#sendDefinition(peer);
   }
 
+  onProgress(): void {
+    if (this.#transition !== undefined) this.#alarm.soon();
+  }
+
+  onRecordLacking(): void {
+    this.#options.recordSync.scheduleStep();
+  }
+
   onFile(peer: NodeId, body: Uint8Array): void {
     this.#exchange.take(peer, body);
   }
 
   onHistory(peer: NodeId, body: Uint8Array, links: AnswerLinks): void {
-    this.#history.take(peer, body, links);
+    this.#options.history.take(peer, body, links);
   }
 
   get #current(): RunningEpoch<ClusterDefinition> {
@@ -264,43 +235,12 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     );
   }
 
-  /** Evidence from past epochs, in order of discovery. Members have their present numbers; one that left keeps its old one. */
-  get pastEvidence(): { readonly list: readonly Evidence[]; readonly total: number } {
-    const list = this.#pastEvidence.map((entry) => ({
-      ...entry,
-      peer: this.#cluster.memberNamed(entry.name)?.id ?? entry.peer,
-    }));
-    return { list, total: list.reduce((sum, { count }) => sum + count, this.#forgottenEvidence) };
-  }
-
-  /** Loads the stored evidence of an epoch that ended before this process started. */
-  async loadPastEvidence(cluster: ClusterDefinition): Promise<void> {
-    const evidence = await this.#evidenceOf(cluster, new PayloadHasher(nativeSha256, cluster.digest));
-    this.#keepEvidence(evidence.list());
-  }
-
-  /** Drops the oldest entries beyond the limit, because a faulty member can cause new ones in every epoch. */
-  #keepEvidence(entries: readonly Evidence[]): void {
-    this.#pastEvidence.push(...entries);
-    for (const { count } of this.#pastEvidence.splice(0, this.#pastEvidence.length - PAST_EVIDENCE_MAX))
-      this.#forgottenEvidence += count;
-  }
-
-  #evidenceOf(cluster: ClusterDefinition, hasher: PayloadHasher): Promise<EvidenceBook> {
-    const { directory, keys } = this.#options;
-    return EvidenceBook.open({
-      cluster,
-      hasher,
-      by: keys.present.name,
-      folder:
-        directory && new ProofFolder(directory.recordOf(cluster)?.dir ?? directory.dir, directory.host.disk),
-      wallMs: this.#node.ports.clock.wallMs,
-      onTrouble: (message, cause) => this.#logger?.warn('evidence.trouble', { message, cause }),
-    });
+  get pastEvidence(): Epochs<ClusterDefinition>['pastEvidence'] {
+    return this.#options.evidence.past(this.#cluster);
   }
 
   explain(given: readonly string[]): readonly string[] {
-    const reasons = [...given, ...(this.recordSync?.reasons ?? [])];
+    const reasons = [...given, ...this.#options.recordSync.reasons];
     const { next } = this.view();
     if (next === undefined) return this.#trouble === undefined ? reasons : [this.#trouble, ...reasons];
     if (this.left?.over === true)
@@ -351,20 +291,20 @@ export class EpochManager implements Epochs<ClusterDefinition> {
   }
 
   recordKeys(): readonly SignedRecordKey[] {
-    return this.#recordKeys.keys;
+    return this.#options.recordKeys.keys;
   }
 
   chain(): readonly EpochLink<ClusterDefinition>[] {
-    const links = this.recordSync?.links ?? [];
+    const { links } = this.#options.recordSync;
     return links.length > 0 ? links : [{ definition: this.#cluster, handover: undefined }];
   }
 
   recoveries(): readonly RecoveryMark[] {
-    return this.recordSync?.recoveries ?? [];
+    return this.#options.recordSync.recoveries;
   }
 
   recorded(index: number, limit: number): Promise<readonly RecordedMessage[]> {
-    return this.recordSync?.recorded(index, limit) ?? Promise.reject(noRecord());
+    return this.#options.recordSync.recorded(index, limit);
   }
 
   /** Begins an epoch, or continues it after a restart. `next` is the definition that the node is switching to already. */
@@ -377,7 +317,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       readonly next?: ClusterDefinition | undefined;
     },
   ): Promise<void> {
-    const { options, internals, keys, directory, onEpoch } = this.#options;
+    const { options, internals, keys, directory, recordKeys, recordSync, onEpoch } = this.#options;
     const identity = await keys.require(cluster);
     const isFirst = !this.#node.hasBegun;
     const isDurable = directory !== undefined;
@@ -390,12 +330,12 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       // A common coin belongs to one epoch. Members use local coins in later ones until they restart with a new one.
       const coinFile = isFirst && options.coin !== undefined ? pathOf(options.coin) : undefined;
       const coin = await openCoin(cluster, self, coinFile);
-      const evidence = await this.#evidenceOf(cluster, hasher);
-      await this.#recordKeys.beginEpoch(cluster, identity);
-      this.recordSync?.beginEpoch(cluster, identity);
+      const evidence = await this.#options.evidence.open(cluster, hasher);
+      await recordKeys.beginEpoch(cluster, identity);
+      recordSync.beginEpoch(cluster, identity);
       await this.#node.begin({
         ...start,
-        handover: this.recordSync?.start,
+        handover: recordSync.start,
         cluster,
         self,
         coin,
@@ -417,6 +357,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       });
       this.#evidence = evidence;
       this.joining = undefined;
+      recordSync.scheduleStep();
     } catch (error) {
       onEpoch?.(this.#cluster);
       throw error;
@@ -467,13 +408,19 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     } catch (error) {
       if (this.#accepted === next) this.#accepted = before;
       throw error;
+    } finally {
+      this.#listener?.onAccepted();
     }
   }
 
   /** Enables changes by peers and by votes. Call it once the present epoch is stored. */
-  async ready(): Promise<void> {
+  async ready(listener: EpochListener): Promise<void> {
     this.#exchange.ready();
-    await this.votes.beginEpoch();
+    await listener.beginEpoch();
+    this.#listener = listener;
+    // A peer may have sent a definition in the meantime.
+    listener.onAccepted();
+    this.onProgress();
   }
 
   /**
@@ -490,7 +437,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     const transition = new EpochTransition(this.#cluster, record);
     this.#transitions.push(transition);
     this.#node.releaseHeld();
-    this.#waitingSinceMs = this.#nowMs();
+    this.#restartWait();
     // Return to the old links at the next step, so that the other members receive this definition.
     if (this.#bootstrap !== undefined) this.#bootstrap.untilMs = 0;
     if (!last) return;
@@ -498,7 +445,6 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     this.#logger?.info('epoch.ending', { next, digest, ...(givenUp.length === 0 ? {} : { givenUp }) });
     this.#current.end(cluster.digest, transition.givenUp);
     for (const { id } of this.#cluster.members) this.#sendDefinition(id);
-    this.#stopPolling ??= this.#node.ports.clock.every(POLL_MS, () => this.#checkProgress());
   }
 
   /**
@@ -512,21 +458,20 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     this.#transitions.splice(at, 0, new EpochTransition(this.#cluster, record));
     const { epoch: next, shortDigest: digest } = record.cluster;
     this.#logger?.info('epoch.earlier-definition', { next, digest });
+    this.onProgress();
   }
 
   stop(): Promise<void> | undefined {
     this.#closing = true;
-    this.#stopPolling?.();
-    this.recordSync?.stop();
-    void this.votes.stop();
+    this.#alarm.stop();
+    this.#options.recordSync.stop();
     return this.#runningStep;
   }
 
   async close(): Promise<void> {
     await this.#bootstrap?.links.close();
-    await this.votes.stop();
-    await this.#recordKeys.close();
-    await this.recordSync?.close();
+    await this.#options.recordKeys.close();
+    await this.#options.recordSync.close();
     await this.#evidence?.written;
     await this.#options.pastLogs?.close();
   }
@@ -538,24 +483,40 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     if (frame !== undefined) this.#current.send(peer, frame);
   }
 
-  #checkProgress(): void {
-    this.#runningStep ??= this.#step()
+  /** Runs steps one at a time. A step may miss what happens while it runs, so another one then follows it. */
+  #runStep(): void {
+    this.#isStepDue = this.#runningStep !== undefined;
+    if (this.#isStepDue || this.#listener === undefined) return;
+    this.#runningStep = this.#step()
       .catch((error: unknown) => {
         const message = isError(error) ? error.message : String(error);
         if (message !== this.#trouble) this.#logger?.error('epoch.trouble', { message, cause: error });
         this.#trouble = message;
-        this.#waitingSinceMs = this.#nowMs();
+        this.#restartWait();
       })
       .finally(() => {
         this.#runningStep = undefined;
+        if (this.#isStepDue) this.onProgress();
       });
+  }
+
+  /** The step that follows finds out what to wait for. */
+  #restartWait(): void {
+    this.#waitingSinceMs = this.#nowMs();
+    this.onProgress();
+  }
+
+  /** Whether the present wait has lasted this long. If not, a step runs when it has. */
+  #hasWaited(ms: number): boolean {
+    const leftMs = this.#waitingSinceMs + ms - this.#nowMs();
+    if (leftMs > 0) this.#alarm.within(leftMs);
+    return leftMs <= 0;
   }
 
   async #step(): Promise<void> {
     const node = this.#current;
     if (this.#transition === undefined || this.#closing) return;
-    const waited = this.#nowMs() - this.#waitingSinceMs;
-    if (this.#trouble !== undefined && waited < WAIT_MS) return;
+    if (this.#trouble !== undefined && !this.#hasWaited(WAIT_MS)) return;
     if (this.left?.over === true) await this.#leave(this.#transition.next.cluster);
     const bootstrap = this.#bootstrap;
     bootstrap?.transition.note(bootstrap.links.present, bootstrap.links.begun);
@@ -568,13 +529,13 @@ export class EpochManager implements Epochs<ClusterDefinition> {
       // Restart the wait, so that the peers have time to learn over the old links that this node has delivered
       // everything.
       this.#drained.add(transition);
-      this.#waitingSinceMs = this.#nowMs();
+      this.#restartWait();
       this.#logger?.info('epoch.drained', { next: transition.next.cluster.epoch });
       return;
     }
     const due = dueOf(this.#transitions, node);
     if (due !== undefined) await this.#switch(due);
-    else await this.#alternateLinks(waited);
+    else await this.#alternateLinks();
   }
 
   /** Records that this member has left the cluster. The node keeps running only so that its deliveries can be read. */
@@ -593,13 +554,13 @@ export class EpochManager implements Epochs<ClusterDefinition> {
    * Alternates between the old links and those of the next epoch. Members that have switched are reachable only on the
    * new links, and the others only on the old ones.
    */
-  async #alternateLinks(waited: number): Promise<void> {
+  async #alternateLinks(): Promise<void> {
     const last = this.#transition;
     const bootstrap = this.#bootstrap;
     const ready = this.#transitions.filter((transition) => this.#drained.has(transition));
     const going = last !== undefined && ready.includes(last) ? WAIT_MS : SUPERSEDED_WAIT_MS;
-    if (ready.length === 0 || waited < (bootstrap === undefined ? going : bootstrap.untilMs)) return;
-    this.#waitingSinceMs = this.#nowMs();
+    if (ready.length === 0 || !this.#hasWaited(bootstrap?.untilMs ?? going)) return;
+    this.#restartWait();
     if (bootstrap !== undefined) {
       await bootstrap.links.close();
       this.#bootstrap = undefined;
@@ -631,6 +592,7 @@ export class EpochManager implements Epochs<ClusterDefinition> {
         const name = peer === undefined ? undefined : cluster.member(peer).name;
         this.#logger?.warn('peer.refused', { peer: name, reason, byPeer, detail });
       },
+      onProgress: () => this.onProgress(),
     });
   }
 
@@ -651,27 +613,24 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     await this.#bootstrap?.links.close();
     this.#bootstrap = undefined;
     await node.retire();
-    if (cluster.ordered && !this.#closing) this.recordSync ??= this.#makeRecordSync();
-    await this.recordSync?.signEnd(cluster, key);
+    await this.#options.recordSync.signEnd(cluster, key);
     if (this.#closing) return;
     const atMs = this.#node.ports.clock.wallMs();
     await this.begin(cluster, { log: nextLogStart(node, cluster, self, atMs) });
-    this.#keepEvidence(node.evidence());
+    this.#options.evidence.keep(node.evidence());
     this.#transitions = [];
     this.#drained.clear();
     this.#isSwitching = false;
     this.#accepted = undefined;
     this.#exchange.clear();
     this.#trouble = undefined;
-    this.#stopPolling?.();
-    this.#stopPolling = undefined;
     this.#logger?.info('epoch.begun', {
       epoch: cluster.epoch,
       digest: cluster.shortDigest,
       log: toHex(identity.logId),
     });
     this.#node.releaseHeld();
-    await this.votes.beginEpoch();
+    await this.#listener?.beginEpoch();
   }
 }
 

@@ -181,8 +181,14 @@ export class ChainStore {
     return this.#complete < (this.#present?.epoch ?? 0) - RECENT_EPOCHS || this.#isIdle;
   }
 
+  /** The time until the old epochs in memory become idle; undefined if they are idle already. */
+  get idleInMs(): number | undefined {
+    const leftMs = this.#loadedAllMs + IDLE_MS - this.#options.nowMs();
+    return leftMs > 0 ? leftMs : undefined;
+  }
+
   get #isIdle(): boolean {
-    return this.#options.nowMs() - this.#loadedAllMs > IDLE_MS;
+    return this.idleInMs === undefined;
   }
 
   /**

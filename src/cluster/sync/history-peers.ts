@@ -25,32 +25,42 @@ export interface HistoryPeersOptions {
  */
 export class HistoryPeers {
   readonly #options: HistoryPeersOptions;
-  readonly #channel: Channel;
+  #channel: Channel | undefined;
   readonly #client: HistoryClient<string>;
   readonly #distrustedUntilMs = new Map<string, number>();
   /** By peer: the time that its last answer took. */
   readonly #tookMs = new Map<string, number>();
 
   constructor(options: HistoryPeersOptions) {
-    const { channels, clock, server, onLinked } = options;
-    const send = (peer: string, frame: Uint8Array): boolean =>
-      this.#channel.send(peer, frame.subarray(FRAME_HEADER_BYTES));
     this.#options = options;
-    this.#client = new HistoryClient(send, { clock });
-    this.#channel = channels.open('history', {
+    this.#client = new HistoryClient((peer, frame) => this.#send(peer, frame), { clock: options.clock });
+  }
+
+  /** Opens the channel, unless it is open. No peer is asked or answered before. */
+  open(): void {
+    const { channels, server, onLinked } = this.#options;
+    this.#channel ??= channels.open('history', {
       linked: (peer) => {
         this.#client.linkUp(peer, WIRE_VERSION_CHANNELS);
         onLinked(peer);
       },
       receive: (name, body) => {
         if (isAnswer(body)) {
-          if (this.#client.take(name, body)) this.#channel.expect(name, body.length);
+          if (this.#client.take(name, body)) this.#channel?.expect(name, body.length);
           return;
         }
-        const queuedBytes = (): number => this.#channel.queuedBytes(name);
-        server.answer({ name, send: (frame) => send(name, frame), queuedBytes }, body);
+        const queuedBytes = (): number => this.#channel?.queuedBytes(name) ?? 0;
+        server.answer({ name, send: (frame) => this.#send(name, frame), queuedBytes }, body);
       },
     });
+  }
+
+  #send(peer: string, frame: Uint8Array): boolean {
+    return this.#channel?.send(peer, frame.subarray(FRAME_HEADER_BYTES)) ?? false;
+  }
+
+  get #connected(): readonly string[] {
+    return this.#channel?.peers() ?? [];
   }
 
   /**
@@ -58,8 +68,7 @@ export class HistoryPeers {
    */
   get free(): readonly string[] {
     const nowMs = this.#options.clock.nowMs();
-    return this.#channel
-      .peers()
+    return this.#connected
       .filter((peer) => this.#client.isFree(peer) && nowMs >= (this.#distrustedUntilMs.get(peer) ?? 0))
       .sort((a, b) => (this.#tookMs.get(a) ?? 0) - (this.#tookMs.get(b) ?? 0));
   }
@@ -72,7 +81,7 @@ export class HistoryPeers {
     bytesMax: number,
   ): Promise<Exclude<Answered, 'wrong'>> {
     const { clock } = this.#options;
-    if (!this.#channel.peers().includes(peer)) return 'silent';
+    if (!this.#connected.includes(peer)) return 'silent';
     const askedMs = clock.nowMs();
     // Until it has answered, the peer counts as slow.
     this.#tookMs.set(peer, PATIENCE_MS);
@@ -92,7 +101,7 @@ export class HistoryPeers {
 
   /** Ends all open questions. */
   close(): void {
-    this.#channel.close();
+    this.#channel?.close();
     this.#client.close();
   }
 }

@@ -10,12 +10,12 @@ import { filesIn, readNowIfThere } from '../../host/storage/files.ts';
 import type { RecoveryMark } from '../../node/calls/cursors.ts';
 import type { EpochLink, RecordedMessage } from '../../node/calls/epochs.ts';
 import { noRecord } from '../../node/calls/record.ts';
-import type { Cancel } from '../../node/clock.ts';
 import type { Recorder, RecordStart } from '../../node/record/recorder.ts';
 import { decodeEntry } from '../../proof/entry.ts';
 import { formatHandover } from '../../proof/handover.ts';
 import { PAYLOAD_BYTES_MAX } from '../../proof/layout.ts';
 import { TreeEdge } from '../../proof/tree.ts';
+import { Alarm } from '../epochs/alarm.ts';
 import type { EpochDirectory } from '../epochs/epoch-directory.ts';
 import { type ClusterNode, HOST } from '../epochs/internals.ts';
 import { ChainDownload, isComplete } from './chain-download.ts';
@@ -27,8 +27,8 @@ import type { Archive } from './record-archive.ts';
 import { isLack, RecordDownload } from './record-download.ts';
 import { keptPayloads } from './record-server.ts';
 
-/** How often missing data is checked for. */
-const POLL_MS = 100;
+/** The pause before the next step. It gathers additions into one save, and spaces requests for what no peer had. */
+const PAUSE_MS = 100;
 /** The delay before a task that has failed, for example on a disk error, is retried. */
 const RETRY_MS = 5_000;
 /** A handover without a quorum is reported after this time. */
@@ -83,13 +83,17 @@ export function linksIn(chain: ChainStore, last: number): readonly EpochLink<Clu
  *
  * Call `beginEpoch` before each epoch begins or is joined. A joining member then repeats `prepareToJoin` until nothing
  * is missing. A switching member calls `signEnd` between retiring the old epoch and beginning the next. Shutdown is
- * `stop`, then `close`. Fetching runs on a timer in the background, and never blocks a running node.
+ * `stop`, then `close`. All of this does nothing in a cluster without an order.
+ *
+ * Fetching runs in the background, and never blocks a running node. `#step` starts the tasks that are due. It runs when a
+ * peer connects, the chain grows, a task ends or `scheduleStep` is called, and not at all while nothing is lacking.
  */
 export class RecordSync {
   readonly #options: RecordSyncOptions;
   readonly #peers: HistoryPeers;
   readonly #chainDownload: ChainDownload;
   readonly #download: RecordDownload;
+  readonly #alarm: Alarm;
   #present:
     | { readonly cluster: ClusterDefinition; readonly identity: Identity; readonly sinceMs: number }
     | undefined;
@@ -100,13 +104,13 @@ export class RecordSync {
   #isChainLacking = true;
   /** The last epoch for which `#signEndAgain` has run. */
   #checkedEpoch = 0;
-  #stopPolling: Cancel | undefined;
   #isStopped = false;
 
   constructor(options: RecordSyncOptions) {
     const { node, chain, server, archive, logger } = options;
     const { clock } = node.ports;
     this.#options = options;
+    this.#alarm = new Alarm(clock, () => this.#step());
     const peers = new HistoryPeers({
       channels: node.channels,
       clock,
@@ -115,8 +119,8 @@ export class RecordSync {
       onLinked: (peer) => {
         this.#chainDownload.renew(peer);
         this.#download.renew(peer);
-        // Poll immediately: the next epoch may begin soon, and this peer may not be a member of it.
-        clock.soon(() => this.#poll());
+        // Ask immediately: the next epoch may begin soon, and this peer may not be a member of it.
+        this.#alarm.soon();
       },
     });
     this.#peers = peers;
@@ -148,6 +152,8 @@ export class RecordSync {
   /** Makes this the present epoch. Call it before the member begins or joins that epoch. */
   beginEpoch(cluster: ClusterDefinition, identity: Identity): void {
     const { chain, node } = this.#options;
+    if (!cluster.ordered) return;
+    if (!this.#isStopped) this.#peers.open();
     chain.beginEpoch(cluster);
     this.#present = { cluster, identity, sinceMs: node.ports.clock.nowMs() };
     const { recovered, digest } = cluster;
@@ -158,12 +164,16 @@ export class RecordSync {
     }
     this.#chainDownload.renew();
     this.#onProgress();
-    if (!this.#isStopped) this.#stopPolling ??= node.ports.clock.every(POLL_MS, () => this.#poll());
+  }
+
+  /** Call it when an epoch has begun at the node, and when its record lacks something. */
+  scheduleStep(): void {
+    this.#alarm.within(PAUSE_MS);
   }
 
   /** Where the present epoch begins; undefined while this member does not know it. */
   get start(): RecordStart['handover'] {
-    const handover = this.#options.chain.handoverTo(this.#epoch.cluster.digest);
+    const handover = this.#present && this.#options.chain.handoverTo(this.#present.cluster.digest);
     return (
       handover && { ...handover, edge: this.#joinedAt?.size === handover.size ? this.#joinedAt : undefined }
     );
@@ -195,7 +205,7 @@ export class RecordSync {
   async signEnd(next: ClusterDefinition, identity: Identity): Promise<void> {
     const { chain, node } = this.#options;
     const order = node.readers.order?.store.log;
-    if (order?.begun === false) return;
+    if (!next.ordered || order?.begun === false) return;
     // A cluster that is only now turning ordering on has ordered nothing so far.
     const empty = { ...new TreeEdge(nativeSha256).head(), ordered: order?.length ?? 0 };
     const end = node.record === undefined ? empty : await node.record.endOf(next.epoch - 1);
@@ -286,7 +296,7 @@ export class RecordSync {
   /** Stops all requests to peers. */
   stop(): void {
     this.#isStopped = true;
-    this.#stopPolling?.();
+    this.#alarm.stop();
     this.#peers.close();
   }
 
@@ -305,18 +315,22 @@ export class RecordSync {
     const handover = chain.handoverTo(cluster.digest);
     if (handover?.signatures.has(identity.name) === false) chain.sign(cluster, handover, identity);
     this.#isChainLacking = this.#chainDownload.isLacking;
+    this.scheduleStep();
   }
 
-  #poll(): void {
+  #step(): void {
     const { chain, node } = this.#options;
-    if (this.#isStopped || this.#present === undefined) return;
+    if (this.#present === undefined) return;
     const { record } = node;
-    if (this.#isChainLacking)
+    if (this.#isChainLacking) {
       this.#chainDownload.poll().catch((cause: unknown) => this.#failed('chain', cause));
+      this.scheduleStep();
+    }
     if (record !== undefined && this.#checkedEpoch < node.cluster.epoch)
       this.#work('end', () => this.#signEndAgain(record));
     if (!chain.isSaved) this.#work('handover', () => chain.save());
     if (!this.#isChainLacking && chain.hasOld) this.#work('old epochs', () => chain.unloadOld());
+    if (chain.idleInMs !== undefined) this.#alarm.within(chain.idleInMs);
     if (record?.wantedEdge !== undefined) this.#work('edge', () => this.#fetchEdge(record));
     if (record !== undefined && record.log.missing.length > 0)
       this.#work('entries', () => this.#download.fill(record.log));
@@ -325,15 +339,22 @@ export class RecordSync {
   /** Starts a task, unless one of this kind is running or is waiting for its retry. */
   #work(kind: string, work: () => Promise<void>): void {
     const { clock } = this.#options.node.ports;
-    if (clock.nowMs() < (this.#busyUntilMs.get(kind) ?? 0)) return;
+    const leftMs = (this.#busyUntilMs.get(kind) ?? 0) - clock.nowMs();
+    if (leftMs === Number.POSITIVE_INFINITY) return;
+    if (leftMs > 0) {
+      this.#alarm.within(leftMs);
+      return;
+    }
     this.#busyUntilMs.set(kind, Number.POSITIVE_INFINITY);
-    work().then(
-      () => this.#busyUntilMs.delete(kind),
-      (cause: unknown) => {
-        this.#busyUntilMs.set(kind, clock.nowMs() + RETRY_MS);
-        this.#failed(kind, cause);
-      },
-    );
+    void work()
+      .then(
+        () => this.#busyUntilMs.delete(kind),
+        (cause: unknown) => {
+          this.#busyUntilMs.set(kind, clock.nowMs() + RETRY_MS);
+          this.#failed(kind, cause);
+        },
+      )
+      .then(() => this.scheduleStep());
   }
 
   #failed(reason: string, cause: unknown): void {

@@ -44,6 +44,14 @@ export class Claims {
     return this.#claims.get(this.#passedOn ?? '')?.definition;
   }
 
+  /** The time until the next claim is old enough to lapse; undefined if none is still to become so. */
+  lapsesInMs(nowMs: number): number | undefined {
+    const left = [...this.#claims.values()]
+      .map(({ seenMs }) => seenMs + LAPSE_MS - nowMs)
+      .filter((ms) => ms >= 0);
+    return left.length === 0 ? undefined : Math.min(...left) + 1;
+  }
+
   /**
    * Adds or renews a claim. Beyond the limit it evicts the least recently renewed one, but never the one that is passed
    * on.

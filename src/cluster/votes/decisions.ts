@@ -9,7 +9,10 @@ export interface DecisionsOptions {
   readonly node: ClusterNode;
   /** Whether `sender` is entitled to call the proposal with this digest. */
   readonly mayCall: (sender: string, digest: string) => boolean;
+  /** Called when `first`, `isRefused` or `position.hasGap` has changed. */
   readonly onChange: () => void;
+  /** Called when `call` or `read` has failed, and may succeed if it is repeated later. */
+  readonly onFailure: () => void;
 }
 
 /**
@@ -41,14 +44,14 @@ export class Decisions {
 
   /** Broadcasts the call, unless this process has done so. */
   call({ digest }: ClusterDefinition): void {
-    const { node, onChange } = this.#options;
+    const { node, onChange, onFailure } = this.#options;
     const hex = toHex(digest);
     if (this.#called.has(hex)) return;
     this.#called.add(hex);
     node.broadcast(allowReserved(decisionMessage(digest))).catch((error: unknown) => {
       const code = error instanceof QuorumcastError && error.code;
       this.#called.delete(hex);
-      if (code !== 'ERR_USAGE' && code !== 'ERR_PAYLOAD_TOO_LARGE') return;
+      if (code !== 'ERR_USAGE' && code !== 'ERR_PAYLOAD_TOO_LARGE') return onFailure();
       this.isRefused = true;
       onChange();
     });
@@ -59,17 +62,25 @@ export class Decisions {
    * resumes it.
    */
   read(start: NonNullable<Decisions['position']>): void {
-    const log = this.#options.node.readers.order?.store.log;
-    if (this.#isReading || this.first !== undefined || log?.begun !== true) return;
-    const { index, hasGap } = this.position ?? start;
+    const { node, onChange, onFailure } = this.#options;
+    const log = node.readers.order?.store.log;
+    if (this.#isReading || this.first !== undefined) return;
+    if (log?.begun !== true) {
+      onFailure();
+      return;
+    }
+    const before = this.position;
+    const { index, hasGap } = before ?? start;
     const from = Math.max(index, log.first - 1);
     this.position = { index: from, hasGap: hasGap || from > index };
+    if (this.position.hasGap && before?.hasGap !== true) onChange();
     this.#isReading = true;
     this.#read(this.position)
       // The log has dropped the next message, or has not reached the index again after a restart.
       .catch(() => undefined)
       .finally(() => {
         this.#isReading = false;
+        if (this.first === undefined) onFailure();
       });
   }
 

@@ -7,9 +7,12 @@ import { type NextClusterOptions, nextCluster } from '../../host/membership/defi
 import type { Logger } from '../../host/options/api.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import type { ProposalsView, ProposalView, VoteOptions } from '../../node/calls/epochs.ts';
+import { Condition } from '../../node/calls/wait.ts';
 import type { Channel } from '../../node/channels.ts';
-import { pause } from '../../node/clock.ts';
+import { within } from '../../node/clock.ts';
+import type { Votes } from '../../node/epochs.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
+import type { EpochListener, EpochManager } from '../epochs/epoch-manager.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import { rivalWonError, unknownProposal } from './explain.ts';
 import { JoinRequests } from './join-requests.ts';
@@ -20,17 +23,12 @@ import { Voting } from './voting.ts';
 
 /** How long a vote waits for a proposal that may still be on its way to this member. */
 const PROPOSAL_WAIT_MS = 2_000;
-const PROPOSAL_POLL_MS = 50;
 
 /** Options of `Governance`. */
 export interface GovernanceOptions {
   readonly node: ClusterNode;
   readonly keys: EpochKeys;
-  /** Returns the definition in force, also while the node joins. */
-  readonly cluster: () => ClusterDefinition;
-  /** Returns the definition that the node is switching to. */
-  readonly accepted: () => ClusterDefinition | undefined;
-  readonly accept: (next: ClusterDefinition) => Promise<void>;
+  readonly epochs: EpochManager;
   readonly logger: Logger | undefined;
 }
 
@@ -41,10 +39,12 @@ export interface GovernanceOptions {
  * present ones. The old `Voting` has finished writing before the new one opens. Only a member of an ordered cluster
  * that has a data directory can vote.
  */
-export class Governance {
+export class Governance implements Votes, EpochListener {
   readonly #options: GovernanceOptions;
   readonly #channel: Channel;
   readonly #inbox = new Map<string, Uint8Array>();
+  /** Notified after each step of the vote, and when the vote is replaced or stopped. */
+  readonly #changed = new Condition();
   #voting: Voting | undefined;
   #joinRequests: JoinRequests;
   #opening: Promise<void> = Promise.resolve();
@@ -52,7 +52,7 @@ export class Governance {
 
   constructor(options: GovernanceOptions) {
     this.#options = options;
-    this.#joinRequests = new JoinRequests({ ...options, voting: () => undefined });
+    this.#joinRequests = new JoinRequests({ node: options.node, voting: () => undefined });
     this.#channel = options.node.channels.open('votes', {
       linked: (peer) => this.#voting?.linked(peer),
       receive: (from, body) => {
@@ -65,8 +65,8 @@ export class Governance {
 
   /** Opens the vote of the node's present epoch. Call it once that epoch has begun and is stored. */
   beginEpoch(): Promise<void> {
-    const { node, keys, accepted: pending } = this.#options;
-    const cluster = this.#options.cluster();
+    const { node, keys, epochs } = this.#options;
+    const { cluster } = epochs;
     const { files } = node.ports.storage;
     // The closures below live as long as the new `Voting`. They must not refer to the old one, or no epoch could ever
     // be garbage-collected.
@@ -76,30 +76,34 @@ export class Governance {
       await stopped;
       if (!cluster.ordered || files === undefined || this.#isStopped) return;
       const identity = await keys.require(cluster);
-      const accepted = (): ClusterDefinition | undefined => {
-        const next = pending();
-        return next?.epoch === cluster.epoch + 1 ? next : undefined;
-      };
-      const joinRequests = new JoinRequests({ node, accepted, voting: () => this.#voting });
-      const parts = { cluster, identity, files, accepted, channel: this.#channel, inbox: this.#inbox };
+      const joinRequests = new JoinRequests({ node, voting: () => this.#voting });
+      const parts = { cluster, identity, files, channel: this.#channel, inbox: this.#inbox };
       this.#joinRequests = joinRequests;
       this.#voting = await Voting.open({
         ...this.#options,
         ...parts,
         visits: () => joinRequests.visits,
         claims: () => joinRequests.claims,
+        onStep: () => this.#changed.notify(),
       });
       if (this.#isStopped) await this.#voting.stop();
       else this.#voting.scheduleStep();
     })();
     const opened = this.#opening;
     this.#opening = opened.catch(() => undefined);
+    this.#changed.notify();
     return opened;
+  }
+
+  onAccepted(): void {
+    // Not at once: if the vote's own winner could not be stored, that would repeat the attempt without a pause.
+    this.#voting?.retryLater();
   }
 
   /** Stops the vote. Resolves when the last write has finished. */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#changed.notify();
     void this.#voting?.stop();
     await this.#opening;
     await this.#voting?.stop();
@@ -117,7 +121,7 @@ export class Governance {
   }
 
   view(): ProposalsView {
-    const { epoch, digest, committee } = this.#options.cluster();
+    const { epoch, digest, committee } = this.#options.epochs.cluster;
     if (this.#voting?.cluster.epoch === epoch) return this.#voting.view();
     return { epoch, digest: toHex(digest), votesNeeded: committee.quorums.approve, serial: 0, proposals: [] };
   }
@@ -152,7 +156,9 @@ export class Governance {
     checkCall('vote', options, ['withdraw']);
     const { clock } = this.#options.node.ports;
     const action = options.withdraw === true ? 'withdraw' : 'vote';
-    for (let waitedMs = 0; ; waitedMs += PROPOSAL_POLL_MS) {
+    let untilMs: number | undefined;
+    for (;;) {
+      const changed = this.#changed.wait();
       const voting = await this.#present();
       if (action === 'vote' && namesDigest(digest, voting.cluster.digest)) return;
       const open = proposalNamed(digest, voting.view().proposals, action);
@@ -161,8 +167,9 @@ export class Governance {
         namesDigest(open?.digest ?? digest, definition.digest),
       );
       if (tally !== undefined) return this.#castOwn(voting, action, tally.definition);
-      if (waitedMs >= PROPOSAL_WAIT_MS) throw unknownProposal(digest, voting.cluster.epoch);
-      await pause(clock, PROPOSAL_POLL_MS);
+      untilMs ??= clock.nowMs() + PROPOSAL_WAIT_MS;
+      if (clock.nowMs() >= untilMs) throw unknownProposal(digest, voting.cluster.epoch);
+      await within(clock, changed, untilMs - clock.nowMs(), undefined);
     }
   }
 

@@ -58,7 +58,6 @@ const SIGNATURES_MAX = 32;
 export interface JoinRequestsOptions {
   readonly node: ClusterNode;
   readonly voting: () => Voting | undefined;
-  readonly accepted: () => ClusterDefinition | undefined;
 }
 
 /**
@@ -89,8 +88,13 @@ export class JoinRequests {
 
   get visits(): VisitorInput {
     const voting = this.#options.voting();
-    if (voting !== undefined) this.#claims.review(this.#nowMs, (definition) => voting.supportOf(definition));
-    return { request: this.#claims.passedOn, signatures: this.#signatures };
+    const nowMs = this.#nowMs;
+    if (voting !== undefined) this.#claims.review(nowMs, (definition) => voting.supportOf(definition));
+    return {
+      request: this.#claims.passedOn,
+      signatures: this.#signatures,
+      lapsesInMs: this.#claims.lapsesInMs(nowMs),
+    };
   }
 
   /** Returns undefined if the visitor gets no answer. */
@@ -109,7 +113,7 @@ export class JoinRequests {
   }
 
   #answer(key: Uint8Array, question: Question, network: string): Answer {
-    const { node, accepted } = this.#options;
+    const { node } = this.#options;
     const voting = this.#options.voting();
     if (voting === undefined) throw notReady('it takes no part in votes at present');
     const { cluster: present } = voting;
@@ -117,7 +121,7 @@ export class JoinRequests {
       const named = question.isLost ? next?.previous : next?.digest;
       return named !== undefined && namesDigest(question.digest, named);
     };
-    const complete = [present, accepted()]
+    const complete = [present, voting.accepted]
       .filter(isMeant)
       .find((next) => next.memberWithKey(key) !== undefined);
     if (complete !== undefined) {

@@ -10,11 +10,12 @@ import type { Logger } from '../../host/options/api.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import type { ProposalsView, ProposalView } from '../../node/calls/epochs.ts';
 import type { Channel } from '../../node/channels.ts';
-import type { Cancel } from '../../node/clock.ts';
 import { TokenBucket } from '../../node/engine/token-bucket.ts';
 import type { Files } from '../../node/ports.ts';
 import { approvedBytes } from '../../proof/definition.ts';
+import { Alarm } from '../epochs/alarm.ts';
 import type { EpochKeys } from '../epochs/epoch-keys.ts';
+import type { EpochManager } from '../epochs/epoch-manager.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
 import type { Support } from './claims.ts';
 import { Decisions } from './decisions.ts';
@@ -40,8 +41,8 @@ import {
 } from './stance.ts';
 import { Tally } from './tally.ts';
 
-/** How often postponed voting steps are retried. */
-const POLL_MS = 500;
+/** The delay before something that has failed or was postponed is tried again. */
+const RETRY_MS = 500;
 /**
  * The rate limit for reading one peer's stances, with a burst of four seconds' worth. Only the newest unread stance is
  * kept.
@@ -58,6 +59,8 @@ const SAVE_MS = 60_000;
 export interface VisitorInput {
   readonly request: ClusterDefinition | undefined;
   readonly signatures: readonly Signed[];
+  /** The time until a claim may lapse, which can change `request`. */
+  readonly lapsesInMs: number | undefined;
 }
 
 /** Options of `Voting`. */
@@ -76,9 +79,9 @@ export interface VotingOptions {
    * `VisitorInput.request`.
    */
   readonly claims: () => readonly ClusterDefinition[];
-  /** Returns the definition that the node is switching to. */
-  readonly accepted: () => ClusterDefinition | undefined;
-  readonly accept: (next: ClusterDefinition) => Promise<void>;
+  readonly epochs: EpochManager;
+  /** Called after each step, which may have learned of a proposal. */
+  readonly onStep: () => void;
   readonly logger: Logger | undefined;
 }
 
@@ -89,7 +92,12 @@ export interface VotingOptions {
  * other their whole voting state, called a stance. After each change, `#step` advances every proposal as far as it can.
  * With a quorum of votes and the signatures of its new members, this member signs it and is ready. When all remaining
  * members are ready, the first of them (the caller) broadcasts its digest, and the first such call in the total order
- * wins. Members that voted for the winner then approve it, and with a quorum of approvals it goes to `accept`.
+ * wins. Members that voted for the winner then approve it, and with a quorum of approvals it goes to
+ * `EpochManager.accept`.
+ *
+ * A step runs when a stance, a ballot, a visitor or a call arrives, when a peer connects, and when the node accepts a
+ * definition. A timer is set only to retry a failure, to keep a rate limit, to let a claim lapse and to save the read
+ * position.
  *
  * Steps run one at a time. This member's votes, signatures and winner are durable before a peer hears of them. A winner
  * is replaced only by a proposal that gives up more members.
@@ -104,7 +112,7 @@ export class Voting {
   readonly #stances = new Map<string, Stance>();
   readonly #peers = new Map<string, { readonly rate: TokenBucket; lines: number }>();
   readonly #shown = new ShownDigests();
-  readonly #stopPolling: Cancel;
+  readonly #alarm: Alarm;
   #saved: SavedVotes;
   #savedMs = 0;
   /** The encoded stance that was last sent to the peers; undefined until there is something to send. */
@@ -128,10 +136,9 @@ export class Voting {
       node,
       mayCall: (sender, digest) => this.#saved.ready.includes(digest) && this.find(digest)?.caller === sender,
       onChange: () => this.scheduleStep(),
+      onFailure: () => this.retryLater(),
     });
-    this.#stopPolling = node.ports.clock.every(POLL_MS, () => {
-      if (this.#sentStance !== undefined || options.inbox.size > 0) this.scheduleStep();
-    });
+    this.#alarm = new Alarm(node.ports.clock, () => this.scheduleStep());
     this.#sendStance();
   }
 
@@ -152,13 +159,16 @@ export class Voting {
   /** Stops the vote. Resolves when the last write has finished. */
   stop(): Promise<unknown> {
     this.#isStopped = true;
-    this.#stopPolling();
+    this.#alarm.stop();
     this.#decisions.stop();
     return this.#last;
   }
 
   linked(peer: string): void {
-    if (this.#sentStance !== undefined) this.#options.channel.send(peer, this.#sentStance);
+    if (this.#sentStance === undefined) return;
+    this.#options.channel.send(peer, this.#sentStance);
+    // The caller waits until every remaining member is connected.
+    this.scheduleStep();
   }
 
   /** Queues a step, unless one is already queued. Call it after any change that may let a proposal advance. */
@@ -171,12 +181,21 @@ export class Voting {
     }).catch((cause: unknown) => this.#options.logger?.error('proposal.trouble', { cause }));
   }
 
+  /** Queues a step after `RETRY_MS`, unless one is due earlier. */
+  retryLater(): void {
+    this.#alarm.within(RETRY_MS);
+  }
+
+  /** The definition that the node is switching to from this epoch. */
+  get accepted(): ClusterDefinition | undefined {
+    const { accepted } = this.#options.epochs;
+    return accepted?.epoch === this.cluster.epoch + 1 ? accepted : undefined;
+  }
+
   /** All proposals that members have made or pass on, and those that this member has voted for or signed. */
   get sharedDefinitions(): readonly ClusterDefinition[] {
     const told = [...this.#stances.values()].flatMap(({ proposal, request }) => [proposal, request]);
-    return [this.#options.accepted()?.unsigned(), ...this.#saved.definitions, ...told].flatMap(
-      (one) => one ?? [],
-    );
+    return [this.accepted?.unsigned(), ...this.#saved.definitions, ...told].flatMap((one) => one ?? []);
   }
 
   /** The tallies of `sharedDefinitions`, and of the claims that only this member knows. */
@@ -207,7 +226,7 @@ export class Voting {
   get #winners(): readonly ClusterDefinition[] {
     const { winner, definitions } = this.#saved;
     const own = definitions.filter(({ digest }) => toHex(digest) === winner);
-    return [...own, ...[this.#options.accepted() ?? []].flat()];
+    return [...own, ...[this.accepted ?? []].flat()];
   }
 
   /** The members that the winners give up. To replace a winner, a proposal must give up these and at least one more. */
@@ -217,7 +236,7 @@ export class Voting {
 
   /** The winner that keeps this definition from taking effect; undefined if there is none. */
   rivalOf(definition: ClusterDefinition): ClusterDefinition | undefined {
-    const accepted = this.#options.accepted();
+    const accepted = this.accepted;
     if (accepted !== undefined && bytesEqual(accepted.digest, definition.digest)) return undefined;
     const isRival = (winner: ClusterDefinition): boolean =>
       !bytesEqual(winner.digest, definition.digest) && !supersedes(definition, winner);
@@ -243,9 +262,9 @@ export class Voting {
   }
 
   viewOf(tally: Tally): ProposalView {
-    const { node, accepted } = this.#options;
+    const { node } = this.#options;
     const nowMs = node.ports.clock.nowMs();
-    const isAccepted = toHex(accepted()?.digest ?? new Uint8Array(0)) === tally.digest;
+    const isAccepted = toHex(this.accepted?.digest ?? new Uint8Array(0)) === tally.digest;
     return proposalView(tally, {
       present: this.cluster,
       state: isAccepted ? 'switching' : this.#hasWon(tally) ? 'won' : 'open',
@@ -349,6 +368,20 @@ export class Voting {
   }
 
   async #step(): Promise<void> {
+    const sentBefore = this.#sentStance;
+    let isSettled = false;
+    try {
+      await this.#advanceAll();
+      // A change of this member's own stance may let another proposal advance. That step is delayed, because with more
+      // than `READY_MAX` carried proposals every step changes the stance.
+      isSettled = this.#troubles.size === 0 && this.#sentStance === sentBefore;
+    } finally {
+      if (!isSettled) this.retryLater();
+      this.#options.onStep();
+    }
+  }
+
+  async #advanceAll(): Promise<void> {
     this.#readInbox();
     this.#sendStance();
     const nowMs = this.#options.node.ports.clock.nowMs();
@@ -373,7 +406,7 @@ export class Voting {
 
   async #advance(tally: Tally): Promise<void> {
     const { definition, digest } = tally;
-    const { accepted, accept, logger } = this.#options;
+    const { epochs, logger } = this.#options;
     if (this.rivalOf(definition) !== undefined) return;
     if (!this.#hasWon(tally) && !this.#saved.ready.includes(digest) && tally.isCarried)
       await this.#sign(tally);
@@ -382,9 +415,9 @@ export class Voting {
       await this.#save({ ...this.#saved, winner: digest, isOrdered });
       logger?.info('proposal.won', { digest: definition.shortDigest, votes: tally.votes });
     }
-    const pending = accepted();
+    const pending = this.accepted;
     const complete = pending === undefined || supersedes(definition, pending) ? tally.complete() : undefined;
-    if (complete !== undefined) await accept(complete);
+    if (complete !== undefined) await epochs.accept(complete, false);
   }
 
   /**
@@ -399,7 +432,8 @@ export class Voting {
     const saved = this.#saved;
     // No decision can be ordered before this member is ready, so it need not read what came before.
     const index = saved.ready.length > 0 || this.#winners.length > 0 ? saved.index : this.#decisions.length;
-    if (index === undefined) return;
+    // A member that has skipped ahead learns the length of the order from its peers.
+    if (index === undefined) return this.retryLater();
     const newcomers = definition.members.filter((member) => !tally.remaining.includes(member.name));
     await this.#save({
       ...saved,
@@ -451,9 +485,10 @@ export class Voting {
     if (saved.ready.length === 0) return;
     decisions.read(saved);
     const { position = saved } = decisions;
-    const isDue = this.#options.node.ports.clock.nowMs() - this.#savedMs >= SAVE_MS;
+    const leftMs = this.#savedMs + SAVE_MS - this.#options.node.ports.clock.nowMs();
+    this.#alarm.within(leftMs > 0 ? leftMs : SAVE_MS);
     // If this save fails, the member only has to reread more of the order after a restart.
-    if (isDue && position.index > saved.index)
+    if (leftMs <= 0 && position.index > saved.index)
       await this.#save({ ...saved, ...position }).catch(() => undefined);
   }
 
@@ -472,7 +507,10 @@ export class Voting {
     for (const [name, body] of inbox) {
       const peer = this.#peers.get(name) ?? { rate: new TokenBucket(STANCES_PER_SECOND), lines: 0 };
       this.#peers.set(name, peer);
-      if (peer.rate.isOver(nowMs)) continue;
+      if (peer.rate.isOver(nowMs)) {
+        this.#alarm.within(1_000 / STANCES_PER_SECOND);
+        continue;
+      }
       peer.rate.spend(1, nowMs);
       inbox.delete(name);
       const mayLog = (): boolean => {
@@ -502,7 +540,8 @@ export class Voting {
     const held = (hex: string | undefined) => definitions.find(({ digest }) => toHex(digest) === hex);
     const won = held(winner);
     const approves = winner !== undefined && won !== undefined && votes.includes(winner);
-    const { request, signatures: left } = visits();
+    const { request, signatures: left, lapsesInMs } = visits();
+    if (lapsesInMs !== undefined) this.#alarm.within(lapsesInMs);
     const stance: Stance = {
       proposal: held(proposal),
       request,

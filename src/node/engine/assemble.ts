@@ -72,7 +72,10 @@ export interface EngineObserver extends DriverObserver, Pick<AgreementRunnerOpti
 
 /** Options of `assemble`. */
 export interface EngineOptions
-  extends Pick<DriverOptions, 'keyRecords' | 'isBraking' | 'onFile' | 'onHistory' | 'onChannel'> {
+  extends Pick<
+    DriverOptions,
+    'keyRecords' | 'isBraking' | 'onDurable' | 'onFile' | 'onHistory' | 'onChannel'
+  > {
   readonly cluster: EpochDefinition;
   readonly self: NodeId;
   /** What the definition does not say about the member. */
@@ -177,7 +180,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
   });
 
   const peerLogs = new PeerLogs(store, clock);
-  const { reading, keyRecords, onFile, onHistory, onChannel } = options;
+  const { reading, keyRecords, onDurable, onFile, onHistory, onChannel } = options;
   driver = new Driver(
     {
       readiesCanWait: deliversWithoutReady(committee, form),
@@ -198,6 +201,7 @@ export function* assemble(options: EngineOptions): Coroutine<Engine> {
       observer,
       keyRecords,
       isBraking: options.isBraking,
+      ...(onDurable && { onDurable }),
       ...(onFile && { onFile }),
       ...(onHistory && { onHistory }),
       ...(onChannel && { onChannel }),

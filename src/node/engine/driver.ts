@@ -602,6 +602,7 @@ export class Driver {
       this.#releaseAgreements();
       this.#options.order?.durable();
     }
+    this.#options.onDurable?.();
   }
 
   /** Whether the link that a turn spoke to has ended since. What is still wanted is said anew over the next one. */
@@ -766,6 +767,8 @@ export interface DriverOptions {
   readonly readiesCanWait?: boolean;
   /** Without it the member vouches for any payload within its window. */
   readonly backlogs?: BacklogLimiter | undefined;
+  /** Turns are durable, and their effects are released. The state of the member may have changed. */
+  readonly onDurable?: () => void;
   /** A peer sent the file of a cluster definition. */
   readonly onFile?: (peer: NodeId, body: Uint8Array) => void;
   /** A peer requested data of a past epoch. */

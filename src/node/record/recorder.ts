@@ -70,6 +70,8 @@ export interface RecorderOptions {
     certified: Certified | undefined,
   ) => Cosigning;
   readonly warn: (warning: NodeEvents['warning']) => void;
+  /** Called when `wantedEdge` is set, and when damage has added to the missing entries of the log. */
+  readonly onLacking: () => void;
   /** Called with an error after which the node must stop. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -122,10 +124,13 @@ export class Recorder {
    * @throws QuorumcastError ERR_DIVERGED, ERR_DATA_DIR
    */
   static *open(options: RecorderOptions, start: RecordStart): Coroutine<Recorder> {
-    const { folder, sha256, textHash, warn, onFatal } = options;
+    const { folder, sha256, textHash, warn, onLacking, onFatal } = options;
     const { record } = start.cluster;
     assert(record !== undefined, 'only a cluster with keys has a record');
-    const onDamage = (lost: readonly LeafRange[], path: string): void => warn(damageWarning(path, lost));
+    const onDamage = (lost: readonly LeafRange[], path: string): void => {
+      warn(damageWarning(path, lost));
+      onLacking();
+    };
     const log = yield* wait(MerkleLog.open({ folder, sha256, textHash, onDamage, onError: onFatal }));
     const { origin } = record;
     const note =
@@ -235,6 +240,7 @@ export class Recorder {
     if (this.#cosigning === undefined || this.#isReading || this.#isStopped) return;
     const order = this.#options.order.log;
     const edge = this.#start.handover?.edge;
+    if (this.wantedEdge !== undefined) this.#options.onLacking();
     if (edge !== undefined && edge.size > this.log.size && this.wantedEdge !== undefined)
       this.log.beginAt(edge);
     if (!order.begun || this.wantedEdge !== undefined) return;
