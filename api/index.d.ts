@@ -3,6 +3,7 @@
 export {
   AdmissionOptions,
   AgreeOptions,
+  AgreedRules,
   AgreeingNode,
   Agreement,
   AgreementCounts,
@@ -91,6 +92,7 @@ export {
   ReplicatedMachine,
   ResultOf,
   RetentionLimits,
+  RulesFiles,
   RulesVersion,
   SealOptions,
   ServeHttpOptions,
@@ -122,10 +124,12 @@ export {
   machinesOf,
   makeCard,
   nextCluster,
+  openMachine,
   parseClusterDefinition,
   recoverCluster,
   replicate,
   requireSuccessor,
+  rulesFileOf,
   serializeClusterDefinition,
   serveHttp,
   servePublic,
@@ -276,9 +280,15 @@ interface ChangingNode {
 
 // cluster/replicate
 type AnyMachine = ReplicatedKeys<unknown, unknown, Record<string, (view: never, ...args: unknown[]) => unknown>>;
+type WithSignal = {
+    readonly signal?: Signal;
+};
 declare function replicate<Command, Result, Named extends Queries = Queries, Input = Command>(node: QuorumcastNode, rules: TransactRules<Command, Result, Named, Input>, options?: ReplicateOptions): Promise<ReplicatedKeys<Input, Result, Named, undefined>>;
 declare function replicate<Versions extends Readonly<Record<number, RulesVersion>>>(node: QuorumcastNode, rules: VersionedRules<Versions>, options?: ReplicateOptions): Promise<ReplicatedKeys<CommandOf<VersionedRules<Versions>>, ResultOf<VersionedRules<Versions>>, QueriesOf<VersionedRules<Versions>>>>;
 declare function replicate<State, Command, Result>(node: QuorumcastNode, machine: StateMachine<State, Command, Result>, options?: ReplicateOptions): Promise<ReplicatedMachine<State, Command, Result>>;
+declare function openMachine(node: QuorumcastNode, name?: string, options?: WithSignal): Promise<AnyMachine>;
+declare function openMachine<Rules>(node: QuorumcastNode, name?: string, options?: WithSignal): Promise<ReplicatedKeys<CommandOf<Rules>, ResultOf<Rules>, QueriesOf<Rules>, undefined>>;
+declare function rulesFileOf(given: QuorumcastNode, digest: string, options?: WithSignal): Promise<Uint8Array>;
 declare function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine>;
 
 // cluster/votes/admission
@@ -323,6 +333,8 @@ declare class ClusterDefinition {
     readonly recovered: Recovery | undefined;
     readonly machines: readonly string[] | undefined;
     readonly allMachines: boolean;
+    readonly agreedRules: readonly AgreedRules[];
+    readonly rulesFiles: ReadonlyMap<string, Uint8Array>;
     readonly committee: Committee;
     readonly members: readonly ClusterMember[];
     readonly digest: Uint8Array;
@@ -338,6 +350,7 @@ declare class ClusterDefinition {
     withApproval(name: string, approval: Uint8Array): ClusterDefinition;
     withCoin(keys: readonly Uint8Array[]): ClusterDefinition;
     unsigned(): ClusterDefinition;
+    withoutRulesFiles(): ClusterDefinition;
     toJSON(): Omit<ClusterFile, 'approvals'> & Partial<Pick<ClusterFile, 'approvals'>>;
 }
 declare function shortDigest(digest: Uint8Array): string;
@@ -388,8 +401,22 @@ declare const clusterSchema: v.ObjectSchema<{
     }, undefined>, undefined>;
     readonly machines: v.OptionalSchema<v.SchemaWithPipe<readonly [v.ArraySchema<v.ObjectSchema<{
         readonly name: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 1 to 32 of a-z, 0-9 and \"-\", and must not start with \"-\"">]>;
+        readonly since: v.OptionalSchema<v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, undefined>;
+        readonly rules: v.OptionalSchema<v.ObjectSchema<{
+            readonly version: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+            readonly digest: v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 64 digits of lower-case hex">]>;
+            readonly engine: v.SchemaWithPipe<readonly [v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>, v.MaxValueAction<number, 1, "is the engine of a later release: upgrade quorumcast">]>;
+            readonly epoch: v.SchemaWithPipe<readonly [v.NumberSchema<undefined>, v.CheckAction<number, `must be an integer from ${number} to ${number}`>]>;
+        }, undefined>, undefined>;
     }, undefined>, undefined>, v.MaxLengthAction<{
         name: string;
+        since?: number | undefined;
+        rules?: {
+            version: number;
+            digest: string;
+            engine: number;
+            epoch: number;
+        } | undefined;
     }[], 256, "must name at most 256 machines">]>, undefined>;
     readonly allMachines: v.OptionalSchema<v.LiteralSchema<true, "must be true, or be left out">, undefined>;
     readonly coin: v.OptionalSchema<v.ObjectSchema<{
@@ -414,6 +441,7 @@ declare const clusterSchema: v.ObjectSchema<{
     }[], 256, "must name at most 256 members">]>;
     readonly signatures: v.OptionalSchema<v.RecordSchema<v.StringSchema<undefined>, v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 128 digits of lower-case hex">]>, undefined>, {}>;
     readonly approvals: v.OptionalSchema<v.RecordSchema<v.StringSchema<undefined>, v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.RegexAction<string, "must be 128 digits of lower-case hex">]>, undefined>, {}>;
+    readonly rulesFiles: v.OptionalSchema<v.ArraySchema<v.SchemaWithPipe<readonly [v.StringSchema<undefined>, v.MaxLengthAction<string, 4194304, "is longer than any rules file">]>, undefined>, undefined>;
 }, undefined>;
 type ClusterFile = v.InferOutput<typeof clusterSchema>;
 declare function parseClusterDefinition(text: string, fileName: string): ClusterDefinition;
@@ -428,6 +456,7 @@ interface InitClusterOptions {
     readonly broadcast?: BroadcastForm;
     readonly limits?: Partial<Limits>;
     readonly ordered?: boolean;
+    readonly rules?: RulesFiles;
 }
 declare function initCluster(cards: readonly Card[], options: InitClusterOptions): ClusterDefinition;
 
@@ -444,6 +473,7 @@ interface NextClusterOptions {
     readonly recordKeys?: readonly SignedRecordKey[];
     readonly record?: boolean;
     readonly machines?: readonly string[];
+    readonly rules?: RulesFiles;
 }
 declare function nextCluster(current: ClusterDefinition, options: NextClusterOptions): ClusterDefinition;
 
@@ -537,6 +567,12 @@ interface RetentionLimits {
     readonly ageSeconds: number;
     readonly laggardBytes: number;
 }
+
+// machine/deployment/rules-option
+type RulesFiles = Readonly<Record<string, Uint8Array | string | {
+    readonly file: Uint8Array | string;
+    readonly version: number;
+}>>;
 
 // machine/executor/refusal
 declare class Refusal extends Error {
@@ -728,6 +764,7 @@ interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Queries, S
     readonly clients: ClientAccess<Result>;
     readonly queries: readonly string[];
     query<Name extends keyof Named & string>(name: Name, ...args: QueryArguments<Named[Name]>): QueryResult<Named[Name]>;
+    queryAsync<Name extends keyof Named & string>(name: Name, ...args: QueryArguments<Named[Name]>): Promise<QueryResult<Named[Name]>>;
     get<Value = unknown>(key: Key): Value | undefined;
     list<Value = unknown>(options?: RangeOptions): StateEntry<Value>[];
     prove(key: Key, options?: {
@@ -838,6 +875,11 @@ interface ProposalView {
         readonly name: string;
         readonly publicKey: string;
     }[];
+    readonly rules?: readonly {
+        readonly machine: string;
+        readonly version: number;
+        readonly digest: string;
+    }[];
     readonly votes: readonly string[];
     readonly reasons: readonly string[];
 }
@@ -863,7 +905,7 @@ interface Logger {
 // node/calls/machines
 type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
 interface MachineWait {
-    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'damage' | 'majority' | 'differing' | 'operator' | 'clock' | 'standstill' | 'tick';
+    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'rules' | 'clients' | 'migration' | 'backlog' | 'disk' | 'damage' | 'majority' | 'differing' | 'operator' | 'clock' | 'standstill' | 'tick';
     readonly members: readonly string[];
     readonly text: string;
 }
@@ -893,6 +935,11 @@ interface MachineStatus {
         readonly root: string;
     } | undefined;
     readonly version: number;
+    readonly rules?: {
+        readonly digest: string;
+        readonly engine: number;
+        readonly index: number;
+    } | undefined;
     readonly now?: number | undefined;
     readonly outcomes: {
         readonly base: number;
@@ -1279,6 +1326,16 @@ interface RecordView {
     readonly certified: number;
     readonly missing: number;
     readonly bytes: number;
+}
+
+// proof/agreed-rules
+interface AgreedRules {
+    readonly machine: string;
+    readonly since?: number | undefined;
+    readonly version: number;
+    readonly digest: string;
+    readonly engine: number;
+    readonly epoch: number;
 }
 
 // proof/definition

@@ -360,6 +360,7 @@ declare class TestCluster implements AsyncDisposable {
     get policy(): string | undefined;
     node(number: number): TestNode;
     deliveredTexts(): Promise<string[]>;
+    agreeOnRules(rules: RulesFiles): Promise<void>;
     settle(): Promise<void>;
     run(forMs?: number): Promise<void>;
     step(): boolean;
@@ -413,6 +414,7 @@ interface TestClusterOptions {
     readonly seed?: number;
     readonly form?: BroadcastForm;
     readonly ordered?: boolean;
+    readonly rules?: RulesFiles;
     readonly limits?: Partial<Limits>;
     readonly pendingBytes?: number;
     readonly validate?: (candidate: Candidate) => boolean;
@@ -422,6 +424,12 @@ interface TestClusterOptions {
     }) => boolean;
     readonly byzantine?: Readonly<Record<number, AdversaryName>>;
 }
+
+// machine/deployment/rules-option
+type RulesFiles = Readonly<Record<string, Uint8Array | string | {
+    readonly file: Uint8Array | string;
+    readonly version: number;
+}>>;
 
 // node/calls/agreement
 type AgreementValue = 0 | 1;
@@ -476,7 +484,7 @@ interface RecoveryMark {
 // node/calls/machines
 type MachineState = 'starting' | 'fetching' | 'running' | 'lagging' | 'waiting' | 'diverged' | 'stopped' | 'closed';
 interface MachineWait {
-    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'clients' | 'migration' | 'backlog' | 'disk' | 'damage' | 'majority' | 'differing' | 'operator' | 'clock' | 'standstill' | 'tick';
+    readonly code: 'state' | 'pieces' | 'beginning' | 'time' | 'version' | 'rules' | 'clients' | 'migration' | 'backlog' | 'disk' | 'damage' | 'majority' | 'differing' | 'operator' | 'clock' | 'standstill' | 'tick';
     readonly members: readonly string[];
     readonly text: string;
 }
@@ -506,6 +514,11 @@ interface MachineStatus {
         readonly root: string;
     } | undefined;
     readonly version: number;
+    readonly rules?: {
+        readonly digest: string;
+        readonly engine: number;
+        readonly index: number;
+    } | undefined;
     readonly now?: number | undefined;
     readonly outcomes: {
         readonly base: number;

@@ -17,7 +17,7 @@ export type {
   RecordedOptions,
   VoteOptions,
 } from './cluster/epochs/changing-node.ts';
-export { type AnyMachine, machinesOf, replicate } from './cluster/replicate.ts';
+export { type AnyMachine, machinesOf, openMachine, replicate, rulesFileOf } from './cluster/replicate.ts';
 export { type AdmissionOptions, awaitAdmission } from './cluster/votes/admission.ts';
 export { approveCluster, requireSuccessor, verifyApprovals } from './host/membership/definition/approvals.ts';
 export {
@@ -80,6 +80,7 @@ export type {
   RetentionLimits,
 } from './host/options/api.ts';
 export { ERROR_CODES, QuorumcastError, type QuorumcastErrorCode } from './host/platform/errors.ts';
+export type { RulesFiles } from './machine/deployment/rules-option.ts';
 export { Refusal } from './machine/executor/refusal.ts';
 export {
   type CommandContext,
@@ -119,6 +120,7 @@ export type {
 export type { SignedRecordKey } from './node/calls/epochs.ts';
 export type { FetchProgress } from './node/calls/machines.ts';
 export { VERSION } from './node/calls/node.ts';
+export type { AgreedRules } from './proof/agreed-rules.ts';
 export type { ApprovalReport } from './proof/definition.ts';
 export type { SignedCommand, UnsignedCommand } from './proof/signed-command.ts';
 export type { Key, KeyPart } from './proof/trie/key.ts';

@@ -11,6 +11,7 @@ import { hashInThread } from '../host/platform/hash-thread.ts';
 import { requireAddress, tlsLinks } from '../host/ports/links.ts';
 import { NODE_PLATFORM } from '../host/ports/platform.ts';
 import { diskStorage, volatileStorage } from '../host/ports/storage.ts';
+import { shelfOf } from '../machine/deployment/rules-shelf.ts';
 import { abortError } from '../node/calls/wait.ts';
 import { pause } from '../node/clock.ts';
 import { Node } from '../node/node.ts';
@@ -29,6 +30,7 @@ import type { ClosedEpoch } from './epochs/multi-epoch-store.ts';
 import { PastLogStore, SHORT_LOG_BYTES } from './epochs/past-log-store.ts';
 import { alreadyJoined, givenUpError, refuseJoiningInMemory, usedBeforeRecovery } from './epochs/refusals.ts';
 import { JOIN_HINT, JoiningNode } from './joining-node.ts';
+import { hostAgreedMachines } from './replicate.ts';
 import {
   HistoryDownload,
   hasHistory,
@@ -93,10 +95,11 @@ export async function startNode(
   retentionOf(options.retention);
   if (options.listen !== undefined) requireAddress(options.listen);
   refuseAborted(signal);
-  const given =
+  const file =
     options.cluster instanceof ClusterDefinition
       ? options.cluster
       : await loadClusterDefinition(pathOf(options.cluster));
+  const given = file.withoutRulesFiles();
   const keys = await EpochKeys.load(options);
   requireSignatures(given);
   refuseJoiningInMemory(given, dataDir);
@@ -134,12 +137,14 @@ export async function startNode(
       await pastLogs.begin(isNew);
       for (const record of place.next) manager.startTransition(record, record === place.next.at(-1));
     }
+    await shelfOf(node).keep(file.rulesFiles);
     if (follows(now, given)) await manager.accept(given);
     else if (!isSameDefinition(given, now)) {
       logger?.info('epoch.older-file', { file: given.epoch, epoch: now.epoch });
     }
     refuseAborted(signal);
     if (manager.closing && node.state !== 'closed') throw closedWhileJoining();
+    hostAgreedMachines(node);
     await manager.ready(votes);
     if (signal !== undefined) node.closeOn(signal);
     return node;

@@ -1,7 +1,9 @@
-import { checkCall } from '../base/call-options.ts';
+import { checkCall, SIGNAL_ONLY } from '../base/call-options.ts';
+import type { Signal } from '../base/signal.ts';
 import type { QuorumcastNode } from '../host/options/api.ts';
 import { QuorumcastError } from '../host/platform/errors.ts';
 import { MACHINE_PLATFORM } from '../host/platform/machine.ts';
+import { shelfOf } from '../machine/deployment/rules-shelf.ts';
 import { type CheckedRules, checkRules } from '../machine/executor/check-rules.ts';
 import type {
   CommandOf,
@@ -14,12 +16,15 @@ import type {
   VersionedRules,
 } from '../machine/executor/rules.ts';
 import { trySchema } from '../machine/executor/try-schema.ts';
-import { MachineHandle } from '../machine/handle.ts';
+import { MachineHandle, SharedHandle } from '../machine/handle.ts';
 import { Replica, type ReplicaPlatform } from '../machine/replica.ts';
 import type { ReplicatedKeys, ReplicatedMachine, ReplicateOptions } from '../machine/types.ts';
 import { noOrder } from '../node/calls/publisher.ts';
 import { abortError, withSignal } from '../node/calls/wait.ts';
 import { type Node, nodeBehind } from '../node/node.ts';
+import { agreedRulesOf } from '../proof/agreed-rules.ts';
+import { AgreedMachines } from './agreed-machines.ts';
+import { notGiven } from './votes/proposed-rules.ts';
 
 const PLATFORM: ReplicaPlatform = {
   ...MACHINE_PLATFORM,
@@ -40,6 +45,9 @@ export type AnyMachine = ReplicatedKeys<
 
 const WAITING = 'waiting for the state of the others';
 const HANDLES = new WeakMap<object, AnyMachine>();
+const AGREED = new WeakMap<Node, AgreedMachines>();
+
+type WithSignal = { readonly signal?: Signal };
 
 /**
  * Maintains a state that is equal at every correct member: each applies the commands of all members in their total order. The
@@ -79,11 +87,11 @@ export async function replicate(
   checkCall('replicate', options, ['signal', 'onProgress']);
   const node = nodeOf(given);
   if (!node.cluster.ordered) throw noOrder();
-  if (node.state === 'closed')
-    throw new QuorumcastError('ERR_CLOSED', 'this node is closed: it runs no state machine');
+  if (node.state === 'closed') throw closed();
   const { signal, onProgress } = options;
   if (signal?.aborted === true) throw abortError(signal, WAITING);
-  const replica = new Replica({ node, given, rules, platform: PLATFORM, onProgress });
+  const start = (): Replica => new Replica({ node, given, rules, platform: PLATFORM, onProgress });
+  const replica = AGREED.get(node)?.runs(rules.name) ? await handOver(node, rules.name, start) : start();
   try {
     await withSignal(replica.whenStarted(), signal, WAITING);
   } catch (error) {
@@ -106,7 +114,21 @@ export function runnableRules(given: unknown): CheckedRules {
  * Runs a machine for as long as its node, for a process that has no other use for it than HTTP. One that cannot start stays in the
  * node's status, as one does that stops later. Resolves once it has started, stopped or been closed.
  */
-export function hostMachine(given: QuorumcastNode, rules: CheckedRules): Promise<void> {
+export async function hostMachine(given: QuorumcastNode, rules: CheckedRules): Promise<void> {
+  const node = nodeOf(given);
+  const start = (): Replica => host(given, rules, MachineHandle);
+  const replica = AGREED.get(node)?.runs(rules.name) ? await handOver(node, rules.name, start) : start();
+  // The node has logged why it has not started.
+  await replica.whenStarted().catch(() => undefined);
+}
+
+/** From here on the node runs the machines for which its definition names rules. Further calls have no effect. */
+export function hostAgreedMachines(node: Node): void {
+  if (!AGREED.has(node))
+    AGREED.set(node, new AgreedMachines(node, (rules) => host(node, rules, SharedHandle)));
+}
+
+function host(given: QuorumcastNode, rules: CheckedRules, Handle: typeof MachineHandle): Replica {
   const replica = new Replica({
     node: nodeOf(given),
     given,
@@ -114,17 +136,121 @@ export function hostMachine(given: QuorumcastNode, rules: CheckedRules): Promise
     platform: PLATFORM,
     onProgress: undefined,
   });
-  return replica.whenStarted().then(
-    () => void HANDLES.set(replica, new MachineHandle(replica, undefined)),
-    // The node has logged why.
+  replica.whenStarted().then(
+    () => HANDLES.set(replica, new Handle(replica, undefined)),
     () => undefined,
+  );
+  return replica;
+}
+
+/** Lets functions run a machine that moves over to agreed rules. @throws QuorumcastError ERR_USAGE for one that never had any */
+function handOver(node: Node, name: string, start: () => Replica): Promise<Replica> {
+  const agreed = AGREED.get(node) as AgreedMachines;
+  if (agreedRulesOf(node.current.definition, name)?.since === undefined) return agreed.handOver(name, start);
+  throw new QuorumcastError(
+    'ERR_USAGE',
+    `the state machine "${name}" has rules that the members have agreed on`,
+    {
+      hint: `its node runs it without functions: use \`openMachine(node, '${name}')\`, or give these rules another \`name\``,
+    },
   );
 }
 
-/** The state machines of a node for which `replicate` has resolved, by name. `status().machines` also has those that start. */
+/**
+ * Returns the handle of a state machine whose rules the members have agreed on. Every member runs such a machine by
+ * itself, so closing the handle stops nothing. Resolves once the machine has rules, and its state contains all that
+ * this member has ordered so far. Give the type of the rules to type commands and queries.
+ * @throws QuorumcastError ERR_NOT_FOUND, ERR_NOT_READY if its first rules have failed, ERR_CLOSED, ERR_ABORTED, ERR_TIMEOUT
+ */
+export function openMachine(node: QuorumcastNode, name?: string, options?: WithSignal): Promise<AnyMachine>;
+export function openMachine<Rules>(
+  node: QuorumcastNode,
+  name?: string,
+  options?: WithSignal,
+): Promise<ReplicatedKeys<CommandOf<Rules>, ResultOf<Rules>, QueriesOf<Rules>, undefined>>;
+export async function openMachine(
+  given: QuorumcastNode,
+  name = 'state',
+  options: WithSignal = {},
+): Promise<unknown> {
+  checkCall('openMachine', options, SIGNAL_ONLY);
+  const node = nodeOf(given);
+  if (node.state === 'closed') throw closed();
+  hostAgreedMachines(node);
+  const { definition } = node.current;
+  const replica = node.machines.get(name);
+  if (agreedRulesOf(definition, name) === undefined || !(replica instanceof Replica)) {
+    const names = [...new Set(definition.agreedRules?.map(({ machine }) => machine))].join(', ');
+    throw new QuorumcastError(
+      'ERR_NOT_FOUND',
+      `epoch ${definition.epoch} has no agreed rules for a machine "${name}"`,
+      {
+        hint: names === '' ? 'propose some with `quorumcast rules propose`' : `it has some for ${names}`,
+      },
+    );
+  }
+  const opening = withSignal(whenRulesApply(replica), options.signal, WAITING);
+  const why = (): string => replica.status().reasons.join('; ');
+  await (node.ports.clock.driven?.call(opening, `the start of "${name}"`, why) ?? opening);
+  return new SharedHandle(replica, undefined);
+}
+
+async function whenRulesApply(replica: Replica): Promise<void> {
+  await replica.whenStarted();
+  while (replica.status().version === 0) {
+    const failure = replica
+      .status()
+      .waitsFor.find(({ code, members }) => code === 'rules' && members.length === 0);
+    if (failure !== undefined)
+      throw new QuorumcastError('ERR_NOT_READY', `the state machine "${replica.name}" has no rules`, {
+        hint: failure.text,
+      });
+    await replica.nextChange(undefined, WAITING);
+  }
+}
+
+/**
+ * Returns the file of rules that are in force, that this member has voted for, or that a peer gives because it has
+ * proposed or voted for them. The file has this digest, which is its SHA-256 in hex.
+ * @throws QuorumcastError ERR_USAGE, ERR_NOT_FOUND, ERR_CLOSED, ERR_ABORTED, ERR_TIMEOUT
+ */
+export async function rulesFileOf(
+  given: QuorumcastNode,
+  digest: string,
+  options: WithSignal = {},
+): Promise<Uint8Array> {
+  checkCall('rulesFileOf', options, SIGNAL_ONLY);
+  const node = nodeOf(given);
+  if (node.state === 'closed') throw closed();
+  if (!/^[0-9a-f]{64}$/.test(digest))
+    throw new QuorumcastError('ERR_USAGE', 'the digest of rules has 64 digits of lower-case hex', {
+      hint: 'take it from a proposal, or from the status of the machine',
+    });
+  for (const replica of node.machines.all) {
+    const isReadable = replica instanceof Replica && replica.isCurrent;
+    const inForce = isReadable ? replica.served?.machine.rulesFile(digest) : undefined;
+    if (inForce !== undefined) return inForce;
+  }
+  const finding = withSignal(shelfOf(node).find(digest), options.signal, 'the search for the rules');
+  const file = await (node.ports.clock.driven?.call(finding, 'the search for the rules', () => undefined) ??
+    finding);
+  if (file === undefined) throw notGiven(digest);
+  return file.slice();
+}
+
+/**
+ * The state machines of a node that have started and have rules, by name. `status().machines` also has those that
+ * start.
+ */
 export function machinesOf(node: QuorumcastNode): ReadonlyMap<string, AnyMachine> {
-  const handles = nodeOf(node).machines.all.flatMap((replica) => HANDLES.get(replica) ?? []);
+  const handles = nodeOf(node).machines.all.flatMap((replica) =>
+    replica instanceof Replica && replica.served?.machine.version === 0 ? [] : (HANDLES.get(replica) ?? []),
+  );
   return new Map(handles.map((handle) => [handle.name, handle]));
+}
+
+function closed(): QuorumcastError {
+  return new QuorumcastError('ERR_CLOSED', 'this node is closed: it runs no state machine');
 }
 
 function nodeOf(given: QuorumcastNode): Node {

@@ -12,7 +12,7 @@ import type { PendingCalls } from './calls.ts';
 import { ChangeFeed } from './change-feed.ts';
 import { type Commit, Committer, type RetryingDisk } from './committer.ts';
 import type { Machine } from './executor/machine.ts';
-import type { Batch, EpochMembers, LoggedLines, RulesWarning, Step } from './executor/steps.ts';
+import type { Batch, Deployed, EpochMembers, LoggedLines, RulesWarning, Step } from './executor/steps.ts';
 import { isLostPlace, type OrderAccess, type OrderedRun } from './order-access.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { Began, SealOffer } from './peer-messages.ts';
@@ -38,7 +38,8 @@ export type Ending =
   | { readonly kind: 'lost' }
   /** The members have agreed that the machine begins after this index. */
   | { readonly kind: 'anew'; readonly index: number }
-  | { readonly kind: 'failed'; readonly error: unknown };
+  /** `lackedVersion` is present if this program lacks the rules of that version. */
+  | { readonly kind: 'failed'; readonly error: unknown; readonly lackedVersion?: number };
 
 export interface ApplierOptions {
   readonly node: Node;
@@ -69,6 +70,7 @@ export interface ApplierOptions {
   readonly onCommitted: (offer: SealOffer | undefined) => void;
   readonly onRebased: () => void;
   readonly onNote: (text: string, from: string, index: number, epoch: EpochMembers) => void;
+  readonly onDeployed: (step: Deployed, index: number) => void;
   readonly onWarning: (warning: RulesWarning) => void;
   readonly onLog: (logged: LoggedLines, index: number) => void;
 }
@@ -236,7 +238,12 @@ export class Applier {
 
   /** Whether everything that was ordered before this applier was created has been applied. */
   get hasReplayed(): boolean {
-    return this.#index >= this.#replayUntil && this.machine.condition.kind !== 'migrating';
+    return this.#index >= this.#replayUntil && !this.#isChangingRules;
+  }
+
+  get #isChangingRules(): boolean {
+    const { kind } = this.machine.condition;
+    return kind === 'migrating' || kind === 'loading';
   }
 
   get diverged(): Diverged | undefined {
@@ -287,7 +294,8 @@ export class Applier {
       const isKept =
         this.#ending === undefined || this.#ending.kind === 'closed' || this.#ending.kind === 'lost';
       if (isKept && !this.#isCrashed) this.#save();
-      if (condition.kind === 'lacking') this.end({ kind: 'failed', error: condition.error });
+      if (condition.kind === 'lacking')
+        this.end({ kind: 'failed', error: condition.error, lackedVersion: condition.version });
     } catch (error) {
       this.end({ kind: 'failed', error });
     }
@@ -408,8 +416,10 @@ export class Applier {
       while (this.#committer.isFull && !signal.aborted) await this.#untilEnded(this.#committer.progress());
       if (clock.nowMs() > this.#sliceEndMs) this.#sliceEndMs = clock.nowMs() + SLICE_MS;
       const { kind } = this.machine.condition;
-      if (signal.aborted || kind !== 'migrating') return !signal.aborted && kind === 'running';
-      this.#take(this.machine.migrate(this.#index), undefined, undefined);
+      if (signal.aborted || !this.#isChangingRules) return !signal.aborted && kind === 'running';
+      const steps =
+        kind === 'loading' ? await this.machine.load(this.#index) : this.machine.migrate(this.#index);
+      this.#take(steps, undefined, undefined);
     }
   }
 
@@ -470,6 +480,8 @@ export class Applier {
       else if (step.kind === 'log') this.#options.onLog(step, index);
       else if (step.kind === 'warning') onWarning(step.warning);
       else if (step.kind === 'note' && epoch !== undefined) this.#countNote(step.text, step.from, epoch);
+      else if (step.kind === 'deployed') this.#options.onDeployed(step, index);
+      else if (step.kind === 'save') this.#commit(step.batch, undefined);
       else if (step.kind === 'seal') {
         const { batch, version, now } = step.seal;
         if (this.#base !== undefined) this.#nextLeaf += 1;
@@ -532,7 +544,7 @@ export class Applier {
   /** Commits between two seals. This does not affect any later seal, so each member can save whenever it needs to. */
   #save(): void {
     if (this.#index === this.#saving.index && !this.#isNoteDue) return;
-    if (this.machine.condition.kind === 'migrating' || this.machine.isMidway) return;
+    if (this.#isChangingRules || this.machine.isMidway) return;
     const { batch, steps } = this.machine.save();
     this.#take(steps, undefined, undefined);
     if (batch !== undefined) this.#commit(batch, undefined);

@@ -11,7 +11,7 @@ import type { CheckedRules } from './executor/check-rules.ts';
 import { Machine } from './executor/machine.ts';
 import type { MachineMessages } from './executor/outgoing.ts';
 import type { MachinePlatform } from './executor/platform.ts';
-import type { RulesWarning } from './executor/steps.ts';
+import type { Deployed, RulesWarning } from './executor/steps.ts';
 import type { OrderAccess } from './order-access.ts';
 import type { OutcomeLog } from './outcome-log.ts';
 import type { Peers } from './peers.ts';
@@ -123,6 +123,7 @@ export class ApplyingPhase {
     const digests = rulesDigests(rules, platform);
     const rulesLog = new RulesLog(node, name);
     const { countSigned } = signatures;
+    const { loadRules } = node.ports.platform;
     const applier = new Applier({
       node,
       order,
@@ -131,7 +132,16 @@ export class ApplyingPhase {
       disk: options.disk,
       calls: options.calls,
       pacer,
-      machine: new Machine({ rules, store, platform, self: node.name, origin, imported, countSigned }),
+      machine: new Machine({
+        rules,
+        store,
+        platform,
+        self: node.name,
+        origin,
+        imported,
+        countSigned,
+        loadRules,
+      }),
       reader: rules.hasClients ? signatures : order,
       saved,
       rulesDigests: digests,
@@ -148,6 +158,7 @@ export class ApplyingPhase {
         this.#watchLog();
       },
       onNote: (...note) => keeper.receive(...note),
+      onDeployed: (step, index) => this.#reportDeployed(step, index),
       onWarning,
       onLog: (logged, index) => rulesLog.write(logged, index),
     });
@@ -157,7 +168,7 @@ export class ApplyingPhase {
     // A fetched state does not say how long this member has waited.
     applier.setRevisionWaitSince(saved.revisionWaitSince ?? options.former?.revisionWaitSince);
     this.applier = applier;
-    this.scheduler = new ControlScheduler({ node, name, applier, sender, pacer, peers, messages });
+    this.scheduler = new ControlScheduler({ node, name, order, applier, sender, pacer, peers, messages });
   }
 
   /** Undefined once the applier has made its last commit. */
@@ -212,6 +223,17 @@ export class ApplyingPhase {
   crash(): void {
     this.#isCrashed = true;
     this.applier.crash();
+  }
+
+  #reportDeployed({ version, digest, failure }: Deployed, index: number): void {
+    const { node, name } = this.#options;
+    if (failure === undefined) node.reporter.rulesInForce({ machine: name, version, digest, index });
+    else
+      node.reporter.warn({
+        code: 'machine-rules',
+        message: `the state machine "${name}": ${failure}`,
+        hint: `nothing has changed: mend the rules, and propose them again as version ${version}`,
+      });
   }
 
   /** Starts watching the present outcome log for divergence, if there is one, and tells the peers about that log. */

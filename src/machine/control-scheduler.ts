@@ -3,8 +3,10 @@ import type { Node } from '../node/node.ts';
 import type { Applier } from './applier.ts';
 import { BeginningVoter } from './beginning.ts';
 import type { ControlSender } from './control-sender.ts';
+import { Uploader } from './deployment/uploader.ts';
 import type { MachineMessages } from './executor/outgoing.ts';
 import type { EpochMembers } from './executor/steps.ts';
+import type { OrderAccess } from './order-access.ts';
 import type { Peers } from './peers.ts';
 import { RevisionTimer } from './revision-timer.ts';
 import type { SealPacer } from './seal-pacer.ts';
@@ -48,6 +50,7 @@ export class SteadyClock {
 
 export interface ControlSchedulerOptions {
   readonly node: Node;
+  readonly order: OrderAccess;
   readonly applier: Applier;
   readonly sender: ControlSender;
   readonly pacer: SealPacer;
@@ -59,7 +62,7 @@ export interface ControlSchedulerOptions {
 
 /**
  * Decides which control messages a replica broadcasts, and when: clock ticks, readiness for the next version of the
- * rules, votes on the beginning of the outcome log, requests for a seal, and the end of a pause.
+ * rules, the file of agreed rules, votes on the beginning of the outcome log, requests for a seal, and the end of a pause.
  *
  * Each `Applier` has its own scheduler. `Replica` calls `announce` on each tick, and sooner if `isUrgent`, but never
  * during replay. It calls `close` when the applier has ended.
@@ -68,6 +71,7 @@ export class ControlScheduler {
   readonly #options: ControlSchedulerOptions;
   readonly #voter: BeginningVoter;
   readonly #revisionTimer: RevisionTimer;
+  readonly #uploader: Uploader;
   readonly #time: SteadyClock;
   #ticks: { readonly everyMs: number; readonly version: number; readonly stop: Cancel } | undefined;
 
@@ -75,6 +79,7 @@ export class ControlScheduler {
     this.#options = options;
     this.#time = new SteadyClock(options.node.ports.clock);
     this.#revisionTimer = new RevisionTimer(options.node, options.name, options.applier);
+    this.#uploader = new Uploader(options);
     this.#voter = new BeginningVoter(options.node.name, 'carry');
   }
 
@@ -96,6 +101,7 @@ export class ControlScheduler {
     if (ready !== undefined) sender.send('ready', ready);
     if (machine.isPaused && sender.isFree('resume', index))
       sender.send('resume', machine.resumeMessage(node.cluster.payloadBytes));
+    this.#uploader.tick();
     if (base === undefined) this.#vote(epoch);
     else {
       this.#withdraw();

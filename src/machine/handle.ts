@@ -175,6 +175,10 @@ export class MachineHandle
     return this.#readable().query(name, args);
   }
 
+  async queryAsync(name: string, ...args: unknown[]): Promise<unknown> {
+    return this.#readable().queryAsync(name, args);
+  }
+
   get<Value>(key: Key): Value | undefined {
     return this.#readable().read((view) => view.get<Value>(key));
   }
@@ -330,6 +334,13 @@ export class MachineHandle
   #driven<Value>(work: Promise<Value>, what: string): Promise<Value> {
     const why = (): string => 'A quorum of members must run this state machine.';
     return this.#replica.node.ports.clock.driven?.call(work, what, why) ?? ignoreUnhandledClose(work);
+  }
+}
+
+/** The handle of a machine that its node runs, and that other callers rely on. Closing it stops nothing. */
+export class SharedHandle extends MachineHandle {
+  override close(): Promise<void> {
+    return Promise.resolve();
   }
 }
 

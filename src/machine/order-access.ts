@@ -2,6 +2,7 @@ import { QuorumcastError } from '../base/quorumcast-error.ts';
 import type { Signal } from '../base/signal.ts';
 import type { Members } from '../node/calls/members.ts';
 import type { Delivery, DeliveryBatch, QuorumcastNode } from '../node/calls/node.ts';
+import type { EpochDefinition } from '../node/engine/assemble.ts';
 import { MACHINE_CONSUMER_PREFIX } from '../node/machines.ts';
 import type { Node } from '../node/node.ts';
 import type { MachinePlatform } from './executor/platform.ts';
@@ -19,13 +20,14 @@ export interface OrderedRun {
 }
 
 /** The members of an epoch, as a machine knows them. */
-export function membersOf(cluster: Members): EpochMembers {
+export function membersOf(cluster: Members & Pick<EpochDefinition, 'agreedRules'>): EpochMembers {
   const { ids, f } = cluster.committee;
   return {
     number: cluster.epoch,
     names: ids.map((id) => cluster.member(id).name),
     f,
     record: cluster.record?.origin,
+    agreedRules: cluster.agreedRules,
   };
 }
 

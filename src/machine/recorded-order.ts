@@ -33,14 +33,29 @@ export function epochOfIndex(
   const links = node.chain();
   let last = Number.POSITIVE_INFINITY;
   for (const [at, { definition }] of [...links.entries()].reverse()) {
-    const handover = links[at - 1]?.handover;
-    const signed = handover === undefined ? undefined : parseHandover(handover).ordered;
-    const before = definition.previous === undefined ? 0 : (definition.recovered?.ordered ?? signed);
+    const before = orderedBefore(links, at);
     if (before === undefined) return undefined;
     if (before < index) return { members: membersOf(definition), last };
     last = before;
   }
   return undefined;
+}
+
+/** The last index before an epoch. Undefined until the beginning of that epoch has been learned from peers. */
+export function indexBeforeEpoch(node: Node, epoch: number): number | undefined {
+  const links = node.chain();
+  return orderedBefore(
+    links,
+    links.findIndex(({ definition }) => definition.epoch === epoch),
+  );
+}
+
+function orderedBefore(links: ReturnType<Node['chain']>, at: number): number | undefined {
+  const definition = links[at]?.definition;
+  if (definition === undefined) return undefined;
+  const handover = links[at - 1]?.handover;
+  const signed = handover === undefined ? undefined : parseHandover(handover).ordered;
+  return definition.previous === undefined ? 0 : (definition.recovered?.ordered ?? signed);
 }
 
 /**

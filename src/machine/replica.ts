@@ -7,6 +7,7 @@ import { abortError, Condition } from '../node/calls/wait.ts';
 import type { Cancel } from '../node/clock.ts';
 import type { HostedMachine } from '../node/machines.ts';
 import type { Node } from '../node/node.ts';
+import { agreedRulesOf } from '../proof/agreed-rules.ts';
 import { aborter } from './abort.ts';
 import type { Applier } from './applier.ts';
 import { ApplyingPhase, type ReplicaParts } from './applying-phase.ts';
@@ -123,6 +124,8 @@ export class Replica implements HostedMachine {
   #served: Applier | undefined;
   /** The most recent applier, even if it has ended. It describes the state that the store last held. */
   #latest: Applier | undefined;
+  /** The last version with functions that this member lacked, in a machine that moves over to agreed rules. */
+  #lackedVersion: number | undefined;
   /** The number of callers that wait for a seal. */
   #sealWaiters = 0;
   /** The last divergence. The status still shows it after the repair. */
@@ -248,6 +251,13 @@ export class Replica implements HostedMachine {
   get pinned(): number | undefined {
     const phase = this.#phase;
     if (phase.kind === 'fetching') return phase.fetcher.pinned;
+    // A new machine with agreed rules begins from the members' logs alone.
+    if (
+      this.#latest === undefined &&
+      phase.kind !== 'stopped' &&
+      this.#options.rules.beginsWithoutRules === true
+    )
+      return (this.#parts.order.first ?? 1) - 1;
     if (phase.kind !== 'applying' || this.#parts.disk.failure !== undefined || phase.isStranded)
       return undefined;
     const { applier } = phase;
@@ -266,6 +276,7 @@ export class Replica implements HostedMachine {
     const phase = this.#phase;
     if (phase.kind === 'reordering' || phase.kind === 'fetching') return true;
     if (phase.kind === 'applying' && phase.watch?.isInvestigating === true) return true;
+    if (this.#applying?.applier.machine.standing(this.#parts.order.epoch)?.kind === 'awaited') return true;
     return this.#sealWaiters > 0 || this.calls.isHolding || this.#parts.pacer.isUrgent;
   }
 
@@ -375,7 +386,7 @@ export class Replica implements HostedMachine {
     this.#log = await OutcomeLog.open(node, name, store);
     while (order.first === undefined && !signal.aborted) await this.changed.wait();
     await this.#awaitOwnMessages();
-    const { request, resumption } = await findStartingPoint({ node, name, order, peers, store });
+    const { request, resumption } = await findStartingPoint({ node, name, order, peers, store, signal });
     this.#resumption = resumption;
     return request;
   }
@@ -415,7 +426,12 @@ export class Replica implements HostedMachine {
     this.#latest = applier;
     this.#divergence = request.saved.diverged ?? this.#divergence;
     const ending = await phase.run();
-    if (ending.kind === 'failed') throw ending.error;
+    if (ending.kind === 'failed') {
+      // The others may have moved over to agreed rules, for which this member needs no functions.
+      const isAgreed = agreedRulesOf(this.node.current.definition, this.name) !== undefined;
+      if (!isAgreed || ending.lackedVersion === undefined) throw ending.error;
+      this.#lackedVersion = ending.lackedVersion;
+    }
     if (ending.kind === 'closed') {
       this.#end();
       this.#unsaved = applier.index > applier.committed ? applier.machine.unsavable : undefined;
@@ -523,8 +539,9 @@ export class Replica implements HostedMachine {
   #receive(from: string, message: PeerMessage): void {
     const { order, peers, search } = this.#parts;
     const used = this.#usedState;
-    const fits = ({ base }: SealOffer): boolean =>
-      used === undefined || continues(used, base, peers, order.epoch.f);
+    const fits = ({ base, version }: SealOffer): boolean =>
+      version > (this.#lackedVersion ?? -1) &&
+      (used === undefined || continues(used, base, peers, order.epoch.f));
     if (message.kind === 'proven') {
       if (fits(message.offer)) search.receive(from, message);
     } else if (message.kind === 'offers') search.receive(from, { offers: message.offers.filter(fits) });
@@ -602,6 +619,7 @@ export class Replica implements HostedMachine {
       watch: this.#applying?.watch,
       isCurrent: this.isCurrent,
       isReordering: this.#phase.kind === 'reordering',
+      lackedVersion: this.#lackedVersion,
       clocks: this.#clocks,
       peers: this.#parts.peers,
       epoch: this.#parts.order.epoch,
@@ -640,7 +658,7 @@ export class Replica implements HostedMachine {
     const applier = this.#applying?.applier ?? this.#served;
     const index = applier?.index ?? 0;
     const version = applier?.machine.version ?? 1;
-    const clients = applier?.machine.clients;
+    const { clients, agreed } = applier?.machine ?? {};
     const [seal] = this.#sealStore?.offers ?? [];
     const log = this.#log;
     const divergence = this.#divergence;
@@ -657,6 +675,7 @@ export class Replica implements HostedMachine {
       saved: applier?.committed ?? 0,
       seal: seal && { index: seal.index, root: toHex(rootOf(seal)) },
       version,
+      ...(agreed && { rules: { digest: agreed.digest, engine: agreed.engine, index: agreed.index } }),
       ...(applier?.machine.tickMs !== undefined && applier.machine.now > 0 && { now: applier.machine.now }),
       outcomes:
         log?.base === undefined ? undefined : { base: log.base, size: log.size, certified: log.certified },

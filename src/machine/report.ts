@@ -5,6 +5,7 @@ import type { MachineState, MachineWait } from '../node/calls/machines.ts';
 import type { Applier } from './applier.ts';
 import type { ClockWatch } from './clock-watch.ts';
 import { divergenceText } from './divergence.ts';
+import { failureText } from './executor/deployment.ts';
 import type { EpochMembers } from './executor/steps.ts';
 import type { Peers } from './peers.ts';
 import type { StateFetcher } from './state-fetcher.ts';
@@ -29,6 +30,8 @@ export interface Observed {
   readonly watch: DivergenceWatch | undefined;
   readonly isCurrent: boolean;
   readonly isReordering: boolean;
+  /** The version with functions that this member cannot run, if it has met one in a machine that moves to agreed rules. */
+  readonly lackedVersion: number | undefined;
   readonly peers: Peers;
   readonly clocks: ClockWatch;
   readonly epoch: EpochMembers;
@@ -43,6 +46,7 @@ export function stateOf({
   applier,
   isCurrent,
   isReordering,
+  epoch,
   nowMs,
 }: Observed): MachineState {
   if (failed !== undefined) return 'stopped';
@@ -51,7 +55,10 @@ export function stateOf({
   if (fetcher !== undefined) return 'fetching';
   if (applier?.recoveryWait !== undefined) return 'waiting';
   if (applier === undefined || !isCurrent) return 'starting';
-  if (applier.machine.condition.kind === 'migrating') return 'waiting';
+  const { machine } = applier;
+  if (machine.version === 0)
+    return (machine.standing(epoch)?.kind ?? 'awaited') === 'awaited' ? 'starting' : 'waiting';
+  if (machine.condition.kind === 'migrating') return 'waiting';
   return nowMs - (applier.backpressure.behindSinceMs ?? nowMs) >= LAGGING_MS ? 'lagging' : 'running';
 }
 
@@ -106,7 +113,7 @@ function otherBeginnings({ applier, peers }: Observed): MachineWait[] {
   return others.length === 0 ? [] : [wait('differing', others, text)];
 }
 
-function fetcherWait(fetcher: StateFetcher, { name, peers, epoch }: Observed): MachineWait {
+function fetcherWait(fetcher: StateFetcher, { name, peers, epoch, lackedVersion }: Observed): MachineWait {
   const { providers, progress, isNewcomer, takesRecovered, possibleHolders } = fetcher;
   if (providers !== undefined) {
     const done = progress === undefined ? '' : `: ${progress.pieces} of about ${progress.of} pieces`;
@@ -119,6 +126,12 @@ function fetcherWait(fetcher: StateFetcher, { name, peers, epoch }: Observed): M
       `it does not know whether its vote has begun the machine, and needs ${epoch.f + 1} members that offer one state, or word from ${possibleHolders.join(', ')} that they have none. If the machine was never used, remove its NAME.state here`,
     );
   const holders = peers.withLog(() => true);
+  if (lackedVersion !== undefined)
+    return wait(
+      'state',
+      peers.all,
+      `it lacks the functions of version ${lackedVersion}, and waits for a state under agreed rules. If the machine has not moved over to those, start this member with the functions`,
+    );
   if (takesRecovered)
     return holders.length === 0
       ? wait(
@@ -209,7 +222,28 @@ function applierWaits(applier: Applier, observed: Observed): MachineWait[] {
       ),
     );
   }
-  return [...waits, ...tickWaits(applier), ...observed.clocks.findings(epoch)];
+  return [
+    ...waits,
+    ...rulesWaits(applier, observed),
+    ...tickWaits(applier),
+    ...observed.clocks.findings(epoch),
+  ];
+}
+
+function rulesWaits({ machine }: Applier, { epoch }: Observed): MachineWait[] {
+  const standing = machine.standing(epoch);
+  if (standing === undefined) return [];
+  const { kind, agreed } = standing;
+  const what = `version ${agreed.version} of the rules (${agreed.digest.slice(0, 16)})`;
+  if (kind === 'awaited')
+    return [
+      wait('rules', epoch.names, `${what} waits until a member that has the file has put it into the order`),
+    ];
+  const why =
+    kind === 'misplaced'
+      ? `${what} cannot take effect, since it does not follow version ${machine.version}`
+      : failureText(agreed, kind, machine.deploymentError?.slice(0, EXCEPTION_LENGTH));
+  return [wait('rules', [], `${why}. Propose rules again, as version ${machine.version + 1}`)];
 }
 
 function tickWaits({ machine: { tickFailure } }: Applier): MachineWait[] {

@@ -1,11 +1,15 @@
 // Decides how a replica begins: by applying the order to a state that it has, or by fetching a state.
 
+import type { Signal } from '../base/signal.ts';
+import { pause } from '../node/clock.ts';
 import type { Node } from '../node/node.ts';
+import { agreedRulesOf } from '../proof/agreed-rules.ts';
 import type { StateStore } from '../proof/trie/store.ts';
 import type { ImportedState } from './executor/plain-object.ts';
 import { readStateFile } from './legacy/state-file.ts';
 import type { OrderAccess } from './order-access.ts';
 import type { Peers } from './peers.ts';
+import { indexBeforeEpoch } from './recorded-order.ts';
 import { Resumption } from './resumption.ts';
 import { decodeSaved, foreign, isRecent, type Saved, savedUnder } from './saved.ts';
 import { savedAnew } from './state-fetcher.ts';
@@ -48,11 +52,16 @@ export interface StartingPointOptions {
   readonly order: OrderAccess;
   readonly peers: Peers;
   readonly store: StateStore;
+  readonly signal: Signal;
 }
+
+const POLL_MS = 50;
+/** How long a member whose log begins after a machine's first epoch waits for the earlier definitions. */
+const CHAIN_MS = 5_000;
 
 /**
  * Prefers, in this order: the stored state, the state that a recovery names, the state file of an earlier release, the
- * first message of the order, and a fetch. Call it once the order is open.
+ * first message of the machine, and a fetch. Call it once the order is open.
  * @throws QuorumcastError ERR_DATA_DIR if a stored state is damaged, or belongs to another order
  */
 export async function findStartingPoint(options: StartingPointOptions): Promise<StartingPoint> {
@@ -64,6 +73,9 @@ export async function findStartingPoint(options: StartingPointOptions): Promise<
   const isCurrent =
     saved !== undefined && saved.index >= (order.first ?? 1) && isRecent(store.meta, definition);
   const resumption = isCurrent ? undefined : Resumption.of(node, name, peers);
+  const since = agreedRulesOf(definition, name)?.since;
+  if (saved === undefined && since !== undefined && !store.partial && (resumption?.index ?? 0) === 0)
+    return { resumption, request: await fromEpoch(since, resumption, options) };
   if (saved === undefined)
     return {
       resumption,
@@ -73,6 +85,27 @@ export async function findStartingPoint(options: StartingPointOptions): Promise<
   if (saved.isVoter === true)
     return { resumption, request: { kind: 'fetch', indexMin: 0, isNewcomer: true, vote: saved } };
   return { resumption, request: { kind: 'apply', saved } };
+}
+
+/**
+ * A machine that has had agreed rules since this epoch begins after the last index before it. The handover states that
+ * index, so nobody has to ask whether the machine exists. A member that lacks messages from there on fetches the state.
+ */
+async function fromEpoch(
+  since: number,
+  resumption: Resumption | undefined,
+  { node, order, signal }: StartingPointOptions,
+): Promise<PhaseRequest> {
+  for (let waitedMs = 0; !signal.aborted && node.state !== 'closed'; waitedMs += POLL_MS) {
+    const { first = 1 } = order;
+    const index = indexBeforeEpoch(node, since);
+    if (index !== undefined && (index >= first - 1 || resumption?.isInReach === true))
+      return { kind: 'apply', saved: savedAnew(index) };
+    if (index !== undefined || (!resumption && waitedMs >= CHAIN_MS && node.epochAt(first).epoch > since))
+      break;
+    await pause(node.ports.clock, POLL_MS);
+  }
+  return { kind: 'fetch', indexMin: 0 };
 }
 
 /** A recovery names the machine, so it exists, and this member never votes to begin it anew. */

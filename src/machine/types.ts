@@ -185,6 +185,14 @@ export interface ReplicatedKeys<Command = unknown, Result = unknown, Named = Que
     name: Name,
     ...args: QueryArguments<Named[Name]>
   ): QueryResult<Named[Name]>;
+  /**
+   * The same, but a long query of agreed rules runs in a thread, where `query` would block the event loop until its fuel
+   * is spent. It reads the state as it is at the call. @throws as `query`; QuorumcastError ERR_BACKLOG_FULL
+   */
+  queryAsync<Name extends keyof Named & string>(
+    name: Name,
+    ...args: QueryArguments<Named[Name]>
+  ): Promise<QueryResult<Named[Name]>>;
   /** The value of a key; undefined if it has none. @throws as `query` */
   get<Value = unknown>(key: Key): Value | undefined;
   /** Entries in the order of their keys. @throws as `query` */

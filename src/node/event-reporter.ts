@@ -114,6 +114,11 @@ export class EventReporter {
     else this.#logger?.info(`machine.${to}`, fields);
   }
 
+  /** Agreed rules have taken effect. */
+  rulesInForce(rules: { machine: string; version: number; digest: string; index: number }): void {
+    this.#logger?.info('machine.rules', rules);
+  }
+
   /** A line of `context.log`. `dropped`: the number of lines before it that were over the limit. */
   rulesLogged(line: { machine: string; index: number; text: string; dropped?: number }): void {
     this.#logger?.info('machine.log', line);

@@ -43,6 +43,8 @@ export class Machines {
   readonly release: () => void;
   /** By name: the wire version of the last link to each peer since the node started. It tells what that peer's machines know. */
   readonly wireVersions = new Map<string, number>();
+  /** Called after a machine was removed, and after the next epoch has begun, whose definition may name other machines. */
+  onChange: (() => void) | undefined;
   #deliveredBytes = 0;
 
   constructor(release: () => void) {
@@ -77,6 +79,7 @@ export class Machines {
   remove(machine: HostedMachine): void {
     if (this.#byName.get(machine.name) === machine) this.#byName.delete(machine.name);
     this.release();
+    this.onChange?.();
   }
 
   get(name: string): HostedMachine | undefined {

@@ -219,6 +219,7 @@ export class Node<Definition extends EpochDefinition = EpochDefinition> implemen
     for (const consumers of readers.all) consumers.advance(cluster);
     before.health.handOver(epoch.health);
     if (before.state === 'draining') epoch.health.set('draining', 'asked to drain');
+    this.machines.onChange?.();
   }
 
   *#openReaders(

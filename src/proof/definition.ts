@@ -4,6 +4,7 @@ import { LIMITS_DEFAULT } from '../base/committee/limits.ts';
 import type { Sha256 } from '../base/crypto/digest.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
+import { type AgreedRules, agreedRulesIn, type MachineEntry } from './agreed-rules.ts';
 import { type RecoveredRecord, recoveredRecordOf } from './recovery.ts';
 
 /** What a definition says about the record of its cluster. */
@@ -40,6 +41,8 @@ export interface SignedDefinition {
   readonly recovered?: RecoveredRecord | undefined;
   /** The state machines that are known to exist in this epoch, by name. There may be more. */
   readonly machines?: readonly string[] | undefined;
+  /** The rules that the members have agreed on for some of these machines. */
+  readonly agreedRules?: readonly AgreedRules[] | undefined;
   /** By member name. Not verified. */
   readonly signatures: ReadonlyMap<string, Uint8Array>;
   /** By name of a member of the previous epoch. Not verified. */
@@ -68,6 +71,8 @@ type VerifySignature = (publicKey: Uint8Array, message: Uint8Array, signature: U
 
 /** More than the file of 256 members with all signatures and approvals. */
 export const CLUSTER_BYTES_MAX = 524_288;
+/** The same for a cluster file that carries rules files. Only operators hand those in; members pass on none. */
+export const CLUSTER_WITH_RULES_BYTES_MAX = 16_777_216;
 
 const DIGEST_DOMAIN = encodeUtf8('quorumcast/cluster/1\0');
 const SIGNATURE_DOMAIN = encodeUtf8('quorumcast/cluster-signature/1\0');
@@ -101,7 +106,7 @@ interface CanonicalParts {
   readonly givenUp?: readonly string[] | undefined;
 }
 
-/** The text that the digest of a cluster file covers: all but signatures and approvals, with defaults filled in. */
+/** The text that the digest of a cluster file covers: all but signatures, approvals and rules files, with defaults filled in. */
 export function canonicalDefinition(file: CanonicalParts): string {
   return canonicalDocument({
     ...file,
@@ -110,6 +115,7 @@ export function canonicalDefinition(file: CanonicalParts): string {
     givenUp: file.givenUp && [...file.givenUp].sort(),
     signatures: undefined,
     approvals: undefined,
+    rulesFiles: undefined,
   });
 }
 
@@ -225,7 +231,8 @@ export function whyNotNext(before: SignedDefinition, next: SignedDefinition): st
  */
 export function readDefinition(text: string, sha256: Sha256): SignedDefinition {
   try {
-    check(text.length <= CLUSTER_BYTES_MAX, `it is longer than ${CLUSTER_BYTES_MAX} characters`);
+    const lengthMax = text.includes('"rulesFiles"') ? CLUSTER_WITH_RULES_BYTES_MAX : CLUSTER_BYTES_MAX;
+    check(text.length <= lengthMax, `it is longer than ${lengthMax} characters`);
     return definitionOf(fieldsOf(JSON.parse(text.replace(/^\ufeff/, '')), 'the file'), sha256);
   } catch (cause) {
     if (!(cause instanceof RangeError || cause instanceof SyntaxError)) throw cause;
@@ -266,6 +273,8 @@ function definitionOf(file: Fields, sha256: Sha256): SignedDefinition {
     recovered === undefined || (kept !== undefined && continued !== undefined && previous !== undefined),
     '"recovered" names no part of an earlier record',
   );
+  const entries = machines === undefined ? undefined : listOf(machines, 'machines').map(machineOf);
+  const agreedRules = agreedRulesIn(entries);
   const digest = definitionDigest({ ...file, limits: fieldsOf(limits, '"limits"'), givenUp }, sha256);
   return {
     name,
@@ -277,7 +286,8 @@ function definitionOf(file: Fields, sha256: Sha256): SignedDefinition {
     members,
     record: recordOf({ name, epoch, previous, record: continued, members }, digest),
     ...(kept && { recovered: kept }),
-    ...(machines !== undefined && { machines: listOf(machines, 'machines').map(machineOf) }),
+    ...(entries && { machines: entries.map((entry) => entry.name) }),
+    ...(agreedRules.length > 0 && { agreedRules }),
     signatures: signaturesOf(signatures, 'signatures'),
     approvals: signaturesOf(approvals, 'approvals'),
   };
@@ -307,9 +317,28 @@ function memberOf(value: unknown): SignedDefinition['members'][number] & RecordP
   };
 }
 
-function machineOf(value: unknown): string {
-  const { name } = fieldsOf(value, 'a machine');
-  return nameOf(name, 'machines');
+function machineOf(value: unknown): MachineEntry {
+  const { name, since, rules } = fieldsOf(value, 'a machine');
+  if (rules === undefined) return { name: nameOf(name, 'machines') };
+  const { version, digest, engine, epoch } = fieldsOf(rules, '"rules"');
+  return {
+    name: nameOf(name, 'machines'),
+    since: since === undefined ? undefined : numberOf(since, 'since'),
+    rules: {
+      version: numberOf(version, 'version'),
+      digest: toHex(bytesOf(digest, 32, 'digest')),
+      engine: numberOf(engine, 'engine'),
+      epoch: numberOf(epoch, 'epoch'),
+    },
+  };
+}
+
+function numberOf(value: unknown, key: string): number {
+  check(
+    typeof value === 'number' && Number.isSafeInteger(value) && value >= 1,
+    `"${key}" is no positive integer`,
+  );
+  return value;
 }
 
 function signaturesOf(value: unknown, key: string): ReadonlyMap<string, Uint8Array> {

@@ -12,7 +12,7 @@ import {
   verifyCheckpoint,
 } from './checkpoint.ts';
 import {
-  CLUSTER_BYTES_MAX,
+  CLUSTER_WITH_RULES_BYTES_MAX,
   checkApprovals,
   checkSignatures,
   follows,
@@ -79,7 +79,7 @@ export function policyOf({ record, members, committee }: SignedDefinition): Poli
 
 /** Reads a cluster file in any encoding. @throws QuorumcastError ERR_CLUSTER_INVALID, ProofError */
 export function parseDefinition({ sha256 }: ProofCrypto, input: TextInput): SignedDefinition {
-  return readDefinition(textOf(input, 'cluster definition', 2 * CLUSTER_BYTES_MAX), sha256);
+  return readDefinition(textOf(input, 'cluster definition', 2 * CLUSTER_WITH_RULES_BYTES_MAX), sha256);
 }
 
 /** @throws UsageError */

@@ -52,6 +52,7 @@ function checkedDefinition(
     string,
     unknown
   >;
+  delete file['rulesFiles'];
   file['signatures'] = hexOf(only(definition.signatures, signed));
   if (before !== undefined) {
     const why = whyNotNext(before, definition);

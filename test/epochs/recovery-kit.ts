@@ -124,7 +124,7 @@ export class Bank extends VirtualEpochs {
 
   /** Makes n new members with a recovered definition, and gives p0 the newest backup. None is started. */
   async recover(n: number, seed: number, options) {
-    const next = new Bank(n, { seed });
+    const next = new this.constructor(n, { seed });
     const result = await recoverCluster(this.cluster, {
       cards: next.names.map((name) => next.card(name)),
       ...options,

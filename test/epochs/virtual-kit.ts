@@ -27,11 +27,11 @@ export class VirtualEpochs extends VirtualCluster {
   readonly #onFrame = new Map();
 
   /** With `record: false` the cards are those of an earlier release. */
-  constructor(n: number, { seed = 1, record = true, limits = {}, ordered = true } = {}) {
+  constructor(n: number, { seed = 1, record = true, limits = {}, ordered = true, rules = undefined } = {}) {
     super({ seed, stepMs: 5, dialMs: 100 });
     const names = Array.from({ length: n }, (_, at) => `p${at}`);
     const cards = names.map((name) => this.card(name, record));
-    const first = initCluster(cards, { name: 'stage', ordered, limits });
+    const first = initCluster(cards, { name: 'stage', ordered, limits, rules });
     this.definitions.push(names.reduce((all, name) => signCluster(all, this.key(name)), first));
   }
 
@@ -133,8 +133,13 @@ export class VirtualEpochs extends VirtualCluster {
 
   /** Makes the next definition, and hands it to a member. */
   async propose(changes = {}, at = 'p0') {
+    return this.adopt(nextCluster(this.cluster, changes), at);
+  }
+
+  /** Has a definition signed and approved by all, and hands it to a member. */
+  async adopt(unsigned, at = 'p0') {
     const before = this.cluster;
-    let next = nextCluster(before, changes);
+    let next = unsigned;
     for (const { name } of next.members) next = signCluster(next, this.key(name));
     for (const { name } of before.members) next = approveCluster(before, next, this.key(name));
     this.definitions.push(next);

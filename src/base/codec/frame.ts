@@ -16,8 +16,10 @@ export const WIRE_VERSION_CHANNELS = 7;
 export const WIRE_VERSION_LIMITS = 7;
 /** The first version whose members know revision 2 of a state machine. It adds no frame. */
 export const WIRE_VERSION_REVISION_2 = 8;
+/** From this version on, members read definitions that name agreed rules. */
+export const WIRE_VERSION_RULES = 9;
 /** The highest version that HELLO offers. It is used if both ends support it. */
-export const WIRE_VERSION_MAX = WIRE_VERSION_REVISION_2;
+export const WIRE_VERSION_MAX = WIRE_VERSION_RULES;
 
 /** Bytes before a frame's body: length (u32, of all that follows it), version (u8), kind (u8). */
 export const FRAME_HEADER_BYTES = 6;

@@ -29,6 +29,8 @@ export function machineFinding(machine: MachineStatus): DoctorFinding {
     return warn('machine', message, CLOCK_HINT, name);
   if (urgent?.code === 'tick')
     return warn('machine', message, 'mend the data by a command, or the rules by a new version', name);
+  if (urgent?.code === 'rules')
+    return warn('machine', message, 'if that lasts, vote on rules again: `quorumcast rules propose`', name);
   if (members.length > 0) return warn('machine', message, `look at ${members.join(', ')}`, name);
   if (!ready || waitsFor.length > 0)
     return warn('machine', message, '`quorumcast state` shows whether it gets on', name);

@@ -12,6 +12,7 @@ import type { Card } from '../../host/membership/identity/card.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import { machineNamedIn } from '../../machine/executor/describe.ts';
+import type { MachineEntry } from '../../proof/agreed-rules.ts';
 import { checkedBundles } from '../../proof/audit.ts';
 import { decodeEntry } from '../../proof/entry.ts';
 import { ProofError } from '../../proof/error.ts';
@@ -152,7 +153,7 @@ export async function recoverCluster(
     epoch: before.epoch + 1,
     previous: toHex(before.digest),
     recovered,
-    machines: next.machines && machines.map(({ name }) => ({ name })),
+    machines: next.machines && machines.map(({ name }) => entryAfter(next, name, before.epoch + 1)),
   };
   const senders = new Set(
     [...before.members, ...(trusted.epoch > before.epoch ? trusted.members : [])].map(({ name }) => name),
@@ -164,6 +165,18 @@ export async function recoverCluster(
     mayBeLost: [...senders].sort().map((sender) => ({ sender, after: lastOf(sender) })),
     begunAnew,
     missingPayloads: kept.missingPayloads,
+  };
+}
+
+/** A machine keeps its agreed rules. What was agreed in an epoch that the source does not reach counts as agreed in this one. */
+function entryAfter(trusted: ClusterDefinition, name: string, epoch: number): MachineEntry {
+  const { since, rules } = trusted.toJSON().machines?.find((entry) => entry.name === name) ?? {};
+  if (rules === undefined) return { name };
+  const isNew = since !== undefined && since >= epoch;
+  return {
+    name,
+    since: isNew ? epoch : since,
+    rules: { ...rules, version: isNew ? 1 : rules.version, epoch: Math.min(rules.epoch, epoch) },
   };
 }
 

@@ -16,6 +16,7 @@ import { QuorumcastError } from '../../host/platform/errors.ts';
 import { nativeProduct } from '../../host/platform/galois.ts';
 import { nativeSha256, nativeSha256Begin } from '../../host/platform/sha256.ts';
 import type { StoreNotice } from '../../host/storage/open-log.ts';
+import { shelfOf } from '../../machine/deployment/rules-shelf.ts';
 import type { RecoveryMark } from '../../node/calls/cursors.ts';
 import type { EpochLink, RecordedMessage, SignedRecordKey } from '../../node/calls/epochs.ts';
 import type { AnswerLinks, Epochs } from '../../node/epochs.ts';
@@ -29,6 +30,7 @@ import type { JoiningNode } from '../joining-node.ts';
 import type { HistoryServer } from '../sync/history-server.ts';
 import type { RecordKeyExchange } from '../sync/record-keys.ts';
 import type { RecordSync } from '../sync/record-sync.ts';
+import { unupgradedError } from '../votes/proposed-rules.ts';
 import { Alarm } from './alarm.ts';
 import { BootstrapSession } from './bootstrap-session.ts';
 import type { EpochsView } from './changing-node.ts';
@@ -287,7 +289,9 @@ export class EpochManager implements Epochs<ClusterDefinition> {
     const names = this.#cluster.members
       .map(({ name }) => name)
       .filter((name) => this.#outdated.has(name) && !next.givenUp.includes(name));
-    return names.length > 0 && changesLimits(this.#cluster, next) ? notUpgraded(names) : undefined;
+    return names.length > 0 && changesLimits(this.#cluster, next)
+      ? notUpgraded(names)
+      : unupgradedError(this.#node, next);
   }
 
   recordKeys(): readonly SignedRecordKey[] {
@@ -369,7 +373,13 @@ export class EpochManager implements Epochs<ClusterDefinition> {
    * comes from a peer or a vote.
    * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_CLUSTER_UNSIGNED, ERR_NOT_A_MEMBER, ERR_USAGE
    */
-  async accept(next: ClusterDefinition, handed = true): Promise<void> {
+  async accept(file: ClusterDefinition, handed = true): Promise<void> {
+    const next = file.withoutRulesFiles();
+    if (handed && next !== file) {
+      // The definition in force may be handed in again, to give its rules a holder.
+      if (!isSameDefinition(next, this.#cluster)) requireSuccessor(this.#cluster, next);
+      await shelfOf(this.#node).keep(file.rulesFiles);
+    }
     const { directory, keys } = this.#options;
     if (directory === undefined) {
       const stays = 'this node has no data directory and cannot change epochs: the others wait for it';

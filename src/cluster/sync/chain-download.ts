@@ -163,7 +163,7 @@ export class ChainDownload {
     }
     // A correct member may have been started with a copy that lacks approvals.
     const isSigned = verifySignatures(definition).signed.length === definition.members.length;
-    const cleaned = this.#withTrueApprovals(definition);
+    const cleaned = this.#withTrueApprovals(definition.withoutRulesFiles());
     if (!isSigned || !this.#hasApprovals(cleaned)) return false;
     store.addDefinition(cleaned);
     onProgress();

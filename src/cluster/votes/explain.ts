@@ -1,6 +1,7 @@
 import { bytesEqual, toHex } from '../../base/bytes.ts';
 import { describeChanges } from '../../host/membership/definition/changes.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { newRulesIn } from '../../host/membership/definition/machines.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import type { ProposalView } from '../../node/calls/epochs.ts';
 import type { ClusterNode } from '../epochs/internals.ts';
@@ -33,6 +34,7 @@ export function proposalView(tally: Tally, context: ProposalContext): ProposalVi
   const isKeptHere = isClaimed && asked.length === 0 && proposers.length === 0;
   const isNew = ({ name, publicKey }: ClusterDefinition['members'][number]): boolean =>
     !bytesEqual(publicKey, present.memberNamed(name)?.publicKey ?? new Uint8Array(0));
+  const rules = newRulesIn(definition).map(({ machine, version, digest }) => ({ machine, version, digest }));
   const reasons = state === 'switching' ? switching(definition, node) : reasonsOf(tally, context);
   return {
     digest,
@@ -46,6 +48,7 @@ export function proposalView(tally: Tally, context: ProposalContext): ProposalVi
     newKeys: definition.members
       .filter(isNew)
       .map(({ name, publicKey }) => ({ name, publicKey: toHex(publicKey) })),
+    ...(rules.length > 0 && { rules }),
     votes,
     reasons: [
       ...(trouble === undefined ? [] : [trouble]),

@@ -17,6 +17,7 @@ import type { ClusterNode } from '../epochs/internals.ts';
 import { rivalWonError, unknownProposal } from './explain.ts';
 import { JoinRequests } from './join-requests.ts';
 import { knownMachines, machinesToName } from './machine-list.ts';
+import { withVersions } from './proposed-rules.ts';
 import { proposalNamed } from './short-digests.ts';
 import { parseProposal, proposalText } from './stance.ts';
 import { Voting } from './voting.ts';
@@ -144,9 +145,10 @@ export class Governance implements Votes, EpochListener {
       recordKeys: node.recordKeys(),
       ...(machines && { machines }),
       ...changes,
+      ...(changes?.rules !== undefined && { rules: withVersions(node, changes.rules) }),
     });
     const definition = parseProposal(proposalText(made), cluster);
-    await this.#castOwn(voting, 'propose', definition);
+    await this.#castOwn(voting, 'propose', made);
     const tally = voting.find(toHex(definition.digest));
     if (tally === undefined) throw unknownProposal(definition.shortDigest, cluster.epoch);
     return voting.viewOf(tally);
@@ -181,7 +183,7 @@ export class Governance implements Votes, EpochListener {
     if (keys.path !== undefined && action !== 'withdraw') await noteVote(keys.path, cluster, next, false);
     const identity = await keys.require(cluster);
     const ballot = { action, digest: toHex(next.digest), serial: voting.view().serial };
-    await this.cast(signBallot({ ...ballot, definition: proposalText(next) }, identity));
+    await this.cast(signBallot({ ...ballot, definition: JSON.stringify(next) }, identity));
   }
 
   /** @throws QuorumcastError ERR_USAGE if this node cannot vote, ERR_CLOSED */

@@ -4,6 +4,7 @@ import type { ClusterDefinition } from '../../host/membership/definition/definit
 import type { NextClusterOptions } from '../../host/membership/definition/next.ts';
 import { QuorumcastError } from '../../host/platform/errors.ts';
 import type { Node } from '../../node/node.ts';
+import { agreedRulesOf } from '../../proof/agreed-rules.ts';
 
 /** What a member knows about the machines of its cluster. */
 export interface KnownMachines {
@@ -52,6 +53,8 @@ export function machinesToName(
 export function requireAllMachines({ machines, current }: Node, next: ClusterDefinition): void {
   const isOmitted = (name: string): boolean =>
     !next.machines?.includes(name) &&
+    // No operator can stop a machine with agreed rules, so the vote itself does.
+    agreedRulesOf(current.definition, name) === undefined &&
     (next.allMachines || current.definition.machines?.includes(name) === true);
   const omitted = machines.all.find(({ name, isSigned }) => isSigned && isOmitted(name));
   if (omitted === undefined) return;

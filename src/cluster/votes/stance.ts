@@ -108,12 +108,17 @@ export function decodeStance(
 
 /** The text of a definition as members pass it on. */
 export function proposalText(definition: ClusterDefinition): string {
-  return JSON.stringify({ ...definition.toJSON(), signatures: undefined, approvals: undefined });
+  return JSON.stringify({
+    ...definition.toJSON(),
+    signatures: undefined,
+    approvals: undefined,
+    rulesFiles: undefined,
+  });
 }
 
 /** @throws QuorumcastError ERR_CLUSTER_INVALID, ERR_CLUSTER_MISMATCH unless the text is a possible successor */
 export function parseProposal(text: string, present: ClusterDefinition): ClusterDefinition {
-  const definition = parseClusterDefinition(text, 'the proposal').unsigned();
+  const definition = parseClusterDefinition(text, 'the proposal').withoutRulesFiles().unsigned();
   requireFollows(present, definition);
   const { length } = JSON.stringify(proposalText(definition));
   if (length <= DEFINITION_LENGTH_MAX) return definition;

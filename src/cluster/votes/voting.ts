@@ -2,6 +2,8 @@ import { bytesEqual, fromHex, toHex } from '../../base/bytes.ts';
 import { reasonOf } from '../../base/reason.ts';
 import { type Ballot, ballotBytes } from '../../host/membership/definition/ballot.ts';
 import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { parseClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { newRulesIn } from '../../host/membership/definition/machines.ts';
 import { supersedes } from '../../host/membership/definition/next.ts';
 import { signCluster } from '../../host/membership/definition/signatures.ts';
 import type { Identity } from '../../host/membership/identity/identity.ts';
@@ -21,6 +23,7 @@ import type { Support } from './claims.ts';
 import { Decisions } from './decisions.ts';
 import { proposalView, rivalWonError, unknownProposal, votesLostError } from './explain.ts';
 import { requireAllMachines } from './machine-list.ts';
+import { requireNewMachines, takeProposedRules } from './proposed-rules.ts';
 import {
   markVotesSaved,
   NO_VOTES,
@@ -277,7 +280,10 @@ export class Voting {
   }
 
   /** Carries out a ballot of this member's operator, durably. @throws QuorumcastError */
-  cast(ballot: Ballot): Promise<void> {
+  async cast(ballot: Ballot): Promise<void> {
+    // A download of rules may take seconds, so it does not hold up the steps.
+    const withRules = this.#withNewRules(ballot);
+    if (withRules !== undefined) await takeProposedRules(this.#options.node, withRules);
     return this.#enqueue(async () => {
       if (this.#isStopped)
         throw new QuorumcastError('ERR_CLOSED', `epoch ${this.cluster.epoch} has ended here`, {
@@ -294,6 +300,18 @@ export class Voting {
       this.#options.logger?.info('proposal.voted', { action, digest: definition.shortDigest });
       await this.#step();
     });
+  }
+
+  /** Returns the definition that a valid ballot votes for, if it names new rules and has yet to win. */
+  #withNewRules(ballot: Ballot): ClusterDefinition | undefined {
+    const { action, digest, definition: text = '' } = ballot;
+    if (this.#isStopped || action === 'withdraw' || digest === this.#saved.winner) return undefined;
+    this.#requireKey(ballot);
+    const definition =
+      action === 'propose' ? parseProposal(text, this.cluster) : this.find(digest)?.definition;
+    if (definition === undefined) throw unknownProposal(digest, this.cluster.epoch);
+    if (toHex(definition.digest) !== digest || newRulesIn(definition).length === 0) return undefined;
+    return action === 'propose' ? parseClusterDefinition(text, 'the proposal') : definition;
   }
 
   #requireKey(ballot: Ballot): void {
@@ -427,6 +445,7 @@ export class Voting {
     const { definition, digest } = tally;
     const name = this.#name;
     requireAllMachines(this.#options.node, definition);
+    requireNewMachines(this.#options.node, definition);
     const key = definition.memberNamed(name) && (await this.#options.keys.require(definition));
     const own = key && signCluster(definition, key).signatures.get(name);
     const saved = this.#saved;

@@ -2,9 +2,11 @@ import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { portableCrypto } from '../../base/crypto/ed25519.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
+import type { RulesFiles } from '../../machine/deployment/rules-option.ts';
 import { clusterInfo, TICK_MS } from '../../node/calls/status.ts';
 import { formatPolicy } from '../../proof/policy.ts';
 import type { Lie } from '../simulator/adversary/adversary.ts';
+import { agree, awaitAgreed } from './agreed-rules.ts';
 import type { TestClusterInfo, TestNode } from './api.ts';
 import { handleOf } from './node.ts';
 import { memberOf, planOf, type TestClusterOptions } from './options.ts';
@@ -27,7 +29,9 @@ import { VirtualWorld } from './world.ts';
  * @throws UsageError for options that make no sense; RangeError, with the arithmetic, for an impossible n and f.
  */
 export async function createTestCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
-  return new TestCluster(options);
+  const cluster = new TestCluster(options);
+  if (options.rules !== undefined) await cluster.agreeOnRules(options.rules);
+  return cluster;
 }
 
 /** Made by `createTestCluster`. Members are named by their number, 0 to n-1. */
@@ -82,6 +86,16 @@ export class TestCluster implements AsyncDisposable {
     return this.nodes
       .filter(({ id }) => !byzantine.has(id) && !this.#world.isDown(id))
       .flatMap((node) => node.delivered.map((delivery) => delivery.text()));
+  }
+
+  /**
+   * Gives state machines new rules, as if the members had voted for them. Each gets the version after the one in force,
+   * and is begun if no member runs it. Runs the cluster until the members that run the machines have the new rules.
+   * @throws QuorumcastError ERR_USAGE if the rules do not load, or if their migration fails and is undone
+   */
+  async agreeOnRules(rules: RulesFiles): Promise<void> {
+    this.#requireOpen();
+    await awaitAgreed(this.#world, await agree(this.#world, rules));
   }
 
   /** Runs until nothing more happens: all messages have arrived, and retries have no effect. */

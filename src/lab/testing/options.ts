@@ -4,9 +4,11 @@ import { LIMITS_DEFAULT, type Limits } from '../../base/committee/limits.ts';
 import { faultyMax } from '../../base/committee/quorum.ts';
 import { DIGEST_BYTES } from '../../base/crypto/digest.ts';
 import { UsageError } from '../../base/quorumcast-error.ts';
+import type { RulesFiles } from '../../machine/deployment/rules-option.ts';
 import { suggestName } from '../../node/calls/events.ts';
 import type { MemberInfo } from '../../node/calls/members.ts';
 import type { EpochDefinition } from '../../node/engine/assemble.ts';
+import type { AgreedRules } from '../../proof/agreed-rules.ts';
 import type { BroadcastForm } from '../../protocol/broadcast/rules.ts';
 import type { Candidate } from '../../protocol/member/options.ts';
 import { ORDER_VERSION } from '../../protocol/order/total-order.ts';
@@ -27,6 +29,8 @@ export interface TestClusterOptions {
   readonly form?: BroadcastForm;
   /** Whether all messages have one order, for `node.ordered()` and `replicate`. Default: false. */
   readonly ordered?: boolean;
+  /** State machines with agreed rules, as in `initCluster`. `openMachine` starts them at a member. Implies `ordered`. */
+  readonly rules?: RulesFiles;
   /** Same as in a cluster definition. */
   readonly limits?: Partial<Limits>;
   /** Bytes of own messages, 64 more each, waiting for room in the window before `broadcast` refuses. Default 16 MiB. */
@@ -44,6 +48,8 @@ export interface TestClusterPlan {
   readonly committee: Committee;
   /** The members as callers see them. */
   readonly members: EpochDefinition;
+  /** The rules that `members` names. They grow with each agreement, since a test cluster has only one epoch. */
+  readonly agreed: { readonly agreedRules: AgreedRules[]; readonly rulesFiles: Map<string, Uint8Array> };
   readonly seed: number;
   readonly form: BroadcastForm;
   readonly limits: Limits;
@@ -59,6 +65,7 @@ const KNOWN: readonly string[] = [
   'seed',
   'form',
   'ordered',
+  'rules',
   'limits',
   'pendingBytes',
   'validate',
@@ -91,7 +98,7 @@ export function planOf(options: TestClusterOptions): TestClusterPlan {
   const pendingBytesMax = options.pendingBytes ?? 16_777_216;
   checkInteger('pendingBytes', pendingBytesMax, 0, Number.MAX_SAFE_INTEGER);
   const { ordered: isOrdered, ...given } = options.limits ?? {};
-  const ordered = options.ordered ?? isOrdered ?? false;
+  const ordered = options.ordered ?? isOrdered ?? options.rules !== undefined;
   if (typeof ordered !== 'boolean') throw new UsageError(`ordered is true or false, not ${ordered}`);
   const limits = limitsOf(given, ordered);
   const needed = markBytes(n);
@@ -100,9 +107,11 @@ export function planOf(options: TestClusterOptions): TestClusterPlan {
       `limits.payloadBytes is too small where ${n} members order messages: make it ${markBytes(n, true)} or more`,
     );
   const byzantine = byzantineOf(committee, options.byzantine ?? {});
+  const agreed = { agreedRules: [], rulesFiles: new Map() };
   return {
     committee,
-    members: membersOf(committee, form, limits),
+    members: { ...membersOf(committee, form, limits), ...agreed },
+    agreed,
     seed,
     form,
     limits,

@@ -24,6 +24,8 @@ export interface CheckedRules {
   readonly force: boolean;
   /** Whether any version accepts commands from clients. */
   readonly hasClients: boolean;
+  /** True if the machine begins with version 0, which ignores commands, and gets all its rules by agreement. */
+  readonly beginsWithoutRules?: boolean;
   /** Warnings about fields that have no effect. */
   readonly warnings: readonly RulesWarning[];
 }
@@ -54,6 +56,21 @@ export function checkRules(given: unknown): CheckedRules {
   const force = hasVersions && fields['force'] === true;
   const warnings = checkFields(String(name), hasVersions ? fields : {}, versions);
   return { name: String(name), versions, force, hasClients, warnings };
+}
+
+/**
+ * The rules of a machine for which the program has no functions. `isNew` is true if the machine has had agreed rules
+ * from its beginning.
+ */
+export function noRules(name: string, isNew = true): CheckedRules {
+  return {
+    name,
+    versions: new Map(),
+    force: false,
+    hasClients: true,
+    warnings: [],
+    beginsWithoutRules: isNew,
+  };
 }
 
 /** Throws for a field that is clearly a mistake, and returns warnings about other fields that have no effect. */

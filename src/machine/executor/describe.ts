@@ -1,7 +1,7 @@
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
 import { decisionIn, RESERVED_PREFIX } from '../../node/calls/reserved.ts';
 import { OPENING } from './client-commands.ts';
-import { BinaryMessages, type CommandList, type Control } from './messages.ts';
+import { BinaryMessages, type CommandList, type Control, type RulesPart } from './messages.ts';
 import { REVISION_VOTE } from './revision.ts';
 
 /** The offset of the machine's name, which follows the prefix, the format byte and the length byte. */
@@ -20,7 +20,7 @@ export function describeMessage(payload: Uint8Array): string | undefined {
   return message && `[${name}] ${wordsOf(message)}`;
 }
 
-function wordsOf(message: Control | CommandList): string {
+function wordsOf(message: Control | CommandList | RulesPart): string {
   switch (message.kind) {
     case 'commands':
       return message.commands
@@ -40,6 +40,8 @@ function wordsOf(message: Control | CommandList): string {
       return message.version === 0
         ? 'is no longer ready'
         : `is ready for version ${message.version} of the rules`;
+    case 'rules':
+      return `sends ${message.isLast ? 'the last part' : `part ${message.number + 1}`} of the rules that epoch ${message.agreement} has agreed on`;
     case 'note':
       return `notes ${message.text}`;
   }

@@ -1,10 +1,21 @@
 import { assert } from '../../base/assert.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import type { Loading } from '../../node/loaded-rules.ts';
+import type { ByteString } from '../../proof/trie/byte-string.ts';
 import { aborter } from '../abort.ts';
+import { ENGINE_VERSION, LaterRulesError } from '../sandbox/rules-file.ts';
 import { type Applied, COMMAND_WORK, type Parts } from './applied.ts';
 import type { CheckedRules } from './check-rules.ts';
 import { ClientCommands, type CountSigned, OPENING, turnedAway } from './client-commands.ts';
 import { Debts, type SavedDebts } from './debts.ts';
+import {
+  type DeployedRules,
+  Deployment,
+  type DeploymentFailure,
+  failureText,
+  MIGRATION_STEPS_MAX,
+  type Standing,
+} from './deployment.ts';
 import { Deferred, type Executor } from './executor.ts';
 import { readText } from './flat-json.ts';
 import { FunctionExecutor } from './function-executor.ts';
@@ -17,6 +28,7 @@ import {
   ID_DIGITS,
   type ListedCommand,
   type PlainCommand,
+  type RulesPart,
 } from './messages.ts';
 import { MachineMessages, type Packed, type PreparedCommand } from './outgoing.ts';
 import { ownKey } from './own-keys.ts';
@@ -31,6 +43,7 @@ import {
   REVISION_VOTE,
   type Revision,
   revisionNumbered,
+  SECOND_REVISION,
 } from './revision.ts';
 import type { StateView } from './rules.ts';
 import { SandboxExecutor } from './sandbox-executor.ts';
@@ -56,6 +69,8 @@ export interface MachineOptions {
   readonly imported?: ImportedState | undefined;
   /** Overrides the work between two seals, for tests. The value must be the same at all members. */
   readonly sealWork?: number | undefined;
+  /** Loads a file of agreed rules. A machine needs it once a definition has named rules for it. */
+  readonly loadRules?: ((file: Uint8Array) => Loading | Promise<Loading>) | undefined;
   /** Verifies the signatures of clients. Without this function all of them count as invalid. */
   readonly countSigned?: CountSigned | undefined;
   /** Overrides the memory for the ids of client commands, for tests. The value must be the same at all members. */
@@ -90,6 +105,7 @@ const STATEMENTS = ownKey('statements');
  */
 const SEAL_WORK = 33_554_432;
 const RUNNING: MachineCondition = { kind: 'running' };
+const LOADING: MachineCondition = { kind: 'loading' };
 const NO_STEPS: readonly Step[] = [];
 const NOT_READY: Ready = { version: 0, fingerprint: '0'.repeat(ID_DIGITS), force: false };
 
@@ -101,13 +117,14 @@ const NOT_READY: Ready = { version: 0, fingerprint: '0'.repeat(ID_DIGITS), force
  * Order of calls:
  * - While `condition` is `running`, call `take` with each message of the order. While `isMidway` is true, pass the same
  *   message again.
- * - While `condition` is `migrating`, call `migrate`. When it is `lacking`, this program cannot continue.
+ * - While `condition` is `migrating`, call `migrate`, and while it is `loading`, await `load`. When it is `lacking`, this
+ *   program cannot continue.
  * - If `waiting` is set after one of these calls, await it before you repeat the call.
  * - Commit the batches from seals and from `save` to the store in order, and call `committed` after each.
  *
  * The writes and the positions of the seals depend only on this machine's messages in the order. They do not depend on
  * other messages, or on when the machine was saved or opened. Discard the machine after an exception from `take`,
- * `migrate`, `save` or `rebase`.
+ * `migrate`, `load`, `save` or `rebase`.
  */
 export class Machine {
   readonly #options: MachineOptions;
@@ -119,6 +136,10 @@ export class Machine {
   readonly #warned = new Set<string>();
   readonly #logged = new LogBuffer();
   readonly #debts: Debts;
+  readonly #deployment: Deployment;
+  /** By digest: the agreed rules that have been loaded, which are those in force and those that are to follow them. */
+  readonly #agreed = new Map<string, Transactor>();
+  #deploymentError: string | undefined;
   #revision: Revision;
   #statements: Statements;
   #steps: Step[] = [];
@@ -144,9 +165,11 @@ export class Machine {
     const hasObject = imported !== undefined || first?.form === 'plain';
     this.#options = options;
     this.#state = state;
+    const version = rules.beginsWithoutRules === true ? 0 : 1;
+    this.#deployment = new Deployment(rules.name, state, platform);
     this.#head =
       saved === undefined
-        ? { format: FIRST_REVISION.number, version: 1, hasObject, migration: null, now: 0, work: 0, cost: 0 }
+        ? { format: FIRST_REVISION.number, version, hasObject, migration: null, now: 0, work: 0, cost: 0 }
         : JSON.parse(saved);
     this.#revision = this.#storedRevision();
     this.#checkHead();
@@ -165,20 +188,24 @@ export class Machine {
     };
     this.#messages = new MachineMessages(rules, platform);
     this.#leaves = new LeafWriter(platform);
-    this.#isVoid = saved === undefined && first === undefined;
+    this.#isVoid = saved === undefined && first === undefined && version > 0;
     if (this.#head.hasObject && first?.form === 'plain')
       this.#plain = new PlainObject(
         first.rules,
         this.#parts,
         saved === undefined ? (imported ?? 'initial') : 'store',
       );
-    this.#transactor = this.#transactorOf(this.#head.version);
+    if (this.agreed === undefined) this.#transactor = this.#transactorOf(this.#head.version);
     if (this.#head.openedIn !== undefined) this.#clients = new ClientCommands(this.#parts, options.idsBytes);
     if (saved === undefined) this.#writeInitial();
   }
 
   get condition(): MachineCondition {
     const { version, migration, hasObject } = this.#head;
+    const { needed, phase } = this.#deployment;
+    if (phase === 'arrived' || (needed !== undefined && !this.#agreed.has(needed.digest))) return LOADING;
+    if (phase !== undefined) return { kind: 'migrating', version: version + 1, steps: migration?.steps ?? 0 };
+    if (needed !== undefined || version === 0) return RUNNING;
     if (hasObject && this.#plain === undefined) return this.#lacking(1);
     if (!this.#options.rules.versions.has(version)) return this.#lacking(version);
     if (this.#head.openedIn === version && !this.hasClients) return this.#lackingClients();
@@ -210,6 +237,27 @@ export class Machine {
 
   get version(): number {
     return this.#head.version;
+  }
+
+  /** The rules in force, if they are agreed ones. */
+  get agreed(): DeployedRules | undefined {
+    return this.#deployment.inForce;
+  }
+
+  /** Returns the file of the rules in force if it has this digest. */
+  rulesFile(digest: string): Uint8Array | undefined {
+    const { agreed } = this;
+    return agreed?.digest === digest ? this.#fileOf(agreed) : undefined;
+  }
+
+  /** Returns why the rules that this epoch names are not in force; undefined if they are, or are about to be. */
+  standing(epoch: EpochMembers): Standing | undefined {
+    return this.#deployment.standing(epoch, this.version);
+  }
+
+  /** The text of the error with which agreed rules have last failed, if that was since this machine was opened. */
+  get deploymentError(): string | undefined {
+    return this.#deploymentError;
   }
 
   /**
@@ -315,6 +363,7 @@ export class Machine {
       if (this.#plain === undefined && message.from === this.#options.self) this.#answerLate(message);
     } else if (decoded.kind === 'commands') this.#transact(decoded, message, mustPause);
     else if (decoded.kind === 'command') this.#apply(decoded, message);
+    else if (decoded.kind === 'rules') this.#takePart(decoded, message);
     else this.#control(decoded, message);
   }
 
@@ -335,6 +384,7 @@ export class Machine {
    * @throws QuorumcastError ERR_USAGE if `migrate` throws
    */
   migrate(index: number): readonly Step[] {
+    if (this.#deployment.phase !== undefined) return this.#deferrable(() => this.#deploy(index)) ?? NO_STEPS;
     const head = this.#head;
     const { migration } = head;
     const executor = this.#executor;
@@ -366,6 +416,32 @@ export class Machine {
       this.#seal(index);
     }
     return this.#drain();
+  }
+
+  /**
+   * Loads agreed rules from the state: those whose file has just arrived, or after opening those in force. `index` is
+   * that of the last message.
+   * @throws what `loadRules` throws, which is a failure of this host
+   */
+  async load(index: number): Promise<readonly Step[]> {
+    const deployment = this.#deployment;
+    const { needed, phase } = deployment;
+    assert(needed !== undefined, 'a machine loads rules that it needs');
+    const { rules, failure } = await this.#loadRules(needed);
+    if (rules !== undefined) {
+      const executor = new SandboxExecutor(rules, this.#parts);
+      this.#agreed.set(needed.digest, new Transactor(executor, this.#parts, this.#options.origin));
+    } else if (phase !== 'arrived') throw failure;
+    if (phase === undefined) this.#transactor = this.#agreed.get(needed.digest);
+    if (phase !== 'arrived') return NO_STEPS;
+    if (failure !== undefined) {
+      this.#fail('load', textOf(failure));
+      return this.#conclude(index);
+    }
+    deployment.begin();
+    if (this.#revision === FIRST_REVISION) this.#revise(SECOND_REVISION);
+    this.#head.migration = { cursor: '', steps: 0 };
+    return NO_STEPS;
   }
 
   /** Freezes the pending writes without a seal. There is no batch if the state cannot be saved. */
@@ -407,6 +483,11 @@ export class Machine {
         `the state machine "${this.#parts.name}" is migrating to version ${condition.version}`,
         { hint: 'await `sync()`, and ask again', retryable: true },
       );
+    if (this.#executor === undefined && (condition === LOADING || this.version === 0))
+      throw new QuorumcastError('ERR_NOT_READY', `the state machine "${this.#parts.name}" has no rules yet`, {
+        hint: 'ask again',
+        retryable: true,
+      });
     if (this.#executor === undefined) throw this.#usage('is a plain object', 'read its `state`');
     return this.#executor;
   }
@@ -501,7 +582,7 @@ export class Machine {
   }
 
   /** A program that also has a later version sends its notes in binary, even while the plain object is in force. */
-  #decode(payload: Uint8Array): Control | CommandList | PlainCommand | undefined {
+  #decode(payload: Uint8Array): Control | CommandList | PlainCommand | RulesPart | undefined {
     const { binary, json } = this.#messages;
     const message = binary.decode(payload);
     return this.#plain === undefined || message?.kind === 'note' ? message : json?.decode(payload);
@@ -516,11 +597,12 @@ export class Machine {
     const { from, index, payload } = message;
     const { id, version, commands } = list;
     const { guard } = this.#options.platform;
+    const transactor = this.#transactor;
+    // Only a faulty member sends commands before the first rules.
+    if (transactor === undefined) return;
     const unfinished = this.#unfinished ?? { list, position: 0 };
     const first = unfinished.position;
     this.#unfinished = unfinished;
-    const transactor = this.#transactor;
-    assert(transactor !== undefined, 'a machine that runs has its rules');
     const { now } = this.#head;
     const isOwn = from === this.#options.self;
     const bytesEach = Math.floor(payload.length / commands.length);
@@ -626,15 +708,23 @@ export class Machine {
   #ready(from: string, ready: Ready, index: number, epoch: EpochMembers): void {
     const statements = this.#statements;
     const next = this.version + 1;
-    if (ready.fingerprint !== REVISION_VOTE || ready.version !== next) {
+    // Once rules are agreed by vote, only a vote changes them.
+    if (this.#hasAgreedRules) statements.ready(from, NOT_READY, next, epoch);
+    else if (ready.fingerprint !== REVISION_VOTE || ready.version !== next) {
       if (!statements.ready(from, ready, next, epoch)) return;
       if (ready.fingerprint === OPENING) this.#open(index);
       else this.#changeVersion(index);
     } else if (this.#revision === LATEST_REVISION) statements.ready(from, NOT_READY, next, epoch);
-    else if (statements.voteForRevision(from, ready, epoch)) {
-      this.#revision = LATEST_REVISION;
-      this.#head.format = LATEST_REVISION.number;
-    }
+    else if (statements.voteForRevision(from, ready, epoch)) this.#revise(LATEST_REVISION);
+  }
+
+  #revise(revision: Revision): void {
+    this.#revision = revision;
+    this.#head.format = revision.number;
+  }
+
+  get #hasAgreedRules(): boolean {
+    return this.agreed !== undefined || this.version === 0;
   }
 
   /** Seals once f+1 members have asked. One of them is correct, so faulty members alone cannot force a seal. */
@@ -691,6 +781,105 @@ export class Machine {
     this.#transactor = this.#transactorOf(head.version);
     this.#steps.push({ kind: 'version', version: head.version });
     this.#seal(index);
+  }
+
+  #takePart(part: RulesPart, message: OrderedMessage): void {
+    if (this.#deployment.take(part, message, this.version))
+      this.#head.work += COMMAND_WORK + part.bytes.length;
+  }
+
+  /** A file that is not for the engine that its definition names fails, whichever engines this release has. */
+  async #loadRules(needed: DeployedRules): Promise<Loading> {
+    const { loadRules } = this.#options;
+    assert(loadRules !== undefined, 'a machine with agreed rules can load them');
+    try {
+      const loading = await loadRules(this.#fileOf(needed));
+      if ((loading.rules?.engine ?? needed.engine) === needed.engine) return loading;
+    } catch (error) {
+      if (!(error instanceof LaterRulesError) || needed.engine > ENGINE_VERSION) throw error;
+    }
+    return { failure: new QuorumcastError('ERR_USAGE', `its file is not one for engine ${needed.engine}`) };
+  }
+
+  #fileOf(rules: DeployedRules): Uint8Array {
+    return this.#options.platform.bytesOf(this.#deployment.fileOf(rules));
+  }
+
+  /**
+   * Runs one step of the change to agreed rules. The change may yet be undone, so its writes are saved without a seal:
+   * nobody signs a state that is half migrated, and the version of the seals never falls.
+   */
+  #deploy(index: number): readonly Step[] {
+    const head = this.#head;
+    const work =
+      this.#deployment.phase === 'migrating' ? this.#migrateUndoably(index) : this.#deployment.tidy();
+    if (work === undefined) return this.#conclude(index);
+    head.work += work;
+    if (head.work >= (this.#options.sealWork ?? SEAL_WORK)) {
+      head.work = 0;
+      this.#steps.push({ kind: 'save', batch: this.#freeze() });
+    }
+    return this.#drain();
+  }
+
+  /** Calls `migrate` of the arriving rules once, or `initial` if they are the first. Returns the work of that. */
+  #migrateUndoably(index: number): number {
+    const deployment = this.#deployment;
+    const { migration, version } = this.#head;
+    const next = this.#agreed.get(deployment.needed?.digest ?? '')?.executor;
+    assert(migration !== null && next !== undefined, 'rules are loaded before they migrate');
+    const { cursor, steps } = migration;
+    const former = new Map<ByteString, string | undefined>();
+    const done = this.#state.noting(former, () =>
+      version === 0 ? next.initial() : next.migrate(cursor, undefined),
+    );
+    if (version > 0) this.#leaf({ kind: 'migration', index, position: 0, from: '' }, cursor, done);
+    if (!done.accepted) {
+      this.#fail(version === 0 ? 'load' : 'migration', textOf(done.thrown));
+      return COMMAND_WORK;
+    }
+    const work = COMMAND_WORK + done.work + deployment.remember(former, done.work + done.readWork);
+    this.#head.migration = { cursor: done.output, steps: steps + 1 };
+    if (done.output === '' || done.output === 'null') deployment.end(undefined);
+    else if (done.output === cursor && done.writes === '')
+      this.#fail('endless', 'a step wrote nothing and returned its own cursor');
+    else if (steps + 1 === MIGRATION_STEPS_MAX)
+      this.#fail('endless', `it may take ${MIGRATION_STEPS_MAX} steps, so do more in each`);
+    else if (deployment.isExhausted)
+      this.#fail('endless', 'its steps have together read, written and computed too much');
+    return work;
+  }
+
+  #fail(failure: DeploymentFailure, text: string): void {
+    this.#deploymentError = text;
+    this.#deployment.end(failure);
+  }
+
+  /** Puts the arriving rules into force, or goes on under the old ones. */
+  #conclude(index: number): readonly Step[] {
+    const head = this.#head;
+    const { rules, failure } = this.#deployment.conclude();
+    const { version, digest } = rules;
+    head.migration = null;
+    if (failure === undefined) {
+      head.version = version;
+      this.#tickFailure = undefined;
+      this.#transactor = this.#agreed.get(digest);
+      if (this.#executor?.settings.resetTime === true) this.#resetTime();
+      this.#steps.push({ kind: 'deployed', version, digest });
+    } else {
+      this.#transactor ??= this.#agreed.get(this.agreed?.digest ?? '');
+      this.#steps.push({
+        kind: 'deployed',
+        version,
+        digest,
+        failure: failureText(rules, failure, this.#deploymentError),
+      });
+    }
+    for (const loaded of this.#agreed.keys()) if (loaded !== this.agreed?.digest) this.#agreed.delete(loaded);
+    if (failure === undefined && this.hasClients) this.#open(index);
+    else this.#seal(index);
+    return this.#drain();
   }
 
   #resetTime(): void {
@@ -783,6 +972,7 @@ export class Machine {
   #ownReady(): Ready {
     const { rules, platform } = this.#options;
     const version = this.version + 1;
+    if (this.#hasAgreedRules) return NOT_READY;
     if (this.hasClients && this.#clients === undefined) return { version, fingerprint: OPENING, force: true };
     const next = rules.versions.get(version);
     if (next?.form !== 'transact') return NOT_READY;

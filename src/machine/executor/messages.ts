@@ -48,6 +48,17 @@ export interface CommandList {
   readonly commands: readonly ListedCommand[];
 }
 
+/** A part of the file of agreed rules. */
+export interface RulesPart {
+  readonly kind: 'rules';
+  /** The epoch that has agreed on the rules. */
+  readonly agreement: number;
+  /** The parts of a file are numbered from 0. */
+  readonly number: number;
+  readonly isLast: boolean;
+  readonly bytes: Uint8Array;
+}
+
 /** A command for a plain object, as every released version writes it. */
 export interface PlainCommand {
   readonly kind: 'command';
@@ -75,9 +86,29 @@ const NOTE_LENGTH_MAX = 1_024;
 /** The end of the range of `Date`. */
 const CLOCK_MS_MAX = 8_640_000_000_000_000;
 const FORMAT = 1;
-const KINDS = { commands: 1, sync: 2, ask: 3, tick: 4, ready: 5, note: 6, signed: 7, resume: 15 } as const;
+const KINDS = {
+  commands: 1,
+  sync: 2,
+  ask: 3,
+  tick: 4,
+  ready: 5,
+  note: 6,
+  signed: 7,
+  rules: 8,
+  resume: 15,
+} as const;
+/** A part of a rules file must fit into a value of the state, in base64. */
+const RULES_PART_BYTES_MAX = 32_768;
+const RULES_PARTS_MAX = 1_024;
+/** More than a message takes besides such a part, whatever the name of the machine. */
+const RULES_OVERHEAD_BYTES = 64;
 const OBJECT_BEGINS = 0x7b;
 const SPACE = 0x20;
+
+/** The least `payloadBytes` with which a rules file of this length can be ordered. */
+export function payloadBytesFor(fileBytes: number): number {
+  return Math.ceil(fileBytes / RULES_PARTS_MAX) + RULES_OVERHEAD_BYTES;
+}
 
 type TextCodec = Pick<MachinePlatform, 'textOf' | 'bytesOf'>;
 
@@ -126,6 +157,18 @@ export class BinaryMessages {
     return allowReserved(concatBytes(this.#head, Uint8Array.of(KINDS.signed), bytesOfId(id), ...parts));
   }
 
+  /** Cuts a rules file into messages of at most `bytesMax`, unless that is less than `payloadBytesFor` asks. */
+  encodeRules(agreement: number, file: Uint8Array, bytesMax: number): Uint8Array[] {
+    const room = Math.max(bytesMax, payloadBytesFor(file.length)) - RULES_OVERHEAD_BYTES;
+    const size = Math.min(RULES_PART_BYTES_MAX, room);
+    const count = Math.ceil(file.length / size);
+    return Array.from({ length: count }, (_, number) => {
+      const writer = new ByteWriter().raw(this.#head).u8(KINDS.rules).u32(agreement).u16(number);
+      writer.u8(Number(number === count - 1)).raw(file.subarray(number * size, (number + 1) * size));
+      return allowReserved(writer.take());
+    });
+  }
+
   /** Returns the client commands in a message without parsing their JSON; undefined if there are none. */
   signedPartsIn(payload: Uint8Array): SignedPart[] | undefined {
     const head = this.#head;
@@ -134,7 +177,7 @@ export class BinaryMessages {
   }
 
   /** Returns undefined unless the payload is a well-formed message of this machine. */
-  decode(payload: Uint8Array): Control | CommandList | undefined {
+  decode(payload: Uint8Array): Control | CommandList | RulesPart | undefined {
     const head = this.#head;
     for (let i = 0; i < head.length; i += 1) if (payload[i] !== head[i]) return undefined;
     const reader = new ByteReader(payload, head.length);
@@ -142,7 +185,7 @@ export class BinaryMessages {
     return reader.end() === undefined ? message : undefined;
   }
 
-  #body(reader: ByteReader): Control | CommandList | undefined {
+  #body(reader: ByteReader): Control | CommandList | RulesPart | undefined {
     const id = (): string => toHex(reader.view(ID_DIGITS / 2));
     const rest = (): string | undefined => this.#platform.textOf(reader.view(reader.remaining));
     switch (reader.u8()) {
@@ -159,6 +202,12 @@ export class BinaryMessages {
         return isWhole
           ? { kind: 'commands', id: listId, version: 0, commands: commands as ListedCommand[] }
           : undefined;
+      }
+      case KINDS.rules: {
+        const [agreement, number, last] = [reader.u32(), reader.u16(), reader.u8()];
+        const bytes = reader.view(reader.remaining);
+        const isValid = number < RULES_PARTS_MAX && last <= 1 && bytes.length <= RULES_PART_BYTES_MAX;
+        return isValid ? { kind: 'rules', agreement, number, isLast: last === 1, bytes } : undefined;
       }
       case KINDS.sync:
         return { kind: 'sync', id: id() };

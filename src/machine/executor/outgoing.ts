@@ -61,7 +61,9 @@ export class MachineMessages {
   /** Whether a caller may have waited for this message. */
   isCall(payload: Uint8Array): boolean {
     const message = this.binary.decode(payload) ?? this.json?.decode(payload);
-    return message !== undefined && !['ask', 'tick', 'ready', 'note', 'resume'].includes(message.kind);
+    return (
+      message !== undefined && !['ask', 'tick', 'ready', 'note', 'resume', 'rules'].includes(message.kind)
+    );
   }
 
   /** @throws QuorumcastError ERR_USAGE */

@@ -18,6 +18,12 @@ export function readPieces(state: PendingState, prefix: ByteString): string {
     .join('');
 }
 
+/** Stores a text in pieces under a prefix that has none. */
+export function writePieces(state: PendingState, prefix: Key, text: string): void {
+  for (let at = 0; at < text.length; at += PIECE_LENGTH)
+    state.set(ownKey(...prefix, at / PIECE_LENGTH), JSON.stringify(text.slice(at, at + PIECE_LENGTH)));
+}
+
 export function deletePieces(state: PendingState, prefix: ByteString): void {
   for (const [key] of state.range(prefix, undefined, Number.POSITIVE_INFINITY)) state.set(key, undefined);
 }
@@ -30,5 +36,7 @@ export function describeKey(key: ByteString): string {
   if (kind === 'object') return `piece ${which} of the plain object`;
   if (kind === 'keys' || kind === 'keys-span') return `the idempotency keys of ${which}`;
   if (kind === 'client-ids') return 'the ids of the commands of clients';
+  if (kind === 'rules') return `the file of version ${which} of the rules`;
+  if (kind === 'deployment' || kind === 'uploads' || kind === 'undo') return 'the change to agreed rules';
   return 'the version, time and counters of the machine';
 }

@@ -75,6 +75,7 @@ export class PendingState {
   readonly #layers = [this.#top];
   #gaps: Gap[] = [];
   #snapshots: PendingState[] = [];
+  #former: Map<ByteString, string | undefined> | undefined;
 
   constructor(store: StoreReader) {
     this.#store = store;
@@ -98,10 +99,21 @@ export class PendingState {
   set(key: ByteString, value: string | undefined): void {
     for (const snapshot of this.#snapshots)
       if (snapshot.before(key) === UNWRITTEN) snapshot.set(key, this.get(key));
+    if (this.#former?.has(key) === false) this.#former.set(key, this.get(key));
     const { writes } = this.#top;
     const { size } = writes;
     if (writes.set(key, value).size > size) this.#top.add(key);
     if (value !== undefined) this.#fill(key);
+  }
+
+  /** Calls `write`, and puts the former value of each key that it sets into `former`. */
+  noting<Value>(former: Map<ByteString, string | undefined>, write: () => Value): Value {
+    this.#former = former;
+    try {
+      return write();
+    } finally {
+      this.#former = undefined;
+    }
   }
 
   /** Undoes a write that was made since the last `freeze`. */

@@ -70,13 +70,16 @@ function levelled(work: number): number {
   return work > 32_768 ? 262_144 : work;
 }
 
-export const LATEST_REVISION: Revision = {
+/** Agreed rules need at least this revision. */
+export const SECOND_REVISION: Revision = {
   number: 2,
   hasStrictGuard: true,
   limits: { reads: 200_000, length: 64 * MIB, rangeLength: 64 * MIB, rangeParts: 4_000_000 },
   // The same recursion can hit the limit in one process and overflow the stack in another, so both must cost the same.
   costOf: () => ({ work: 2 * MIB, readWork: 0 }),
 };
+
+export const LATEST_REVISION = SECOND_REVISION;
 
 /** Returns undefined if this program does not know the revision. */
 export function revisionNumbered(number: number): Revision | undefined {

@@ -1,5 +1,6 @@
 import type { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { EntryDraft } from '../../node/record/entry-drafts.ts';
+import type { AgreedRules } from '../../proof/agreed-rules.ts';
 import type { Writes } from '../../proof/trie/store.ts';
 
 /** The members of the epoch in which a message was ordered. */
@@ -9,6 +10,8 @@ export interface EpochMembers {
   readonly f: number;
   /** The origin of the cluster's record; undefined if it has none. */
   readonly record?: string | undefined;
+  /** The rules that the epoch's definition names. */
+  readonly agreedRules?: readonly AgreedRules[] | undefined;
 }
 
 /** A message of the total order. */
@@ -66,12 +69,23 @@ export type Step =
   | { readonly kind: 'note'; readonly from: string; readonly text: string }
   /** Every member seals here. The seal's leaf comes next in the outcome log. One index can have several seals. */
   | { readonly kind: 'seal'; readonly seal: Seal }
+  /** These writes are to be committed without a seal. */
+  | { readonly kind: 'save'; readonly batch: Batch }
   /** Every member changes to this version of the rules here. */
   | { readonly kind: 'version'; readonly version: number }
+  | Deployed
   /** The rules have called `context.log`. */
   | ({ readonly kind: 'log' } & LoggedLines)
   /** A warning for the programmer, which does not stop the machine. Each kind is reported once. */
   | { readonly kind: 'warning'; readonly warning: RulesWarning };
+
+/** Agreed rules have taken effect, or `failure` says why they have not. */
+export interface Deployed {
+  readonly kind: 'deployed';
+  readonly version: number;
+  readonly digest: string;
+  readonly failure?: string;
+}
 
 /** What the rules have logged during one message or one step of a migration. */
 export interface LoggedLines {
@@ -91,6 +105,8 @@ export interface RulesWarning {
 /** Whether a machine can take the next message. */
 export type MachineCondition =
   | { readonly kind: 'running' }
+  /** The machine takes no message until `load` has loaded agreed rules. */
+  | { readonly kind: 'loading' }
   /** The machine takes no message until calls of `migrate` have completed the migration. */
   | { readonly kind: 'migrating'; readonly version: number; readonly steps: number }
   /** The machine has stopped, because this program lacks the version of the rules that applies from here on. */

@@ -88,6 +88,8 @@ export interface ProposalView {
   readonly givenUp: readonly string[];
   /** The keys that it adds, in hex. Compare them with their owners before you vote. */
   readonly newKeys: readonly { readonly name: string; readonly publicKey: string }[];
+  /** Present if it gives state machines new rules. `rulesFileOf` returns the file with such a digest. */
+  readonly rules?: readonly { readonly machine: string; readonly version: number; readonly digest: string }[];
   readonly votes: readonly string[];
   /** What it waits for, one sentence each. */
   readonly reasons: readonly string[];

@@ -27,6 +27,8 @@ export interface MachineWait {
    * - `beginning`: n−f members must run this release before states are compared. Commands are applied meanwhile.
    * - `time`: f+1 members must tell their clocks before commands are sent.
    * - `version`: these members must be ready for the next version of the rules. Commands are applied meanwhile.
+   * - `rules`: the rules that the members have agreed on are not in force. One of these members must put their file into the
+   *   order; without members they have failed, and another vote is needed. The rules before them go on.
    * - `clients`: a quorum must have rules with `clients: true` before clients are served. Other commands are applied meanwhile.
    * - `migration`: the steps of a migration.
    * - `backlog`: its own work on what is ordered.
@@ -45,6 +47,7 @@ export interface MachineWait {
     | 'beginning'
     | 'time'
     | 'version'
+    | 'rules'
     | 'clients'
     | 'migration'
     | 'backlog'
@@ -114,8 +117,10 @@ export interface MachineStatus {
   readonly saved: number;
   /** The last seal since its start, with the root of the state in hexadecimal. */
   readonly seal: { readonly index: number; readonly root: string } | undefined;
-  /** The version of the rules in force. */
+  /** The version of the rules in force; 0 while a new machine waits for its first agreed rules. */
   readonly version: number;
+  /** Present if those rules are agreed ones: the digest of their file, their engine, and the index after which they apply. */
+  readonly rules?: { readonly digest: string; readonly engine: number; readonly index: number } | undefined;
   /** The agreed time in milliseconds since 1970. Absent if the rules use none, and before the first one. */
   readonly now?: number | undefined;
   /**

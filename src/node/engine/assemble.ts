@@ -2,6 +2,7 @@ import { assert } from '../../base/assert.ts';
 import type { Bit } from '../../base/bit.ts';
 import type { NodeId } from '../../base/committee/committee.ts';
 import { asDigest, type Sha256 } from '../../base/crypto/digest.ts';
+import type { AgreedRules } from '../../proof/agreed-rules.ts';
 import type { RecordDefinition } from '../../proof/definition.ts';
 import type { Recovery } from '../../proof/recovery.ts';
 import type { Coin } from '../../protocol/coin/coin.ts';
@@ -41,6 +42,10 @@ export interface EpochDefinition extends Members, Pick<OrderedCluster, 'orderVer
   readonly machines?: readonly string[] | undefined;
   /** Whether `machines` has all of them. */
   readonly allMachines?: boolean | undefined;
+  /** The rules that the members have agreed on for some of them. */
+  readonly agreedRules?: readonly AgreedRules[] | undefined;
+  /** By digest: files of such rules that come with the definition. */
+  readonly rulesFiles?: ReadonlyMap<string, Uint8Array> | undefined;
 }
 
 /** The application's checks of messages and values, as in the options of a node. */

@@ -31,6 +31,14 @@ export const machineStatus = v.object({
   saved: v.pipe(count, v.description('the index from which it continues after a restart')),
   seal: v.optional(v.object({ index: count, root: v.string() })),
   version: v.pipe(count, v.description('the version of the rules in force')),
+  rules: v.optional(
+    v.pipe(
+      v.object({ digest: v.string(), engine: count, index: count }),
+      v.description(
+        'of agreed rules: the digest of their file, their engine, and the index after which they apply',
+      ),
+    ),
+  ),
   now: v.optional(v.pipe(v.number(), v.description('the agreed time in milliseconds since 1970'))),
   outcomes: v.optional(v.object({ base: count, size: count, certified: count })),
   clients: v.optional(

@@ -502,6 +502,12 @@ export const SCHEMAS = {
         changes: v.pipe(v.array(v.string()), v.description('one sentence each')),
         givenUp: v.array(v.string()),
         newKeys: v.array(v.object({ name: v.string(), publicKey: v.string() })),
+        rules: v.exactOptional(
+          v.pipe(
+            v.array(v.object({ machine: v.string(), version: count, digest })),
+            v.description('the rules that it gives to state machines'),
+          ),
+        ),
         votes: v.array(v.string()),
         reasons: v.pipe(v.array(v.string()), v.description('what it waits for, one sentence each')),
       }),

@@ -64,15 +64,20 @@ function tooLong(bytesMax: number): HttpProblem {
 export async function respondRead<Name extends SchemaName>(
   call: HttpConnection,
   _name: Name,
-  read: () => JsonOf<Name> & object,
+  read: () => (JsonOf<Name> & object) | Promise<JsonOf<Name> & object>,
 ): Promise<Response> {
+  const readText = async (): Promise<string> => {
+    // A plain object may change during any await.
+    const answer = read();
+    return boundedJson('then' in answer ? await answer : answer);
+  };
   const bytes = (): number => Buffer.byteLength(text);
-  let text = boundedJson(read());
+  let text = await readText();
   if (bytes() >= SLICE_BYTES) {
     const room = call.share.take(bytes());
     text = '';
     await room;
-    if (!call.gone.aborted) text = boundedJson(read());
+    if (!call.gone.aborted) text = await readText();
   }
   return respondText(call, text);
 }

@@ -9,6 +9,7 @@ import { QuorumcastError } from '../../platform/errors.ts';
 import type { Identity } from '../identity/identity.ts';
 import { verifyBytes } from '../identity/signature.ts';
 import type { ClusterDefinition } from './definition.ts';
+import { whyNotTheseRules } from './machines.ts';
 import { whyNotWithout } from './next.ts';
 import { requireMember, requireSignatures } from './signatures.ts';
 
@@ -72,6 +73,6 @@ function whyNot(before: ClusterDefinition, next: ClusterDefinition): string | un
   if (without !== undefined) return `${about} cannot be: ${without.why}`;
   if (before.ordered && !next.ordered)
     return `${about} removes the order of all messages, which needs a pause: docs/guides/operations.md`;
-  const broken = whyNotNext(before, next);
+  const broken = whyNotNext(before, next) ?? whyNotTheseRules(before, next);
   return broken && `${about} ${broken}`;
 }

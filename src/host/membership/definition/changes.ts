@@ -1,5 +1,7 @@
 import { bytesEqual } from '../../../base/bytes.ts';
+import { agreedRulesOf } from '../../../proof/agreed-rules.ts';
 import type { ClusterDefinition } from './definition.ts';
+import { newRulesIn } from './machines.ts';
 import { canGiveUp } from './next.ts';
 
 const LIMITS = [
@@ -56,11 +58,21 @@ export function describeChanges(now: ClusterDefinition, next: ClusterDefinition)
   if (now.record === undefined && next.record !== undefined)
     changes.push('the record begins: messages of this epoch and later ones have receipts');
   for (const name of next.machines ?? [])
-    if (now.machines?.includes(name) !== true)
+    if (now.machines?.includes(name) !== true && agreedRulesOf(next, name) === undefined)
       changes.push(`the machine "${name}" is named: it cannot begin anew`);
-  for (const name of now.machines ?? [])
-    if (next.machines?.includes(name) !== true)
-      changes.push(`WARNING: the machine "${name}" is dropped: members without its state can begin it anew`);
+  for (const { machine, since, version, digest } of newRulesIn(next))
+    changes.push(
+      since === next.epoch
+        ? `the machine "${machine}" begins with the rules ${digest}`
+        : `the machine "${machine}" gets the rules ${digest} as version ${version}`,
+    );
+  for (const name of now.machines ?? []) {
+    if (next.machines?.includes(name) === true) continue;
+    const effect = agreedRulesOf(now, name)
+      ? 'members stop running it'
+      : 'members without its state can begin it anew';
+    changes.push(`WARNING: the machine "${name}" is dropped: ${effect}`);
+  }
   if (now.coinKeys !== undefined)
     changes.push('the common coin ends: `quorumcast cluster deal` deals a new one');
   return changes;

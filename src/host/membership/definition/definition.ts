@@ -7,6 +7,9 @@ import { Committee, MEMBERS_MAX, type NodeId } from '../../../base/committee/com
 import { LIMITS_DEFAULT, type Limits } from '../../../base/committee/limits.ts';
 import { quorums } from '../../../base/committee/quorum.ts';
 import { reasonOf, remedyOf } from '../../../base/reason.ts';
+import { encodeUtf8 } from '../../../base/utf8.ts';
+import { ENGINE_VERSION, RULES_BYTES_MAX, rulesDigest } from '../../../machine/sandbox/rules-file.ts';
+import { type AgreedRules, agreedRulesIn } from '../../../proof/agreed-rules.ts';
 import {
   CLUSTER_BYTES_MAX,
   canonicalDefinition,
@@ -70,6 +73,10 @@ export class ClusterDefinition {
   readonly machines: readonly string[] | undefined;
   /** Whether `machines` was complete when the definition was made. Otherwise it is carried over from an earlier one. */
   readonly allMachines: boolean;
+  /** The rules that the members have agreed on for some of these machines. Every member runs those machines. */
+  readonly agreedRules: readonly AgreedRules[];
+  /** By digest: the files of such rules that this cluster file carries. `digest` does not cover them, and nodes pass on none. */
+  readonly rulesFiles: ReadonlyMap<string, Uint8Array>;
   readonly committee: Committee;
   /** By NodeId: the order in the file. */
   readonly members: readonly ClusterMember[];
@@ -111,6 +118,8 @@ export class ClusterDefinition {
     this.recovered = recoveryOf(file);
     this.machines = file.machines && Object.freeze(file.machines.map(({ name }) => name));
     this.allMachines = file.allMachines === true;
+    this.agreedRules = Object.freeze(agreedRulesIn(file.machines));
+    this.rulesFiles = rulesFilesOf(file);
     this.shortDigest = shortDigest(this.digest);
     const names = this.members.map(({ name }) => name).filter((name) => Object.hasOwn(file.signatures, name));
     this.signatures = new Map(names.map((name) => [name, fromHex(file.signatures[name] ?? '') ?? NOTHING]));
@@ -164,6 +173,12 @@ export class ClusterDefinition {
     return new ClusterDefinition({ ...this.#file, signatures: {}, approvals: {} });
   }
 
+  /** A copy that carries no rules files; this definition itself if it has none. */
+  withoutRulesFiles(): ClusterDefinition {
+    const { rulesFiles, ...file } = this.#file;
+    return rulesFiles === undefined ? this : new ClusterDefinition(file);
+  }
+
   /** The contents of a cluster file, including all defaults. */
   toJSON(): Omit<ClusterFile, 'approvals'> & Partial<Pick<ClusterFile, 'approvals'>> {
     const { signatures, approvals, ...rest } = this.#file;
@@ -176,6 +191,11 @@ export class ClusterDefinition {
 }
 
 const NOTHING = new Uint8Array(0);
+
+function rulesFilesOf({ rulesFiles = [] }: ClusterFile): ReadonlyMap<string, Uint8Array> {
+  const files = rulesFiles.map((text) => encodeUtf8(text));
+  return new Map(files.map((bytes) => [rulesDigest(bytes, nativeSha256), bytes]));
+}
 
 function recoveryOf({ recovered }: ClusterFile): Recovery | undefined {
   const record = recovered && recoveredRecordOf(nativeSha256, recovered);
@@ -232,6 +252,25 @@ const edgeField = v.pipe(v.string(), v.regex(/^[A-Za-z0-9+/]{0,2300}={0,2}$/, 'm
 
 const MACHINES_MAX = 256;
 
+const epochField = integer(1, 0xffff_ffff);
+
+/** A state machine, and its rules if the members have agreed on them: `docs/design/rules.md`. */
+const machineSchema = v.object({
+  name: nameField,
+  since: v.optional(epochField),
+  rules: v.optional(
+    v.object({
+      version: integer(1, 65_535),
+      digest: digestField,
+      engine: v.pipe(
+        integer(1, 65_535),
+        v.maxValue(ENGINE_VERSION, 'is the engine of a later release: upgrade quorumcast'),
+      ),
+      epoch: epochField,
+    }),
+  ),
+});
+
 /** What a recovered definition keeps: `docs/design/epochs.md`. */
 const recoveredSchema = v.object({
   size: countField,
@@ -283,10 +322,7 @@ const clusterSchema = v.object({
   recovered: v.optional(recoveredSchema),
   /** State machines that exist, in the order of their names. */
   machines: v.optional(
-    v.pipe(
-      v.array(v.object({ name: nameField })),
-      v.maxLength(MACHINES_MAX, `must name at most ${MACHINES_MAX} machines`),
-    ),
+    v.pipe(v.array(machineSchema), v.maxLength(MACHINES_MAX, `must name at most ${MACHINES_MAX} machines`)),
   ),
   /** Whether that list is complete. */
   allMachines: v.optional(v.literal(true, 'must be true, or be left out')),
@@ -307,6 +343,10 @@ const clusterSchema = v.object({
   signatures: v.optional(v.record(v.string(), signatureField), {}),
   /** By members of the previous epoch, under their names there. */
   approvals: v.optional(v.record(v.string(), signatureField), {}),
+  /** The texts of rules files that `machines` names. The digest does not cover them. */
+  rulesFiles: v.optional(
+    v.array(v.pipe(v.string(), v.maxLength(RULES_BYTES_MAX, 'is longer than any rules file'))),
+  ),
 });
 
 /** The valid contents of a cluster file. */
@@ -375,6 +415,7 @@ function checkCluster(file: ClusterFile, report: Report): void {
   checkRecord(file, report);
   checkRecovered(file, report);
   checkMachines(file, report);
+  checkRules(file, report);
   try {
     quorums(file.members.length, file.faulty);
   } catch (error) {
@@ -441,17 +482,36 @@ function checkRecovered({ recovered, record, givenUp }: ClusterFile, report: Rep
   }
 }
 
-function checkMachines({ machines, allMachines, ordered, previous }: ClusterFile, report: Report): void {
+function checkMachines(
+  { machines, allMachines, ordered, previous, epoch }: ClusterFile,
+  report: Report,
+): void {
   if (machines === undefined) {
     if (allMachines === true) report(['allMachines'], 'needs the list "machines"');
     return;
   }
-  if (ordered !== true || previous === undefined)
+  const areNew = machines.length > 0 && machines.every(({ since }) => since === epoch);
+  if (ordered !== true || (previous === undefined && !areNew))
     report(['machines'], 'is only for a definition with "ordered": true that follows another');
   for (const [at, { name }] of machines.entries()) {
     if (name <= (machines[at - 1]?.name ?? ''))
       report(['machines', at], `"${name}" is listed twice, or not in the order of the names`);
   }
+}
+
+function checkRules(file: ClusterFile, report: Report): void {
+  const { machines = [], epoch } = file;
+  for (const [at, { since, rules }] of machines.entries()) {
+    if (rules === undefined) {
+      if (since !== undefined) report(['machines', at, 'since'], 'is only for a machine with "rules"');
+    } else if (rules.epoch > epoch || (since ?? 0) > rules.epoch)
+      report(['machines', at], 'names an epoch that is yet to come');
+    else if (rules.version === 1 ? since === undefined : since === epoch)
+      report(['machines', at], 'a new machine has "since" and version 1, and any other a later version');
+  }
+  for (const digest of rulesFilesOf(file).keys())
+    if (machines.every(({ rules }) => rules?.digest !== digest))
+      report(['rulesFiles'], 'has a file that is damaged, or that "machines" does not name');
 }
 
 function checkUnique(file: ClusterFile, report: Report): void {

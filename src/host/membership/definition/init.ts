@@ -1,9 +1,11 @@
 import type { Limits } from '../../../base/committee/limits.ts';
 import { faultyMax } from '../../../base/committee/quorum.ts';
+import type { RulesFiles } from '../../../machine/deployment/rules-option.ts';
 import { ORDER_VERSION } from '../../../protocol/order/total-order.ts';
 import { QuorumcastError } from '../../platform/errors.ts';
 import { type Card, requireValidCard } from '../identity/card.ts';
 import { type BroadcastForm, type ClusterDefinition, parseClusterDefinition } from './definition.ts';
+import { withRules } from './machines.ts';
 
 /** Options of a new cluster; everything else follows from the cards. */
 export interface InitClusterOptions {
@@ -20,6 +22,8 @@ export interface InitClusterOptions {
    * its record key. Default: false.
    */
   readonly ordered?: boolean;
+  /** State machines that every member runs from the start, with their rules. The cluster file carries these. Needs `ordered`. */
+  readonly rules?: RulesFiles;
 }
 
 /**
@@ -41,6 +45,7 @@ export function initCluster(cards: readonly Card[], options: InitClusterOptions)
     limits,
     ...(isOrdered ? { ordered: true, orderVersion: ORDER_VERSION } : {}),
     members: listMembers(cards, isOrdered),
+    ...withRules([], options.rules, { epoch: options.epoch ?? 1, isOrdered }),
   };
   return parseClusterDefinition(JSON.stringify(file, undefined, 2), 'cluster');
 }

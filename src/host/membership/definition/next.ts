@@ -3,6 +3,7 @@ import { batchBytesMax } from '../../../base/codec/batch.ts';
 import { endBytesMax } from '../../../base/codec/end.ts';
 import type { Limits } from '../../../base/committee/limits.ts';
 import { faultyMax } from '../../../base/committee/quorum.ts';
+import type { RulesFiles } from '../../../machine/deployment/rules-option.ts';
 import type { SignedRecordKey } from '../../../node/calls/epochs.ts';
 import { canonicalDocument } from '../../../proof/definition.ts';
 import { ORDER_VERSION } from '../../../protocol/order/total-order.ts';
@@ -18,6 +19,7 @@ import {
   shortDigest,
 } from './definition.ts';
 import { type ListedMember, listMembers, refuseBadCards } from './init.ts';
+import { withRules } from './machines.ts';
 
 /** How the next epoch differs from the present one. */
 export interface NextClusterOptions {
@@ -49,6 +51,12 @@ export interface NextClusterOptions {
    * it in. Default: the names of the present definition stay, and the list does not count as complete.
    */
   readonly machines?: readonly string[];
+  /**
+   * New rules for state machines, which are begun if they do not exist. The cluster file carries the rules. They take
+   * effect only directly after the version before theirs. `node.propose` fills in the version after the one in force.
+   * Default: the version after the one that the present definition names, or 1.
+   */
+  readonly rules?: RulesFiles;
 }
 
 /**
@@ -91,12 +99,14 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     ordered: _5,
     recovered: _6,
     allMachines: _7,
+    rulesFiles: _8,
     orderVersion,
     ...kept
   } = current.toJSON();
   const { record } = current;
   // Asked for anew, it gets the newest rules.
   const rules = options.ordered === true ? ORDER_VERSION : orderVersion;
+  const listed = options.machines && listMachines(options.machines, kept.machines);
   const file = {
     ...kept,
     epoch: current.epoch + 1,
@@ -109,7 +119,8 @@ export function nextCluster(current: ClusterDefinition, options: NextClusterOpti
     broadcast: options.broadcast ?? current.form,
     limits: nextLimits(current.limits, options.limits),
     members,
-    ...(options.machines && listMachines(options.machines)),
+    ...listed,
+    ...withRules((listed ?? kept).machines ?? [], options.rules, { epoch: current.epoch + 1, isOrdered }),
   };
   const next = definitionOf(file);
   const wrong = whyNotWithout(current, next);
@@ -130,10 +141,14 @@ function definitionOf(file: object): ClusterDefinition {
   }
 }
 
-/** The keys of a cluster file that name all its machines. */
-function listMachines(names: readonly string[]): Pick<ClusterFile, 'machines' | 'allMachines'> {
+/** The keys of a cluster file that name all its machines. Those that are `present` keep their rules. */
+function listMachines(
+  names: readonly string[],
+  present: ClusterFile['machines'],
+): Pick<ClusterFile, 'machines' | 'allMachines'> {
   if (!Array.isArray(names)) throw new QuorumcastError('ERR_USAGE', '`machines` must be a list of names');
-  return { machines: [...new Set(names)].sort().map((name) => ({ name })), allMachines: true };
+  const entryOf = (name: string) => present?.find((entry) => entry.name === name) ?? { name };
+  return { machines: [...new Set(names)].sort().map(entryOf), allMachines: true };
 }
 
 function nextLimits(now: Limits, changed: NextClusterOptions['limits'] = {}): Limits {
@@ -324,6 +339,10 @@ export function diffClusters(a: ClusterDefinition, b: ClusterDefinition): readon
   const machines = (of: ClusterDefinition): string =>
     `${of.machines?.join(', ') || 'none'}${of.allMachines ? ' (complete)' : ''}`;
   compare('machines', machines(a), machines(b));
+  const rules = (of: ClusterDefinition): string =>
+    of.agreedRules.map(({ machine, version, digest }) => `${machine} ${version} ${digest}`).join(', ') ||
+    'none';
+  compare('rules', rules(a), rules(b));
   compare('faulty', a.committee.f, b.committee.f);
   compare('broadcast', a.form, b.form);
   const coin = (of: ClusterDefinition): string => (of.coinKeys === undefined ? 'none' : 'dealt');

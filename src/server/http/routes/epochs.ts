@@ -2,7 +2,7 @@ import type { ChangingNode, EpochsView } from '../../../cluster/epochs/changing-
 import { parseClusterDefinition } from '../../../host/membership/definition/definition.ts';
 import type { QuorumcastNode } from '../../../host/options/api.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
-import { CLUSTER_BYTES_MAX } from '../../../proof/definition.ts';
+import { CLUSTER_WITH_RULES_BYTES_MAX } from '../../../proof/definition.ts';
 import { readJson } from '../body.ts';
 import { requireUtf8 } from '../fields.ts';
 import { HttpProblem } from '../problem.ts';
@@ -49,7 +49,7 @@ function isChanging(node: QuorumcastNode): node is QuorumcastNode & ChangingNode
 }
 
 function textOf(call: HttpConnection): Promise<string> {
-  return readJson(call, CLUSTER_BYTES_MAX, (bytes) => {
+  return readJson(call, CLUSTER_WITH_RULES_BYTES_MAX, (bytes) => {
     const text = requireUtf8(bytes);
     if (text !== undefined) return text;
     throw new HttpProblem(400, 'the body is not UTF-8', { hint: 'send the file as it is' });

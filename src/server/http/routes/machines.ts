@@ -61,10 +61,10 @@ const query = route({
   problems: [404, 422, 504],
   handle: (call) => {
     const args = listIn('args', call.query.args ?? '[]');
-    return read(call, 'QueryResult', (found) => {
+    return read(call, 'QueryResult', async (found) => {
       requireForm(found, 'keys');
       try {
-        return { index: found.index, result: found.query(call.path.query, ...args) };
+        return { index: found.index, result: await found.queryAsync(call.path.query, ...args) };
       } catch (error) {
         throw problemOfRules(error);
       }
@@ -221,7 +221,7 @@ function reading(
 function read<Name extends SchemaName>(
   call: ReadCall,
   name: Name,
-  answer: (machine: AnyMachine) => JsonOf<Name> & object,
+  answer: (machine: AnyMachine) => (JsonOf<Name> & object) | Promise<JsonOf<Name> & object>,
 ): Promise<Response> {
   return reading(call, (found) => respondRead(call, name, () => answer(found)));
 }

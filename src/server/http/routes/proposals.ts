@@ -4,7 +4,7 @@ import { knownMachines } from '../../../cluster/votes/machine-list.ts';
 import { QuorumcastError } from '../../../host/platform/errors.ts';
 import type { Votes } from '../../../node/epochs.ts';
 import { type Node, nodeBehind } from '../../../node/node.ts';
-import { CLUSTER_BYTES_MAX } from '../../../proof/definition.ts';
+import { CLUSTER_WITH_RULES_BYTES_MAX } from '../../../proof/definition.ts';
 import { parseJson, readJson } from '../body.ts';
 import { HttpProblem } from '../problem.ts';
 import { type Api, jsonResponse, respond, route } from '../route.ts';
@@ -36,7 +36,7 @@ export const castBallot = route({
   problems: [403, 404, 409, 413, 415],
   handle: async (call) => {
     const hint = '`quorumcast cluster propose` and `quorumcast cluster vote` send ballots';
-    const body = await readJson(call, CLUSTER_BYTES_MAX, (bytes) => parseJson(bytes, { hint }));
+    const body = await readJson(call, CLUSTER_WITH_RULES_BYTES_MAX, (bytes) => parseJson(bytes, { hint }));
     const ballot = v.safeParse(SCHEMAS.Ballot, body);
     if (!ballot.success) {
       const field = (v.getDotPath(ballot.issues[0]) ?? 'action').slice(0, 64);

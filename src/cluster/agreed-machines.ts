@@ -1,0 +1,62 @@
+import { shelfOf } from '../machine/deployment/rules-shelf.ts';
+import { type CheckedRules, noRules } from '../machine/executor/check-rules.ts';
+import type { Replica } from '../machine/replica.ts';
+import type { Node } from '../node/node.ts';
+import { agreedRulesOf } from '../proof/agreed-rules.ts';
+
+/**
+ * Runs the state machines for which the definition in force names rules, at one node and for as long as that runs.
+ *
+ * A machine that moves over from functions needs them until the change. So a program may run such a machine itself:
+ * `handOver` stops it here, and it is started here again once the program has closed it.
+ */
+export class AgreedMachines {
+  readonly #node: Node;
+  readonly #start: (rules: CheckedRules) => Replica;
+  readonly #replicas = new Map<string, Replica>();
+  /** The names of the machines that a program is about to start. */
+  readonly #reserved = new Set<string>();
+
+  /** Starts the machines. */
+  constructor(node: Node, start: (rules: CheckedRules) => Replica) {
+    this.#node = node;
+    this.#start = start;
+    // Peers that vote may ask for a file before this member needs one.
+    shelfOf(node);
+    node.machines.onChange = () => this.#review();
+    this.#review();
+  }
+
+  runs(name: string): boolean {
+    return this.#replicas.has(name);
+  }
+
+  /** Closes a machine that runs here, and calls `start` in its place. */
+  async handOver<Started>(name: string, start: () => Started): Promise<Started> {
+    const replica = this.#replicas.get(name);
+    this.#replicas.delete(name);
+    this.#reserved.add(name);
+    try {
+      await replica?.close().catch(() => undefined);
+      return start();
+    } finally {
+      this.#reserved.delete(name);
+      this.#review();
+    }
+  }
+
+  #review(): void {
+    const node = this.#node;
+    if (node.state === 'closed') return;
+    const { definition } = node.current;
+    for (const [name, replica] of this.#replicas) {
+      if (agreedRulesOf(definition, name) !== undefined) continue;
+      this.#replicas.delete(name);
+      // The node reports a state that cannot be saved.
+      void replica.close().catch(() => undefined);
+    }
+    for (const { machine, since } of definition.agreedRules ?? [])
+      if (node.machines.get(machine) === undefined && !this.#reserved.has(machine))
+        this.#replicas.set(machine, this.#start(noRules(machine, since !== undefined)));
+  }
+}

@@ -1,0 +1,148 @@
+// What a member checks before it votes for rules: docs/design/rules.md, "Deployment".
+
+import { WIRE_VERSION_RULES } from '../../base/codec/frame.ts';
+import type { ClusterDefinition } from '../../host/membership/definition/definition.ts';
+import { newRulesIn } from '../../host/membership/definition/machines.ts';
+import { QuorumcastError } from '../../host/platform/errors.ts';
+import { nativeSha256 } from '../../host/platform/sha256.ts';
+import { givenRules, type RulesFiles } from '../../machine/deployment/rules-option.ts';
+import { shelfOf } from '../../machine/deployment/rules-shelf.ts';
+import { payloadBytesFor } from '../../machine/executor/messages.ts';
+import type { MachineStatus } from '../../node/calls/machines.ts';
+import type { Node } from '../../node/node.ts';
+import type { AgreedRules } from '../../proof/agreed-rules.ts';
+import { knownMachines } from './machine-list.ts';
+
+/**
+ * Gives each file without a version the one after that in force. The definition alone cannot tell, since the rules
+ * that it names may have failed. @throws QuorumcastError ERR_USAGE
+ */
+export function withVersions(node: Node, rules: RulesFiles): RulesFiles {
+  const versioned = givenRules(rules, nativeSha256).map(({ machine, bytes: file, version: given }) => {
+    const status = node.machines.get(machine)?.status();
+    const version = given ?? (status && knowsVersion(status) ? status.version + 1 : undefined);
+    return [machine, version === undefined ? file : { file, version }] as const;
+  });
+  return Object.fromEntries(versioned);
+}
+
+/**
+ * Checks the rules that a proposal is the first to name, and stores their files. So a proposal with a quorum of votes
+ * has f+1 correct members that can put its files into the order, whatever its proposer does.
+ * @throws QuorumcastError ERR_CLUSTER_MISMATCH, ERR_NOT_READY, ERR_NOT_FOUND, ERR_USAGE, ERR_STORAGE_FAILED
+ */
+export async function takeProposedRules(node: Node, next: ClusterDefinition): Promise<void> {
+  const refusal = unupgradedError(node, next);
+  if (refusal !== undefined) throw refusal;
+  requireNewMachines(node, next);
+  const files = new Map<string, Uint8Array>();
+  for (const agreed of newRulesIn(next)) {
+    const { digest } = agreed;
+    requireNextVersion(node, agreed);
+    const file = next.rulesFiles.get(digest) ?? (await shelfOf(node).find(digest));
+    if (file === undefined) throw notGiven(digest);
+    await requireRunnable(node, agreed, file, next.limits.payloadBytes);
+    files.set(digest, file);
+  }
+  await shelfOf(node).keep(files);
+}
+
+/** Returns an error if the change needs members whose release cannot read a definition with rules. */
+export function unupgradedError(node: Node, next: ClusterDefinition): QuorumcastError | undefined {
+  if (next.agreedRules.length === 0) return undefined;
+  const names = [...node.machines.wireVersions].flatMap(([name, version]) => {
+    const isNeeded = node.current.definition.memberNamed(name) !== undefined && !next.givenUp.includes(name);
+    return isNeeded && version < WIRE_VERSION_RULES ? [name] : [];
+  });
+  if (names.length === 0) return undefined;
+  const [verb, whom] = names.length === 1 ? ['runs', 'it'] : ['run', 'them'];
+  return new QuorumcastError(
+    'ERR_CLUSTER_MISMATCH',
+    `${names.sort().join(', ')} ${verb} an earlier release, which does not know agreed rules`,
+    { hint: `upgrade ${whom}; the same definition then works`, retryable: true },
+  );
+}
+
+/** Refuses a definition that begins a machine under a name that has a state here. @throws QuorumcastError ERR_CLUSTER_MISMATCH */
+export function requireNewMachines(node: Node, next: ClusterDefinition): void {
+  for (const { machine, since } of newRulesIn(next)) {
+    const isTaken = node.machines.get(machine) !== undefined || node.inventory.own()?.kept.includes(machine);
+    if (since === next.epoch && isTaken)
+      throw mismatch(
+        `${next.shortDigest} begins a new machine "${machine}", and this member runs or has run one of that name`,
+        'to move that machine over, propose the rules at a member that runs it; for a new one choose another name',
+      );
+  }
+}
+
+function knowsVersion({ state, version, lag }: MachineStatus): boolean {
+  return state === 'running' || state === 'lagging' || (version === 0 && lag === 0);
+}
+
+function requireNextVersion(node: Node, { machine, version, digest, since }: AgreedRules): void {
+  const status = node.machines.get(machine)?.status();
+  if (status === undefined) {
+    if (since !== undefined || knownMachines(node).names.includes(machine)) return;
+    throw mismatch(
+      `there is no machine "${machine}" that could change to version ${version}`,
+      'a new machine begins with version 1',
+    );
+  }
+  // A member that has no state cannot tell, and must not keep the others from mending that by a vote.
+  if (!knowsVersion(status)) {
+    const isBusy = status.state === 'starting' || status.waitsFor.some(({ code }) => code === 'migration');
+    if (!isBusy) return;
+    throw new QuorumcastError('ERR_NOT_READY', `the machine "${machine}" is starting or migrating`, {
+      hint: 'try again once `quorumcast state` shows which version is in force',
+      retryable: true,
+    });
+  }
+  if (status.form === 'object')
+    throw mismatch(
+      `the machine "${machine}" is a plain object, which cannot move over to agreed rules`,
+      'first change it to a version with `transact`',
+    );
+  if (status.rules?.digest === digest)
+    throw mismatch(
+      `these rules are in force already, as version ${status.version} of "${machine}"`,
+      'there is nothing to do',
+    );
+  if (version !== status.version + 1)
+    throw mismatch(
+      `version ${version} of the rules of "${machine}" does not follow version ${status.version}, which is in force here`,
+      `propose them as version ${status.version + 1}, unless this member lags behind`,
+    );
+}
+
+async function requireRunnable(
+  node: Node,
+  agreed: AgreedRules,
+  file: Uint8Array,
+  payloadBytes: number,
+): Promise<void> {
+  const { machine, engine } = agreed;
+  const needed = payloadBytesFor(file.length);
+  if (payloadBytes < needed)
+    throw mismatch(
+      `the rules of "${machine}" have ${file.length} bytes, too many for messages of ${payloadBytes} bytes`,
+      `raise payloadBytes to ${needed} or more in the same proposal`,
+    );
+  const { rules, failure } = await node.ports.platform.loadRules(file);
+  if (failure !== undefined) throw failure;
+  if (rules.engine !== engine || (rules.name ?? machine) !== machine)
+    throw mismatch(
+      `the file is for the machine "${rules.name ?? machine}" and engine ${rules.engine}, and is proposed for "${machine}" and engine ${engine}`,
+      'propose it under the `name` that the rules have',
+    );
+}
+
+export function notGiven(digest: string): QuorumcastError {
+  return new QuorumcastError('ERR_NOT_FOUND', `no member gives the rules ${digest}`, {
+    hint: 'their proposer is away or withholds them; whoever has the file can make the same proposal',
+    retryable: true,
+  });
+}
+
+function mismatch(message: string, hint: string): QuorumcastError {
+  return new QuorumcastError('ERR_CLUSTER_MISMATCH', message, { hint });
+}

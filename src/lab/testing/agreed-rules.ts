@@ -1,0 +1,77 @@
+// Stands in for the votes on rules, which a cluster with one epoch cannot hold.
+import { QuorumcastError } from '../../base/quorumcast-error.ts';
+import { givenRules, type RulesFiles } from '../../machine/deployment/rules-option.ts';
+import type { MachineStatus } from '../../node/calls/machines.ts';
+import type { Node } from '../../node/node.ts';
+import { type AgreedRules, agreedRulesOf } from '../../proof/agreed-rules.ts';
+import { EPOCH } from './options.ts';
+import type { VirtualWorld } from './world.ts';
+
+/** A minute of virtual time. */
+const PATIENCE_TICKS = 1_200;
+
+/** Adds rules to the definition of a test cluster, and returns them. @throws QuorumcastError ERR_USAGE */
+export async function agree(world: VirtualWorld, rules: RulesFiles): Promise<readonly AgreedRules[]> {
+  const { agreed, members, committee } = world.plan;
+  const { platform } = world.node(committee.member(0)).ports;
+  const given = givenRules(rules, platform.sha256);
+  if (!members.ordered) throw usage('rules need the one order of all messages', 'add `ordered: true`');
+  for (const { bytes } of given) {
+    const { failure } = await platform.loadRules(bytes);
+    if (failure !== undefined) throw failure;
+  }
+  const count = agreed.agreedRules.length;
+  for (const { machine, bytes, digest, engine, version: wanted } of given) {
+    const statuses = statusesOf(world, machine);
+    if (statuses.some(({ form }) => form === 'object'))
+      throw usage(
+        `the machine "${machine}" is a plain object`,
+        'first change it to a version with `transact`',
+      );
+    const before = agreedRulesOf(agreed, machine);
+    const known = statuses.length > 0 ? statuses.map((one) => one.version) : [before?.version ?? 0];
+    const version = wanted ?? Math.max(...known) + 1;
+    const since = before === undefined && version === 1 ? EPOCH : before?.since;
+    agreed.agreedRules.push({
+      machine,
+      since,
+      version,
+      digest,
+      engine,
+      epoch: agreed.agreedRules.length + 1,
+    });
+    agreed.rulesFiles.set(digest, bytes);
+  }
+  for (const node of runningNodes(world)) node.machines.onChange?.();
+  return agreed.agreedRules.slice(count);
+}
+
+/** Runs until these rules are in force wherever their machines run. @throws QuorumcastError ERR_USAGE, ERR_TIMEOUT */
+export async function awaitAgreed(world: VirtualWorld, all: readonly AgreedRules[]): Promise<void> {
+  for (const { machine, version } of all)
+    for (let ticks = 0; ; ticks += 1) {
+      const late = statusesOf(world, machine).find((one) => one.version < version || !one.ready);
+      if (late === undefined) break;
+      const failure = late.waitsFor.find(({ code, members }) => code === 'rules' && members.length === 0);
+      if (failure !== undefined)
+        throw usage(`the state machine "${machine}": ${failure.text}`, 'the rules before them go on');
+      if (ticks === PATIENCE_TICKS)
+        throw new QuorumcastError('ERR_TIMEOUT', `"${machine}" has not come to version ${version}`, {
+          hint: late.reasons.join('; '),
+        });
+      await world.pass(1);
+    }
+}
+
+function runningNodes(world: VirtualWorld): Node[] {
+  const { committee, byzantine } = world.plan;
+  return committee.ids.flatMap((id) => (world.isDown(id) || byzantine.has(id) ? [] : [world.node(id)]));
+}
+
+function statusesOf(world: VirtualWorld, machine: string): MachineStatus[] {
+  return runningNodes(world).flatMap(({ machines }) => machines.get(machine)?.status() ?? []);
+}
+
+function usage(message: string, hint: string): QuorumcastError {
+  return new QuorumcastError('ERR_USAGE', message, { hint });
+}

@@ -1,0 +1,63 @@
+import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
+import type { Node } from '../../node/node.ts';
+import { rulesDigest } from '../sandbox/rules-file.ts';
+import { RulesExchange } from './rules-exchange.ts';
+
+const SHELVES = new WeakMap<Node, RulesShelf>();
+
+/** Returns the shelf of a node. From the first call on, the node answers peers that ask for a file. */
+export function shelfOf(node: Node): RulesShelf {
+  const shelf = SHELVES.get(node) ?? new RulesShelf(node);
+  SHELVES.set(node, shelf);
+  return shelf;
+}
+
+/**
+ * Holds the rules files that this member's operator has voted for or handed to the node, so that the member can give
+ * them to other voters and put them into the order. Each is stored as DIGEST.rules, so its name is its checksum.
+ *
+ * Only the operator adds files. What peers propose costs neither memory nor disk here.
+ */
+export class RulesShelf {
+  readonly #node: Node;
+  readonly #exchange: RulesExchange;
+  /** By digest: the files that were kept or read since the node started. */
+  readonly #held = new Map<string, Uint8Array>();
+
+  constructor(node: Node) {
+    this.#node = node;
+    this.#exchange = new RulesExchange(node, (digest) => this.get(digest));
+  }
+
+  /** Stores files durably. `files` has them by their digests. @throws QuorumcastError ERR_STORAGE_FAILED */
+  async keep(files: ReadonlyMap<string, Uint8Array>): Promise<void> {
+    for (const [digest, bytes] of files) {
+      if ((await this.get(digest)) !== undefined) continue;
+      await this.#node.ports.storage.files?.write(fileOf(digest), decodeUtf8(bytes));
+      this.#held.set(digest, bytes);
+    }
+  }
+
+  /** Returns undefined if this member lacks the file, or its copy is damaged. Never rejects. */
+  async get(digest: string): Promise<Uint8Array | undefined> {
+    const node = this.#node;
+    const { storage, platform } = node.ports;
+    const held =
+      this.#held.get(digest) ?? (node.hasBegun ? node.current.definition.rulesFiles?.get(digest) : undefined);
+    if (held !== undefined) return held;
+    const text = await storage.files?.read(fileOf(digest)).catch(() => undefined);
+    const bytes = text === undefined ? undefined : encodeUtf8(text);
+    if (bytes === undefined || rulesDigest(bytes, platform.sha256) !== digest) return undefined;
+    this.#held.set(digest, bytes);
+    return bytes;
+  }
+
+  /** Like `get`, but asks the peers if need be. What they give is not kept. */
+  async find(digest: string): Promise<Uint8Array | undefined> {
+    return (await this.get(digest)) ?? this.#exchange.download(digest);
+  }
+}
+
+function fileOf(digest: string): string {
+  return `${digest}.rules`;
+}

@@ -1,0 +1,38 @@
+// What a cluster definition says about the rules of its machines: docs/design/rules.md, "Deployment".
+
+/** The rules that the members want for one state machine. They take effect once their bytes have been ordered. */
+export interface AgreedRules {
+  readonly machine: string;
+  /** The epoch with which the machine began. Absent if it began with functions. */
+  readonly since?: number | undefined;
+  /** They take effect only directly after the version before this one. */
+  readonly version: number;
+  /** The SHA-256 of the rules file, in lower-case hex. */
+  readonly digest: string;
+  /** The version of the engine that runs them. */
+  readonly engine: number;
+  /** The epoch whose definition first named them. It identifies the agreement, which a machine tries once. */
+  readonly epoch: number;
+}
+
+/** An entry of `machines` in a cluster file. */
+export interface MachineEntry {
+  readonly name: string;
+  readonly since?: number | undefined;
+  readonly rules?: Omit<AgreedRules, 'machine' | 'since'> | undefined;
+}
+
+/** Returns the rules of those machines that have agreed ones. */
+export function agreedRulesIn(machines: readonly MachineEntry[] = []): readonly AgreedRules[] {
+  return machines.flatMap(({ name, since, rules }) =>
+    rules === undefined ? [] : [{ machine: name, ...(since !== undefined && { since }), ...rules }],
+  );
+}
+
+/** Returns the newest rules that a definition, or the members of an epoch, name for this machine. */
+export function agreedRulesOf(
+  { agreedRules }: { readonly agreedRules?: readonly AgreedRules[] | undefined },
+  machine: string,
+): AgreedRules | undefined {
+  return agreedRules?.findLast((one) => one.machine === machine);
+}

@@ -1,0 +1,150 @@
+import { expect, test } from 'vitest';
+import { toHex } from '../../../src/base/bytes.ts';
+import { MACHINE_PLATFORM } from '../../../src/host/platform/machine.ts';
+import { nativeHashBytes, nativeSha256 } from '../../../src/host/platform/sha256.ts';
+import { noRules } from '../../../src/machine/executor/check-rules.ts';
+import { MIGRATION_STEPS_MAX } from '../../../src/machine/executor/deployment.ts';
+import { Machine } from '../../../src/machine/executor/machine.ts';
+import { BinaryMessages } from '../../../src/machine/executor/messages.ts';
+import { loadRulesNow } from '../../../src/machine/sandbox/load.ts';
+import { decodeKey, MACHINE_SPACE } from '../../../src/proof/trie/key.ts';
+import { MemoryStates } from '../../../src/proof/trie/memory.ts';
+import { bankRules, digestOf, toCents } from '../../deployment/kit.ts';
+import { entryOf, epochOf, ID } from './kit.ts';
+
+const messages = new BinaryMessages('state', MACHINE_PLATFORM);
+const loaded = new Map();
+
+/** A machine with agreed rules on a store in memory. With `restarts` it is opened anew after every commit. */
+class Driver {
+  readonly store = new MemoryStates(nativeHashBytes).open('state', { owner: 'test' });
+  /** The entries of the outcome log. A seal is its index, version and root. */
+  readonly log = [];
+  readonly epoch = { ...epochOf(4), agreedRules: [] };
+  saves = 0;
+  index = 0;
+  machine: Machine;
+
+  constructor(readonly options = {}) {
+    this.open();
+  }
+
+  open() {
+    const loadRules = (file) => {
+      if (!loaded.has(digestOf(file))) loaded.set(digestOf(file), loadRulesNow(file, nativeSha256));
+      return loaded.get(digestOf(file));
+    };
+    const parts = { store: this.store, platform: MACHINE_PLATFORM, self: 'p0', origin: 'test', loadRules };
+    this.machine = new Machine({ ...parts, rules: noRules('state'), sealWork: this.options.sealWork });
+  }
+
+  async send(from: string, payload: Uint8Array) {
+    this.index += 1;
+    await this.#carryOut(this.machine.take({ payload, from, index: this.index, epoch: this.epoch }));
+    for (let { kind } = this.machine.condition; kind !== 'running'; { kind } = this.machine.condition)
+      await this.#carryOut(
+        kind === 'loading' ? await this.machine.load(this.index) : this.machine.migrate(this.index),
+      );
+  }
+
+  async #carryOut(steps) {
+    for (const step of steps) {
+      if (step.kind === 'leaf') this.log.push(toHex(entryOf(step.leaf)));
+      if (step.kind !== 'seal' && step.kind !== 'save') continue;
+      const { batch, index, version } = step.seal ?? step;
+      const root = toHex(await this.store.commit(batch.writes, ''));
+      this.machine.committed(batch);
+      if (step.kind === 'seal') this.log.push({ index, version, root });
+      else this.saves += 1;
+      if (this.options.restarts) this.open();
+    }
+  }
+
+  async deploy(file: Uint8Array) {
+    const epoch = this.epoch.agreedRules.length + 1;
+    const version = this.machine.version + 1;
+    this.epoch.agreedRules.push({ machine: 'state', version, digest: digestOf(file), engine: 1, epoch });
+    for (const part of messages.encodeRules(epoch, file, 300)) await this.send('p1', part);
+  }
+
+  pay(to: string, amount: number) {
+    const { machine } = this;
+    return this.send('p0', machine.pack([machine.prepare({ to, amount }, undefined)], ID, 1 << 20).payload);
+  }
+
+  get entries() {
+    return this.machine.read((view) => view.range()).map(({ key, value }) => [...key, value]);
+  }
+
+  get ownKinds() {
+    const keys = this.store.range({ prefix: MACHINE_SPACE, limit: 1_000 }).map(([key]) => decodeKey(key));
+    return [...new Set(keys.map(([kind, which]) => (kind === 'rules' ? `rules ${which}` : kind)))];
+  }
+}
+
+test('a member that restarts at every commit of a deployment has the log and roots of one that does not', async () => {
+  const drivers = [new Driver({ sealWork: 1 }), new Driver({ sealWork: 1, restarts: true })];
+  for (const driver of drivers) {
+    await driver.pay('early', 1);
+    await driver.deploy(bankRules());
+    for (const name of ['ann', 'bob', 'cy']) await driver.pay(name, name.length);
+    const before = driver.entries;
+    const messy = `tx.put(['count'], (tx.get(['count']) ?? 0) + 1); tx.delete(['balance', 'cy']); if (!entry) throw 1;`;
+    await driver.deploy(bankRules(100, toCents(messy)));
+    expect(driver.entries).toEqual(before);
+    expect(driver.machine.standing(driver.epoch).kind).toBe('migration');
+    await driver.deploy(bankRules(100, toCents()));
+    expect(driver.entries).toEqual(before.map(([kind, name, value]) => [kind, name, 100 * value]));
+    expect(driver.ownKinds).toEqual(['deployment', 'head', 'rules 2', 'statements']);
+  }
+  const [steady, restarted] = drivers;
+  expect(restarted.saves).toBeGreaterThan(10);
+  expect(restarted.log).toEqual(steady.log);
+  const versions = steady.log.flatMap(({ version }) => version ?? []);
+  expect(versions).toEqual(versions.toSorted());
+});
+
+test.each([
+  ['returns its own cursor', 'migrate: () => 1,'],
+  [`may take ${MIGRATION_STEPS_MAX} steps`, 'migrate: (tx, count = 0) => count + 1,'],
+])('a migration without an end fails, since it %s', async (words, migrate) => {
+  const driver = new Driver();
+  await driver.deploy(bankRules());
+  await driver.deploy(bankRules(2, migrate));
+  expect(driver.machine.standing(driver.epoch).kind).toBe('endless');
+  expect(driver.machine.deploymentError).toMatch(new RegExp(words.replace('returns', 'returned')));
+  await driver.pay('ann', 1);
+  expect(driver.entries).toEqual([['balance', 'ann', 1]]);
+});
+
+test('an agreement is tried once, and announcements of readiness no longer change the version', async () => {
+  const driver = new Driver();
+  const broken = bankRules(2, 'migrate() { throw 1; },');
+  await driver.deploy(bankRules());
+  await driver.deploy(broken);
+  const { length } = driver.log;
+  for (const part of messages.encodeRules(2, broken, 300)) await driver.send('p2', part);
+  for (const name of driver.epoch.names)
+    await driver.send(name, messages.encode({ kind: 'ready', version: 2, fingerprint: ID, force: true }));
+  expect(driver.log).toHaveLength(length);
+  expect(driver.machine.version).toBe(1);
+});
+
+test('agreed rules open the machine for clients, and reset the time only if they take effect', async () => {
+  const driver = new Driver();
+  await driver.deploy(bankRules(1, 'clients: true, tickMs: 1000,'));
+  expect(driver.machine.clients).toBeDefined();
+  for (const name of ['p0', 'p1']) await driver.send(name, driver.machine.tickMessage(5_000));
+  await driver.deploy(bankRules(1, 'tickMs: 1000, resetTime: true, migrate() { throw 1; },'));
+  expect(driver.machine.now).toBe(5_000);
+  await driver.deploy(bankRules(1, 'tickMs: 1000, resetTime: true,'));
+  expect(driver.machine.now).toBe(0);
+});
+
+test('a file of a later format than the definition says does not stop the machine', async () => {
+  const driver = new Driver();
+  await driver.deploy(
+    Buffer.from(Buffer.from(bankRules()).toString().replace('quorumcast-rules 1', 'quorumcast-rules 2')),
+  );
+  expect(driver.machine.standing(driver.epoch).kind).toBe('load');
+});
