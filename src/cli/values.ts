@@ -1,4 +1,5 @@
 import { InvalidArgumentError } from 'commander';
+import { NAME_PATTERN } from '../base/name.ts';
 import { parseBytes, parseDurationMs } from '../base/text.ts';
 
 /** Parsers for values on the command line. Each returns the value, or explains what is expected. */
@@ -58,7 +59,7 @@ export interface MessageName {
 
 /** The parts of SENDER#SEQ; undefined if it is something else. */
 export function parseMessageName(text: string): MessageName | undefined {
-  const match = /^([a-z0-9][a-z0-9-]{0,31})#(\d{1,15})$/.exec(text);
-  const seq = Number(match?.[2]);
-  return match === null || seq < 1 ? undefined : { sender: match[1] ?? '', seq };
+  const [, sender = '', digits] = /^(.+)#(\d{1,15})$/.exec(text) ?? [];
+  const seq = Number(digits);
+  return NAME_PATTERN.test(sender) && seq >= 1 ? { sender, seq } : undefined;
 }

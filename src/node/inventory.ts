@@ -1,3 +1,4 @@
+import { NAME_PATTERN } from '../base/name.ts';
 import { decodeUtf8, encodeUtf8 } from '../base/utf8.ts';
 import type { Channel, Channels } from './channels.ts';
 
@@ -79,5 +80,5 @@ function isNames(value: unknown): value is string[] {
 }
 
 export function isMachineName(value: unknown): value is string {
-  return typeof value === 'string' && /^[a-z0-9][a-z0-9-]{0,31}$/.test(value);
+  return typeof value === 'string' && NAME_PATTERN.test(value);
 }

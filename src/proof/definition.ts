@@ -2,6 +2,7 @@ import { bytesEqual, concatBytes, fromHex, toHex } from '../base/bytes.ts';
 import { Committee } from '../base/committee/committee.ts';
 import { LIMITS_DEFAULT } from '../base/committee/limits.ts';
 import type { Sha256 } from '../base/crypto/digest.ts';
+import { NAME_PATTERN } from '../base/name.ts';
 import { QuorumcastError } from '../base/quorumcast-error.ts';
 import { encodeUtf8 } from '../base/utf8.ts';
 import { type AgreedRules, agreedRulesIn, type MachineEntry } from './agreed-rules.ts';
@@ -79,7 +80,6 @@ const SIGNATURE_DOMAIN = encodeUtf8('quorumcast/cluster-signature/1\0');
 const APPROVAL_DOMAIN = encodeUtf8('quorumcast/cluster-approval/1\0');
 /** The bytes of a digest that an origin shows. */
 const ORIGIN_BYTES = 16;
-const NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
 /** A valid definition is nested four levels deep. */
 const DEPTH_MAX = 16;
 
@@ -357,7 +357,7 @@ function listOf(value: unknown, key: string): readonly unknown[] {
 }
 
 function nameOf(value: unknown, key: string): string {
-  check(typeof value === 'string' && NAME.test(value), `"${key}" holds no valid name`);
+  check(typeof value === 'string' && NAME_PATTERN.test(value), `"${key}" holds no valid name`);
   return value;
 }
 

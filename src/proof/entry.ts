@@ -1,6 +1,7 @@
 import { assert } from '../base/assert.ts';
 import { ByteReader, type Decoded, refuse } from '../base/codec/byte-reader.ts';
 import { DIGEST_BYTES } from '../base/crypto/digest.ts';
+import { NAME_PATTERN } from '../base/name.ts';
 import { decodeUtf8 } from '../base/utf8.ts';
 
 /** What the record keeps of a message. */
@@ -14,7 +15,6 @@ export interface Entry {
 }
 
 const MESSAGE_ENTRY = 0x01;
-const MEMBER_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
 
 /** Encodes 0x01, the length of the name (u8), the name, the number (u64) and the digest. */
 export function encodeEntry({ from, seq, digest }: Entry): Uint8Array {
@@ -36,6 +36,6 @@ export function decodeEntry(bytes: Uint8Array): Decoded<Entry> {
   const from = decodeUtf8(reader.view(reader.u8()));
   const seq = reader.u64();
   const digest = reader.copy(DIGEST_BYTES);
-  const error = reader.end() ?? (MEMBER_NAME.test(from) ? undefined : 'out-of-range');
+  const error = reader.end() ?? (NAME_PATTERN.test(from) ? undefined : 'out-of-range');
   return error === undefined ? { ok: true, value: { from, seq, digest } } : refuse(error);
 }

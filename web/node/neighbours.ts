@@ -1,3 +1,5 @@
+import { NAME_PATTERN } from '../../src/base/name.ts';
+
 /** A member whose page is a click away. */
 export interface Neighbour {
   readonly name: string;
@@ -11,8 +13,8 @@ export interface Neighbour {
 export function neighboursIn(hash: string): readonly Neighbour[] {
   const given = new URLSearchParams(hash.replace(/^#/, '')).get('members') ?? '';
   return given.split(',').flatMap((item) => {
-    const [, name = '', digits = ''] = /^([a-z0-9][a-z0-9-]{0,31}):([1-9][0-9]{0,4})$/.exec(item) ?? [];
+    const [, name = '', digits = ''] = /^(.+):([1-9][0-9]{0,4})$/.exec(item) ?? [];
     const port = Number(digits);
-    return name === '' || port > 65_535 ? [] : [{ name, port }];
+    return !NAME_PATTERN.test(name) || port > 65_535 ? [] : [{ name, port }];
   });
 }

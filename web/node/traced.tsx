@@ -1,4 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
+import { NAME_PATTERN } from '../../src/base/name.ts';
 import type { JsonOf } from '../../src/server/http/schemas.ts';
 import { Text } from '../common/text.tsx';
 import { list } from '../common/words.ts';
@@ -11,7 +12,8 @@ type Trace = JsonOf<'Trace'>;
 /** The message that the address asks for, as `quorumcast trace` writes it: `#message=p0/3`. */
 function messageIn(hash: string): string | undefined {
   const given = new URLSearchParams(hash.replace(/^#/, '')).get('message') ?? '';
-  return /^[a-z0-9][a-z0-9-]{0,31}\/[1-9][0-9]{0,15}$/.test(given) ? given : undefined;
+  const [, sender = ''] = /^(.+)\/[1-9][0-9]{0,15}$/.exec(given) ?? [];
+  return NAME_PATTERN.test(sender) ? given : undefined;
 }
 
 /** How far one message is: who voted for what, and what it waits for. Looks again whenever the node's status is new. */

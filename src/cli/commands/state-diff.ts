@@ -1,3 +1,4 @@
+import { NAME_PATTERN } from '../../base/name.ts';
 import { visible } from '../../base/visible.ts';
 import type { StateDifference } from '../../machine/types.ts';
 import type { Cli } from '../cli.ts';
@@ -16,7 +17,7 @@ export async function run(
   [member = '']: readonly string[],
   options: DiffOptions,
 ): Promise<ExitCode> {
-  if (!/^[a-z0-9][a-z0-9-]{0,31}$/.test(member))
+  if (!NAME_PATTERN.test(member))
     throw usage(`"${member}" is no name of a member`, '`quorumcast peers` shows the names');
   const machine = await MachineClient.of(cli, options);
   const limit = options.limit === undefined ? {} : { limit: String(options.limit) };

@@ -1,3 +1,4 @@
+import { NAME_PATTERN } from '../../base/name.ts';
 import type { MachineStatus } from '../../host/options/api.ts';
 import type { Cli } from '../cli.ts';
 import { CommandError, usage } from '../command-error.ts';
@@ -43,7 +44,7 @@ export class MachineClient {
   /** The machine that `--machine` names, or the only one. @throws CommandError */
   static async of(cli: Cli, options: MachineOptions): Promise<MachineClient> {
     if ((options.timeout ?? 0) > TIMEOUT_MS_MAX) throw usage('--timeout is at most 1m');
-    if (options.machine !== undefined && !/^[a-z0-9][a-z0-9-]{0,31}$/.test(options.machine))
+    if (options.machine !== undefined && !NAME_PATTERN.test(options.machine))
       throw usage(`"${options.machine}" is no name of a state machine`, '`quorumcast state` shows the names');
     const node = await NodeClient.of(cli, options);
     return new MachineClient(node, options.machine ?? (await onlyMachine(node)), options);

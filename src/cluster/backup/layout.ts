@@ -1,6 +1,8 @@
 // What a backup holds beside an exported record: docs/reference/formats.md#the-folder-of-a-backup.
+
 import * as v from 'valibot';
 import { toHex } from '../../base/bytes.ts';
+import { NAME_PATTERN } from '../../base/name.ts';
 import { encodeUtf8 } from '../../base/utf8.ts';
 import { nativeSha256 } from '../../host/platform/sha256.ts';
 import type { Snapshot } from '../../machine/snapshot.ts';
@@ -35,7 +37,7 @@ export interface Manifest {
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const hash = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/));
 /** It becomes a part of paths. */
-const machine = v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]{0,31}$/));
+const machine = v.pipe(v.string(), v.regex(NAME_PATTERN));
 
 const listedState = v.object({
   machine,

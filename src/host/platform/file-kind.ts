@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { NAME_PATTERN } from '../../base/name.ts';
 import { decodeText } from '../../base/text.ts';
 
 /** The kinds of files of this project, by their first key. `settings` files have no such key. */
@@ -29,7 +30,7 @@ export function describeOtherKind(
   name: unknown,
 ): { readonly message: string; readonly hint: string } {
   // Untrusted text unless it is a valid name.
-  const owner = typeof name === 'string' && /^[a-z0-9][a-z0-9-]{0,31}$/.test(name) ? name : 'a member';
+  const owner = typeof name === 'string' && NAME_PATTERN.test(name) ? name : 'a member';
   const is =
     found === 'key'
       ? `the SECRET key of ${owner}`

@@ -1,3 +1,4 @@
+import { NAME_PATTERN } from '../../base/name.ts';
 import { QuorumcastError } from '../../base/quorumcast-error.ts';
 import type { LoadedRules } from '../../node/loaded-rules.ts';
 import type { StateMachine, TransactRules } from './rules.ts';
@@ -48,7 +49,7 @@ export function checkRules(given: unknown): CheckedRules {
   const hasVersions = fields['versions'] !== undefined && fields['apply'] === undefined;
   const versions = hasVersions ? versionsOf(fields) : new Map([[1, versionOf(fields, 1)]]);
   const name = fields['name'] === undefined ? sharedName(versions) : fields['name'];
-  if (!/^[a-z0-9][a-z0-9-]{0,31}$/.test(String(name)))
+  if (!NAME_PATTERN.test(String(name)))
     throw usage(`"${name}" is not a valid name for a state machine`, 'use 1 to 32 of a-z, 0-9 and "-"');
   const hasClients = [...versions.values()].some(
     (one) => one.form === 'transact' && one.rules.clients === true,

@@ -1,3 +1,4 @@
+import { NAME_PATTERN } from '../../base/name.ts';
 import { decodeUtf8, encodeUtf8 } from '../../base/utf8.ts';
 import { decisionIn, RESERVED_PREFIX } from '../../node/calls/reserved.ts';
 import { OPENING } from './client-commands.ts';
@@ -47,7 +48,6 @@ function wordsOf(message: Control | CommandList | RulesPart): string {
   }
 }
 
-const MACHINE_NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
 /** Matches the start of a control message of a plain-object machine. Every member that runs the machine sends some. */
 const JSON_CONTROL = /^\{"machine":"([^"]*)","(?:sync|format":1,"control)":/;
 const JSON_CONTROL_BYTES = 72;
@@ -61,7 +61,7 @@ export function machineNamedIn(payload: Uint8Array): string | undefined {
     decisionIn(payload) === undefined && describeMessage(payload) !== undefined
       ? nameIn(payload)
       : JSON_CONTROL.exec(String.fromCharCode(...payload.subarray(0, JSON_CONTROL_BYTES)))?.[1];
-  return name !== undefined && MACHINE_NAME.test(name) ? name : undefined;
+  return name !== undefined && NAME_PATTERN.test(name) ? name : undefined;
 }
 
 function nameIn(payload: Uint8Array): string {

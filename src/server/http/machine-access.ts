@@ -1,5 +1,6 @@
 // What all routes of state machines share: finding the machine of a path, deadlines, and the meaning of its errors.
 
+import { NAME_PATTERN } from '../../base/name.ts';
 import { isError } from '../../base/realm.ts';
 import { type AnyMachine, machinesOf } from '../../cluster/replicate.ts';
 import { ERROR_CODES, QuorumcastError } from '../../host/platform/errors.ts';
@@ -11,8 +12,7 @@ import { HttpProblem, problemOf } from './problem.ts';
 import type { Api, HttpConnection } from './route.ts';
 import { begunStatus } from './views.ts';
 
-export const NAME = /^[a-z0-9][a-z0-9-]{0,31}$/;
-export const MACHINE = required('the name of the state machine', NAME, 'bank');
+export const MACHINE = required('the name of the state machine', NAME_PATTERN, 'bank');
 export const TIMEOUT = duration('how long to wait', 60_000, '10s');
 
 /** Rules choose the text of their exceptions. */

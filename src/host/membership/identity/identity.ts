@@ -5,6 +5,7 @@ import * as v from 'valibot';
 import { copyBytes, fromHex, toHex } from '../../../base/bytes.ts';
 import { SIGNATURE_BYTES } from '../../../base/crypto/digest.ts';
 import { KEY_BYTES } from '../../../base/crypto/ed25519.ts';
+import { NAME_PATTERN } from '../../../base/name.ts';
 import { codeOf } from '../../../base/realm.ts';
 import { reasonOf, remedyOf } from '../../../base/reason.ts';
 import { formatAddress, parseAddress } from '../../platform/address.ts';
@@ -41,8 +42,6 @@ function signBytes(key: KeyObject, message: Uint8Array): Uint8Array {
   return new Uint8Array(sign(null, message, key));
 }
 
-/** Names of members and clusters: valid in file names, metric labels and certificates. */
-const NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,31}$/;
 /** Most addresses one member may be reached at. */
 const ADDRESSES_MAX = 8;
 

@@ -1,3 +1,4 @@
+import { NAME_PATTERN } from '../../../base/name.ts';
 import { type AnyMachine, machinesOf } from '../../../cluster/replicate.ts';
 import type { StateEntry } from '../../../machine/executor/rules.ts';
 import type { MachineStatus } from '../../../node/calls/machines.ts';
@@ -5,7 +6,7 @@ import { encodeKey, type Key } from '../../../proof/trie/key.ts';
 import { VALUE_DEPTH_MAX } from '../../../proof/trie/value.ts';
 import { parseJson } from '../body.ts';
 import { flag, optional, required, text, whole } from '../fields.ts';
-import { MACHINE, machineOf, NAME, problemOfRules, statusOf, TIMEOUT, within } from '../machine-access.ts';
+import { MACHINE, machineOf, problemOfRules, statusOf, TIMEOUT, within } from '../machine-access.ts';
 import { HttpProblem } from '../problem.ts';
 import { type Api, type HttpConnection, jsonResponse, respond, route } from '../route.ts';
 import type { JsonOf, SchemaName } from '../schemas.ts';
@@ -178,7 +179,7 @@ const diff = route({
   summary: 'The keys whose values differ at another member',
   description: 'Both states are compared at one new seal. The other member is believed.',
   parameters: {
-    path: { ...PATH, member: required('the name of the other member', NAME, 'p1') },
+    path: { ...PATH, member: required('the name of the other member', NAME_PATTERN, 'p1') },
     query: { limit: whole('at most so many keys', 1, ENTRIES_MAX, 100), timeout: TIMEOUT },
   },
   answers: { 200: jsonResponse('StateDifference', 'No keys if the states are equal') },

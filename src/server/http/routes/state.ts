@@ -1,3 +1,4 @@
+import { NAME_PATTERN } from '../../../base/name.ts';
 import { monotonicMs } from '../../../host/platform/clock.ts';
 import { SAMPLES_SPAN_MS } from '../../metrics/samples.ts';
 import { required, whole } from '../fields.ts';
@@ -6,7 +7,7 @@ import { senderOf, unknownMessage } from '../views.ts';
 
 /** The two parameters that name a message. */
 export const REF = {
-  sender: required('the sender, by name or by number', /^[a-z0-9][a-z0-9-]{0,31}$/, 'p0'),
+  sender: required('the sender, by name or by number', NAME_PATTERN, 'p0'),
   seq: whole('the running number of the message, from 1', 1, Number.MAX_SAFE_INTEGER),
 };
 
