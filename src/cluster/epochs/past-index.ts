@@ -1,6 +1,6 @@
 import * as v from 'valibot';
 import { toHex } from '../../base/bytes.ts';
-import { checksummedJson, matchesChecksum } from '../../host/storage/json-checksum.ts';
+import { JsonFormat } from '../../host/storage/json-checksum.ts';
 import type { Retention } from '../../host/storage/retention.ts';
 import type { Files } from '../../node/ports.ts';
 import type { ClosedEpoch } from './multi-epoch-store.ts';
@@ -51,20 +51,8 @@ const index = v.strictObject({
   addresses: v.array(v.string()),
 });
 
-const fileJson = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.strictObject({
-    quorumcast: v.literal('past'),
-    version: v.literal(1),
-    text: v.string(),
-    checksum: v.string(),
-  }),
-  v.check((file) => matchesChecksum(file)),
-  v.transform(({ text }) => text),
-  v.parseJson(),
-  index,
-);
+const FORMAT = new JsonFormat('past', { text: v.string() });
+const indexJson = v.pipe(v.string(), v.parseJson(), index);
 
 /** What a node knows about the log of a past epoch without reading it. */
 export type PastRow = v.InferOutput<typeof row>;
@@ -86,14 +74,13 @@ export const NO_PAST_INDEX: PastIndex = {
 export async function readPastIndex(files: Files): Promise<PastIndex | 'damaged' | undefined> {
   const text = await files.read(PAST_INDEX_FILE).catch(() => '');
   if (text === undefined) return undefined;
-  const read = v.safeParse(fileJson, text);
+  const read = v.safeParse(indexJson, FORMAT.parse(text)?.text);
   return read.success ? read.output : 'damaged';
 }
 
 /** @throws QuorumcastError ERR_STORAGE_FAILED */
 export function writePastIndex(files: Files, contents: PastIndex): Promise<void> {
-  const text = JSON.stringify(contents);
-  return files.write(PAST_INDEX_FILE, checksummedJson({ quorumcast: 'past', version: 1, text }));
+  return files.write(PAST_INDEX_FILE, FORMAT.format({ text: JSON.stringify(contents) }));
 }
 
 /** Builds the index row of a log. `nowMs` is used as the end time if the log does not record one. */

@@ -6,7 +6,7 @@ import {
   serializeClusterDefinition,
 } from '../../host/membership/definition/definition.ts';
 import type { Identity } from '../../host/membership/identity/identity.ts';
-import { checksummedJson, matchesChecksum } from '../../host/storage/json-checksum.ts';
+import { JsonFormat } from '../../host/storage/json-checksum.ts';
 import type { RecoveryMark } from '../../node/calls/cursors.ts';
 import type { Files } from '../../node/ports.ts';
 import {
@@ -18,18 +18,7 @@ import {
 } from '../../proof/handover.ts';
 import { RECENT_EPOCHS } from '../epochs/epoch-directory.ts';
 
-const fileJson = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.strictObject({
-    quorumcast: v.literal('chain'),
-    version: v.literal(1),
-    text: v.string(),
-    checksum: v.string(),
-  }),
-  v.check((file) => matchesChecksum(file)),
-  v.transform(({ text }) => text),
-);
+const FORMAT = new JsonFormat('chain', { text: v.string() });
 
 /**
  * Records the epoch up to which the chain is complete, and whether the cluster had a record then (without one, less is
@@ -223,8 +212,9 @@ export class ChainStore {
     try {
       const text = this.#options.files?.readNow(name);
       if (text === undefined) return undefined;
-      const value = parse(v.parse(fileJson, text));
-      if (belongs(value)) return value;
+      const file = FORMAT.parse(text);
+      const value = file && parse(file.text);
+      if (value !== undefined && belongs(value)) return value;
     } catch {
       // Whatever is wrong with the file, the remedy is the same.
     }
@@ -283,7 +273,7 @@ export class ChainStore {
   save(): Promise<void> {
     const saved = this.#saving.then(async () => {
       for (const [name, text] of this.#unsaved) {
-        await this.#options.files?.write(name, checksummedJson({ quorumcast: 'chain', version: 1, text }));
+        await this.#options.files?.write(name, FORMAT.format({ text }));
         if (this.#unsaved.get(name) === text) this.#unsaved.delete(name);
       }
     });

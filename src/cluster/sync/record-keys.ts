@@ -6,7 +6,7 @@ import { signRecordKey, verifyRecordKey } from '../../host/membership/identity/r
 import type { Logger } from '../../host/options/api.ts';
 import { DISK } from '../../host/storage/disk.ts';
 import { filesIn } from '../../host/storage/files.ts';
-import { checksummedJson, matchesChecksum } from '../../host/storage/json-checksum.ts';
+import { JsonFormat } from '../../host/storage/json-checksum.ts';
 import type { SignedRecordKey } from '../../node/calls/epochs.ts';
 import type { Channel, Channels } from '../../node/channels.ts';
 import type { Files } from '../../node/ports.ts';
@@ -15,17 +15,7 @@ const FILE = 'record-keys.json';
 /** The text of a key, in the file and on the channel: name, record key and signature. */
 const LINE = /^([a-z0-9-]{1,32}) ([0-9a-f]{64}) ([0-9a-f]{128})$/;
 
-const fileJson = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.strictObject({
-    quorumcast: v.literal('record-keys'),
-    version: v.literal(1),
-    keys: v.array(v.string()),
-    checksum: v.string(),
-  }),
-  v.check((file) => matchesChecksum(file)),
-);
+const FORMAT = new JsonFormat('record-keys', { keys: v.array(v.string()) });
 
 /** Options of `RecordKeyExchange`. */
 export interface RecordKeyExchangeOptions {
@@ -100,7 +90,7 @@ export class RecordKeyExchange {
 
   #save(cluster: ClusterDefinition): void {
     const { files, logger } = this.#options;
-    const text = checksummedJson({ quorumcast: 'record-keys', version: 1, keys: this.keys.map(lineOf) });
+    const text = FORMAT.format({ keys: this.keys.map(lineOf) });
     const isComplete = this.#keys.size === cluster.members.length;
     this.#written = this.#written
       .then(() => files?.write(FILE, text))
@@ -128,8 +118,8 @@ export function readRecordKeys(
 }
 
 async function keysIn(files: Files, cluster: ClusterDefinition): Promise<readonly SignedRecordKey[]> {
-  const read = v.safeParse(fileJson, await files.read(FILE).catch(() => undefined));
-  return read.success ? read.output.keys.flatMap((line) => keyIn(line, cluster) ?? []) : [];
+  const file = FORMAT.parse(await files.read(FILE).catch(() => undefined));
+  return file?.keys.flatMap((line) => keyIn(line, cluster) ?? []) ?? [];
 }
 
 function lineOf({ name, recordKey, recordKeySignature }: SignedRecordKey): string {

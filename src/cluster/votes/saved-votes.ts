@@ -4,7 +4,7 @@ import {
   type ClusterDefinition,
   parseClusterDefinition,
 } from '../../host/membership/definition/definition.ts';
-import { checksummedJson, matchesChecksum } from '../../host/storage/json-checksum.ts';
+import { JsonFormat } from '../../host/storage/json-checksum.ts';
 import type { Files } from '../../node/ports.ts';
 import { proposalText, type Signed } from './stance.ts';
 
@@ -59,40 +59,29 @@ export const NO_VOTES: SavedVotes = {
   definitions: [],
 };
 
-const texts = v.array(v.string());
-const fileJson = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.strictObject({
-    quorumcast: v.literal('votes'),
-    version: v.literal(1),
-    epoch: v.string(),
-    serial: v.number(),
-    proposal: v.optional(v.string()),
-    votes: texts,
-    ready: texts,
-    signatures: texts,
-    winner: v.optional(v.string()),
-    isOrdered: v.boolean(),
-    index: v.number(),
-    hasGap: v.boolean(),
-    isSpoilt: v.boolean(),
-    definitions: texts,
-    checksum: v.string(),
-  }),
-  v.check((file) => matchesChecksum(file)),
-);
-
-function markOf(epoch: string): string {
-  return checksummedJson({ quorumcast: 'voted', version: 1, epoch });
-}
+const texts = v.pipe(v.array(v.string()), v.readonly());
+const VOTES = new JsonFormat('votes', {
+  epoch: v.string(),
+  serial: v.number(),
+  proposal: v.optional(v.string()),
+  votes: texts,
+  ready: texts,
+  signatures: texts,
+  winner: v.optional(v.string()),
+  isOrdered: v.boolean(),
+  index: v.number(),
+  hasGap: v.boolean(),
+  isSpoilt: v.boolean(),
+  definitions: texts,
+});
+const MARK = new JsonFormat('voted', { epoch: v.string() });
 
 /**
  * Writes the marker that says that votes were saved in this epoch.
  * @throws QuorumcastError ERR_STORAGE_FAILED
  */
 export async function markVotesSaved(files: Files, epoch: string): Promise<void> {
-  const mark = markOf(epoch);
+  const mark = MARK.format({ epoch });
   if ((await files.read(MARK_FILE).catch(() => undefined)) !== mark) await files.write(MARK_FILE, mark);
 }
 
@@ -103,12 +92,12 @@ export async function markVotesSaved(files: Files, epoch: string): Promise<void>
  */
 export async function readSavedVotes(files: Files, epoch: string): Promise<SavedVotes | undefined> {
   const absent = async (): Promise<SavedVotes | undefined> =>
-    (await files.read(MARK_FILE)) === markOf(epoch) ? undefined : NO_VOTES;
+    (await files.read(MARK_FILE)) === MARK.format({ epoch }) ? undefined : NO_VOTES;
   const text = await files.read(VOTES_FILE);
   if (text === undefined) return absent();
-  const read = v.safeParse(fileJson, text);
-  if (!read.success) return undefined;
-  const { quorumcast: _kind, version: _version, checksum: _checksum, epoch: written, ...saved } = read.output;
+  const file = VOTES.parse(text);
+  if (file === undefined) return undefined;
+  const { epoch: written, ...saved } = file;
   if (written !== epoch) return absent();
   return {
     ...saved,
@@ -128,9 +117,7 @@ export async function writeSavedVotes(files: Files, epoch: string, given: SavedV
   const named = new Set([given.winner, ...given.votes, ...given.ready]);
   const definitions = given.definitions.filter(({ digest }) => named.delete(toHex(digest)));
   const signatures = given.signatures.filter(({ digest }) => given.ready.includes(digest));
-  const text = checksummedJson({
-    quorumcast: 'votes',
-    version: 1,
+  const text = VOTES.format({
     epoch,
     ...given,
     signatures: signatures.map(({ digest, name, signature }) => `${digest} ${name} ${signature}`),

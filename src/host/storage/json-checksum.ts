@@ -1,7 +1,43 @@
 import { crc32 } from 'node:zlib';
 import * as v from 'valibot';
 
-/** The field `checksum` of a JSON file. Files of earlier releases lack it. */
+type Fields<Entries extends v.ObjectEntries> = v.InferOutput<v.StrictObjectSchema<Entries, undefined>>;
+
+/**
+ * One kind of JSON file in the data directory: `{ "quorumcast": KIND, "version": 1, ...fields, "checksum": CRC }`.
+ * No field may be or hold an object, because the checksum would not cover its keys.
+ */
+export class JsonFormat<Entries extends v.ObjectEntries> {
+  readonly #kind: string;
+  readonly #fields: v.StrictObjectSchema<Entries, undefined>;
+
+  constructor(kind: string, fields: Entries) {
+    this.#kind = kind;
+    this.#fields = v.strictObject(fields);
+  }
+
+  /** Returns the text of a file with these fields, in their order. */
+  format(fields: Fields<Entries>): string {
+    return checksummedJson({ quorumcast: this.#kind, version: 1, ...fields });
+  }
+
+  /** Returns the fields of a file. Returns undefined if it is missing, damaged, or of another kind or version. */
+  parse(text: string | undefined): Fields<Entries> | undefined {
+    const file = v.safeParse(envelope, text);
+    if (!file.success || !matchesChecksum(file.output)) return undefined;
+    const { quorumcast, version: _version, checksum: _checksum, ...fields } = file.output;
+    const read = v.safeParse(this.#fields, fields);
+    return quorumcast === this.#kind && read.success ? read.output : undefined;
+  }
+}
+
+const envelope = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.looseObject({ quorumcast: v.string(), version: v.literal(1), checksum: v.string() }),
+);
+
+/** The field `checksum` of a file that earlier releases wrote without one. Such a file needs a schema of its own. */
 export const checksumField = v.optional(v.string());
 
 /** Returns the text of a file with these fields, none of which is an object, and their checksum. */
